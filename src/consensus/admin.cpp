@@ -74,7 +74,7 @@ Result<std::string> ask(const Target& target, const std::string& path, std::stri
   Result<std::string> result = tl::unexpected(std::string("no answer"));
   const auto patience = target.patience.count();
   net::HttpRequest request{.method = "POST",
-                           .target = "/matriarch/store/" + path,
+                           .target = path.starts_with('/') ? path : "/matriarch/store/" + path,
                            .headers = {{"Content-Type", "application/json"}, {"Grpc-Timeout", fmt::format("{}m", patience)}},
                            .body = std::move(body)};
   asio::co_spawn(loop, exchange(loop, target, std::move(request), result), asio::detached);
@@ -206,6 +206,8 @@ Result<void> add(const Target& target, const std::string& raft_address) {
 }
 
 Result<void> remove(const Target& target, const std::string& member) { return order(target, "remove", {{"member", member}}); }
+Result<void> revoke_lease(const Target& target, std::int64_t id) { return order(target, "/v3/lease/revoke", {{"ID", std::to_string(id)}}); }
+
 Result<void> transfer(const Target& target, const std::string& member) {
   return order(target, "transfer", {{"member", member}});
 }

@@ -39,6 +39,8 @@ std::string render_status(const boost::json::value& status);
 Result<void> add(const Target& target, const std::string& raft_address);
 // By name, address or id. Refused when the living voters that remain would be no majority.
 Result<void> remove(const Target& target, const std::string& member);
+// Ends a lease, and the keys that live with it.
+Result<void> revoke_lease(const Target& target, std::int64_t id);
 // Moves Raft's leadership.
 Result<void> transfer(const Target& target, const std::string& member);
 

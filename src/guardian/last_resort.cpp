@@ -78,4 +78,15 @@ void LastResort::await_agent(std::chrono::milliseconds limit) const {
   ::poll(&ended, 1, static_cast<int>(limit.count()));
 }
 
+std::int64_t LastResort::forfeit_lease() const {
+  const auto posture = page_.posture().read();
+  auto lease = page_.lease().read();
+  if (posture.status != ReadStatus::kGood || lease.status != ReadStatus::kGood) return 0;
+  const bool is_held = lease.value.valid_until > system::boot_time().count();
+  if (!is_held || posture.value.paused != 0 || is_alive(posture.value.agent)) return 0;
+  lease.value.valid_until = 0;
+  page_.lease().write(lease.value);
+  return lease.value.token;
+}
+
 }  // namespace matriarch::guardian

@@ -30,6 +30,7 @@ class LastResort {
     };
     What what = kNothingRan;
     std::chrono::nanoseconds took{};
+    bool may_still_write() const { return what == kLeftRunning || what == kNotGone; }
   };
   // After the guardian's end. The caller then exits with kGuardianGone: the next guardian brings its own programs.
   // Blocks until done, `limit` at most.
@@ -39,6 +40,9 @@ class LastResort {
 
   // For a store that this node's agent still gives its lease back through. Blocks until the agent has ended, `limit` at most.
   void await_agent(std::chrono::milliseconds limit) const;
+  // REQUIRES: nothing of PostgreSQL can write. Ends the lease that a dead agent has left on the page, so that no later one resumes
+  // it, and returns its token to be revoked; 0: there is none, or the agent lives.
+  std::int64_t forfeit_lease() const;
 
   // The exit code of a program that lost its guardian.
   static constexpr int kGuardianGone = 75;  // sysexits.h EX_TEMPFAIL

@@ -278,10 +278,8 @@ class AgentProgram {
 
   // Nothing of PostgreSQL runs any more, so nobody has to wait for the end of the lease.
   asio::awaitable<void> end_with_guardian() {
-    using Outcome = guardian::LastResort::Outcome;
     const auto fenced = co_await guardian_->guardian_lost();
-    const bool may_still_write = fenced.what == Outcome::kLeftRunning || fenced.what == Outcome::kNotGone;
-    if (may_still_write || keeper_->state().outcome != model::LeaseOutcome::kHeld) co_return;
+    if (fenced.may_still_write() || keeper_->state().outcome != model::LeaseOutcome::kHeld) co_return;
     const auto patience = std::make_shared<asio::steady_timer>(keeping_.executor(), guardian::LastResort::kFarewell);
     keeper_->release([patience] { patience->cancel(); });
     co_await patience->async_wait(asio::as_tuple(asio::use_awaitable));

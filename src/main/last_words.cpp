@@ -4,17 +4,32 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <thread>
 
-namespace matriarch::main {
+#include "consensus/admin.hpp"
 
-void watch_guardian(std::shared_ptr<const guardian::LastResort> last_resort) {
-  std::thread([last_resort = std::move(last_resort)] {
+namespace matriarch::main {
+namespace {
+
+// In place of an agent that died together with the guardian.
+void give_lease_back(const guardian::LastResort& last_resort, const std::string& socket) {
+  const auto lease = last_resort.forfeit_lease();
+  if (lease == 0) return;
+  const auto revoked = consensus::admin::revoke_lease({.endpoint = net::UnixEndpoint{socket}, .patience = guardian::LastResort::kFarewell}, lease);
+  if (!revoked) std::fprintf(stderr, "matriarch store: the lease is left to run out: %s\n", revoked.error().c_str());
+}
+
+}  // namespace
+
+void watch_guardian(std::shared_ptr<const guardian::LastResort> last_resort, std::string store_socket) {
+  std::thread([last_resort = std::move(last_resort), socket = std::move(store_socket)] {
     pollfd ended{last_resort->fd(), POLLIN, 0};
     while (::poll(&ended, 1, -1) < 0 && errno == EINTR) {
     }
-    (void)last_resort->act();
+    const auto fenced = last_resort->act();
     last_resort->await_agent(guardian::LastResort::kFarewell);
+    if (!fenced.may_still_write()) give_lease_back(*last_resort, socket);
     ::_exit(guardian::LastResort::kGuardianGone);
   }).detach();
 }

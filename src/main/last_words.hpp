@@ -9,6 +9,6 @@
 namespace matriarch::main {
 
 // Never ends the watch: the process ends with the guardian.
-void watch_guardian(std::shared_ptr<const guardian::LastResort> last_resort);
+void watch_guardian(std::shared_ptr<const guardian::LastResort> last_resort, std::string store_socket);
 
 }  // namespace matriarch::main

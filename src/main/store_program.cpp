@@ -113,7 +113,7 @@ int run_store(const std::string& file, const std::string& run_directory, bool fo
     std::fprintf(stderr, "matriarch store: no guardian: %s\n", last_resort.error().message().c_str());
     return kCannotWork;
   }
-  watch_guardian(std::make_shared<const guardian::LastResort>(std::move(*last_resort)));
+  watch_guardian(std::make_shared<const guardian::LastResort>(std::move(*last_resort)), store_socket(run_directory));
   const bool may_form_alone = forms_alone || has_permit(*configuration->settings()) || is_empty_directory(data);
   return run(*configuration, store_socket(run_directory), false, may_form_alone);
 }

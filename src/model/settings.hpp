@@ -71,6 +71,7 @@ struct DynamicSettings {
   Milliseconds failover_window{600'000};
   std::optional<Milliseconds> unresponsive_after;  // of a primary that takes no connections; 0 = never, nothing: by the timing
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
+  std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
   std::map<MemberName, MaintenanceNote> maintenance;  // of single members
   std::optional<StandbyClusterSettings> standby_cluster;
   int max_timelines_history = 0;
@@ -155,10 +156,19 @@ struct TlsFiles {
   bool operator==(const TlsFiles&) const = default;
 };
 
+enum class ApiRole { kViewer, kOperator, kAdmin };  // each may do what those before it may
+struct ApiUser {
+  ApiRole role = ApiRole::kViewer;
+  std::string password_hash;
+  bool operator==(const ApiUser&) const = default;
+};
+
 struct RestSettings {
   HostPort listen;
   HostPort connect_address;
   std::string username, password;  // both or none
+  std::map<std::string, ApiUser> users;  // beside that one, who is an admin
+  std::optional<bool> insecure;    // other hosts may change things where nothing guards the API; not said: they may, with a warning
   TlsFiles tls;
   VerifyClient verify_client = VerifyClient::kNone;
   std::vector<std::string> allowlist;
@@ -289,6 +299,22 @@ struct LogSettings {
   bool operator==(const LogSettings&) const = default;
 };
 
+// The PgBouncers that hold their clients while the primary is handed over.
+struct PgBouncerSettings {
+  std::vector<HostPort> hosts;
+  std::string username = "pgbouncer", password;
+  std::string sslmode = "prefer", sslrootcert;
+  Milliseconds pause_timeout{2'000}, resume_timeout{10'000};
+  bool operator==(const PgBouncerSettings&) const = default;
+};
+
+// An address that is on the host of the leader.
+struct VipSettings {
+  std::string address;  // "10.0.0.100/24"; empty: none
+  std::string interface;
+  bool operator==(const VipSettings&) const = default;
+};
+
 struct Settings {
   std::string scope;
   MemberName name;
@@ -303,6 +329,9 @@ struct Settings {
   LogSettings log;
   DynamicSettings dynamic;
   std::optional<KubernetesSettings> signpost;  // whom to tell who leads; its store section is none
+  PgBouncerSettings pgbouncer;
+  VipSettings vip;
+  bool lock_commands = false;        // the dynamic configuration names no commands
   std::string authority_keyfile;     // signs the certificates of new nodes
   std::string run_dir;               // holds the page and the sockets; empty: chosen by runtime
 

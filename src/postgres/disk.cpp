@@ -12,18 +12,19 @@
 #include <cerrno>
 #include <system_error>
 
+#include "postgres/files/ballast.hpp"
 #include "system/fd.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::postgres {
 namespace {
 
 constexpr model::Milliseconds kBetweenLooks(2'000);
-// With less nobody writes for long: a promotion alone takes a new file of WAL.
-constexpr std::uint64_t kLeastFreeBytes = 32 << 20;
 
 struct Look {
   std::string trouble;
   int used = 0;  // percent
+  std::string ballast_error = {};
 };
 
 void look_for_room(const std::string& directory, Look& look) {
@@ -46,10 +47,23 @@ void write_a_block(const std::string& directory, Look& look) {
     look.trouble = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(errno));
 }
 
+// The room that it has left does not make a full disk a sound one.
+void look_at_ballast(const std::string& wal, std::int64_t size, Look& look) {
+  const auto free = system::free_space(wal);
+  if (!free) return;
+  const auto ballast = trim_ballast(wal, static_cast<std::uint64_t>(size), *free);
+  if (!ballast) look.ballast_error = ballast.error().message();
+  if (ballast == Ballast::kReleased) {
+    look.trouble = fmt::format("{} is full: its ballast was released, {} MB have to be free again", wal,
+                               (kLeastFreeBytes + 2 * static_cast<std::uint64_t>(size)) >> 20);
+  }
+}
+
 // pg_wal is left out of every copy, and is where commits wait.
-Look look_at(const std::string& data_directory) {
+Look look_at(const std::string& data_directory, std::int64_t ballast) {
   Look look;
   const std::string wal = data_directory + "/pg_wal";
+  look_at_ballast(wal, ballast, look);
   for (const std::string& directory : {data_directory, wal}) look_for_room(directory, look);
   write_a_block(wal, look);
   return look;
@@ -61,7 +75,7 @@ struct UnderWay {
 };
 
 asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way) {
-  auto work = [data = site->data_directory()] { return look_at(data); };
+  auto work = [data = site->data_directory(), size = site->settings->dynamic.ballast] { return look_at(data, size); };
   under_way->look = co_await on_file_thread(site->disk_thread, std::move(work));
   under_way->ended.notify_all();
 }
@@ -80,7 +94,18 @@ void tell(Site& site, const Look& look, bool stalls) {
 
 }  // namespace
 
+asio::awaitable<void> make_room_to_start(Site& site) {
+  auto work = [wal = site.data_directory() + "/pg_wal", size = site.settings->dynamic.ballast] {
+    Look look;
+    if (system::free_space(wal).value_or(kLeastFreeBytes) < kLeastFreeBytes) look_at_ballast(wal, size, look);
+    return look;
+  };
+  const Look look = co_await on_file_thread(site.files, std::move(work));
+  if (!look.ballast_error.empty()) site.warn(look.ballast_error);
+}
+
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {
+  std::string ballast_error;
   while (site->postmaster.is(process) && !site->closed) {
     const auto under_way = std::make_shared<UnderWay>();
     asio::co_spawn(site->executor, look(site, under_way), asio::detached);
@@ -96,6 +121,9 @@ asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) 
       co_await under_way->ended.wait_beyond(0, kNever);
     }
     tell(*site, *under_way->look, false);
+    const std::string before = std::exchange(ballast_error, under_way->look->ballast_error);
+    if (!ballast_error.empty() && ballast_error != before)
+      site->warn(fmt::format("no ballast (matriarch.health.ballast: 0 does without): {}", ballast_error));
     co_await sleep_for(std::max(site->settings->dynamic.timing.loop_wait, kBetweenLooks));
   }
 }

@@ -8,6 +8,7 @@
 
 #include "postgres/complaint.hpp"
 #include "postgres/configure.hpp"
+#include "postgres/disk.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/postmaster.hpp"
 #include "postgres/files/stand_ins.hpp"
@@ -119,6 +120,7 @@ asio::awaitable<model::Result<ProcessId, std::string>> launch(std::shared_ptr<Si
 asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const StartRequest& request) {
   co_await look_at_directory(*site);
   if (site->major_version() == 0) co_return failure(fmt::format("{} holds no database: PG_VERSION is missing or cannot be read", site->data_directory()));
+  co_await make_room_to_start(*site);
   const auto known = co_await learn_version(*site);
   if (!known) co_return failure(known.error());
 

@@ -59,6 +59,14 @@ Field mapping(At<std::map<std::string, std::string>> at) {
   return {read, [](Settings&) { return std::string(); }};
 }
 
+Field megabytes(At<std::int64_t> at) {
+  const auto read = [=](Reader& section, std::string_view key, Settings& settings) {
+    constexpr std::int64_t kMostMegabytes = 1 << 30;
+    at(settings) = section.number_from(key, at(settings) >> 20, 0, kMostMegabytes, "MB") << 20;
+  };
+  return {read, [=](Settings& settings) { return fmt::format("{}MB", at(settings) >> 20); }};
+}
+
 Field whole_seconds(At<Milliseconds> at, std::int64_t least) {
   constexpr std::int64_t kMostSeconds = 100'000'000;
   const auto shown = [=](Settings& settings) { return std::chrono::floor<std::chrono::seconds>(at(settings)).count(); };

@@ -35,6 +35,7 @@ Field path(At<std::string> at);
 Field secret(At<std::string> at);
 Field texts(At<std::vector<std::string>> at);
 Field mapping(At<std::map<std::string, std::string>> at);
+Field megabytes(At<std::int64_t> at);  // the field is in bytes; other units may be named
 Field whole_seconds(At<model::Milliseconds> at, std::int64_t least = 0);
 Field duration(At<model::Milliseconds> at, model::Milliseconds least, model::Milliseconds most);
 

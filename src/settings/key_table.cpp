@@ -474,6 +474,7 @@ void add_own(Keys& keys) {
     {"matriarch.failover.window", "time", D, "the window", duration(AT(dynamic.failover_window), 1s, 24h)},
     {"matriarch.health.unresponsive_after", "time", D, "how long the postmaster of a primary may take no new connection before it is killed and treated as crashed; two attempts must have failed. A login that waits for a lock does not count. 0: never", {}, {.default_text = "ttl, but at least loop_wait + 4 s"}},
     {"matriarch.health.storage_stall_after", "time", D, "how long a primary's disk may write nothing before the primary is killed, if a standby with a working disk can take over; 0: never", duration(AT(dynamic.storage_stall_after), 0ms, 24h)},
+    {"matriarch.health.ballast", "size", D, "room that is reserved in pg_wal and released when its disk is full, so that PostgreSQL can still start; without a unit MB; 0: none", megabytes(AT(dynamic.ballast))},
   });
 }
 

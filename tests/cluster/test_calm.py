@@ -1,4 +1,5 @@
 """What must not keep the clients waiting: a disk that hangs, a guardian that dies, an archiver that takes its time."""
+import shutil
 import signal
 import time
 
@@ -38,6 +39,31 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
             leader.start()
             watch.judge(nothing_may_be_lost=True)
         assert watch.client.gap_after(at) < 5
+
+
+@pytest.mark.parametrize("kind", [Herd, EtcdHerd], ids=["by the store", "by the next guardian's agent"])
+def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, kind):
+    with kind(build, scope="calm", dynamic={"synchronous_mode": True, "ttl": 20, "loop_wait": 2, "retry_timeout": 3}) as herd:
+        herd.start(90)
+        leader = herd.leader()
+        prepare(leader)
+        with Watch(herd) as watch:
+            at = time.monotonic()
+            if kind is EtcdHerd:
+                leader.kill_everything()
+                leader.start()
+            else:
+                both = [leader.guardian(), *leader.agent()]
+                system.send(both, signal.SIGSTOP)
+                system.send(both, signal.SIGKILL)
+            herd.wait_leader(30, other_than=leader, without=leader)
+            watch.client.wait_for_acks(100, 30)
+            if kind is Herd:
+                leader.process.wait(10)
+                leader.start()
+            watch.judge(nothing_may_be_lost=True)
+        print(f"{watch.client.gap_after(at):.1f} s without a commit")
+        assert watch.client.gap_after(at) < 7
 
 
 def test_a_switchover_does_not_wait_for_the_archiver(build):
@@ -107,6 +133,50 @@ def test_a_primary_whose_disk_hangs_is_replaced(build):
         assert watch.client.gap_after(at) < 20
         for node in herd.nodes:
             node.kill_everything()
+
+
+@pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
+def test_a_full_disk_gives_up_its_ballast(build):
+    """Under a server that runs, and for one that has to start. It counts as full until somebody makes room."""
+    with Herd(build, size=1, scope="calm") as herd, disk(herd.work, size_mb=400) as (place, _):
+        node = herd.nodes[0]
+        node.data = system.owned_directory(place / "n1") / "data"
+        node.extra = {"matriarch": {"run_dir": str(node.directory / "run")}}
+        ballast, filler = node.data / "pg_wal/pgsql_tmp.matriarch-ballast", place / "filler"
+        herd.start(90)
+        for runs in (True, False):
+            system.wait_until(lambda: ballast.exists() and ballast.stat().st_blocks * 512 >= 64 << 20, 20, "room is reserved")
+            system.wait_until(lambda: "ballast" not in herd.ctl("status").stdout, 20, "status has no complaint")
+            if not runs:
+                node.kill_everything()
+            assert system.run(["fallocate", "-l", str(shutil.disk_usage(place).free + (1 << 20)), str(filler)]).returncode == 0
+            if not runs:
+                node.start()
+            system.wait_until(lambda: "its ballast was released" in herd.ctl("status").stdout, 30, lambda: f"status says so{herd.diagnosis}")
+            herd.wait_healthy(30)
+            assert node.query("CREATE TEMP TABLE t AS SELECT generate_series(1, 100000); SELECT pg_switch_wal()")
+            filler.unlink()
+        herd.configure(**{"matriarch.health.ballast": 0})
+        system.wait_until(lambda: not ballast.exists(), 20, "the ballast is gone")
+        node.kill_everything()
+
+
+def test_in_strict_mode_a_crashed_primary_shows_only_what_a_standby_has(build):
+    """It stays the primary, as nobody may take over."""
+    with Herd(build, scope="calm", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True, "ttl": 20}) as herd:
+        herd.start(90)
+        leader, standbys = herd.leader(), herd.replicas()
+        leader.query("CREATE TABLE t(i int); SELECT 1")
+        deaf = [pid for node in standbys for pid in (node.postmaster(), *node.agent(), *node.find("walreceiver"))]
+        system.send([*deaf, *leader.find("walsender")], signal.SIGSTOP)
+        leader.query("SET synchronous_commit = local; INSERT INTO t VALUES (1) RETURNING i")
+        system.send([leader.postmaster()], signal.SIGKILL)
+        system.wait_until(lambda: "[own-wal-only-here]" in leader.tail(), 12, lambda: f"it waits for a standby\n{leader.tail()}")
+        assert leader.can_only_be_read()
+        system.send(deaf, signal.SIGCONT)
+        system.wait_until(lambda: leader.get("/primary")[0] == 200, 10, lambda: f"it leads again{herd.diagnosis}")
+        assert herd.wait_healthy(60) is leader
+        system.wait_until(lambda: all(node.query("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
 
 
 def test_a_standby_that_missed_too_much_is_copied_anew(build):

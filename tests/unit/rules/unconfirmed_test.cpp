@@ -1,0 +1,46 @@
+#include "unit/rules/observations.hpp"
+
+namespace matriarch::rules::testing {
+namespace {
+
+Scene in_strict_mode(Scene scene) {
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.settings.dynamic.synchronous_mode_strict = true;
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n3")}, .revision = {60}};
+  return scene;
+}
+
+Scene a_former_primary_with_the_lock() {
+  auto scene = in_strict_mode(a_winner_before_promotion());
+  scene.seen.postgres.may_have_own_wal = true;
+  scene.seen.postgres.state_since = scene.seen.now;
+  return scene;
+}
+
+TEST(Unconfirmed, ACrashedPrimaryStartsAsAStandbyWhileSomebodyCanReceive) {
+  auto scene = in_strict_mode(a_crashed_leader());
+  scene.memory.recovering = true;  // nobody took over
+  EXPECT_THAT(decided(scene), FiredRule("start-read-only"));
+  scene.member("n2").state = scene.member("n3").state = "stopped";
+  EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
+}
+
+TEST(Unconfirmed, ItIsPromotedWhenAMemberHasItsWal) {
+  auto scene = a_former_primary_with_the_lock();
+  auto& node = scene.seen.postgres;
+  node.wal_senders = {{.application_name = MemberName("n3"), .flush = Lsn{node.lsn.value - 8}},
+                      {.application_name = MemberName("pg_receivewal"), .flush = node.lsn}};
+  EXPECT_THAT(decided(scene), FiredRule("own-wal-only-here"));
+  EXPECT_THAT(decided(scene), KeepsLease());
+  node.wal_senders.front().flush = node.lsn;
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
+TEST(Unconfirmed, ItDoesNotWaitForEver) {
+  auto scene = a_former_primary_with_the_lock();
+  scene.seen.postgres.state_since = scene.memory.acquire_asked_at = scene.seen.now - 15s;
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
+}  // namespace
+}  // namespace matriarch::rules::testing
