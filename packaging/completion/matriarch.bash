@@ -15,7 +15,7 @@ _matriarch() {
   COMPREPLY=()
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
-    demote-cluster promote-cluster remove wait show-config edit-config generate why why-no-leader what-if rules"
+    demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
   [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave tls upgrade-minor"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
@@ -58,7 +58,7 @@ _matriarch() {
     list) options="--extended --timestamp --format --json --watch -W" ;;
     topology) options="--json --watch -W" ;;
     history) options="--format --json" ;;
-    events) options="--since --follow --json" ;;
+    events) options="--since --audit --follow --json" ;;
     dsn) options="--role --member --all --json" ;;
     version) options="--json" ;;
     query) options="--role --member --command --file --username --password --dbname --format --delimiter --json --watch -W" ;;
@@ -79,7 +79,7 @@ _matriarch() {
     edit-config) options="--quiet --set --pg --apply --replace --force --dry-run --json" ;;
     why) options="-n --json --cluster" ;;
     why-no-leader) options="--json" ;;
-    what-if) options="--json" ;;
+    what-if|hash-password) options="--json" ;;
     rules) options="--markdown --json" ;;
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;

@@ -51,6 +51,8 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
   auto checkpointed = co_await world_.postgres.checkpoint();
   if (!checkpointed)
     world_.journal.log(ports::Level::kWarning, "checkpoint before the switchover failed: " + checkpointed.error().what);
+  const bool has_successor = request.demote == DemoteMode::kGraceful && !settings_->dynamic.standby_cluster;
+  if (world_.poolers != nullptr && has_successor && !watcher.is_cancelled()) co_await world_.poolers->hold_clients();
   if (watcher.is_cancelled()) co_return failed(request, "cancelled before the stop");
   watcher.enter(TaskPhase::kStopping);
   ports::StopRequest stop{.mode = ports::StopMode::kFast, .archives_last_wal = request.demote == DemoteMode::kCluster};

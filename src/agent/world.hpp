@@ -13,6 +13,7 @@
 #include "ports/inbox.hpp"
 #include "ports/journal.hpp"
 #include "ports/peers.hpp"
+#include "ports/poolers.hpp"
 #include "ports/postgres.hpp"
 #include "ports/store.hpp"
 #include "ports/watchdog.hpp"
@@ -32,6 +33,7 @@ struct World {
   ports::Board& board;
   ports::Inbox& inbox;
   Keeper& keeper;
+  ports::Poolers* poolers = nullptr;
 };
 
 // What settings/ provides: the effective settings for a dynamic document (nothing: keep the one in force), or one

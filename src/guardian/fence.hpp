@@ -91,6 +91,9 @@ Judgement judge(const FenceInput& input);
 // The agent asked for a guard over this lease, and it has not ended: from now on a primary is fenced with it, whoever started it.
 bool is_covered(const FenceInput& input);
 
+// Until when the virtual IP may be on this host; Instant{}: not at all. It outlasts SIGQUIT, so that clients hear of the end of their sessions.
+Instant address_held_until(const FenceInput& input);
+
 // Not less than the least, and not more than a quarter of what the lease had to run when it was written: a budget that is
 // larger than what renewals leave would fence a healthy primary.
 Duration effective_budget(Duration wanted, const Lease& lease);

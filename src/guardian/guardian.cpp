@@ -122,6 +122,7 @@ Guardian::Guardian(Job job, Parts parts, bool is_replacement)
   const bool locked = system::lock_memory().has_value();
   recall(is_replacement);
   make_cage();
+  start_virtual_ip();
   acknowledgement_.realtime = realtime ? 1 : 0;
   acknowledgement_.memory_locked = locked ? 1 : 0;
   journal_.say("%s, process %d, in %s (real-time priority: %s, locked memory: %s)",
@@ -143,6 +144,16 @@ void Guardian::make_cage() {
   if (!kill_switch || !entrance) return;
   cage_ = std::move(*entrance);
   instance_.set_kill_switch(std::move(kill_switch));
+}
+
+// A failure is no reason to leave PostgreSQL unguarded.
+void Guardian::start_virtual_ip() {
+  if (job_.vip_address.empty()) return;
+  auto started = system::InterfaceAddress::parse(job_.vip_address, job_.vip_interface).and_then([this](auto address) {
+    return VirtualIp::start(std::move(address), journal_);
+  });
+  if (!started) return journal_.say("no virtual IP: %s", started.error().message().c_str());
+  virtual_ip_ = std::move(*started);
 }
 
 // What the last guardian wrote down; a replacement finds its own children there.
@@ -213,10 +224,12 @@ int Guardian::run() {
     const State before = std::exchange(state_, taken.state);
     if (is_covered(input.fence)) instance_.set_foreign(false);
     obey(taken.orders);
+    if (virtual_ip_) virtual_ip_->hold_until(address_held_until(input.fence));
     report(before);
     publish(input.fence.now);
     answer_looks();
     if (taken.orders.supervision.exit) {
+      virtual_ip_.reset();
       journal_.say("ends with code %d", *taken.orders.supervision.exit);
       if (!instance_.view().postmaster_alive) page_.remove();  // nothing is left that it could speak of
       journal_.finish();

@@ -1,7 +1,7 @@
 // The guardian's process: gathers what step() needs to know, obeys it, and sleeps until the next event. It decides
 // nothing by itself.
 //
-// One thread (beside the journal's). Between two events it neither allocates nor touches a disk, and nothing it does
+// One thread (beside those of the journal and the virtual IP). Between two events it neither allocates nor touches a disk, and nothing it does
 // before it has obeyed the fence can block.
 #pragma once
 
@@ -17,6 +17,7 @@
 #include "guardian/policy.hpp"
 #include "guardian/program.hpp"
 #include "guardian/strays.hpp"
+#include "guardian/virtual_ip.hpp"
 #include "guardian/wake_latency.hpp"
 #include "system/timerfd.hpp"
 
@@ -52,6 +53,7 @@ class Guardian {
   void find_postgres_by_directory();
 
   void make_cage();
+  void start_virtual_ip();
 
   // One turn of the loop.
   FenceInput look_at_page();
@@ -94,6 +96,7 @@ class Guardian {
   Program agent_;
   Program store_;
   Strays strays_;
+  std::unique_ptr<VirtualIp> virtual_ip_;  // null: none
   WakeLatency latency_;
   State state_;
   Acknowledgement acknowledgement_;

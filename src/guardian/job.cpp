@@ -31,6 +31,10 @@ tl::expected<void, std::string> take(Job& job, const Record& record) {
     job.agent.emplace_back(record.value);
   } else if (record.key == "store") {
     job.store.emplace_back(record.value);
+  } else if (record.key == "vip_address") {
+    job.vip_address = record.value;
+  } else if (record.key == "vip_interface") {
+    job.vip_interface = record.value;
   } else if (record.key == "stop_limit_ms") {
     return number(0, 30 * kDay, job.stop_limit);
   } else if (record.key == "max_ttl_ms") {
@@ -61,6 +65,9 @@ std::string serialize(const Job& job) {
   writer.add("program", job.program);
   for (const std::string& argument : job.agent) writer.add("agent", argument);
   for (const std::string& argument : job.store) writer.add("store", argument);
+  // Only where there is one: a guardian that knows neither key can take over then.
+  if (!job.vip_address.empty()) writer.add("vip_address", job.vip_address);
+  if (!job.vip_interface.empty()) writer.add("vip_interface", job.vip_interface);
   writer.add("stop_limit_ms", job.stop_limit.count());
   writer.add("max_ttl_ms", job.max_ttl.count());
   writer.add("realtime_priority", std::int64_t{job.realtime_priority});

@@ -21,6 +21,7 @@ struct Job {
   std::chrono::milliseconds stop_limit{0};  // for an orderly stop by the agent, then the fence; 0: as long as it takes
   std::chrono::milliseconds max_ttl{std::chrono::hours(1)};  // no lease lasts longer, whatever the page says
   int realtime_priority = 50;      // SCHED_FIFO, best effort; 0: do not ask for it
+  std::string vip_address, vip_interface;  // "10.0.0.100/24", "eth0"; empty: none
   bool operator==(const Job&) const = default;
 };
 

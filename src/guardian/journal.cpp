@@ -12,10 +12,11 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "guardian/thread.hpp"
+
 namespace matriarch::guardian {
 namespace {
 
-constexpr std::size_t kStackSize = 64 * 1024;  // locked memory: not the default of 8 MB
 constexpr long kFinishWithin = 500'000'000;    // ns
 
 void write_all(const char* data, std::size_t size) {
@@ -39,22 +40,6 @@ void* copy_to_stderr(void* queue) {
   }
 }
 
-// With every signal blocked: they belong to the main thread.
-int start_thread(pthread_t& thread, int queue) {
-  pthread_attr_t attributes;
-  ::pthread_attr_init(&attributes);
-  ::pthread_attr_setstacksize(&attributes, std::max(kStackSize, static_cast<std::size_t>(PTHREAD_STACK_MIN)));
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);
-  const int code =
-      ::pthread_create(&thread, &attributes, copy_to_stderr, reinterpret_cast<void*>(static_cast<std::intptr_t>(queue)));
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  ::pthread_attr_destroy(&attributes);
-  return code;
-}
-
 }  // namespace
 
 system::SystemResult<void> Journal::start() {
@@ -63,9 +48,9 @@ system::SystemResult<void> Journal::start() {
   system::Fd read_end(ends[0]);
   system::Fd write_end(ends[1]);
   if (::fcntl(write_end.get(), F_SETFL, O_NONBLOCK) != 0) return system::failed("make the journal non-blocking");
-  if (const int code = start_thread(writer_, read_end.get()); code != 0) {
-    return system::failed_with(code, "start the journal's thread");
-  }
+  const auto writer = start_thread(copy_to_stderr, reinterpret_cast<void*>(static_cast<std::intptr_t>(read_end.get())));
+  if (!writer) return tl::unexpected(writer.error());
+  writer_ = *writer;
   read_end.release();  // the thread's now
   has_writer_ = true;
   queue_ = std::move(write_end);

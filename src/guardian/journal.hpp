@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 
+#include <atomic>
 #include <cstdint>
 #include <string_view>
 
@@ -23,7 +24,7 @@ class Journal {
 
   // Before this, and after finish(), lines are dropped.
   system::SystemResult<void> start();
-  // "guardian: ..." and a newline; at most 500 characters.
+  // "guardian: ..." and a newline; at most 500 characters. Any thread.
   [[gnu::format(printf, 2, 3)]] void say(const char* format, ...) noexcept;
   // Lets the thread write what it has, half a second at most. Call it before exec and exit.
   void finish() noexcept;
@@ -33,7 +34,7 @@ class Journal {
   system::Fd queue_;
   pthread_t writer_{};
   bool has_writer_ = false;
-  std::uint64_t dropped_ = 0;
+  std::atomic<std::uint64_t> dropped_ = 0;
 };
 
 }  // namespace matriarch::guardian

@@ -33,6 +33,7 @@
 #include "postgres/files/data_directory.hpp"
 #include "postgres/instance.hpp"
 #include "postgres/files/temporary_file.hpp"
+#include "postgres/pgbouncers.hpp"
 #include "rest/api.hpp"
 #include "runtime/board.hpp"
 #include "runtime/clock.hpp"
@@ -42,6 +43,8 @@
 #include "runtime/watchdog.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/cache_writer.hpp"
+#include "settings/locked_commands.hpp"
+#include "settings/what_changed.hpp"
 #include "setup/node_card.hpp"
 #include "store/kubernetes/signpost.hpp"
 #include "system/notify.hpp"
@@ -81,9 +84,9 @@ class Loop {
   std::thread thread_;
 };
 
-std::optional<std::string> refuse_config(const boost::json::object& before, const boost::json::object& after, settings::TimingLimits limits) {
+std::optional<std::string> refuse_config(const boost::json::object& before, const boost::json::object& after, settings::TimingLimits limits, bool lock_commands) {
   std::vector<std::string> reasons;
-  for (const auto& complaint : settings::refuse_change(before, after, limits)) reasons.push_back(settings::to_sentence(complaint));
+  for (const auto& complaint : settings::refuse_change(before, after, limits, lock_commands)) reasons.push_back(settings::to_sentence(complaint));
   if (reasons.empty()) return std::nullopt;
   return fmt::format("{}", fmt::join(reasons, "; "));
 }
@@ -156,7 +159,7 @@ class AgentProgram {
                       .store_disk = settings_->uses_embedded_store() ? [this] { return ask_for_store_disk(run_directory_); }
                                                                      : std::function<asio::awaitable<std::optional<rest::StoreDisk>>()>(),
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
-                        return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)));
+                        return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
                       .process = process_,
                       .admission = {.invite = [this] { return admission_.invite(); },
@@ -206,9 +209,11 @@ class AgentProgram {
     return [this](std::optional<boost::json::object> document, bool reread) -> model::Result<std::shared_ptr<const model::Settings>, std::string> {
       const bool is_dynamic = document.has_value();
       if (const auto view = store_->records().view()) configuration_.set_neighbours(model::neighbours_in(*view));
+      const auto before = configuration_.settings();
       auto made = configuration_.make(std::move(document), reread);
       if (!made) return tl::unexpected(made.error());
       if (is_dynamic) to_cache_ = *made;
+      if (is_dynamic) tell_of_change(before->dynamic.document, **made);
       if (reread) {
         for (const auto& warning : configuration_.warnings()) journal_.log(Level::kWarning, warning);
         if (auto applied = journal_.apply((*made)->log); !applied) journal_.log(Level::kError, "log: " + applied.error());
@@ -219,6 +224,17 @@ class AgentProgram {
       store_->apply(**made);
       return *made;
     };
+  }
+
+  // However it came into the store. The leader's event stands for all members.
+  void tell_of_change(const boost::json::object& before, const model::Settings& now) {
+    auto changes = settings::what_changed(before, now.dynamic.document);
+    if (!changes.empty() && board_.lease().holds(main_clock_.now())) {
+      journal_.log(Level::kInfo, "audit: the configuration changed: " + boost::json::serialize(changes));
+      journal_.event("config_changed", std::move(changes));
+    }
+    if (!now.lock_commands) return;
+    for (const auto& complaint : settings::refuse_commands(before, now.dynamic.document)) journal_.log(Level::kWarning, settings::to_sentence(complaint));
   }
 
   // For a start without the store. Written once it is known that the data beside it is this cluster's: another's is left as
@@ -247,7 +263,8 @@ class AgentProgram {
     agent::KeeperWorld keeper_world{.store = store_->leases(), .clock = keeper_clock_, .guardian = *guardian_, .watchdog = watchdog_, .board = board_};
     keeper_ = std::make_unique<agent::Keeper>(keeping_.executor(), keeper_world, settings_->name, settings_->dynamic.timing);
     agent::World world{.store = store_->records(), .postgres = *postgres_, .peers = *peers_, .clock = main_clock_, .guardian = *guardian_, .watchdog = watchdog_,
-                       .journal = journal_, .board = board_, .inbox = inbox_, .keeper = *keeper_};
+                       .journal = journal_, .board = board_, .inbox = inbox_, .keeper = *keeper_, .poolers = &pgbouncers_};
+    board_.on_publish([this] { pgbouncers_.follow_board(); });
     agent_ = std::make_unique<agent::Agent>(main_.get_executor(), world, agent::Judge::rules(), settings_, settings_maker());
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
       if (thrown) {
@@ -349,6 +366,7 @@ class AgentProgram {
                         .source = configuration_.source(), .run_directory = run_directory_}};
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;
   std::unique_ptr<postgres::Instance> postgres_;
+  postgres::PgBouncers pgbouncers_{main_.get_executor(), board_, journal_};
   std::unique_ptr<agent::Keeper> keeper_;
   std::unique_ptr<agent::Agent> agent_;
   std::unique_ptr<rest::Api> api_;

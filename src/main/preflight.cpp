@@ -1,6 +1,7 @@
 #include "main/preflight.hpp"
 
 #include <fmt/format.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <sys/socket.h>
 
@@ -10,6 +11,7 @@
 
 #include "guardian/marks.hpp"
 #include "guardian/run_directory.hpp"
+#include "guardian/virtual_ip.hpp"
 #include "system/fd.hpp"
 #include "system/unix_socket.hpp"
 
@@ -89,6 +91,18 @@ std::optional<std::string> ports_in_use(const model::Settings& settings, const s
                        port.key, port.number, port.host.empty() ? "*" : port.host, port.number);
   }
   return std::nullopt;
+}
+
+std::optional<std::string> vip_is_unusable(const model::VipSettings& vip) {
+  if (vip.address.empty()) return std::nullopt;
+  if (::if_nametoindex(vip.interface.c_str()) == 0) return fmt::format("matriarch.vip.interface: this host has no interface {}; `ip link` lists them", vip.interface);
+  if (!system::has_ambient_network_rights()) {
+    return "matriarch.vip needs two capabilities: run `systemctl edit` for this service, and add AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW below [Service]";
+  }
+  const auto is_taken = system::InterfaceAddress::parse(vip.address, vip.interface).and_then([](const auto& address) { return address.outlives(guardian::VirtualIp::kLife); });
+  if (!is_taken) return "matriarch.vip: " + is_taken.error().message();
+  if (!*is_taken) return std::nullopt;
+  return fmt::format("matriarch.vip.address: this host has {} already. Take a free address; or, if another program moved it so far, stop that and remove it with `ip address del`", vip.address);
 }
 
 }  // namespace matriarch::main

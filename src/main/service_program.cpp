@@ -46,6 +46,7 @@ int run_service(const std::string& file, bool forms_alone) {
   if (!directory) return complain(directory.error());
   if (auto running = already_running(settings, *directory)) return complain(*running);
   if (auto taken = ports_in_use(settings, *directory)) return complain(*taken);
+  if (auto unusable = vip_is_unusable(settings.vip)) return complain(*unusable);
   std::error_code failed;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", failed);
   const std::string guardian = guardian_program();
@@ -53,7 +54,8 @@ int run_service(const std::string& file, bool forms_alone) {
 
   const bool reads_file = !file.empty() && std::filesystem::exists(file, failed);
   const std::string path = reads_file ? std::filesystem::absolute(file, failed).string() : kEnvironment;
-  guardian::Job job{.run_directory = *directory, .data_directory = settings.postgresql.data_dir, .program = guardian};
+  guardian::Job job{.run_directory = *directory, .data_directory = settings.postgresql.data_dir, .program = guardian,
+                    .vip_address = settings.vip.address, .vip_interface = settings.vip.interface};
   job.agent = {self.string(), "agent", path, *directory};
   if (settings.uses_embedded_store()) job.store = {self.string(), "store", path, *directory};
   else if (forms_alone) return complain("--form-new-cluster is for the embedded store, but this configuration names another one");

@@ -57,10 +57,10 @@ bool credentials_match(const AccessRules& rules, std::string_view header) {
   return good && given;
 }
 
-Answer unauthorized(std::string body) {
-  Answer answer = text(401, std::move(body));
-  answer.headers.push_back({"WWW-Authenticate", "Basic realm=\"Patroni\""});
-  return answer;
+bool is_of_this_host(const net::PeerInfo& peer) {
+  boost::system::error_code error;
+  const auto from = boost::asio::ip::make_address(peer.address, error);
+  return peer.is_unix || (!error && (from.is_loopback() || Network::parse("127.0.0.0/8")->contains(from)));
 }
 
 // A page of another site, open in the browser of somebody who may reach this node. Behind a proxy only the browser's own word
@@ -111,10 +111,29 @@ std::optional<Answer> refuse_address(const AccessRules& rules, const net::PeerIn
   return is_allowed_address(rules, peer, false) ? std::nullopt : std::optional(text(403, "Access is denied"));
 }
 
-std::optional<Answer> refuse(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member) {
+Answer unauthorized(std::string body) {
+  Answer answer = text(401, std::move(body));
+  answer.headers.push_back({"WWW-Authenticate", "Basic realm=\"Patroni\""});
+  return answer;
+}
+
+bool is_unguarded(const model::RestSettings& settings) {
+  const auto& host = settings.listen.host;
+  const bool is_local = host == "localhost" || host == "::1" || host.starts_with("127.");
+  const bool verifies_clients = settings.tls.enabled() && settings.verify_client != model::VerifyClient::kNone;
+  return !is_local && settings.username.empty() && !verifies_clients && settings.allowlist.empty() && !settings.allowlist_include_members;
+}
+
+std::optional<Answer> refuse_origin(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member) {
   if (!is_allowed_address(rules, peer, from_member)) return text(403, "Access is denied");
   if (comes_from_another_site(headers)) return text(403, "a page of another site may change nothing here");
   if (rules.client_certificate_required && !peer.has_client_certificate && !peer.is_unix) return text(403, "client certificate required");
+  if (rules.only_this_host && !is_of_this_host(peer)) return text(403, "nothing guards this API, so it takes changes by loopback only: set restapi.authentication");
+  return std::nullopt;
+}
+
+std::optional<Answer> refuse(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member) {
+  if (auto refused = refuse_origin(rules, peer, headers, from_member)) return refused;
   if (rules.username.empty() && rules.password.empty()) return std::nullopt;
   const auto header = net::find_header(headers, "Authorization");
   if (!header) return unauthorized("no auth header received");

@@ -34,6 +34,7 @@ struct AccessRules {
   bool client_certificate_required = false;
   bool allowlist_configured = false;
   bool members_allowed = false;
+  bool only_this_host = false;     // nothing else guards the API, and matriarch.insecure_api is false
   std::vector<Network> allowlist;  // resolved
   std::vector<Network> members;    // of the members' API addresses, resolved
   std::vector<Network> failsafe;   // of the members of the last known failsafe topology, resolved
@@ -43,7 +44,13 @@ struct AccessRules {
 // there the static list counts, and who belongs to the failsafe topology is let in besides.
 std::optional<Answer> refuse(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers,
                              bool from_member);
+// By all of that but the login.
+std::optional<Answer> refuse_origin(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member);
 // By the allowlist alone.
 std::optional<Answer> refuse_address(const AccessRules& rules, const net::PeerInfo& peer);
+Answer unauthorized(std::string body);  // 401
+
+// It listens beyond loopback without a login, client certificates or an allowlist.
+bool is_unguarded(const model::RestSettings& settings);
 
 }  // namespace matriarch::rest

@@ -10,15 +10,18 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "net/basic_auth.hpp"
 #include "net/printable.hpp"
 #include "rest/actions.hpp"
 #include "rest/certificates.hpp"
+#include "rest/counted.hpp"
 #include "rest/dashboard.hpp"
 #include "rest/gate.hpp"
 #include "rest/listeners.hpp"
 #include "rest/operator_command.hpp"
 #include "rest/own_documents.hpp"
 #include "rest/reads.hpp"
+#include "rest/users.hpp"
 
 namespace matriarch::rest {
 
@@ -34,27 +37,21 @@ constexpr int kMaxFollowers = 32;
 constexpr Milliseconds kLongestCommand{600'000};  // a restart, say
 constexpr int kMaxGuests = 4;
 constexpr std::size_t kLongestGuest = 16 << 10;  // of a request that needs no login
+constexpr std::size_t kLongestOfUser = 64 << 10;  // it is read before the password is known to be right
 constexpr Milliseconds kHousekeeping{60'000};
 // Anybody can be refused, as often as they like: that must not fill the events, of which only so many are kept.
 constexpr Milliseconds kBetweenRefusals{60'000};
 
-bool is_open_to_everybody(const model::RestSettings& settings) {
-  const auto& host = settings.listen.host;
-  const bool is_local = host == "localhost" || host == "::1" || host.starts_with("127.");
-  return !is_local && settings.username.empty() && settings.verify_client == model::VerifyClient::kNone && settings.allowlist.empty() &&
-         !settings.allowlist_include_members;
+std::optional<net::BasicCredentials> login_of(const net::HttpRequest& request) {
+  return net::parse_basic_auth(net::find_header(request.headers, "Authorization").value_or(""));
 }
 
-class Counted {
- public:
-  explicit Counted(int& count) : count_(count) { ++count_; }
-  ~Counted() { --count_; }
-  Counted(const Counted&) = delete;
-  Counted& operator=(const Counted&) = delete;
-
- private:
-  int& count_;
-};
+bool is_no_longer_than(const net::HttpRequest& head, std::size_t most) {
+  const auto length = net::find_header(head.headers, "Content-Length");
+  std::size_t size = 0;
+  if (length) std::from_chars(length->data(), length->data() + length->size(), size);
+  return length && size <= most;
+}
 
 }  // namespace
 
@@ -109,7 +106,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
  private:
   // A Patroni file may say so, and then the node starts; but nobody should believe that it is protected.
   void warn_if_open() {
-    if (!is_open_to_everybody(settings_->restapi)) return;
+    if (!is_unguarded(settings_->restapi) || settings_->restapi.insecure.has_value()) return;
     world_.journal.log(Level::kWarning, fmt::format("restapi: whoever reaches {}:{} may change this cluster; set restapi.authentication, or verify_client with a cafile",
                                                     settings_->restapi.listen.host, settings_->restapi.listen.port));
   }
@@ -158,8 +155,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
       co_return co_await self->follow(target, std::move(request), writer);
     }
     const std::string line = fmt::format("{} {}", net::printable(request.method), net::printable(request.target));
+    boost::json::object event = self->event_of(line, request, peer);
     Answer answer = co_await self->answer(routed, target, std::move(request), peer);
-    self->account(routed, line, peer, answer, began);
+    self->account(routed, std::move(event), answer, began);
     if (routed.status_only) answer = status_only(answer.status);
     co_return to_response(std::move(answer), self->settings_->restapi, self->world_.clocks.wall_now());
   }
@@ -172,23 +170,46 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     }
   }
 
+  // The one of matriarch.users that the request claims to come from.
+  std::optional<model::ApiUser> user_of(const net::HttpRequest& head) const {
+    const auto login = login_of(head);
+    const auto& users = settings_->restapi.users;
+    return login && users.contains(login->username) ? std::optional(users.at(login->username)) : std::nullopt;
+  }
+
+  // All that can be told at once: not the password and the role of such a user.
+  std::optional<Answer> refuse_head(Route action, const net::HttpRequest& head, const net::PeerInfo& peer) const {
+    return (user_of(head) ? refuse_origin : refuse)(gate_.rules(), peer, head.headers, action == Route::kPostFailsafe);
+  }
+
+  asio::awaitable<std::optional<Answer>> refuse_caller(Route action, const net::HttpRequest& request, const net::PeerInfo& peer) {
+    auto refused = refuse_head(action, request, peer);
+    const auto user = user_of(request);
+    if (refused || !user) co_return refused;
+    const auto login = login_of(request);
+    refused = co_await passwords_.refuse(login->password, user->password_hash);
+    if (refused) co_return refused;
+    const Reading reading = readings_.now();
+    co_return refuse_role(user->role, action, request, reading.cluster());
+  }
+
   // Before a long body is read: who may not change anything need not send it.
   std::optional<net::HttpResponse> turn_away(const net::HttpRequest& head, const net::PeerInfo& peer) {
     const Routed routed = route(head.method, parse_target(head.target));
     if (routed.route == Route::kAdmit) return turn_away_guest(head, peer);
     if (!routed.is_unsafe) return std::nullopt;
-    auto refused = refuse(gate_.rules(), peer, head.headers, routed.route == Route::kPostFailsafe);
+    auto refused = refuse_head(routed.route, head, peer);
+    if (!refused && user_of(head) && !is_no_longer_than(head, kLongestOfUser)) {
+      return to_response(text(413, "a user of matriarch.users may send 64 kB, with a Content-Length"), settings_->restapi, world_.clocks.wall_now());
+    }
     if (!refused) return std::nullopt;
-    account(routed, fmt::format("{} {}", net::printable(head.method), net::printable(head.target)), peer, *refused, world_.clocks.now());
+    account(routed, event_of(fmt::format("{} {}", net::printable(head.method), net::printable(head.target)), head, peer), *refused, world_.clocks.now());
     return to_response(std::move(*refused), settings_->restapi, world_.clocks.wall_now());
   }
 
   std::optional<net::HttpResponse> turn_away_guest(const net::HttpRequest& head, const net::PeerInfo& peer) const {
     if (auto refused = refuse_address(gate_.rules(), peer)) return to_response(std::move(*refused), settings_->restapi, world_.clocks.wall_now());
-    const auto length = net::find_header(head.headers, "Content-Length");
-    std::size_t size = 0;
-    if (length) std::from_chars(length->data(), length->data() + length->size(), size);
-    if (length && size <= kLongestGuest) return std::nullopt;
+    if (is_no_longer_than(head, kLongestGuest)) return std::nullopt;
     return to_response(text(413, "this is no request to join"), settings_->restapi, world_.clocks.wall_now());
   }
 
@@ -236,17 +257,17 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     auto words = command_words(*body, settings_->scope, *cluster);
     if (!words) co_return words.error();
     const bool is_dry_run = std::find(words->begin(), words->end(), "--dry-run") != words->end();
-    boost::json::object event = event_of(fmt::format("matriarch {}", fmt::join(*words, " ")), peer);
+    boost::json::object event = event_of(fmt::format("matriarch {}", fmt::join(*words, " ")), request, peer);
     Answer answer = co_await answer_of(world_.run_command, std::move(*words), kLongestCommand);
     event["status"] = answer.status;
-    if (!is_dry_run) world_.journal.event("api_request", std::move(event));
+    if (!is_dry_run) audit(std::move(event));
     co_return answer;
   }
 
   asio::awaitable<Answer> act(Route action, net::HttpRequest request, net::PeerInfo peer) {
-    const bool from_member = action == Route::kPostFailsafe;
-    if (auto refused = refuse(gate_.rules(), peer, request.headers, from_member)) co_return *refused;
-    if (from_member) co_return co_await actions_.answer(action, std::move(request));
+    const auto refused = co_await refuse_caller(action, request, peer);
+    if (refused) co_return *refused;
+    if (action == Route::kPostFailsafe) co_return co_await actions_.answer(action, std::move(request));
     if (running_actions_ >= kMaxActions) co_return text(503, "too many operations are waiting for their result");
     const Counted counted(running_actions_);
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
@@ -268,26 +289,34 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     co_return std::nullopt;
   }
 
-  static boost::json::object event_of(const std::string& request, const net::PeerInfo& peer) {
-    boost::json::object details{{"request", request}, {"from", peer.is_unix ? std::string("local") : peer.address}};
+  // Events are kept in memory; the log outlasts the agent.
+  void audit(boost::json::object details) {
+    world_.journal.log(Level::kInfo, "audit: " + boost::json::serialize(details));
+    world_.journal.event("api_request", std::move(details));
+  }
+
+  // A name that nobody has may be a password in the wrong field.
+  boost::json::object event_of(const std::string& what, const net::HttpRequest& request, const net::PeerInfo& peer) const {
+    boost::json::object details{{"request", what}, {"from", peer.is_unix ? std::string("local") : peer.address}};
+    const auto login = login_of(request);
+    if (login && (user_of(request) || login->username == settings_->restapi.username)) details["user"] = login->username;
     if (!peer.certificate_subject.empty()) details["certificate"] = peer.certificate_subject;
     return details;
   }
 
   // Counts the answer; whoever asked for a change is remembered with what became of it.
-  void account(const Routed& routed, const std::string& line, const net::PeerInfo& peer, const Answer& answer, model::Instant began) {
+  void account(const Routed& routed, boost::json::object details, const Answer& answer, model::Instant began) {
     const auto took = world_.clocks.now() - began;
     ++counters_.answers[answer.status];
     counters_.seconds += std::chrono::duration<double>(took).count();
-    boost::json::object details = event_of(line, peer);
-    world_.journal.log(Level::kDebug, fmt::format("API: {} - \"{}\" {} {} ms", details["from"].as_string().c_str(), line, answer.status,
+    world_.journal.log(Level::kDebug, fmt::format("API: {} - \"{}\" {} {} ms", details["from"].as_string().c_str(), details["request"].as_string().c_str(), answer.status,
                                                   std::chrono::duration_cast<Milliseconds>(took).count()));
-    const bool is_refused = answer.status == 401 || answer.status == 403, tells_itself = routed.route == Route::kCommand && !is_refused;
+    const bool is_refused = answer.status == 401 || answer.status == 403 || answer.status == 429, tells_itself = routed.route == Route::kCommand && !is_refused;
     if (!routed.is_unsafe || routed.route == Route::kPostFailsafe || tells_itself) return;
     details["status"] = answer.status;
     if (answer.shape == Answer::Shape::kNormal && answer.content_type == "text/html") details["answer"] = answer.body;
     if (is_refused) return note_refusal(std::move(details));
-    world_.journal.event("api_request", std::move(details));
+    audit(std::move(details));
   }
 
   // One event stands for all refusals since the one before; it describes the last.
@@ -301,7 +330,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     const auto now = world_.clocks.now();
     if (refusals_.count == 0 || (refusals_.told && now - *refusals_.told < kBetweenRefusals)) return;
     if (refusals_.count > 1) refusals_.last["times"] = refusals_.count;
-    world_.journal.event("api_request", std::move(refusals_.last));
+    audit(std::move(refusals_.last));
     refusals_ = {.told = now};
   }
 
@@ -315,6 +344,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   Actions actions_;
   Looks looks_;
   Gate gate_;
+  Passwords passwords_;
   Listeners listeners_;
   ApiCounters counters_;
   struct Refusals {

@@ -19,6 +19,7 @@ void Gate::apply(const model::RestSettings& settings) {
   rules_.client_certificate_required = settings.tls.enabled() && settings.verify_client != model::VerifyClient::kNone;
   rules_.allowlist_configured = !settings.allowlist.empty();
   rules_.members_allowed = settings.allowlist_include_members;
+  rules_.only_this_host = settings.insecure == false && is_unguarded(settings);
   literals_.clear();
   names_.clear();
   for (const auto& entry : settings.allowlist) {

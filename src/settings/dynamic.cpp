@@ -6,6 +6,7 @@
 
 #include "model/json_merge.hpp"
 #include "model/timestamp.hpp"
+#include "settings/locked_commands.hpp"
 #include "settings/postgresql_section.hpp"
 #include "settings/reader.hpp"
 #include "settings/support.hpp"
@@ -291,7 +292,8 @@ tl::expected<Accepted, Complaints> accept_dynamic(const json::object& document, 
   return accepted;
 }
 
-Complaints refuse_change(const json::object& before, const json::object& after, TimingLimits limits) {
+Complaints refuse_change(const json::object& before, const json::object& after, TimingLimits limits, bool lock_commands) {
+  if (Complaints commands = lock_commands ? refuse_commands(before, after) : Complaints(); !commands.empty()) return commands;
   const auto wanted = accept_dynamic(after, limits);
   if (!wanted) return wanted.error();
   const auto present = accept_dynamic(before, limits);

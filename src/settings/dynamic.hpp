@@ -27,6 +27,6 @@ tl::expected<Accepted, Complaints> accept_dynamic(const boost::json::object& doc
 
 // What must keep a change from being stored (a 400 of `PATCH /config` and `PUT /config`): the document would be
 // rejected, or the change brings a value that does not parse or a setting that no PostgreSQL takes. Old mistakes that the change leaves alone are no obstacle.
-Complaints refuse_change(const boost::json::object& before, const boost::json::object& after, TimingLimits limits);
+Complaints refuse_change(const boost::json::object& before, const boost::json::object& after, TimingLimits limits, bool lock_commands = false);
 
 }  // namespace matriarch::settings

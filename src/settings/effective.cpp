@@ -4,6 +4,9 @@
 #include <array>
 #include <fmt/format.h>
 
+#include "model/json_text.hpp"
+#include "settings/locked_commands.hpp"
+#include "settings/own_section.hpp"
 #include "settings/parameters.hpp"
 #include "settings/postgresql_section.hpp"
 #include "settings/reader.hpp"
@@ -191,13 +194,26 @@ class Maker {
     if (settings.dynamic.maintenance.contains(settings.name)) settings.tags = in_maintenance(std::move(settings.tags));
     settings.bootstrap = read_bootstrap(local_, result_.complaints);
     read_postgresql_section();
+    read_own_section(local_, settings, result_.complaints);
+  }
+
+  // A standby cluster stays one, and fetches its WAL as the node's own recovery_conf says.
+  json::object dynamic_postgresql_without_commands() {
+    model::DynamicSettings& dynamic = result_.settings.dynamic;
+    if (auto& remote = dynamic.standby_cluster) {
+      const json::object& own = mapping_at(mapping_at(local_, "postgresql"), "recovery_conf");
+      remote->restore_command = model::text_at(own, "restore_command");
+      remote->archive_cleanup_command = model::text_at(own, "archive_cleanup_command");
+    }
+    return mapping_at(without_commands(dynamic.document, result_.complaints), "postgresql");
   }
 
   void read_postgresql_section() {
     check_local_postgresql(local_.if_contains("postgresql"), "postgresql", result_.complaints);
     const json::object& local = mapping_at(local_, "postgresql");
-    read_postgresql(merge_postgresql(local, dynamic_postgresql()), is_node(), result_.settings, result_.complaints);
-    result_.settings.postgresql.parameters = merge_parameters(local, dynamic_postgresql());
+    const json::object shared = result_.settings.lock_commands ? dynamic_postgresql_without_commands() : dynamic_postgresql();
+    read_postgresql(merge_postgresql(local, shared), is_node(), result_.settings, result_.complaints);
+    result_.settings.postgresql.parameters = merge_parameters(local, shared);
   }
 
   void read_store_section() {

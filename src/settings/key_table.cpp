@@ -405,6 +405,18 @@ void add_rest_of_node(Keys& keys) {
     {"tags.**", "any", R, "your own, for whoever reads the members"},
     {"matriarch.authority_keyfile", "path", R, "key of the authority in restapi.cafile; a node that has it lets others join", path(AT(authority_keyfile))},
     {"matriarch.kubernetes.**", "mapping", S, "tells Kubernetes who leads when the store is another; the keys are those of the section kubernetes"},
+    {"matriarch.users.**", "mapping", R, "users of the API by name, each with a role (viewer, operator, admin) and a password as matriarch hash-password prints it"},
+    {"matriarch.insecure_api", "boolean", R, "other hosts may change the cluster through an API that nothing guards", {}, {.default_text = "true, with a warning"}},
+    {"matriarch.lock_commands", "boolean", R, "commands, programs and libraries count only in this file, not in the dynamic configuration", flag(AT(lock_commands))},
+    {"matriarch.pgbouncer.hosts", "list of host:port", R, "PgBouncers that hold their clients during a switchover; port 6432 unless named"},
+    {"matriarch.pgbouncer.username", "string", R, "one of their admin_users", text(AT(pgbouncer.username))},
+    {"matriarch.pgbouncer.password", "string", R, "its password", secret(AT(pgbouncer.password))},
+    {"matriarch.pgbouncer.sslmode", "string", R, "as in libpq", text(AT(pgbouncer.sslmode))},
+    {"matriarch.pgbouncer.sslrootcert", "path", R, "as in libpq", path(AT(pgbouncer.sslrootcert))},
+    {"matriarch.pgbouncer.pause_timeout", "time", R, "how long a switchover waits for open transactions", duration(AT(pgbouncer.pause_timeout), 100ms, 1min)},
+    {"matriarch.pgbouncer.resume_timeout", "time", R, "how long clients are held after that, at most", duration(AT(pgbouncer.resume_timeout), 1s, 10min)},
+    {"matriarch.vip.address", "address/prefix", S, "a virtual IP that is on the host of the leader"},
+    {"matriarch.vip.interface", "string", S, "its network interface on this host"},
     {"matriarch.run_dir", "path", S, "sockets and state of the running node", path(AT(run_dir)), {.default_text = "/run/matriarch/SCOPE-NAME, else beside PGDATA"}},
   });
 }

@@ -107,6 +107,23 @@ def test_what_is_wrong_comes_first_and_the_page_outlives_its_node(herd, browser)
     herd.wait_healthy(90)
 
 
+def test_a_failover_while_it_lasts(build, browser):
+    """The promotion is held up by its script."""
+    with Herd(build, scope="orders", dynamic={"synchronous_mode": True}) as herd:
+        gate = herd.work / "go-on"
+        for node in herd.nodes:
+            node.extra["postgresql"] = {"pre_promote": f"sh -c 'until test -e {gate}; do sleep 0.1; done'"}
+        herd.start(90)
+        successor = herd.candidate()
+        browser.open(successor)
+        herd.leader().kill_everything()
+        browser.wait_for(lambda: successor.name in browser.text("#verdict"), "who takes over")
+        browser.picture("in-a-failover")
+        assert "is the primary" not in browser.text("#verdict")
+        gate.touch()
+        browser.wait_for(lambda: f"{successor.name} is the primary" in browser.text("#verdict"), "the new primary")
+
+
 def test_changes_need_the_login(build, browser):
     with Herd(build, size=1, scope="guarded") as herd:
         herd.nodes[0].extra["restapi"] = {"authentication": {"username": "operator", "password": "sesam: ü"}}

@@ -12,6 +12,7 @@ import pytest
 import yaml
 from herd import system
 from herd.cluster import Herd
+from herd.pgbench import Pgbench
 from herd.routers import Client, Haproxy, Pgbouncer, Pgpool, VipManager, writes_to_an_old_primary
 from herd.watch import Canary
 from herd.writer import Writer, lost_writes, prepare
@@ -114,19 +115,21 @@ class Clients:
 def test_clients_find_the_new_primary(herd, router, fault):
     leader = herd.wait_healthy(90)
     timeline = leader.status()["timeline"]
-    with Canary() as canary, ROUTERS[router](herd) as way, Direct(herd) as direct, Clients(way) as clients:
+    with Canary() as canary, ROUTERS[router](herd) as way, Direct(herd) as direct, Clients(way) as clients, Pgbench(way) as bench:
+        bench.wait_for_commits(20)
         clients.wait_for_acks(50)
         at, make_good = FAULTS[fault](herd, leader, way)
         try:
             for client in clients.all:
                 system.wait_until(lambda: first_after([client], timeline), 60, lambda: f"every client writes to a new primary; errors: {client.errors[-3:]}")
             clients.wait_for_acks(50)
+            bench.wait_for_commits(20)
         finally:
             make_good()
         herd.wait_healthy(90)
     served, found = first_after(direct.writers, timeline), max(first_after([client], timeline) for client in clients.all)
     silence, failed = max(client.gap_after(at) for client in clients.all), sum(client.failed for client in clients.all)
-    print(f"| {router} | {fault} | {silence:.1f} s | {max(0, found - served):.1f} s | {failed} |")
+    print(f"| {router} | {fault} | {silence:.1f} s | {max(0, found - served):.1f} s | {failed} | {bench.longest_gap_s():.1f} s | {len(bench.failed)} | {len(bench.refused)} |")
     assert writes_to_an_old_primary(clients.all, direct.writers) == []
     assert lost_writes(clients.all, herd.leader()) == []
     assert found - served < FOUND_WITHIN_S[router] + canary.worst_s

@@ -38,6 +38,7 @@ int run_why_no_leader(Context& context, Words words);
 int run_what_if(Context& context, Words words);
 int run_events(Context& context, Words words);
 int run_wait(Context& context, Words words);
+int run_hash_password(Context& context, Words words);
 int run_rules(Context& context, Words words);
 int run_store(Context& context, Words words);
 int run_create(Context& context, Words words);

@@ -71,7 +71,7 @@ settings::TimingLimits limits_in(Context& context, const model::Cluster& cluster
 std::string reasons_against(Context& context, const model::Cluster& cluster, const json::object& wanted) {
   std::vector<std::string> reasons;
   if (!context.strict()) return {};
-  for (const auto& complaint : settings::refuse_change(cluster.config ? cluster.config->document : json::object(), wanted, limits_in(context, cluster))) {
+  for (const auto& complaint : settings::refuse_change(cluster.config ? cluster.config->document : json::object(), wanted, limits_in(context, cluster), context.settings().lock_commands)) {
     reasons.push_back(settings::to_sentence(complaint));
   }
   return fmt::format("{}", fmt::join(reasons, "\n"));

@@ -40,6 +40,7 @@ constexpr std::array kCommands{
     Command{"show-config", kConfigure, "Show the dynamic configuration", run_show_config},
     Command{"edit-config", kConfigure, "Edit the dynamic configuration", run_edit_config},
     Command{"generate", kConfigure, "Print files for HAProxy, PgBouncer, Pgpool-II, vip-manager, Prometheus, Grafana", run_generate, false},
+    Command{"hash-password", kConfigure, "Print the hash of a password, for a user of the API", run_hash_password, false},
     Command{"why", kExplain, "Show what each member decided last, and why", run_why},
     Command{"why-no-leader", kExplain, "Show for each candidate why it does not lead", run_why_no_leader},
     Command{"what-if", kExplain, "Who would lead if these members were gone", run_what_if},

@@ -8,7 +8,8 @@ export function showHead(report) {
   byId("scope").textContent = report.cluster;
   const verdict = byId("verdict");
   verdict.className = `verdict ${report.verdict}`;
-  const text = report.leader ? `${kVerdicts[report.verdict] ?? report.verdict}, ${report.leader} is the primary` : "Nobody leads";
+  const state = report.verdict === "down" ? "leads but does not serve" : "is the primary";
+  const text = report.leader ? `${kVerdicts[report.verdict] ?? report.verdict}, ${report.leader} ${state}` : "Nobody leads";
   if (verdict.textContent !== text) verdict.textContent = text;
   byId("seen").replaceChildren("as of ", moment(report.generated_at));
   byId("guarantee").textContent = report.store.ok ? report.guarantee : "";
@@ -101,7 +102,7 @@ function eventRow(event) {
   return el("li", {}, moment(event.at), el("strong", {}, event.member), el("span", {}, plain(event.kind)), el("span", {class: "quiet"}, text), phases(event.details));
 }
 
-const changesConfiguration = (event) => event.kind === "api_request" && /^(PATCH|PUT) \/config/.test(event.details.request ?? "");
+const changesConfiguration = (event) => event.kind === "config_changed" || (event.kind === "api_request" && /^(PATCH|PUT) \/config/.test(event.details.request ?? ""));
 
 export function showEvents(report) {
   const newest = [...report.events].reverse();

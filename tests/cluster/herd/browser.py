@@ -1,5 +1,6 @@
 """Chromium, as Debian has it, steered from a test. It talks to the nodes of the test alone."""
 import json
+import os
 import time
 
 from selenium import webdriver
@@ -9,7 +10,7 @@ from selenium.webdriver.common.keys import Keys
 
 from . import system
 
-QUIET = ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
+QUIET = ("--headless=new", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--disable-default-apps", "--disable-features=OptimizationHints,MediaRouter",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
 
@@ -22,6 +23,8 @@ class Browser:
         options.binary_location = "/usr/bin/chromium"
         for switch in (*QUIET, f"--window-size={width},{height}"):
             options.add_argument(switch)
+        if os.geteuid() == 0:
+            options.add_argument("--no-sandbox")  # Chromium does not start as root with it
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
         self.pictures, self.driver = pictures, webdriver.Chrome(options=options, service=Service("/usr/bin/chromedriver"))
 

@@ -122,14 +122,18 @@ class Haproxy(Router):
 class Pgbouncer(Router):
     program = "pgbouncer"
 
+    def __init__(self, herd, settings=""):
+        super().__init__(herd)
+        self.settings = settings
+
     def start(self):
         own = self.directory / "pgbouncer.ini"
         (self.directory / "users").write_text(f'"postgres" "{PASSWORDS["superuser"]}"\n')
         own.write_text(f"[pgbouncer]\n%include {self.file}\nlogfile = {self.directory}/pgbouncer.log\npidfile = {self.directory}/pid\n"
-                       f"unix_socket_dir = {self.directory}\nauth_file = {self.directory}/users\n")
+                       f"unix_socket_dir = {self.directory}\nauth_file = {self.directory}/users\n{self.settings}")
         self.generate("--port", self.port)
-        main = self.run([*system.unprivileged(), "pgbouncer", str(own)])
-        self.follow("--port", self.port, "--reload", f"kill -HUP {main.pid}")
+        self.main = self.run([*system.unprivileged(), "pgbouncer", str(own)])
+        self.follow("--port", self.port, "--reload", f"kill -HUP {self.main.pid}")
         self.wait_open()
 
 

@@ -1,0 +1,34 @@
+// hash-password: a password as `matriarch.users` holds it.
+#include <unistd.h>
+
+#include "ctl/arguments.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/failure.hpp"
+#include "net/scrypt.hpp"
+
+namespace matriarch::ctl {
+
+int run_hash_password(Context& context, Words words) {
+  bool as_json = false;
+  Arguments arguments(context.command("hash-password"), "",
+                      "Asks for a password, or reads a line from stdin, and prints its hash for matriarch.users");
+  arguments.flag("--json", as_json, "As JSON").parse(std::move(words));
+  const Streams& streams = context.streams();
+  const bool is_typed = streams.owns_process && ::isatty(STDIN_FILENO) != 0;
+  std::ostream nowhere(nullptr);
+  const Prompt prompt(
+      {.in = streams.in, .out = is_typed ? streams.err : nowhere, .err = streams.err, .owns_process = is_typed});
+  const std::string password = prompt.secret("Password");
+  if (password.empty()) throw Failure{"the password is empty"};
+  if (is_typed && prompt.secret("Once more") != password) throw Failure{"the two passwords differ"};
+  const auto hash = net::hash_password(password);
+  if (!hash) throw Failure{"OpenSSL offers no scrypt here; is it in FIPS mode?"};
+  if (as_json) {
+    context.print_json(boost::json::object{{"password", *hash}});
+  } else {
+    context.out() << *hash << "\n";
+  }
+  return 0;
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,91 @@
+#include "guardian/virtual_ip.hpp"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+
+#include <algorithm>
+
+#include "guardian/thread.hpp"
+#include "system/clock.hpp"
+#include "system/realtime.hpp"
+
+namespace matriarch::guardian {
+namespace {
+
+constexpr Duration kBetweenRenewals = std::chrono::seconds(1);
+constexpr int kAddressPriority = 20;  // below all that keeps the lease
+// Packets get lost, and a host whose guardian died answers for the address until its life is over.
+constexpr std::uint64_t kFirstAnnouncements = 6;
+// For neighbours that were cut off when it moved.
+constexpr std::uint64_t kRenewalsPerAnnouncement = 10;
+
+}  // namespace
+
+VirtualIp::VirtualIp(system::InterfaceAddress address, Journal& journal)
+    : address_(std::move(address)), journal_(journal), bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+
+system::SystemResult<std::unique_ptr<VirtualIp>> VirtualIp::start(system::InterfaceAddress address, Journal& journal) {
+  std::unique_ptr<VirtualIp> ip(new VirtualIp(std::move(address), journal));
+  if (!ip->bell_) return system::failed("make an eventfd");
+  system::keep_network_rights_from_children();
+  const auto run = [](void* self) -> void* {
+    static_cast<VirtualIp*>(self)->run();
+    return nullptr;
+  };
+  const auto thread = start_thread(run, ip.get());
+  if (!thread) return tl::unexpected(thread.error());
+  ip->thread_ = *thread;
+  return ip;
+}
+
+VirtualIp::~VirtualIp() {
+  if (!thread_) return;
+  stopping_ = true;
+  ::eventfd_write(bell_.get(), 1);
+  ::pthread_join(*thread_, nullptr);
+}
+
+void VirtualIp::hold_until(Instant end) noexcept {
+  if (end_.exchange(end) != end) ::eventfd_write(bell_.get(), 1);
+}
+
+void VirtualIp::run() {
+  (void)system::request_realtime(kAddressPriority);
+  for (Instant renew_at{}; !stopping_;) {
+    const Instant end = end_, now(system::boot_time());
+    if (now >= end) {
+      report(give_up());
+      renew_at = {};
+    } else if (now >= renew_at) {
+      report(renew());
+      renew_at = now + kBetweenRenewals;
+    }
+    const Duration left = std::max(std::min(end, renew_at) - Instant(system::boot_time()), Duration::zero());
+    pollfd rung{.fd = bell_.get(), .events = POLLIN, .revents = 0};
+    ::poll(&rung, 1, now >= end ? -1 : static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
+    eventfd_t times = 0;
+    ::eventfd_read(bell_.get(), &times);
+  }
+  report(give_up());
+}
+
+system::SystemResult<void> VirtualIp::renew() {
+  if (auto set = address_.set(kLife); !set) return set;
+  if (++renewals_ == 1) journal_.say("virtual IP %s: set", address_.text().c_str());
+  if (renewals_ > kFirstAnnouncements && renewals_ % kRenewalsPerAnnouncement != 0) return {};
+  return address_.announce();
+}
+
+system::SystemResult<void> VirtualIp::give_up() {
+  if (std::exchange(renewals_, 0) == 0) return {};
+  auto removed = address_.remove();
+  if (removed) journal_.say("virtual IP %s: removed", address_.text().c_str());
+  return removed;
+}
+
+void VirtualIp::report(const system::SystemResult<void>& outcome) {
+  const std::string before = std::exchange(complaint_, outcome ? std::string() : outcome.error().message());
+  if (!outcome && complaint_ != before) journal_.say("virtual IP %s: %s", address_.text().c_str(), complaint_.c_str());
+}
+
+}  // namespace matriarch::guardian

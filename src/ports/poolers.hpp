@@ -1,0 +1,16 @@
+// The connection poolers between the clients and the primary.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+
+namespace matriarch::ports {
+
+class Poolers {
+ public:
+  virtual ~Poolers() = default;
+  // Before the primary is handed over. Returns when their clients' transactions have ended, or the time for that is
+  // over. New ones wait until a primary serves again, whichever it is: the caller has nothing to undo.
+  virtual boost::asio::awaitable<void> hold_clients() = 0;
+};
+
+}  // namespace matriarch::ports

@@ -1,0 +1,155 @@
+#include "postgres/pgbouncers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/connection/connection.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// PgBouncer tells nobody that it has read its file again.
+constexpr model::Milliseconds kBetweenLooksAtRoutes{20};
+constexpr model::Milliseconds kConsolePatience{2'000};
+
+bool serves_clients(const model::Observation& seen) {
+  const bool steps_down = seen.task && seen.task->request.kind == model::TaskKind::kDemote;
+  return seen.is_leader() && seen.postgres.is_running && seen.postgres.is_primary && !steps_down;
+}
+
+bool another_serves_clients(const model::Observation& seen) {
+  const model::Member* leader = seen.store.cluster ? seen.store.cluster->leader_member() : nullptr;
+  return leader != nullptr && leader->name != seen.settings->name && leader->role == "primary" && leader->is_running();
+}
+
+// SHOW DATABASES begins with name, host and port.
+std::set<std::string> databases_at(const Rows& databases, const model::HostPort& server) {
+  std::set<std::string> names;
+  for (const Row& row : databases) {
+    if (row.size() >= 3 && row[1] == server.host && row[2] == std::to_string(server.port))
+      names.insert(row[0].value_or(""));
+  }
+  return names;
+}
+
+}  // namespace
+
+struct PgBouncers::Console {
+  std::shared_ptr<const model::Settings> settings;
+  model::HostPort address;
+  std::unique_ptr<Connection> connection = nullptr;
+
+  std::string name() const { return fmt::format("PgBouncer at {}:{}", address.host, address.port); }
+
+  Conninfo conninfo() const {
+    const auto& login = settings->pgbouncer;
+    return {{"host", address.host},
+            {"port", std::to_string(address.port)},
+            {"dbname", "pgbouncer"},
+            {"user", login.username},
+            {"password", login.password},
+            {"sslmode", login.sslmode},
+            {"sslrootcert", login.sslrootcert}};
+  }
+
+  asio::awaitable<QueryResult<Rows>> ask(const char* command, Deadline deadline) {
+    if (!connection) {
+      Conninfo to = conninfo();
+      auto opened = co_await Connection::open(std::move(to), deadline);
+      if (!opened) co_return tl::unexpected(opened.error());
+      connection = std::move(*opened);
+    }
+    std::string text = command;
+    auto rows = co_await connection->query(std::move(text), deadline);
+    if (!connection->usable()) connection.reset();
+    co_return rows;
+  }
+};
+
+PgBouncers::PgBouncers(asio::any_io_executor executor, const ports::Board& board, ports::Journal& journal)
+    : executor_(std::move(executor)), board_(board), journal_(journal) {}
+
+asio::awaitable<void> PgBouncers::hold_clients() {
+  const auto snapshot = board_.latest();
+  if (!snapshot) co_return;
+  const auto settings = snapshot->seen.settings;
+  const auto& hosts = settings->pgbouncer.hosts;
+  const auto held = std::make_shared<Event>();
+  serves_ = false;
+  ++tenure_;
+  for (const auto& address : hosts) asio::co_spawn(executor_, hold({settings, address}, held), asio::detached);
+  const Deadline deadline = deadline_in(settings->pgbouncer.pause_timeout);
+  for (bool in_time = true; in_time && held->count() < hosts.size();)
+    in_time = co_await held->wait_beyond(held->count(), deadline);
+}
+
+// A PAUSE that is not answered in time holds new transactions all the same: only those that last fail.
+asio::awaitable<void> PgBouncers::hold(Console console, std::shared_ptr<Event> held) {
+  const auto began = std::chrono::steady_clock::now();
+  const Deadline deadline = began + console.settings->pgbouncer.pause_timeout;
+  const auto databases = co_await console.ask("SHOW DATABASES", deadline);
+  auto paused = databases;
+  if (databases) paused = co_await console.ask("PAUSE", deadline);
+  held->notify_all();
+  const auto complain = [&](const std::string& what) {
+    journal_.log(ports::Level::kWarning, fmt::format("{}: {}", console.name(), what));
+    journal_.event("pooler_trouble", {{"pooler", console.name()}, {"reason", what}});
+  };
+  if (!databases || (!paused && !paused.error().connection_lost))
+    co_return complain("the switchover goes on without a PAUSE: " + paused.error().what);
+  if (!paused) complain("transactions that outlast matriarch.pgbouncer.pause_timeout fail: " + paused.error().what);
+
+  auto routed_here = databases_at(*databases, console.settings->postgresql.connect_address);
+  const bool is_routed = co_await await_new_route(console, std::move(routed_here));
+  if (!is_routed) complain("it leads to no new primary within matriarch.pgbouncer.resume_timeout, and is resumed");
+  const auto resumed = co_await console.ask("RESUME", deadline_in(kConsolePatience));
+  if (!resumed) co_return complain("RESUME failed: " + resumed.error().what);
+  const auto took = std::chrono::duration_cast<model::Milliseconds>(std::chrono::steady_clock::now() - began);
+  journal_.event("clients_held", {{"pooler", console.name()}, {"held_ms", took.count()}});
+}
+
+// `databases` led to this node. There are none where PgBouncer knows an address that moves.
+asio::awaitable<bool> PgBouncers::await_new_route(Console& console, std::set<std::string> databases) {
+  const Deadline deadline = deadline_in(console.settings->pgbouncer.resume_timeout);
+  while (left_until(deadline).count() > 0) {
+    co_await sleep_for(kBetweenLooksAtRoutes);
+    if (serves_) co_return true;  // nobody took over
+    if (!another_serves_clients(board_.latest()->seen)) continue;
+    const auto rows = co_await console.ask("SHOW DATABASES", deadline);
+    if (!rows) continue;  // RESUME tells why
+    const auto here = databases_at(*rows, console.settings->postgresql.connect_address);
+    if (std::none_of(here.begin(), here.end(), [&](const auto& name) { return databases.contains(name); }))
+      co_return true;
+  }
+  co_return false;
+}
+
+void PgBouncers::follow_board() {
+  const auto snapshot = board_.latest();
+  if (!snapshot || serves_clients(snapshot->seen) == serves_) return;
+  serves_ = !serves_;
+  ++tenure_;
+  if (!serves_) return;
+  for (const auto& address : snapshot->seen.settings->pgbouncer.hosts)
+    asio::co_spawn(executor_, resume_what_was_left({snapshot->seen.settings, address}, tenure_), asio::detached);
+}
+
+// Until PgBouncer has answered. That also shows a wrong address or login before a switchover needs them.
+asio::awaitable<void> PgBouncers::resume_what_was_left(Console console, std::uint64_t tenure) {
+  for (std::string complaint;;) {
+    co_await sleep_for(console.settings->pgbouncer.resume_timeout);
+    console.settings = board_.latest()->seen.settings;
+    const auto& hosts = console.settings->pgbouncer.hosts;
+    if (tenure != tenure_ || std::find(hosts.begin(), hosts.end(), console.address) == hosts.end()) co_return;
+    const auto resumed = co_await console.ask("RESUME", deadline_in(kConsolePatience));
+    if (resumed) co_return journal_.log(ports::Level::kWarning, console.name() + " was left paused: resumed");
+    if (resumed.error().what.find("not paused") != std::string::npos) co_return;
+    if (std::exchange(complaint, resumed.error().what) != complaint)
+      journal_.log(ports::Level::kWarning, fmt::format("matriarch.pgbouncer: {}: {}", console.name(), complaint));
+  }
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,38 @@
+// PAUSE and RESUME of the PgBouncers in `matriarch.pgbouncer`, around a switchover.
+//
+// A PAUSE outlives the connection that sent it (PgBouncer's admin.c), and so the node. Two end it: the primary that has
+// handed over, as soon as PgBouncer leads to its successor; and every node that has served for `resume_timeout`, once.
+#pragma once
+
+#include <memory>
+
+#include "ports/board.hpp"
+#include "ports/journal.hpp"
+#include "ports/poolers.hpp"
+#include "postgres/process/waiting.hpp"
+
+namespace matriarch::postgres {
+
+// All on the agent's executor, which must not run any more once this is gone.
+class PgBouncers final : public ports::Poolers {
+ public:
+  PgBouncers(asio::any_io_executor executor, const ports::Board& board, ports::Journal& journal);
+
+  asio::awaitable<void> hold_clients() override;
+  // After each snapshot.
+  void follow_board();
+
+ private:
+  struct Console;
+  asio::awaitable<void> hold(Console console, std::shared_ptr<Event> held);
+  asio::awaitable<bool> await_new_route(Console& console, std::set<std::string> databases);
+  asio::awaitable<void> resume_what_was_left(Console console, std::uint64_t tenure);
+
+  asio::any_io_executor executor_;
+  const ports::Board& board_;
+  ports::Journal& journal_;
+  bool serves_ = false;
+  std::uint64_t tenure_ = 0;  // grows when this node begins or ceases to serve
+};
+
+}  // namespace matriarch::postgres

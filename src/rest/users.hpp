@@ -1,0 +1,34 @@
+// The users of `matriarch.users`: whether a password is theirs, and which role a request needs.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "model/cluster.hpp"
+#include "model/settings.hpp"
+#include "net/http.hpp"
+#include "rest/answer.hpp"
+#include "rest/routes.hpp"
+
+namespace matriarch::rest {
+
+// Hashes are computed beside the API's thread, one at a time, and once for a password that is right.
+class Passwords {
+ public:
+  // 401 for a wrong one, 429 while too many wait; nothing: it is right.
+  boost::asio::awaitable<std::optional<Answer>> refuse(std::string password, std::string hash);
+
+ private:
+  std::optional<boost::asio::thread_pool> thread_;  // most nodes never need it
+  std::map<std::string, std::string> right_;        // by hash
+  int waiting_ = 0;
+};
+
+// 403 when a request that changes something needs more than this role. `cluster` may be null.
+std::optional<Answer> refuse_role(model::ApiRole role, Route route, const net::HttpRequest& request,
+                                  const model::Cluster* cluster);
+
+}  // namespace matriarch::rest

@@ -1,0 +1,87 @@
+#include "settings/own_section.hpp"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "settings/address.hpp"
+#include "settings/key.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::settings {
+namespace {
+
+constexpr std::uint16_t kPgBouncerPort = 6432;
+
+model::ApiUser read_api_user(Reader user) {
+  using model::ApiRole;
+  if (!user.has("role")) user.missing("role");
+  const std::string role = user.word("role", "viewer", {"viewer", "operator", "admin"});
+  const std::string hash = user.password("password");
+  if (!hash.starts_with("$scrypt$") || std::count(hash.begin(), hash.end(), '$') != 4)
+    user.wrong("password", "is no hash", "expected what `matriarch hash-password` prints");
+  if (role == "admin") return {ApiRole::kAdmin, hash};
+  return {role == "operator" ? ApiRole::kOperator : ApiRole::kViewer, hash};
+}
+
+void read_api_users(Reader users, model::RestSettings& restapi) {
+  for (const auto& entry : users.object()) {
+    const std::string name = entry.key();
+    if (name.empty() || name.find(':') != std::string::npos)
+      users.wrong(name, "has a name that HTTP cannot carry", "expected one without a colon");
+    if (name == restapi.username) users.wrong(name, "is the user of restapi.authentication", "take another name");
+    restapi.users[name] = read_api_user(users.section(name));
+  }
+  if (restapi.users.empty() || !restapi.username.empty()) return;
+  users.complaints().push_back({.path = users.where(),
+                                .wrong = "needs restapi.authentication",
+                                .right = "set that too: it is the login of the nodes among themselves"});
+}
+
+void read_pgbouncer(Reader section, model::Settings& settings) {
+  fill(section, local_keys(), settings);
+  settings.pgbouncer.sslmode = section.word("sslmode", settings.pgbouncer.sslmode,
+                                            {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"});
+  if (!section.has("hosts")) section.missing("hosts");
+  for (const std::string& host : section.texts_or_commas("hosts")) {
+    const auto address = parse_host_port(host, kPgBouncerPort);
+    if (!address) return section.wrong("hosts", "has something that is no address", "expected HOST or HOST:PORT");
+    settings.pgbouncer.hosts.push_back(*address);
+  }
+}
+
+bool is_address_with_prefix(const std::string& text) {
+  const auto slash = text.find('/');
+  if (slash == std::string::npos) return false;
+  const bool is_v4 = text.find(':') == std::string::npos;
+  in6_addr bytes{};
+  int bits = 0;
+  const char* end = text.data() + text.size();
+  return ::inet_pton(is_v4 ? AF_INET : AF_INET6, text.substr(0, slash).c_str(), &bytes) == 1 &&
+         std::from_chars(text.data() + slash + 1, end, bits).ptr == end && bits > 0 && bits <= (is_v4 ? 32 : 128);
+}
+
+void read_vip(Reader section, model::Settings& settings) {
+  settings.vip = {.address = section.required_text("address"), .interface = section.required_text("interface")};
+  if (!section.has("address")) return;
+  if (!is_address_with_prefix(settings.vip.address))
+    return section.wrong("address", "is no IP address with the length of its prefix",
+                         "expected one like 10.0.0.100/24");
+  const auto listens = split_list(settings.postgresql.listen_addresses);
+  const char* all = settings.vip.address.find(':') == std::string::npos ? "0.0.0.0" : "::";
+  if (std::none_of(listens.begin(), listens.end(), [&](const auto& host) { return host == "*" || host == all; }))
+    section.warn("address", "is not among those that PostgreSQL listens on", "set postgresql.listen to '*:PORT'");
+}
+
+}  // namespace
+
+void read_own_section(const boost::json::object& local, model::Settings& settings, Complaints& complaints) {
+  Reader own(mapping_at(local, "matriarch"), "matriarch", complaints);
+  read_api_users(own.section("users"), settings.restapi);
+  if (own.has("insecure_api")) settings.restapi.insecure = own.flag("insecure_api");
+  if (own.has("pgbouncer")) read_pgbouncer(own.section("pgbouncer"), settings);
+  if (own.has("vip")) read_vip(own.section("vip"), settings);
+}
+
+}  // namespace matriarch::settings

@@ -1,0 +1,11 @@
+// The difference of two dynamic documents, for the record of changes.
+#pragma once
+
+#include <boost/json.hpp>
+
+namespace matriarch::settings {
+
+// {"postgresql.parameters.work_mem": "4MB -> 8MB", "pause": "(none) -> true"}, secrets masked; the first 50 keys.
+boost::json::object what_changed(const boost::json::object& before, const boost::json::object& after);
+
+}  // namespace matriarch::settings

@@ -1,0 +1,206 @@
+#include "system/interface_address.hpp"
+
+#include <arpa/inet.h>
+#include <linux/capability.h>
+#include <linux/rtnetlink.h>
+#include <net/ethernet.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <netinet/icmp6.h>
+#include <netpacket/packet.h>
+#include <pthread.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <vector>
+
+#include "system/fd.hpp"
+
+namespace matriarch::system {
+namespace {
+
+constexpr std::array<unsigned long, 2> kNetworkRights{CAP_NET_ADMIN, CAP_NET_RAW};
+
+template <typename T>
+std::string as_bytes(const T& value) {
+  return {reinterpret_cast<const char*>(&value), sizeof value};
+}
+
+// What is missing is zero.
+template <typename T>
+T from_bytes(std::string_view bytes) {
+  T value{};
+  bytes.copy(reinterpret_cast<char*>(&value), sizeof value);
+  return value;
+}
+
+std::string_view beyond(std::string_view bytes, std::size_t count) {
+  return bytes.substr(std::min(count, bytes.size()));
+}
+
+// REQUIRES: the size of `value` is a multiple of four.
+std::string attribute(std::uint16_t type, std::string_view value) {
+  return as_bytes(rtattr{static_cast<std::uint16_t>(sizeof(rtattr) + value.size()), type}).append(value);
+}
+
+std::string_view attribute_in(std::string_view attributes, std::uint16_t type) {
+  for (rtattr head{}; attributes.size() >= sizeof head; attributes = beyond(attributes, RTA_ALIGN(head.rta_len))) {
+    head = from_bytes<rtattr>(attributes);
+    if (head.rta_len < sizeof head) break;
+    if (head.rta_type == type) return attributes.substr(sizeof head, head.rta_len - sizeof head);
+  }
+  return {};
+}
+
+// One request of rtnetlink(7), and the bodies of its answers. The kernel answers within the call, so nothing is
+// awaited.
+SystemResult<std::vector<std::string>> ask_kernel(std::uint16_t type, int flags, const std::string& body) {
+  const Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
+  nlmsghdr head{.nlmsg_len = static_cast<std::uint32_t>(sizeof head + body.size()),
+                .nlmsg_type = type,
+                .nlmsg_flags = static_cast<std::uint16_t>(flags | NLM_F_REQUEST)};
+  const std::string request = as_bytes(head) + body;
+  if (!socket || ::send(socket.get(), request.data(), request.size(), 0) < 0) return failed("netlink");
+  std::vector<std::string> answers;
+  for (std::string buffer(32 << 10, '\0');;) {
+    const ssize_t size = ::recv(socket.get(), buffer.data(), buffer.size(), 0);
+    if (size < 0) return failed("netlink");
+    for (std::string_view rest(buffer.data(), static_cast<std::size_t>(size)); rest.size() >= sizeof head;
+         rest = beyond(rest, NLMSG_ALIGN(head.nlmsg_len))) {
+      head = from_bytes<nlmsghdr>(rest);
+      if (head.nlmsg_len < sizeof head) return failed_with(EBADMSG, "netlink");
+      const auto answer = rest.substr(sizeof head, head.nlmsg_len - sizeof head);
+      const bool is_last = head.nlmsg_type == NLMSG_ERROR || head.nlmsg_type == NLMSG_DONE;
+      if (is_last && from_bytes<int>(answer) < 0) return failed_with(-from_bytes<int>(answer), "netlink");
+      if (is_last) return answers;
+      answers.emplace_back(answer);
+    }
+  }
+}
+
+template <typename Address>
+SystemResult<void> send_packet(const Fd& socket, const std::string& packet, const Address& to) {
+  const auto* address = reinterpret_cast<const sockaddr*>(&to);
+  if (::sendto(socket.get(), packet.data(), packet.size(), MSG_DONTWAIT, address, sizeof to) >= 0) return {};
+  return failed("tell the neighbours");
+}
+
+}  // namespace
+
+SystemResult<InterfaceAddress> InterfaceAddress::parse(std::string_view address, std::string interface) {
+  InterfaceAddress parsed;
+  const std::string host(address.substr(0, address.find('/')));
+  const std::string_view length = beyond(address, host.size() + 1);
+  parsed.family_ = host.find(':') == std::string::npos ? AF_INET : AF_INET6;
+  const auto [end, error] = std::from_chars(length.begin(), length.end(), parsed.prefix_);
+  const bool has_length = error == std::errc{} && end == length.end() && parsed.prefix_ <= 8 * parsed.bytes().size();
+  if (!has_length || ::inet_pton(parsed.family_, host.c_str(), parsed.bytes_.data()) != 1)
+    return failed_with(EINVAL, "read the address " + std::string(address));
+  parsed.text_ = std::string(address) + " on " + interface;
+  parsed.interface_ = std::move(interface);
+  return parsed;
+}
+
+std::string_view InterfaceAddress::bytes() const {
+  return {bytes_.data(), family_ == AF_INET ? sizeof(in_addr) : sizeof(in6_addr)};
+}
+
+SystemResult<unsigned> InterfaceAddress::index() const {
+  const unsigned found = ::if_nametoindex(interface_.c_str());
+  if (found == 0) return failed("find the interface", interface_);
+  return found;
+}
+
+SystemResult<void> InterfaceAddress::change(std::uint16_t type, std::uint16_t flags,
+                                            const std::string& attributes) const {
+  const auto interface = index();
+  if (!interface) return tl::unexpected(interface.error());
+  const ifaddrmsg which{.ifa_family = family_, .ifa_prefixlen = prefix_, .ifa_index = *interface};
+  const auto done = ask_kernel(type, flags | NLM_F_ACK, as_bytes(which) + attribute(IFA_LOCAL, bytes()) + attributes);
+  if (!done) return tl::unexpected(done.error());
+  return {};
+}
+
+// IPv6: usable at once, never the source of this host's own connections, and without a say in how long the route to
+// its network lasts.
+SystemResult<void> InterfaceAddress::set(std::chrono::seconds life) const {
+  const auto seconds = static_cast<std::uint32_t>(life.count());
+  const ifa_cacheinfo times{.ifa_prefered = family_ == AF_INET ? seconds : 0, .ifa_valid = seconds};
+  const std::uint32_t flags = family_ == AF_INET ? 0 : IFA_F_NODAD | IFA_F_NOPREFIXROUTE;
+  return change(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE,
+                attribute(IFA_CACHEINFO, as_bytes(times)) + attribute(IFA_FLAGS, as_bytes(flags)));
+}
+
+SystemResult<void> InterfaceAddress::remove() const {
+  auto removed = change(RTM_DELADDR, 0, {});
+  if (!removed && (removed.error().code == EADDRNOTAVAIL || removed.error().code == ENODEV)) return {};
+  return removed;
+}
+
+SystemResult<bool> InterfaceAddress::outlives(std::chrono::seconds life) const {
+  const auto all = ask_kernel(RTM_GETADDR, NLM_F_DUMP, as_bytes(ifaddrmsg{.ifa_family = family_}));
+  if (!all) return tl::unexpected(all.error());
+  return std::any_of(all->begin(), all->end(), [&](const std::string& one) {
+    const auto attributes = beyond(one, sizeof(ifaddrmsg));
+    return attribute_in(attributes, family_ == AF_INET ? IFA_LOCAL : IFA_ADDRESS) == bytes() &&
+           from_bytes<ifa_cacheinfo>(attribute_in(attributes, IFA_CACHEINFO)).ifa_valid > life.count();
+  });
+}
+
+SystemResult<void> InterfaceAddress::announce() const {
+  const auto interface = index();
+  if (!interface) return tl::unexpected(interface.error());
+  const Fd any(::socket(family_, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  ifreq link{};
+  interface_.copy(link.ifr_name, sizeof link.ifr_name - 1);
+  if (!any || ::ioctl(any.get(), SIOCGIFHWADDR, &link) != 0) return failed("read the MAC address of", interface_);
+  if (link.ifr_hwaddr.sa_family != ARPHRD_ETHER) return {};  // a tunnel has no neighbours
+  const auto mac = from_bytes<Mac>({link.ifr_hwaddr.sa_data, sizeof(Mac)});
+  return family_ == AF_INET ? send_arp(*interface, mac) : send_advertisement(*interface, mac);
+}
+
+SystemResult<void> InterfaceAddress::send_arp(unsigned index, const Mac& mac) const {
+  const arphdr head{htons(ARPHRD_ETHER), htons(ETHERTYPE_IP), sizeof mac, sizeof(in_addr), htons(ARPOP_REQUEST)};
+  const sockaddr_ll everybody{.sll_family = AF_PACKET,
+                              .sll_protocol = htons(ETHERTYPE_ARP),
+                              .sll_ifindex = static_cast<int>(index),
+                              .sll_halen = sizeof mac,
+                              .sll_addr = {0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}};
+  const Fd socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket) return failed("open a socket for ARP");
+  const std::string sender = as_bytes(mac).append(bytes()), target = as_bytes(Mac{}).append(bytes());
+  return send_packet(socket, as_bytes(head) + sender + target, everybody);
+}
+
+SystemResult<void> InterfaceAddress::send_advertisement(unsigned index, const Mac& mac) const {
+  nd_neighbor_advert advertisement{};
+  advertisement.nd_na_type = ND_NEIGHBOR_ADVERT;
+  advertisement.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
+  advertisement.nd_na_target = from_bytes<in6_addr>(bytes());
+  sockaddr_in6 all_nodes{.sin6_family = AF_INET6, .sin6_scope_id = index};
+  ::inet_pton(AF_INET6, "ff02::1", &all_nodes.sin6_addr);
+  const int hops = 255;  // anything else is discarded
+  const Fd socket(::socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6));
+  if (!socket || ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof hops) != 0)
+    return failed("open a socket for ICMPv6");
+  const nd_opt_hdr option{.nd_opt_type = ND_OPT_TARGET_LINKADDR, .nd_opt_len = 1};
+  return send_packet(socket, as_bytes(advertisement) + as_bytes(option) + as_bytes(mac), all_nodes);
+}
+
+bool has_ambient_network_rights() {
+  return std::all_of(kNetworkRights.begin(), kNetworkRights.end(), [](unsigned long right) {
+    return ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, right, 0L, 0L) == 1;
+  });
+}
+
+void keep_network_rights_from_children() {
+  ::pthread_atfork(nullptr, nullptr, [] {
+    for (const unsigned long right : kNetworkRights) ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, right, 0L, 0L);
+  });
+}
+
+}  // namespace matriarch::system

@@ -1,0 +1,90 @@
+"""With `matriarch.pgbouncer` a switchover is a delay, and no fault leaves PgBouncer paused."""
+import signal
+import threading
+
+import psycopg2
+import pytest
+from herd import system
+from herd.cluster import Herd
+from herd.node import PASSWORDS
+from herd.pgbench import Pgbench
+from herd.routers import Pgbouncer
+
+
+@pytest.fixture(scope="module")
+def way(build):
+    with Herd(build, scope="pooled", dynamic={"synchronous_mode": True, "ttl": 5}) as herd:
+        pooler = Pgbouncer(herd, settings="pool_mode = transaction\nadmin_users = postgres\n")
+        for node in herd.nodes:
+            node.extra = {"matriarch": {"pgbouncer": {"hosts": [f"127.0.0.1:{pooler.port}"], "username": "postgres", "password": PASSWORDS["superuser"]}}}
+        herd.start(90)
+        with pooler:
+            yield pooler
+
+
+def switch_over(herd):
+    before = herd.wait_healthy(60)
+    done = herd.ctl("switchover", "--force")
+    assert done.returncode == 0, done.stdout + done.stderr
+    herd.wait_leader(other_than=before)
+
+
+def open_transaction(way):
+    connection = psycopg2.connect(way.dsn())
+    connection.cursor().execute("SELECT 1")
+    return connection
+
+
+@pytest.mark.parametrize("times", [2, pytest.param(20, marks=pytest.mark.long)])
+def test_no_transaction_fails_in_a_switchover(way, times):
+    with Pgbench(way, sessions=4) as bench:
+        bench.wait_for_commits(100)
+        for _ in range(times):
+            switch_over(way.herd)
+            bench.wait_for_commits(100)
+    print(f"{times} switchovers, {bench.commits()} transactions, {len(bench.failed)} failed, at most {bench.longest_gap_s():.2f} s without one")
+    assert bench.failed + bench.refused == []
+    events = way.herd.ctl("events").stdout
+    assert "clients_held" in events and "pooler_trouble" not in events
+
+
+@pytest.mark.long
+def test_a_transaction_that_lasts_fails_alone(way):
+    with Pgbench(way) as bench:
+        bench.wait_for_commits(50)
+        lasting = open_transaction(way)
+        switch_over(way.herd)
+        bench.wait_for_commits(50)
+    with pytest.raises(psycopg2.Error):
+        lasting.commit()
+    assert bench.failed == []
+    assert "outlast matriarch.pgbouncer.pause_timeout" in way.herd.ctl("events").stdout
+
+
+@pytest.mark.long
+def test_a_pgbouncer_that_hangs_prevents_no_switchover(way):
+    way.main.send_signal(signal.SIGSTOP)
+    try:
+        switch_over(way.herd)
+    finally:
+        way.main.send_signal(signal.SIGCONT)
+    assert "goes on without a PAUSE" in way.herd.ctl("events").stdout
+
+
+@pytest.mark.long
+def test_the_pause_of_a_lost_node_is_ended_by_its_successor(way):
+    herd = way.herd
+    leader = herd.wait_healthy(60)
+    with Pgbench(way) as bench:
+        bench.wait_for_commits(50)
+        lasting, pauses = open_transaction(way), way.log.read_text().count("PAUSE command issued")
+        asking = threading.Thread(target=herd.ctl, args=("switchover", "--force"))
+        asking.start()
+        system.wait_until(lambda: way.log.read_text().count("PAUSE command issued") > pauses, 20, "PgBouncer is paused")
+        leader.kill_everything()
+        successor = herd.wait_leader(30, other_than=leader)
+        bench.wait_for_commits(50)
+        asking.join()
+        lasting.close()
+    assert "was left paused: resumed" in successor.log.read_text()
+    leader.start()
