@@ -8,6 +8,7 @@
 #include <boost/system/system_error.hpp>
 #include <fmt/format.h>
 
+#include "postgres/disk.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/handed_conninfo.hpp"
 #include "postgres/postmaster.hpp"
@@ -145,6 +146,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: leader has not run a checkpoint yet: {}", source.name, healthy.error()));
   const auto leader = co_await ask_leader(*site, source, {}, site->tool_deadline());
   if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
+  co_await make_room_to_start(*site);
   co_await archive_leftovers(*site, *leader);
   auto conninfo = source_conninfo(*site->settings, source, rewind_user(*site));
   (*conninfo)["target_session_attrs"] = "read-write";

@@ -13,19 +13,47 @@ namespace {
 constexpr model::Milliseconds kPatienceWithReceivers{15'000};
 constexpr model::Milliseconds kBetweenLooksAtSenders{50};
 
-bool a_member_has_it_all(const Situation& s) {
+bool could_receive(const Situation& s, const model::Member& member) {
+  return member.name != me(s) && member.is_running() && !member.tags.nostream();
+}
+
+bool has_it_all(const Situation& s, const model::MemberName& name) {
   const auto& node = s.seen.postgres;
   return std::any_of(node.wal_senders.begin(), node.wal_senders.end(), [&](const model::WalSender& sender) {
-    return cluster(s).find(sender.application_name) != nullptr && sender.flush >= node.lsn;
+    return sender.application_name == name && sender.flush >= node.lsn;
   });
+}
+
+// As a commit is confirmed. A voter that is down leaves the record as soon as there is a primary.
+bool awaits_receivers(const Situation& s) {
+  if (!sync_active(s) || min_sync(s) == 0) return false;
+  int receivers = 0, complete = 0, lacking_voters = 0;
+  for (const auto& [name, member] : cluster(s).members) {
+    if (!could_receive(s, member)) continue;
+    ++receivers;
+    if (has_it_all(s, name)) {
+      ++complete;
+    } else if (cluster(s).sync.is_voter(name)) {
+      ++lacking_voters;
+    }
+  }
+  return receivers > 0 && (complete == 0 || lacking_voters > cluster(s).sync.quorum);
+}
+
+// Each promotion begins a timeline, and a server that crashes again and again must not make one each time.
+bool was_promoted_again_and_again(const Situation& s) {
+  constexpr std::ptrdiff_t kInARow = 3;
+  if (changes_too_many(s) == 0) return false;
+  const auto& lines = cluster(s).history->lines;
+  const auto is_of_another = [&](const model::HistoryLine& line) { return line.new_leader != me(s).text; };
+  return std::find_if(lines.rbegin(), lines.rend(), is_of_another) - lines.rbegin() >= kInARow;
 }
 
 bool own_wal_is_only_here(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool led_last = node.may_have_own_wal && cluster(s).sync.leader == me(s);
   const bool has_patience = s.seen.now < std::max(node.state_since, s.memory.acquire_asked_at) + kPatienceWithReceivers;
-  return led_last && has_patience && !paused(s) && !was_asked_for(s) && own_wal_must_be_shared(s) &&
-         !a_member_has_it_all(s);
+  return led_last && has_patience && !paused(s) && !was_asked_for(s) && awaits_receivers(s);
 }
 
 Plan await_receiver(const Situation& s) {
@@ -38,16 +66,13 @@ Plan await_receiver(const Situation& s) {
 }  // namespace
 
 bool own_wal_must_be_shared(const Situation& s) {
-  const auto& members = cluster(s).members;
-  return sync_active(s) && min_sync(s) > 0 && std::any_of(members.begin(), members.end(), [&](const auto& member) {
-           return member.first != me(s) && member.second.is_running() && !member.second.tags.nostream();
-         });
+  return awaits_receivers(s) && !my_tags(s).nofailover() && !was_promoted_again_and_again(s);
 }
 
 Rule share_own_wal_verdict() {
   return {"own-wal-only-here", own_wal_is_only_here, await_receiver,
-          "Strict mode, and this node led last: wait up to 15 s for a standby to receive its WAL, so that no commit is "
-          "shown that a failover would take back."};
+          "Strict mode, and this node led last: wait up to 15 s for the standbys to receive its WAL, so that no "
+          "primary shows a commit that a failover would take back."};
 }
 
 }  // namespace matriarch::rules

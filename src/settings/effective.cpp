@@ -197,13 +197,14 @@ class Maker {
     read_own_section(local_, settings, result_.complaints);
   }
 
-  // A standby cluster stays one, and fetches its WAL as the node's own recovery_conf says.
+  // A standby cluster stays one, and is copied and fetches its WAL as the node's own file says.
   json::object dynamic_postgresql_without_commands() {
     model::DynamicSettings& dynamic = result_.settings.dynamic;
     if (auto& remote = dynamic.standby_cluster) {
       const json::object& own = mapping_at(mapping_at(local_, "postgresql"), "recovery_conf");
       remote->restore_command = model::text_at(own, "restore_command");
       remote->archive_cleanup_command = model::text_at(own, "archive_cleanup_command");
+      if (remote->create_replica_methods != std::vector<std::string>{"basebackup"}) remote->create_replica_methods.clear();
     }
     return mapping_at(without_commands(dynamic.document, result_.complaints), "postgresql");
   }

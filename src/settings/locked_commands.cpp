@@ -39,7 +39,10 @@ constexpr std::array kLockedEndings{"_command", "_library", "_libraries", "_libr
 
 bool names_a_program(std::string_view key, const boost::json::value& value) {
   const std::string name = model::lower(std::string(model::without_outer_blanks(key)));
-  const bool is_replica_method = value.is_object() && value.get_object().contains("command");
+  // A method without a section runs its own name.
+  const bool is_replica_method =
+      (value.is_object() && value.get_object().contains("command")) ||
+      (name.starts_with("create_replica_method") && value != boost::json::array{"basebackup"});
   return is_replica_method || std::find(kLockedNames.begin(), kLockedNames.end(), name) != kLockedNames.end() ||
          std::any_of(kLockedEndings.begin(), kLockedEndings.end(), [&](auto end) { return name.ends_with(end); });
 }

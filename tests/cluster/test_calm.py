@@ -153,7 +153,7 @@ def test_a_full_disk_gives_up_its_ballast(build):
             if not runs:
                 node.start()
             system.wait_until(lambda: "its ballast was released" in herd.ctl("status").stdout, 30, lambda: f"status says so{herd.diagnosis}")
-            herd.wait_healthy(30)
+            system.wait_until(lambda: node.get("/primary")[0] == 200, 30, lambda: f"it serves{herd.diagnosis}")
             assert node.query("CREATE TEMP TABLE t AS SELECT generate_series(1, 100000); SELECT pg_switch_wal()")
             filler.unlink()
         herd.configure(**{"matriarch.health.ballast": 0})
@@ -161,7 +161,7 @@ def test_a_full_disk_gives_up_its_ballast(build):
         node.kill_everything()
 
 
-def test_in_strict_mode_a_crashed_primary_shows_only_what_a_standby_has(build):
+def test_in_strict_mode_a_crashed_primary_is_a_standby_until_its_wal_has_arrived(build):
     """It stays the primary, as nobody may take over."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True, "ttl": 20}) as herd:
         herd.start(90)

@@ -93,6 +93,7 @@ def test_wrong_passwords_keep_nobody_out_who_was_in(node):
 @pytest.mark.parametrize("change", [
     {"postgresql": {"parameters": {"Archive_Command": "id"}}}, {"postgresql": {"parameters_primary": {"session_preload_libraries": "x"}}},
     {"postgresql": {"recovery_conf": {"restore_command": "id"}}}, {"postgresql": {"callbacks": {"on_reload": "id"}}}, {"postgresql": {"bin_dir": "/tmp"}},
+    {"postgresql": {"create_replica_methods": ["sh -c id"]}}, {"standby_cluster": {"create_replica_methods": ["id"]}},
     {"postgresql": {"mine": {"command": "id"}}}, {"standby_cluster": {"restore_command": "id"}}], ids=json.dumps)
 def test_commands_are_kept_out_of_the_dynamic_configuration(node, change):
     answer = send(node, login("admin"), "PATCH", "/config", change)

@@ -1,3 +1,4 @@
+#include "model/timestamp.hpp"
 #include "unit/rules/observations.hpp"
 
 namespace matriarch::rules::testing {
@@ -25,15 +26,41 @@ TEST(Unconfirmed, ACrashedPrimaryStartsAsAStandbyWhileSomebodyCanReceive) {
   EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
 }
 
-TEST(Unconfirmed, ItIsPromotedWhenAMemberHasItsWal) {
+TEST(Unconfirmed, ItIsPromotedWhenTheVoterHasItsWal) {
   auto scene = a_former_primary_with_the_lock();
   auto& node = scene.seen.postgres;
   node.wal_senders = {{.application_name = MemberName("n3"), .flush = Lsn{node.lsn.value - 8}},
-                      {.application_name = MemberName("pg_receivewal"), .flush = node.lsn}};
+                      {.application_name = MemberName("n2"), .flush = node.lsn}};
   EXPECT_THAT(decided(scene), FiredRule("own-wal-only-here"));
   EXPECT_THAT(decided(scene), KeepsLease());
   node.wal_senders.front().flush = node.lsn;
   EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
+TEST(Unconfirmed, AVoterThatIsDownIsNotWaitedFor) {
+  auto scene = a_former_primary_with_the_lock();
+  scene.member("n3").state = "stopped";
+  scene.seen.postgres.wal_senders = {{.application_name = MemberName("n2"), .flush = scene.seen.postgres.lsn}};
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
+TEST(Unconfirmed, WhoMayNotBePromotedStartsInPlace) {
+  auto scene = in_strict_mode(a_crashed_leader());
+  scene.memory.recovering = true;
+  scene.settings.tags.custom["nofailover"] = true;
+  EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
+}
+
+TEST(Unconfirmed, ALoopOfCrashesMakesThreeTimelinesAtMost) {
+  auto scene = in_strict_mode(a_crashed_leader());
+  scene.memory.recovering = true;
+  scene.cluster.history = HistoryKey{};
+  for (std::uint32_t timeline = 1; timeline <= 3; ++timeline) {
+    EXPECT_THAT(decided(scene), FiredRule("start-read-only"));
+    scene.cluster.history->lines.push_back(
+        {.timeline = {timeline}, .timestamp = format_timestamp(scene.seen.wall_now), .new_leader = "n1"});
+  }
+  EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
 }
 
 TEST(Unconfirmed, ItDoesNotWaitForEver) {
