@@ -150,7 +150,7 @@ void Guardian::make_cage() {
 void Guardian::start_virtual_ip() {
   if (job_.vip_address.empty()) return;
   auto started = system::InterfaceAddress::parse(job_.vip_address, job_.vip_interface).and_then([this](auto address) {
-    return VirtualIp::start(std::move(address), journal_);
+    return VirtualIp::start(std::move(address), journal_, address_held_until(look_at_page()));
   });
   if (!started) return journal_.say("no virtual IP: %s", started.error().message().c_str());
   virtual_ip_ = std::move(*started);

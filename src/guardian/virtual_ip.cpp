@@ -24,9 +24,11 @@ constexpr std::uint64_t kRenewalsPerAnnouncement = 10;
 VirtualIp::VirtualIp(system::InterfaceAddress address, Journal& journal)
     : address_(std::move(address)), journal_(journal), bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
 
-system::SystemResult<std::unique_ptr<VirtualIp>> VirtualIp::start(system::InterfaceAddress address, Journal& journal) {
+system::SystemResult<std::unique_ptr<VirtualIp>> VirtualIp::start(system::InterfaceAddress address, Journal& journal,
+                                                                  Instant end) {
   std::unique_ptr<VirtualIp> ip(new VirtualIp(std::move(address), journal));
   if (!ip->bell_) return system::failed("make an eventfd");
+  ip->end_ = end;
   system::keep_network_rights_from_children();
   const auto run = [](void* self) -> void* {
     static_cast<VirtualIp*>(self)->run();
@@ -51,6 +53,7 @@ void VirtualIp::hold_until(Instant end) noexcept {
 
 void VirtualIp::run() {
   (void)system::request_realtime(kAddressPriority);
+  if (end_.load() <= Instant(system::boot_time())) report(address_.remove());  // the last guardian may have left it
   for (Instant renew_at{}; !stopping_;) {
     const Instant end = end_, now(system::boot_time());
     if (now >= end) {

@@ -20,8 +20,9 @@ class VirtualIp {
  public:
   static constexpr std::chrono::seconds kLife{3};
 
-  // From here on the programs that the guardian starts lose the rights that this needs.
-  static system::SystemResult<std::unique_ptr<VirtualIp>> start(system::InterfaceAddress address, Journal& journal);
+  // From here on the programs that the guardian starts lose the rights that this needs. `end`: see hold_until().
+  static system::SystemResult<std::unique_ptr<VirtualIp>> start(system::InterfaceAddress address, Journal& journal,
+                                                                Instant end);
   ~VirtualIp();  // removes the address
   VirtualIp(const VirtualIp&) = delete;
   VirtualIp& operator=(const VirtualIp&) = delete;

@@ -93,6 +93,8 @@ std::optional<std::string> ports_in_use(const model::Settings& settings, const s
   return std::nullopt;
 }
 
+bool postgres_lives_on(const model::Settings& settings, const std::string& run_directory) { return lives_on(Ward::kPostgres, settings, run_directory); }
+
 std::optional<std::string> vip_is_unusable(const model::VipSettings& vip) {
   if (vip.address.empty()) return std::nullopt;
   if (::if_nametoindex(vip.interface.c_str()) == 0) return fmt::format("matriarch.vip.interface: this host has no interface {}; `ip link` lists them", vip.interface);

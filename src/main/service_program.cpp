@@ -46,7 +46,10 @@ int run_service(const std::string& file, bool forms_alone) {
   if (!directory) return complain(directory.error());
   if (auto running = already_running(settings, *directory)) return complain(*running);
   if (auto taken = ports_in_use(settings, *directory)) return complain(*taken);
-  if (auto unusable = vip_is_unusable(settings.vip)) return complain(*unusable);
+  const auto unusable = vip_is_unusable(settings.vip);
+  if (unusable && !postgres_lives_on(settings, *directory)) return complain(*unusable);
+  if (unusable) complain(*unusable + ". PostgreSQL runs and must be guarded: this node starts without the address");
+  const model::VipSettings vip = unusable ? model::VipSettings() : settings.vip;
   std::error_code failed;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", failed);
   const std::string guardian = guardian_program();
@@ -55,7 +58,7 @@ int run_service(const std::string& file, bool forms_alone) {
   const bool reads_file = !file.empty() && std::filesystem::exists(file, failed);
   const std::string path = reads_file ? std::filesystem::absolute(file, failed).string() : kEnvironment;
   guardian::Job job{.run_directory = *directory, .data_directory = settings.postgresql.data_dir, .program = guardian,
-                    .vip_address = settings.vip.address, .vip_interface = settings.vip.interface};
+                    .vip_address = vip.address, .vip_interface = vip.interface};
   job.agent = {self.string(), "agent", path, *directory};
   if (settings.uses_embedded_store()) job.store = {self.string(), "store", path, *directory};
   else if (forms_alone) return complain("--form-new-cluster is for the embedded store, but this configuration names another one");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/dispatch.hpp>
@@ -14,7 +15,6 @@
 #include "net/printable.hpp"
 #include "rest/actions.hpp"
 #include "rest/certificates.hpp"
-#include "rest/counted.hpp"
 #include "rest/dashboard.hpp"
 #include "rest/gate.hpp"
 #include "rest/listeners.hpp"
@@ -52,6 +52,17 @@ bool is_no_longer_than(const net::HttpRequest& head, std::size_t most) {
   if (length) std::from_chars(length->data(), length->data() + length->size(), size);
   return length && size <= most;
 }
+
+class Counted {
+ public:
+  explicit Counted(int& count) : count_(count) { ++count_; }
+  ~Counted() { --count_; }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  int& count_;
+};
 
 }  // namespace
 
@@ -148,12 +159,20 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   static asio::awaitable<std::optional<net::HttpResponse>> serve(std::shared_ptr<Impl> self, net::HttpRequest request, net::PeerInfo peer,
                                                                  net::ChunkWriter& writer) {
     if (!self) co_return std::nullopt;
-    const auto began = self->world_.clocks.now();
     const Target target = parse_target(request.target);
     const Routed routed = route(request.method, target);
     if (routed.route == Route::kEvents && target.flags.contains("follow") && !routed.status_only) {
       co_return co_await self->follow(target, std::move(request), writer);
     }
+    auto responding = respond(self, routed, target, std::move(request), std::move(peer));
+    if (!routed.is_unsafe) co_return co_await std::move(responding);
+    // A change goes on to its end, and into the audit, though its client hangs up.
+    auto undisturbed = asio::bind_cancellation_slot(asio::cancellation_slot(), asio::use_awaitable);
+    co_return co_await asio::co_spawn(self->executor_, std::move(responding), std::move(undisturbed));
+  }
+
+  static asio::awaitable<net::HttpResponse> respond(std::shared_ptr<Impl> self, Routed routed, Target target, net::HttpRequest request, net::PeerInfo peer) {
+    const auto began = self->world_.clocks.now();
     const std::string line = fmt::format("{} {}", net::printable(request.method), net::printable(request.target));
     boost::json::object event = self->event_of(line, request, peer);
     Answer answer = co_await self->answer(routed, target, std::move(request), peer);
@@ -187,7 +206,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     const auto user = user_of(request);
     if (refused || !user) co_return refused;
     const auto login = login_of(request);
-    refused = co_await passwords_.refuse(login->password, user->password_hash);
+    refused = co_await passwords_.refuse(login->password, user->password_hash, peer.address);
     if (refused) co_return refused;
     const Reading reading = readings_.now();
     co_return refuse_role(user->role, action, request, reading.cluster());
@@ -315,7 +334,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (!routed.is_unsafe || routed.route == Route::kPostFailsafe || tells_itself) return;
     details["status"] = answer.status;
     if (answer.shape == Answer::Shape::kNormal && answer.content_type == "text/html") details["answer"] = answer.body;
-    if (is_refused) return note_refusal(std::move(details));
+    if (is_refused && !is_refusal_of_role(answer)) return note_refusal(std::move(details));
     audit(std::move(details));
   }
 

@@ -10,14 +10,14 @@
 #include "net/scrypt.hpp"
 #include "rest/access.hpp"
 #include "rest/bodies.hpp"
-#include "rest/counted.hpp"
 
 namespace matriarch::rest {
 namespace {
 
 using model::ApiRole;
 
-constexpr int kMostLoginsWaiting = 8;
+constexpr std::size_t kMostLoginsWaiting = 16, kMostLoginsOfAHost = 4;
+constexpr std::string_view kNeedsRole = "this needs the role ";
 constexpr std::array kOperatorRoutes{Route::kPostRestart,      Route::kDeleteRestart, Route::kPostSwitchover,
                                      Route::kDeleteSwitchover, Route::kPostFailover,  Route::kReinitialize,
                                      Route::kReload,           Route::kCommand};
@@ -56,14 +56,17 @@ ApiRole role_for(Route route, const net::HttpRequest& request, const model::Clus
 
 }  // namespace
 
-boost::asio::awaitable<std::optional<Answer>> Passwords::refuse(std::string password, std::string hash) {
+boost::asio::awaitable<std::optional<Answer>> Passwords::refuse(std::string password, std::string hash,
+                                                                std::string from) {
   const auto known = right_.find(hash);
   if (known != right_.end() && net::equals_in_constant_time(known->second, password)) co_return std::nullopt;
-  if (waiting_ >= kMostLoginsWaiting) co_return text(429, "too many logins are being checked: try again");
-  const Counted counted(waiting_);
+  if (waiting_.size() >= kMostLoginsWaiting || waiting_.count(from) >= kMostLoginsOfAHost)
+    co_return text(429, "too many logins are being checked: try again");
   if (!thread_) thread_.emplace(1);
+  const auto place = waiting_.insert(from);
   auto comparing = compare_with_hash(password, hash);
   const bool matches = co_await boost::asio::co_spawn(*thread_, std::move(comparing), boost::asio::use_awaitable);
+  waiting_.erase(place);
   if (!matches) co_return unauthorized("not authenticated");
   right_[hash] = std::move(password);
   co_return std::nullopt;
@@ -73,7 +76,11 @@ std::optional<Answer> refuse_role(ApiRole role, Route route, const net::HttpRequ
                                   const model::Cluster* cluster) {
   const ApiRole needed = role_for(route, request, cluster);
   if (role >= needed) return std::nullopt;
-  return text(403, needed == ApiRole::kAdmin ? "this needs the role admin" : "this needs the role operator or admin");
+  return text(403, std::string(kNeedsRole) + (needed == ApiRole::kAdmin ? "admin" : "operator or admin"));
+}
+
+bool is_refusal_of_role(const Answer& answer) {
+  return answer.status == 403 && answer.body.starts_with(kNeedsRole);
 }
 
 }  // namespace matriarch::rest

@@ -5,6 +5,7 @@
 #include <boost/asio/thread_pool.hpp>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "model/cluster.hpp"
@@ -19,16 +20,19 @@ namespace matriarch::rest {
 class Passwords {
  public:
   // 401 for a wrong one, 429 while too many wait; nothing: it is right.
-  boost::asio::awaitable<std::optional<Answer>> refuse(std::string password, std::string hash);
+  // REQUIRES: the caller cannot be cancelled. Asio 1.81 hands that to the other thread by a pointer that may dangle.
+  boost::asio::awaitable<std::optional<Answer>> refuse(std::string password, std::string hash, std::string from);
 
  private:
   std::optional<boost::asio::thread_pool> thread_;  // most nodes never need it
   std::map<std::string, std::string> right_;        // by hash
-  int waiting_ = 0;
+  std::multiset<std::string> waiting_;              // by address, so that one host cannot keep the others out
 };
 
 // 403 when a request that changes something needs more than this role. `cluster` may be null.
 std::optional<Answer> refuse_role(model::ApiRole role, Route route, const net::HttpRequest& request,
                                   const model::Cluster* cluster);
+// Unlike other refusals, these come from somebody who is known.
+bool is_refusal_of_role(const Answer& answer);
 
 }  // namespace matriarch::rest

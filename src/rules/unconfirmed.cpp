@@ -52,7 +52,7 @@ bool was_promoted_again_and_again(const Situation& s) {
 bool own_wal_is_only_here(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool led_last = node.may_have_own_wal && cluster(s).sync.leader == me(s);
-  const bool has_patience = s.seen.now < std::max(node.state_since, s.memory.acquire_asked_at) + kPatienceWithReceivers;
+  const bool has_patience = s.seen.now < node.state_since + kPatienceWithReceivers;
   return led_last && has_patience && !paused(s) && !was_asked_for(s) && awaits_receivers(s);
 }
 

@@ -38,6 +38,7 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
             leader.process = None
             leader.start()
             watch.judge(nothing_may_be_lost=True)
+        print(f"{watch.client.gap_after(at):.1f} s without a commit")
         assert watch.client.gap_after(at) < 5
 
 
@@ -64,6 +65,7 @@ def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, ki
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
         assert watch.client.gap_after(at) < 7
+        assert kind is EtcdHerd or "same device as pg_wal" in leader.log.read_text()
 
 
 def test_a_switchover_does_not_wait_for_the_archiver(build):
@@ -103,6 +105,9 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build):
             prepare(herd.leader())
             with Uneventful(herd) as calm, hanging(below):
                 calm.last(5)
+            leader = herd.leader()
+            assert "fsync of the consensus directory" in leader.log.read_text()
+            assert max(float(line.split()[-1]) for line in leader.get("/metrics")[1].splitlines() if line.startswith("matriarch_store_fsync_seconds")) > 1
             for node in herd.nodes:
                 node.kill_everything()
 
@@ -156,6 +161,7 @@ def test_a_full_disk_gives_up_its_ballast(build):
             system.wait_until(lambda: node.get("/primary")[0] == 200, 30, lambda: f"it serves{herd.diagnosis}")
             assert node.query("CREATE TEMP TABLE t AS SELECT generate_series(1, 100000); SELECT pg_switch_wal()")
             filler.unlink()
+        assert "same device as pg_wal" not in node.log.read_text()
         herd.configure(**{"matriarch.health.ballast": 0})
         system.wait_until(lambda: not ballast.exists(), 20, "the ballast is gone")
         node.kill_everything()

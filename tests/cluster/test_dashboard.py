@@ -138,3 +138,4 @@ def test_changes_need_the_login(build, browser):
         browser.run("document.querySelector('#dialog [type=submit]').click()")
         browser.wait_for(lambda: "Done." in browser.text("#dialog"), "the answer")
         system.wait_until(lambda: json.loads(herd.nodes[0].get("/config")[1]).get("pause"), 10, "the cluster is paused")
+        browser.wait_for(lambda: "pause: (none) -> true" in browser.run("return document.getElementById('config-changes').textContent"), "the change")

@@ -3,6 +3,8 @@ import base64
 import hashlib
 import json
 import os
+import socket
+import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -88,6 +90,29 @@ def test_wrong_passwords_keep_nobody_out_who_was_in(node):
         assert send(node, login("operator"), "POST", "/reload").status_code == 202
         assert node.is_leader()
     assert {one.result().status_code for one in wrong} == {401, 429}
+
+
+def test_who_hangs_up_or_lacks_the_role_is_on_record_too(node):
+    """Neither has logged in before: the connections break while their passwords are checked."""
+    connections = [socket.create_connection((node.host, node.rest_port)) for _ in range(2)]
+    for connection, (name, password) in zip(connections, (login("admin"), login("viewer"))):
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        connection.sendall(b"POST /reload HTTP/1.1\r\nHost: x\r\nAuthorization: Basic %s\r\n\r\n" % base64.b64encode(name.encode() + b":" + password))
+    assert node.is_leader()  # so the requests have been read
+    for connection in connections:
+        connection.close()
+    for record in ("user=the.admin status=202", "user=the.viewer status=403"):
+        system.wait_until(lambda: record in node.herd.ctl("events", "--audit").stdout, 10, record)
+
+
+@pytest.mark.parametrize("user, words", [
+    ({"role": "boss", "password": "$scrypt$a$b$c"}, "viewer"), ({"role": "admin", "password": "in clear"}, "matriarch hash-password"),
+    ({"role": "admin", "password": "$scrypt$a$b$c"}, "needs restapi.authentication")])
+def test_a_user_that_cannot_work_is_named(build, user, words):
+    with Herd(build, size=1) as herd:
+        herd.nodes[0].extra = {"matriarch": {"users": {"anna": user}}}
+        code, said = herd.nodes[0].run_to_its_end()
+    assert code == 1 and words in said and "in clear" not in said, said
 
 
 @pytest.mark.parametrize("change", [

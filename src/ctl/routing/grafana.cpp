@@ -42,6 +42,13 @@ constexpr std::array kPanels{
     Panel{"Timeline of the data", "timeseries", "none", 12, 6, R"(patroni_postgres_timeline{scope="$scope"})"},
     Panel{"Certificates of the API end in", "timeseries", "s", 12, 6,
           R"(matriarch_api_certificate_seconds_left{scope="$scope"})"},
+    Panel{
+        "Phases of a failover, mean", "timeseries", "s", 8, 6,
+        R"(matriarch_failover_phase_seconds_sum{scope="$scope"} / (matriarch_failover_phase_seconds_count{scope="$scope"} > 0))",
+        "{{name}} {{phase}}"},
+    Panel{"Round trip to the store", "timeseries", "s", 8, 6, R"(matriarch_store_round_trip_seconds{scope="$scope"})"},
+    Panel{"Certificates of the store end in", "timeseries", "s", 8, 6,
+          R"(matriarch_store_certificate_seconds_left{scope="$scope"})"},
 };
 
 json::object data_source() {
