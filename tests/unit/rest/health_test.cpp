@@ -32,6 +32,7 @@ const Row kTruth[] = {
     {"1 leader with lock", [](Situation& s) { s.as_primary().with_lease(); }, "225525552222"},
     {"1 the same, paused", [](Situation& s) { s.as_primary().with_lease().paused(); }, "225525552222"},
     {"2 lock just won, promotion not finished", [](Situation& s) { s.as_replica().with_lease(); }, "525225522222"},
+    {"2 lock holder that starts as a standby", [](Situation& s) { s.as_replica().with_lease().node().state = PostgresState::kStarting; }, "525555552252"},
     {"3 leader, PostgreSQL starting", [](Situation& s) { s.as_primary().with_lease().node().state = PostgresState::kStarting; }, "225525552252"},
     {"3 leader, PostgreSQL crashed", [](Situation& s) { s.as_primary().with_lease().node().state = PostgresState::kCrashed; }, "225525552252"},
     {"3 leader, query failing", [](Situation& s) { s.as_primary().with_lease().node().query_failed = true; }, "225525552252"},
