@@ -40,6 +40,7 @@ void read_postgres(const json::object& postgres, Answered& answer) {
   answer.cannot_compare = model::text_at(postgres, "cannot_compare");
   answer.complaint = model::text_at(postgres, "complaint");
   answer.lacks_wal = flag_of(postgres, "upstream_lacks_wal");
+  answer.needs_copy = flag_of(postgres, "needs_copy");
   answer.disk_trouble = model::text_at(postgres, "disk_trouble");
   answer.disk_used = number_of(postgres, "disk_used_percent");
   const auto* silence = postgres.if_contains("takes_no_connections_for_seconds");

@@ -23,6 +23,7 @@ struct Answered {
   std::string cannot_compare;                   // why
   std::string complaint;                        // of a server that does not run, or receives no WAL
   bool lacks_wal = false;                       // its upstream has removed what it needs
+  bool needs_copy = false;                      // pg_rewind cannot repair it
   std::string disk_trouble;
   std::uint64_t disk_used = 0;                  // percent
   std::optional<double> takes_no_connections_for;  // seconds

@@ -305,6 +305,7 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   if (has("paused")) steps.push_back(fmt::format("{} resume {}        (when the maintenance is over)", program, name));
   for (const auto& member : facts.members) {
     if (member.live.lacks_wal) steps.push_back(fmt::format("{} reinit {} {}        (its leader has removed the WAL that it needs)", program, name, member.name));
+    else if (member.live.needs_copy) steps.push_back(fmt::format("{} reinit {} {}        (its data went another way, and pg_rewind cannot repair it)", program, name, member.name));
   }
   // What has just failed on one member would fail on the next. It is tried again by itself, so the state alone does not tell.
   const auto failed = std::find_if(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) {

@@ -35,9 +35,11 @@ model::Timeline timeline_begun_from(const Site& site) {
   return control ? control->checkpoint_timeline : model::Timeline{};
 }
 
-// What keeps PostgreSQL from taking a number that another server was given.
-asio::awaitable<Outcome> pass_over_taken_timelines(Site& site, model::Timeline timeline) {
-  auto make = [path = site.data_directory(), from = timeline_begun_from(site), timeline] { return make_stand_ins(path, from, timeline); };
+// PostgreSQL must find all WAL that it has, and take no number that another server was given.
+asio::awaitable<Outcome> prepare_timelines(Site& site, model::Timeline timeline) {
+  auto make = [path = site.data_directory(), from = timeline_begun_from(site), timeline] {
+    return complete_timeline_beginnings(path).and_then([&] { return make_stand_ins(path, from, timeline); });
+  };
   const auto made = co_await on_file_thread(site.files, std::move(make));
   if (!made) co_return failure(made.error());
   co_return Outcome();
@@ -107,7 +109,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   // It may be cut short when the new timeline has begun, and the control file still tells of a standby.
   const auto noted = co_await note_own_wal(*site);
   if (!noted) co_return noted;
-  auto requested = co_await pass_over_taken_timelines(*site, timeline);
+  auto requested = co_await prepare_timelines(*site, timeline);
   if (requested) requested = co_await request_promotion(*site);
   if (!requested) {
     co_await stay_standby(*site);

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <vector>
 
+#include "postgres/files/stand_ins.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
@@ -34,10 +35,10 @@ std::uint64_t segment_size(const std::string& wal) {
   return 0;
 }
 
-bool copy_beginning(int from, int to, std::uint64_t length) {
+bool copy_part(int from, int to, std::uint64_t begin, std::uint64_t end) {
   std::vector<char> buffer(1 << 20);
-  for (std::uint64_t done = 0; done < length;) {
-    const auto wanted = std::min<std::uint64_t>(buffer.size(), length - done);
+  for (std::uint64_t done = begin; done < end;) {
+    const auto wanted = std::min<std::uint64_t>(buffer.size(), end - done);
     const ssize_t size = ::pread(from, buffer.data(), wanted, static_cast<off_t>(done));
     if (size <= 0 || ::pwrite(to, buffer.data(), static_cast<std::size_t>(size), static_cast<off_t>(done)) != size) {
       return false;
@@ -61,7 +62,7 @@ FileResult copy_segment(const std::string& source, const std::string& target, st
   const system::Fd from(::open(source.c_str(), O_RDONLY | O_CLOEXEC));
   const system::Fd to(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
   errno = 0;
-  const bool is_copied = from && to && copy_beginning(from.get(), to.get(), length) && still_is(source, from.get());
+  const bool is_copied = from && to && copy_part(from.get(), to.get(), 0, length) && still_is(source, from.get());
   const int failed = is_copied ? ::posix_fallocate(to.get(), 0, ::lseek(from.get(), 0, SEEK_END)) : errno;
   if (!is_copied || failed != 0 || ::fsync(to.get()) != 0) {
     const std::string why = reason(failed != 0 ? failed : errno);
@@ -80,7 +81,52 @@ FileResult keep_from_archive(const std::string& wal, const std::string& name) {
   return {};
 }
 
+// Of the headers of pages, in xlog_internal.h: xlp_pageaddr, and xlp_xlog_blcksz of a file's first one.
+constexpr std::uint64_t kPageAddressAt = 8, kPageSizeAt = 36;
+
+template <typename Number>
+Number number_in(const system::Fd& file, std::uint64_t at) {
+  Number number = 0;
+  return ::pread(file.get(), &number, sizeof number, static_cast<off_t>(at)) == sizeof number ? number : 0;
+}
+
+// `address`: the position of the files' first byte. Pages that were not written hold zeros, or WAL of long ago.
+FileResult complete_beginning(const std::string& hidden, const std::string& begun, std::uint64_t address,
+                              std::uint64_t length) {
+  const system::Fd from(::open(hidden.c_str(), O_RDONLY | O_CLOEXEC)), to(::open(begun.c_str(), O_RDWR | O_CLOEXEC));
+  if (!from || !to) return {};
+  const std::uint64_t page = number_in<std::uint32_t>(from, kPageSizeAt);
+  const auto written_from = [&](const system::Fd& file, std::uint64_t at) {
+    while (page > 0 && at < length && number_in<std::uint64_t>(file, at + kPageAddressAt) == address + at) at += page;
+    return std::min(at, length);
+  };
+  // Mostly the last page says that all is there.
+  if (page == 0 || written_from(to, (length - 1) / page * page) == length) return {};
+  const std::uint64_t received = written_from(to, 0), held = written_from(from, 0);
+  if (held <= received) return {};
+  const std::uint64_t last_page = received - std::min(received, page);  // it may have come in part
+  if (copy_part(from.get(), to.get(), last_page, held) && ::fdatasync(to.get()) == 0) return {};
+  return tl::unexpected(fmt::format("could not complete {} from {}: {}", begun, hidden, reason(errno)));
+}
+
 }  // namespace
+
+FileResult complete_timeline_beginnings(const std::string& data_directory) {
+  const std::string wal = data_directory + "/pg_wal/";
+  const model::Timeline newest = newest_history_file(data_directory);
+  const std::uint64_t size = segment_size(wal);
+  if (size == 0 || !newest.known()) return {};
+  const auto history = read_history_file(data_directory, newest).lines;
+  for (auto ended = history.begin(); ended != history.end(); ++ended) {
+    const model::Timeline next = ended + 1 == history.end() ? newest : (ended + 1)->timeline;
+    const std::uint64_t length = ended->lsn.value % size;
+    if (length == 0) continue;
+    auto done = complete_beginning(wal + wal_file_name(ended->timeline, ended->lsn, size),
+                                   wal + wal_file_name(next, ended->lsn, size), ended->lsn.value - length, length);
+    if (!done) return done;
+  }
+  return {};
+}
 
 model::Result<std::vector<std::string>, std::string> restore_timeline_ends(const std::string& data_directory,
                                                                            model::Timeline timeline) {

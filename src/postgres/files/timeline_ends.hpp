@@ -1,9 +1,4 @@
-// The WAL with which earlier timelines ended, for standbys that were away meanwhile.
-//
-// A promoted server that archives renames the file in which it leaves the old timeline to NAME.partial
-// (CleanupAfterArchiveRecovery). When the old timeline had begun in that very file, a standby that is still on the one
-// before it is sent to that name by the server (WalSndSegmentOpen), is told that the file "has already been removed",
-// and needs a new copy. What was in it is in the file of the timeline after it, too.
+// The WAL file in which one timeline ends and the next begins. Each has its own, and up to that point they are equal.
 #pragma once
 
 #include <string>
@@ -13,8 +8,20 @@
 
 namespace matriarch::postgres {
 
+// A promoted server that archives renames the file in which it leaves the old timeline to NAME.partial
+// (CleanupAfterArchiveRecovery). When the old timeline had begun in that very file, a standby that is still on the one
+// before it is sent to that name by the server (WalSndSegmentOpen), is told that the file "has already been removed",
+// and needs a new copy.
+//
 // Makes the missing ones again, of a primary on this timeline. The names of those that were made.
 model::Result<std::vector<std::string>, std::string> restore_timeline_ends(const std::string& data_directory,
                                                                            model::Timeline timeline);
+
+// A standby receives the first file of a new timeline from its beginning, and reads only that one from then on
+// (XLogFileReadAnyTLI). If the new primary is lost meanwhile, the part that has come hides the old timeline's file: a
+// promotion panics, and recovery ends early, without commits that this standby had confirmed.
+//
+// Completes such files from those that they hide, also beside a running standby: its receiver would write the same.
+FileResult complete_timeline_beginnings(const std::string& data_directory);
 
 }  // namespace matriarch::postgres
