@@ -108,7 +108,10 @@ void Scene::restore_identity() {
     const auto& disk = instance_of(*node).disk();
     return disk.initialized && (root < 0 || wal.root_of(disk.position.branch) == root);
   };
-  const auto found = std::find_if(nodes.begin(), nodes.end(), is_of_the_cluster);
+  const auto is_as_recorded = [&](const auto& node) { return key && instance_of(*node).disk().initialized && instance_of(*node).disk().system_id == key->value; };
+  auto found = std::find_if(nodes.begin(), nodes.end(), is_of_the_cluster);
+  // The last commit may have gone to a bootstrap that was given up since.
+  if (found == nodes.end()) found = std::find_if(nodes.begin(), nodes.end(), is_as_recorded);
   if (found == nodes.end()) {
     if (key) write_by_hand("initialize", std::nullopt);
     return;
