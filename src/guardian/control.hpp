@@ -23,6 +23,7 @@ enum class MessageKind : std::uint32_t {
   kLook = 1,    // the page has changed in a way that must be seen now (armed, stood down, lease given up). The answer
                 // comes after the guardian acted on it; what it made of it stands in the acknowledgement.
   kFork = 2,    // start PostgreSQL; descriptors: a memfd with the Launch, then the one for its stdout and stderr.
+                // `status`: nanoseconds of BootClock from which on it must not be started (ETIMEDOUT); 0: any time.
                 // kDone: `process`. EAGAIN: something of the last one is left, ask again; EACCES: no lease
   kAdopt = 3,   // take `process`, a running postmaster, under guard. Only as a primary of ours it
                 // needs ground on the page

@@ -7,6 +7,7 @@
 #include "guardian/guardian.hpp"
 #include "guardian/marks.hpp"
 #include "guardian/records.hpp"
+#include "system/clock.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::guardian {
@@ -18,6 +19,10 @@ tl::expected<Launch, std::string> read_launch(const system::Fd& fd) {
   if (!text) return tl::unexpected(text.error().message());
   return parse_launch(*text);
 }
+
+// An agent that got no answer goes on with the data directory: what was to be a standby may come up as a primary by now.
+constexpr std::string_view kGivenUp = "the agent no longer waits for this start of PostgreSQL";
+bool is_given_up(const ControlMessage& fork) { return fork.status != 0 && system::boot_time().count() >= fork.status; }
 
 }  // namespace
 
@@ -58,6 +63,7 @@ ControlMessage Guardian::fork_postgres(const ControlServer::Request& request) {
   if (instance_.view().postmaster_alive) return refused(EEXIST, "PostgreSQL runs already");
   if (!instance_.is_settled()) return refused(EAGAIN, "something is left of the last PostgreSQL");
   if (state_.supervision.phase != StopPhase::kServing) return refused(EBUSY, "the guardian is stopping");
+  if (is_given_up(request.received.message)) return refused(ETIMEDOUT, kGivenUp);
   const FenceInput seen = look_at_page();
   if (!may_start_postmaster(state_.fence, seen)) return refused(EACCES, "PostgreSQL has no ground to run on: no lease");
   const system::Fd nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
@@ -70,6 +76,10 @@ ControlMessage Guardian::fork_postgres(const ControlServer::Request& request) {
                               .cgroup_procs = cage_.get()});
   if (!child) return refused(child.error());
   instance_.take_child(std::move(*child));
+  if (is_given_up(request.received.message)) {  // this process stood still just now
+    instance_.kill(spared());
+    return refused(ETIMEDOUT, kGivenUp);
+  }
   journal_.say("PostgreSQL started, process %lld", static_cast<long long>(instance_.postmaster().pid));
   return {.kind = MessageKind::kDone, .process = instance_.postmaster()};
 }

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "guardian/run_directory.hpp"
+#include "system/clock.hpp"
 #include "system/memory.hpp"
 
 namespace matriarch::runtime {
@@ -23,6 +24,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr model::Milliseconds kAnswerTimeout = 5000ms;
+constexpr model::Milliseconds kForkWithin = kAnswerTimeout - 1000ms;  // after that the guardian starts nothing
 constexpr model::Milliseconds kBetweenLooks = 3ms;
 constexpr auto kLeftoverPatience = std::chrono::seconds(2);
 
@@ -59,7 +61,7 @@ asio::awaitable<model::Result<guardian::ProcessRef, std::string>> GuardedPostmas
     std::vector<system::Fd> fds;
     fds.push_back(std::move(*content));
     fds.emplace_back(::fcntl(output >= 0 ? output : STDERR_FILENO, F_DUPFD_CLOEXEC, 0));
-    const ControlMessage fork{.kind = MessageKind::kFork};
+    const ControlMessage fork{.kind = MessageKind::kFork, .status = (system::boot_time() + kForkWithin).count()};
     const auto answer = co_await line_.ask(fork, std::move(fds), kAnswerTimeout);
     if (!answer) co_return tl::unexpected(answer.error());
     if (answer->kind == MessageKind::kDone) co_return answer->process;

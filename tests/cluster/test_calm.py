@@ -68,6 +68,20 @@ def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, ki
         assert kind is EtcdHerd or "same device as pg_wal" in leader.log.read_text()
 
 
+def test_a_guardian_that_stood_still_starts_nothing_that_was_given_up(build):
+    """Meanwhile the agent may have taken standby.signal away, as it does for a rewind: that server would be a second primary."""
+    with Herd(build, scope="calm", dynamic={"synchronous_mode": False}) as herd:
+        herd.start(90)
+        standby = herd.replicas()[0]
+        system.send([standby.guardian()], signal.SIGSTOP)
+        system.send([standby.postmaster()], signal.SIGQUIT)
+        system.wait_until(lambda: "the guardian gave no answer in time" in standby.tail(), 30, lambda: f"the agent gives a start up\n{standby.tail()}")
+        system.send([standby.guardian()], signal.SIGCONT)
+        herd.wait_healthy(60)
+        afterwards = standby.log.read_text().split("the guardian gave no answer in time", 1)[1]
+        assert "no longer waits for this start" in afterwards.split("guardian: PostgreSQL started")[0]
+
+
 def test_a_switchover_does_not_wait_for_the_archiver(build):
     """Nor does it cost the archive a file."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True}) as herd:
