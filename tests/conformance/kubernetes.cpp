@@ -32,7 +32,6 @@ std::vector<std::string> kube_apiserver_command(const std::string& directory, st
           "--advertise-address=192.0.2.1",
           "--endpoint-reconciler-type=none",
           fmt::format("--secure-port={}", port),
-          "--insecure-port=0",
           "--etcd-servers=" + etcd,
           "--tls-cert-file=" + server.certfile,
           "--tls-private-key-file=" + server.keyfile,
