@@ -76,7 +76,7 @@ tl::expected<store::zookeeper::ClientSettings, std::string> zookeeper_client_set
   const auto& zookeeper = std::get<model::ZooKeeperSettings>(settings.store);
   auto context = tls_of(zookeeper.tls, zookeeper.use_ssl, zookeeper.verify);
   if (!context) return tl::unexpected(context.error());
-  store::zookeeper::ClientSettings client{.has_certificate = zookeeper.tls.enabled()};
+  store::zookeeper::ClientSettings client;
   for (const auto& host : zookeeper.hosts) client.servers.push_back({.host = host.host, .port = host.port, .tls = *context});
   client.exhibitor = {.hosts = zookeeper.exhibitors, .port = zookeeper.exhibitor_port, .poll_interval = zookeeper.poll_interval, .tls = *context};
   for (const auto& [scheme, credential] : zookeeper.logins) client.logins.push_back({scheme, credential});

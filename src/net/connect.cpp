@@ -182,8 +182,8 @@ asio::awaitable<NetResult<void>> Connector::shake_hands(Stream& stream, TcpEndpo
   co_await tls.async_handshake(ssl::stream_base::client, asio::redirect_error(asio::use_awaitable, code));
   if (!code) co_return NetResult<void>();
   auto error = net_error(doing, code);
-  error.what += why_not_verified(handle) + endpoint.tls.trouble();
-  co_return tl::unexpected(std::move(error));
+  error.what += why_not_verified(handle);
+  co_return tl::unexpected(explained(std::move(error), endpoint.tls));
 }
 
 }  // namespace matriarch::net

@@ -160,7 +160,7 @@ void Exchange::finish(Result result) {
 NetError Exchange::lost(const std::string& doing, const error_code& code) const {
   auto error = net_error(doing + " " + to_string(client_->endpoint), code);
   // With TLS 1.3 a server refuses a certificate only after the client has begun to talk.
-  if (const auto* tcp = std::get_if<TcpEndpoint>(&client_->endpoint)) error.what += tcp->tls.trouble();
+  if (const auto* tcp = std::get_if<TcpEndpoint>(&client_->endpoint)) error = explained(std::move(error), tcp->tls);
   error.may_have_been_processed = sent_;
   return error;
 }
@@ -205,6 +205,11 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::converse(bool& untouched) {
   const auto written = co_await http::async_write(*stream_, message, asio::redirect_error(asio::use_awaitable, code));
   if (code) {
     untouched = written == 0 && stream_->tls() == nullptr;
+    if (stream_->tls() != nullptr && !finished()) {
+      // A server that refused our certificate and hung up has said so before.
+      auto last_words = co_await read_answer();
+      if (!last_words && last_words.error().failure == NetFailure::kTls) co_return last_words;
+    }
     co_return tl::unexpected(lost("send to", code));
   }
   if (streaming_) co_return co_await read_stream();

@@ -115,14 +115,13 @@ TEST_F(ZooKeeper, CertificatesAreShownAndDemanded) {
   const auto asked_with = [&](const net::TlsClientSettings& tls) {
     auto mine = to(cluster->port(0));
     mine.servers.front().tls = *net::RenewedTls::open(tls);
-    mine.has_certificate = !tls.certfile.empty();
     zookeeper::LeaseStore leases(loop_.executor(), mine, prefix_, std::make_shared<zookeeper::Sessions>());
     const auto opened = wait(leases.open_session(30s, 10s));
     return opened ? "" : opened.error().what;
   };
   const net::TlsClientSettings right{.cafile = ours.cafile(), .certfile = client.certfile, .keyfile = client.keyfile};
   EXPECT_EQ(asked_with(right), "");
-  EXPECT_THAT(asked_with({.cafile = ours.cafile()}), HasSubstr("this node has no certificate to show"));
+  EXPECT_THAT(asked_with({.cafile = ours.cafile()}), HasSubstr("no client certificate is configured"));
   EXPECT_THAT(asked_with({.cafile = ours.cafile(), .certfile = ended.certfile, .keyfile = ended.keyfile}),
               HasSubstr("has ended on"));
   EXPECT_THAT(asked_with({.cafile = others.cafile(), .certfile = client.certfile, .keyfile = client.keyfile}),

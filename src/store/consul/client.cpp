@@ -55,7 +55,7 @@ std::string path_of_key(std::string_view key) {
 Client::Client(asio::any_io_executor executor, ClientSettings settings, Report report)
     : executor_(executor),
       settings_(std::move(settings)),
-      report_(std::move(report)),
+      complaints_(std::move(report)),
       http_(std::make_unique<net::HttpClient>(executor, settings_.endpoint,
                                               net::ClientLimits{.max_body = kLargestAnswer})) {}
 
@@ -82,6 +82,7 @@ asio::awaitable<StoreResult<Answer>> Client::ask(Call call, std::chrono::millise
   auto request = request_of(call);
   const bool is_read = call.method == "GET";
   const auto response = co_await http_->request(std::move(request), timeout);
+  if (!response && response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
   if (!response) co_return tl::unexpected(error_of(response.error(), is_read));
   if (net::find_header(response->headers, "X-Consul-Results-Filtered-By-ACLs") == "true") {
     const StoreError filtered{StoreFailure::kRejected, "the token may not read all keys of the cluster"};
@@ -89,7 +90,6 @@ asio::awaitable<StoreResult<Answer>> Client::ask(Call call, std::chrono::millise
     co_return tl::unexpected(filtered);
   }
   if (response->status < 300 || response->status == 404 || response->status == 409) {
-    told_.clear();
     co_return Answer{.status = response->status, .body = response->body, .index = index_in(*response)};
   }
   auto error = consul::error_of(response->status, response->body);
@@ -100,14 +100,13 @@ asio::awaitable<StoreResult<Answer>> Client::ask(Call call, std::chrono::millise
 
 // A permission that is missing is for the operator; what passes by itself is not.
 void Client::tell(const StoreError& error) {
-  if (error.failure != StoreFailure::kRejected || error.what == told_) return;
-  told_ = error.what;
-  if (report_) report_("Consul refuses: " + error.what);
+  if (error.failure == StoreFailure::kRejected) complaints_.say("Consul refuses: " + error.what);
 }
 
 asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) {
   const auto self = shared_from_this();
   bool may_be_done = false;
+  std::string reason;
   for (auto rest = kFirstRest;; rest = std::min(rest * 2, kLongestRest)) {
     const auto left = left_until(deadline);
     auto copy = call;
@@ -120,6 +119,9 @@ asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) 
     StoreError error = answer.error();
     may_be_done = may_be_done || error.failure == StoreFailure::kUnknown;
     const bool may_pass = error.failure == StoreFailure::kUnknown || error.failure == StoreFailure::kUnreachable;
+    // That the last moment was too short hides no better reason.
+    if (may_pass && left < kShortestTry && !reason.empty()) error.what = reason;
+    reason = error.what;
     if (!may_pass || !http_ || left_until(deadline) <= rest) {
       if (may_be_done) error.failure = StoreFailure::kUnknown;
       co_return tl::unexpected(error);

@@ -12,6 +12,7 @@
 
 #include "net/http_client.hpp"
 #include "ports/store.hpp"
+#include "store/complaints.hpp"
 #include "store/consul/wire.hpp"
 
 namespace matriarch::store::consul {
@@ -57,6 +58,7 @@ class Client : public std::enable_shared_from_this<Client> {
   // Once only, and as long as it takes: a blocking query.
   boost::asio::awaitable<ports::StoreResult<Answer>> ask(Call call, std::chrono::milliseconds timeout);
 
+  const std::string& token() const { return settings_.token; }
   void set_token(const std::string& token) { settings_.token = token; }
   boost::asio::any_io_executor executor() const { return executor_; }
   void close();
@@ -67,8 +69,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   boost::asio::any_io_executor executor_;
   ClientSettings settings_;
-  Report report_;
-  std::string told_;  // the last complaint
+  Complaints complaints_;
   std::unique_ptr<net::HttpClient> http_;
 };
 

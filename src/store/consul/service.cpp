@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
 
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
@@ -68,26 +71,37 @@ json::object registration_of(const model::Member& member, const ServiceSettings&
 }
 
 Service::Service(std::shared_ptr<Client> client, ServiceSettings settings)
-    : client_(std::move(client)), settings_(std::move(settings)) {}
+    : client_(std::move(client)), settings_(std::move(settings)), rest_(client_->executor()) {}
 
 // What is registered already stays until it is known not to be wanted.
 void Service::apply(ServiceSettings settings) {
-  if (settings_.is_wanted && !settings.is_wanted) wanted_ = "";
+  if (settings_.is_wanted && !settings.is_wanted) want({});
   settings_ = std::move(settings);
-  if (!is_busy_ && wanted_ != registered_)
-    boost::asio::co_spawn(client_->executor(), catch_up(), boost::asio::detached);
 }
 
 void Service::follow(const model::Member& member) {
   if (!settings_.is_wanted) return;
   const auto registration = registration_of(member, settings_);
   if (registration.empty() && member.state != "stopped") {
+    wanted_.reset();
     registered_.reset();  // its check fails now, and Consul may forget it
     return;
   }
-  wanted_ = registration.empty() ? "" : model::write_json(registration);
-  if (!is_busy_ && wanted_ != registered_)
-    boost::asio::co_spawn(client_->executor(), catch_up(), boost::asio::detached);
+  if (registration.empty()) return want({});
+  want({.registration = model::write_json(registration), .session = member.session, .token = client_->token()});
+}
+
+void Service::stop() {
+  wanted_.reset();
+  rest_.cancel();
+}
+
+void Service::want(Entry entry) {
+  if (wanted_ != entry) rest_.cancel();
+  wanted_ = std::move(entry);
+  if (wanted_ == registered_ || std::exchange(is_busy_, true)) return;
+  boost::asio::co_spawn(
+      client_->executor(), [self = shared_from_this()] { return self->catch_up(); }, boost::asio::detached);
 }
 
 Call Service::call_for(const std::string& registration) const {
@@ -97,14 +111,20 @@ Call Service::call_for(const std::string& registration) const {
 }
 
 boost::asio::awaitable<void> Service::catch_up() {
-  const auto self = shared_from_this();
-  is_busy_ = true;
   while (wanted_ && wanted_ != registered_) {
-    const std::string text = *wanted_;
-    auto call = call_for(text);
+    const Entry entry = *wanted_;
+    registered_.reset();  // what fails may be done all the same
+    auto call = call_for(entry.registration);
     const auto done = co_await client_->ask(std::move(call), kPatience);
-    if (!done) break;
-    registered_ = text;
+    if (wanted_ != entry) continue;
+    // Some versions answer the removal of what they do not have with status 500.
+    if (done || done.error().what.find("Unknown service") != std::string::npos) {
+      registered_ = entry;
+      break;
+    }
+    boost::system::error_code woken;
+    rest_.expires_after(kPatience);
+    co_await rest_.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, woken));
   }
   is_busy_ = false;
 }

@@ -1,8 +1,9 @@
 // This member as a service in Consul's catalogue, and so in its DNS: primary.demo.service.consul. Nothing here decides
-// anything, and a failure is tried again when the member next writes of itself.
+// anything, and a failure is tried again until it succeeds.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/json.hpp>
 #include <chrono>
 #include <memory>
@@ -36,14 +37,26 @@ class Service : public std::enable_shared_from_this<Service> {
 
   void apply(ServiceSettings settings);
   void follow(const model::Member& member);
+  void stop();
 
  private:
+  // Another session may mean that Consul has lost the service; and its agent keeps it up with the token that it came
+  // by.
+  struct Entry {
+    std::string registration;  // "": not in the catalogue
+    std::int64_t session = 0;
+    std::string token = {};
+    bool operator==(const Entry&) const = default;
+  };
+
+  void want(Entry entry);
   boost::asio::awaitable<void> catch_up();
   Call call_for(const std::string& registration) const;
 
   std::shared_ptr<Client> client_;
   ServiceSettings settings_;
-  std::optional<std::string> wanted_, registered_;  // "": not in the catalogue
+  std::optional<Entry> wanted_, registered_;
+  boost::asio::steady_timer rest_;
   bool is_busy_ = false;
 };
 

@@ -30,6 +30,7 @@ Store::Store(asio::any_io_executor executor, ClientSettings settings, std::strin
 }
 
 Store::~Store() {
+  if (service_) service_->stop();
   watcher_->stop();
 }
 
@@ -51,13 +52,18 @@ asio::awaitable<StoreResult<void>> Store::delete_cluster(Milliseconds timeout) {
 }
 
 void Store::register_service(ServiceSettings settings) {
-  if (service_) return service_->apply(std::move(settings));
-  if (settings.is_wanted) service_ = std::make_shared<Service>(client_, std::move(settings));
+  if (service_) {
+    service_->apply(std::move(settings));
+  } else if (settings.is_wanted) {
+    service_ = std::make_shared<Service>(client_, std::move(settings));
+  }
+  note_member(own_record_);
 }
 
 // Nobody writes another's member key.
 void Store::note_member(const std::string& name) {
   const auto member = layout::member_of(name);
+  if (member) own_record_ = name;
   const auto cluster = view();
   const auto* published = service_ && member && cluster ? cluster->find(*member) : nullptr;
   if (published) service_->follow(*published);

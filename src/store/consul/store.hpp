@@ -28,7 +28,7 @@ class Store final : public RecordStore {
 
   void set_silence_bound(model::Milliseconds bound) { watcher_->set_silence_bound(bound); }
   void set_token(const std::string& token) { client_->set_token(token); }
-  // From now on, as the member publishes itself.
+  // As the member has published itself, and does from now on.
   void register_service(ServiceSettings settings);
 
   std::shared_ptr<const model::Cluster> view() const override { return watcher_->view().snapshot(); }
@@ -58,6 +58,7 @@ class Store final : public RecordStore {
   std::shared_ptr<Client> client_;
   std::shared_ptr<Watcher> watcher_;
   std::shared_ptr<Service> service_;
+  std::string own_record_;  // once it was written
 };
 
 }  // namespace matriarch::store::consul

@@ -9,6 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "store/consul/wire.hpp"
+#include "store/layout/records.hpp"
 
 namespace matriarch::store::consul {
 namespace {
@@ -57,17 +58,28 @@ asio::awaitable<bool> Watcher::follow() {
   const std::int64_t known = view_.complete_to();
   // Consul adds up to a sixteenth, so that not all answer at once.
   const auto wait = silence_bound_ / 2, timeout = wait + wait / 4;
-  Call call{.path = path_of_key(prefix_), .parameters = {"recurse"}};
+  Call call{.path = path_of_key(prefix_), .parameters = {"recurse", "consistent"}};
   if (!must_read_) {
     call.parameters.push_back(fmt::format("index={}", known));
     call.parameters.push_back(fmt::format("wait={}ms", wait.count()));
   }
   const auto answer = co_await client_->ask(std::move(call), timeout);
-  const auto keys = Client::keys_of(answer);
+  const auto keys = co_await keys_of(answer, Clock::now() + wait / 2);
   must_read_ = !keys;
   if (!keys || stopped_) co_return false;
   take(*keys, known);
   co_return true;
+}
+
+// Consul leaves out of a list what the token may not read, and need not say so. A single key it refuses.
+asio::awaitable<ports::StoreResult<Client::Keys>> Watcher::keys_of(ports::StoreResult<Answer> answer,
+                                                                   Deadline deadline) {
+  auto keys = Client::keys_of(answer);
+  if (!keys || !keys->all.empty()) co_return keys;
+  Call call{.path = path_of_key(prefix_ + std::string(layout::kLeader))};
+  const auto allowed = co_await client_->call(std::move(call), deadline);
+  if (!allowed) co_return tl::unexpected(allowed.error());
+  co_return keys;
 }
 
 // An index that went back is that of a store that was restored, or that has forgotten what was deleted long ago: all is
@@ -84,7 +96,7 @@ asio::awaitable<ports::StoreResult<std::shared_ptr<const model::Cluster>>> Watch
   const std::int64_t known = view_.complete_to();
   Call call{.path = path_of_key(prefix_), .parameters = {"recurse", "consistent"}};
   const auto answer = co_await client_->call(std::move(call), deadline);
-  const auto keys = Client::keys_of(answer);
+  const auto keys = co_await keys_of(answer, deadline);
   if (!keys) co_return tl::unexpected(keys.error());
   take(*keys, known);
   view_.tell();

@@ -107,6 +107,7 @@ ports::StoreResult<Committed> committed(std::string_view body) {
 
 std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view refusal) {
   constexpr std::string_view kBefore = "must be between [";
+  constexpr double kLongestSession_s = 24 * 3600;
   const auto found = refusal.find(kBefore);
   if (found == std::string_view::npos) return std::nullopt;
   auto text = refusal.substr(found + kBefore.size());
@@ -115,7 +116,7 @@ std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view re
   while (!text.empty()) {
     double number = 0;
     const auto [rest, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (failed != std::errc{}) return std::nullopt;
+    if (failed != std::errc{} || !(number >= 0)) return std::nullopt;
     text.remove_prefix(static_cast<std::size_t>(rest - text.data()));
     const auto unit = text.substr(0, text.find_first_of("0123456789"));
     const double length = unit == "ms" ? 0.001 : unit == "s" ? 1 : unit == "m" ? 60 : unit == "h" ? 3600 : 0;
@@ -123,6 +124,7 @@ std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view re
     seconds += number * length;
     text.remove_prefix(unit.size());
   }
+  if (seconds > kLongestSession_s) return std::nullopt;
   return std::chrono::ceil<std::chrono::milliseconds>(std::chrono::duration<double>(seconds));
 }
 

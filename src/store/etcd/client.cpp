@@ -114,8 +114,11 @@ asio::awaitable<Client::Answer> Client::call(Request request, Deadline deadline)
     const auto order = servers_.in_order(Clock::now());
     for (std::size_t i = 0; i < order.size(); ++i) {
       if (left_until(deadline) == 0ms) break;
+      const bool is_hurried = left_until(deadline) < kLongestPause;
       Answer answer = co_await ask(order[i], request, share_of(deadline, i + 1 == order.size()));
       if (answer) co_return answer;
+      // That the last moment was too short hides no better reason.
+      if (is_hurried && answer.error().was_silent && !last.was_silent) answer.error().what = last.what;
       last = std::move(answer.error());
       if (last.kind == Failure::Kind::kRefused || last.kind == Failure::Kind::kLogin) co_return tl::unexpected(last);
       was_ambiguous = was_ambiguous || last.kind == Failure::Kind::kAmbiguous;
@@ -154,6 +157,7 @@ asio::awaitable<Client::Answer> Client::ask(ServerPtr server, Request request, D
     answer = co_await send(server, request, deadline);
   }
   if (!answer) {
+    if (answer.error().kind == Failure::Kind::kLogin) complaints_.say(answer.error().what);
     note(server, answer.error());
     co_return answer;
   }
@@ -183,6 +187,7 @@ asio::awaitable<Client::Response> Client::exchange(ServerPtr server, net::HttpRe
   if (closed_) co_return tl::unexpected(ended("closed"));
   requests_.fetch_add(1, std::memory_order_relaxed);
   auto response = co_await server->http->request(std::move(message), left_until(deadline));
+  if (!response && response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
   if (!response) co_return tl::unexpected(failure_of(response.error()));
   co_return std::move(*response);
 }
@@ -297,7 +302,7 @@ asio::awaitable<std::optional<Failure>> Client::log_in(ServerPtr server, Deadlin
     const bool is_refused = failure.kind == Failure::Kind::kRefused || failure.kind == Failure::Kind::kLogin;
     failure.kind = is_refused ? Failure::Kind::kLogin : Failure::Kind::kNotProcessed;
     failure.what = fmt::format("login as '{}' at {}: {}", settings_.username, server->name, failure.what);
-    if (report_) report_(failure.what);
+    complaints_.say(failure.what);
     co_return failure;
   }
   const auto parsed = model::read_json(response->body);

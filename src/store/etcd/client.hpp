@@ -12,6 +12,7 @@
 #include <random>
 #include <string>
 
+#include "store/complaints.hpp"
 #include "store/etcd/discovery.hpp"
 #include "store/etcd/failure.hpp"
 #include "store/etcd/servers.hpp"
@@ -105,6 +106,7 @@ class Client : public std::enable_shared_from_this<Client> {
   ClientSettings settings_;
   std::string known_key_;
   Report report_;
+  Complaints complaints_{report_};
   Servers servers_;
   std::string version_;  // "/v3", once a server told
   std::string token_;

@@ -13,6 +13,7 @@
 #include <random>
 
 #include "model/json_text.hpp"
+#include "net/failure.hpp"
 #include "store/kubernetes/objects.hpp"
 #include "store/kubernetes/servers.hpp"
 
@@ -55,7 +56,7 @@ StoreError refusal_of(const Answer& answer) {
 Client::Client(asio::any_io_executor executor, ClientSettings settings, Report report)
     : executor_(std::move(executor)),
       settings_(std::move(settings)),
-      report_(std::move(report)),
+      complaints_(std::move(report)),
       service_(settings_.servers) {}
 
 void Client::close() {
@@ -96,6 +97,12 @@ std::string Client::authorization() {
   return token_.empty() ? "" : "Bearer " + token_;
 }
 
+// The API lets any client through the handshake, and does not tell what it holds against its certificate.
+std::string Client::why_unknown() const {
+  const bool has_nothing = token_.empty() && settings_.authorization.empty() && !net::has_certificate(endpoint().tls);
+  return has_nothing ? " (no token and no client certificate are configured)" : endpoint().tls.trouble();
+}
+
 net::HttpRequest Client::request_of(const Call& call) {
   net::HttpRequest request{
       .method = call.method, .target = settings_.base_path + "/api/v1/" + call.path, .body = call.body};
@@ -110,10 +117,7 @@ net::HttpRequest Client::request_of(const Call& call) {
 Client::Attempt Client::judge(const Call& call, const net::HttpResponse& response) {
   const unsigned status = response.status;
   const bool is_of_object = status == 404 || status == 409 || status == 410 || status == 422;
-  if (status < 300 || is_of_object) {
-    told_.clear();
-    return Answer{.status = status, .body = response.body};
-  }
+  if (status < 300 || is_of_object) return Answer{.status = status, .body = response.body};
   Failed failed{.error = {StoreFailure::kRejected, fmt::format("{} ({})", message_in(response.body), status)}};
   failed.rest = rest_asked_for(response);
   const bool is_busy = status == 429 || status == 503;  // said before anything was done
@@ -124,6 +128,7 @@ Client::Attempt Client::judge(const Call& call, const net::HttpResponse& respons
     failed.error.failure = may_be_done ? StoreFailure::kUnknown : StoreFailure::kUnreachable;
     return tl::unexpected(failed);
   }
+  if (status == 401 || status == 403) failed.error.what += why_unknown();
   // The token was renewed, and the old one has ended before we looked.
   if (status == 401) token_read_at_.reset();
   failed.may_pass = status == 401 || (status == 403 && call.repeats_forbidden);
@@ -133,9 +138,7 @@ Client::Attempt Client::judge(const Call& call, const net::HttpResponse& respons
 
 // A permission that is missing is for the operator; what passes by itself is not.
 void Client::tell(const std::string& trouble) {
-  if (trouble == told_) return;
-  told_ = trouble;
-  if (report_) report_("Kubernetes refuses: " + trouble);
+  complaints_.say("Kubernetes refuses: " + trouble);
 }
 
 asio::awaitable<Client::Attempt> Client::ask(Call call, std::chrono::milliseconds timeout) {
@@ -146,6 +149,7 @@ asio::awaitable<Client::Attempt> Client::ask(Call call, std::chrono::millisecond
   auto request = request_of(call);
   const auto response = co_await server().request(std::move(request), timeout);
   if (response) co_return judge(call, *response);
+  if (response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
   leave(address);
   const bool may_be_done = response.error().may_have_been_processed && call.method != "GET";
   const auto failure = may_be_done ? StoreFailure::kUnknown : StoreFailure::kUnreachable;
@@ -155,6 +159,7 @@ asio::awaitable<Client::Attempt> Client::ask(Call call, std::chrono::millisecond
 asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) {
   const auto self = shared_from_this();
   bool may_be_done = false;
+  std::string reason;
   for (auto rest = kFirstRest;; rest = std::min(rest * 2, kLongestRest)) {
     const auto left = left_until(deadline);
     auto copy = call;
@@ -166,6 +171,9 @@ asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) 
     }
     Failed& failed = answer.error();
     may_be_done = may_be_done || failed.error.failure == StoreFailure::kUnknown;
+    // That the last moment was too short hides no better reason.
+    if (failed.may_pass && left < kShortestTry && !reason.empty()) failed.error.what = reason;
+    reason = failed.error.what;
     const auto pause = failed.rest.value_or(rest);
     if (!failed.may_pass || closed_ || left_until(deadline) <= pause) {
       if (may_be_done) failed.error.failure = StoreFailure::kUnknown;

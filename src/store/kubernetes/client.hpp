@@ -15,6 +15,7 @@
 
 #include "net/http_client.hpp"
 #include "ports/store.hpp"
+#include "store/complaints.hpp"
 #include "store/kubernetes/node.hpp"
 
 namespace matriarch::store::kubernetes {
@@ -84,6 +85,7 @@ class Client : public std::enable_shared_from_this<Client> {
   Attempt judge(const Call& call, const net::HttpResponse& response);
   net::HttpRequest request_of(const Call& call);
   std::string authorization();
+  std::string why_unknown() const;
   const net::TcpEndpoint& endpoint() const { return settings_.servers[preferred_]; }
   net::HttpClient& server();
   void leave(const std::string& address);
@@ -92,8 +94,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   boost::asio::any_io_executor executor_;
   ClientSettings settings_;
-  Report report_;
-  std::string told_;                                                 // the last complaint
+  Complaints complaints_;
   std::map<std::string, std::unique_ptr<net::HttpClient>> clients_;  // by address
   std::size_t preferred_ = 0;
   std::string token_;

@@ -19,7 +19,6 @@ struct ClientSettings {
   std::vector<net::TcpEndpoint> servers;
   std::vector<Login> logins = {};
   AccessRules access = {AccessRule{}};  // of every node that we create
-  bool has_certificate = false;
   ExhibitorSettings exhibitor = {};
 };
 

@@ -10,6 +10,7 @@
 #include <random>
 
 #include "net/boot_clock.hpp"
+#include "net/failure.hpp"
 
 namespace matriarch::store::zookeeper {
 namespace {
@@ -171,20 +172,12 @@ asio::awaitable<void> Session::attach(const Server& server) {
   trouble_ = fmt::format("ZooKeeper at {} does not answer", net::to_string(server.endpoint));
 }
 
-// A server that refuses our certificate says so after the handshake only, and in few words.
-std::string Session::explained(const net::NetError& error, const net::TcpEndpoint& server) const {
-  if (error.failure != net::NetFailure::kTls || error.what.find("alert") == std::string::npos) return error.what;
-  if (!settings_.has_certificate) return error.what + " (this node has no certificate to show: zookeeper.cert)";
-  const bool is_explained = error.what.find("our certificate") != std::string::npos;
-  return is_explained ? error.what : error.what + server.tls.trouble();
-}
-
 asio::awaitable<void> Session::greet(std::shared_ptr<Attempt> attempt, Server server, Deadline deadline) {
   const auto self = shared_from_this();
   const std::string name = net::to_string(server.endpoint);
   const auto failed = [&](net::NetError error) {
     if (std::exchange(attempt->is_over, true)) return;
-    trouble_ = explained(error, server.endpoint);
+    trouble_ = std::move(error.what);
     if (error.failure == net::NetFailure::kTls) refused(trouble_);
     wake();
   };
@@ -197,7 +190,7 @@ asio::awaitable<void> Session::greet(std::shared_ptr<Attempt> attempt, Server se
                       .session = ticket_.session,
                       .password = ticket_.password};
   const auto theirs = co_await attempt->connection->greet(mine);
-  if (!theirs) co_return failed(theirs.error());
+  if (!theirs) co_return failed(net::explained(theirs.error(), server.endpoint.tls));
   if (std::exchange(attempt->is_over, true)) co_return;
   attached(attempt->connection, *theirs, asked);
 }

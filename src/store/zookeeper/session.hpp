@@ -98,7 +98,6 @@ class Session : public std::enable_shared_from_this<Session> {
   void log_in_again();
   void ended();
   void refused(std::string what);
-  std::string explained(const net::NetError& error, const net::TcpEndpoint& server) const;
   ports::StoreError unreachable(bool may_be_done) const;
   bool is_known_to_the_leader(SinceBoot now) const;
   void note(SinceBoot asked);

@@ -80,6 +80,7 @@ TEST(ConsulWire, TheShortestSessionIsToldByARefusal) {
   };
   EXPECT_EQ(shortest("10s"), 10s);
   EXPECT_EQ(shortest("1m30s"), 90s);
+  for (const char* nonsense : {"-5s", "nans", "1e300h"}) EXPECT_EQ(shortest(nonsense), std::nullopt);
   EXPECT_EQ(shortest("500ms"), 500ms);
   EXPECT_EQ(shortest("soon"), std::nullopt);
   EXPECT_EQ(shortest_session_in("Permission denied"), std::nullopt);

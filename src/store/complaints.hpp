@@ -1,0 +1,29 @@
+// What only the operator can mend, for the log: a certificate, a password, a permission. Requests are repeated many
+// times a second; the same words are said once a minute.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+
+namespace matriarch::store {
+
+class Complaints {
+ public:
+  explicit Complaints(std::function<void(std::string)> report) : report_(std::move(report)) {}
+
+  void say(const std::string& words) {
+    const auto now = std::chrono::steady_clock::now();
+    std::erase_if(said_, [&](const auto& one) { return now - one.second >= std::chrono::minutes(1); });
+    if (report_ && said_.size() < kMostInAMinute && said_.emplace(words, now).second) report_(words);
+  }
+
+ private:
+  static constexpr std::size_t kMostInAMinute = 32;
+
+  std::function<void(std::string)> report_;
+  std::map<std::string, std::chrono::steady_clock::time_point> said_;
+};
+
+}  // namespace matriarch::store
