@@ -193,6 +193,9 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     timer.cancel();
     if (!connected) {
       if (connected.error().failure == net::NetFailure::kTls) {
+        if (!net::has_certificate(self->tls.dials) && connected.error().what.find("certificate verify failed") != std::string::npos) {
+          connected.error().what += " (it has certificates, and no client certificate is configured here: embedded.certfile)";
+        }
         self->complaints.say(address, fmt::format("the node at {} and this one do not know each other: {}. Is "
                                                   "embedded.secret (or the certificates) the same on both?",
                                                   address, connected.error().what));
