@@ -1,6 +1,7 @@
 #include "consensus/proposer.hpp"
 
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
 
 #include "consensus/machine/codec.hpp"
 #include "consensus/membership/identity.hpp"
@@ -19,6 +20,8 @@ namespace {
 
 // How long one leader is given before the question is asked who leads now: it may have died without a word.
 constexpr auto kAttempt = 400ms;
+// How long a leader works on what another member has asked for.
+constexpr auto kForwarded = 5s;
 // Between two attempts when nothing was heard of a new leader.
 constexpr auto kPause = 15ms;
 
@@ -126,7 +129,7 @@ asio::awaitable<Reply> Proposer::answer(membership::ForwardCommand forwarded) {
   auto command = machine::decode_command(forwarded.command);
   if (!command) co_return verdict(Verdict::kRefused, "the command cannot be read: another version?");
   const auto waited = std::chrono::nanoseconds(forwarded.waited_ns);
-  auto submitted = co_await submit(std::move(*command), waited, Clock::now() + 2 * kAttempt);
+  auto submitted = co_await submit(std::move(*command), waited, Clock::now() + kForwarded);
   if (submitted) {
     Reply reply;
     reply.outcome = machine::encode(*submitted);
@@ -142,7 +145,7 @@ asio::awaitable<Reply> Proposer::answer(membership::ForwardCommand forwarded) {
 }
 
 asio::awaitable<Reply> Proposer::answer(membership::ForwardRead forwarded) {
-  const bool reached = co_await reach_barrier(Clock::now() + 2 * kAttempt);
+  const bool reached = co_await reach_barrier(Clock::now() + kForwarded);
   if (!reached) co_return not_leader();
   Outcome outcome{.revision = replica_.machine().revision()};
   auto read = replica_.machine().read(forwarded.transaction);
@@ -179,7 +182,23 @@ asio::awaitable<Reply> Proposer::ask(std::uint64_t id, membership::Request reque
   const auto address = address_of(id);
   if (address.empty()) co_return verdict(Verdict::kNotLeader);
   const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now());
-  auto answered = co_await calls_->call(address, id, membership::encode(request), std::max(timeout, 1ms));
+  using Answered = tl::expected<std::string, raft::CallError>;
+  auto pending = std::make_shared<Pending<Answered>>(executor_);
+  asio::co_spawn(executor_, calls_->call(address, id, membership::encode(request), std::max(timeout, 1ms)),
+                 [pending](const std::exception_ptr& thrown, Answered answered) {
+                   if (thrown) std::rethrow_exception(thrown);
+                   pending->finish(std::move(answered));
+                 });
+  // A change of the members may move leadership itself, and is answered all the same.
+  const bool needs_leader = std::holds_alternative<membership::ForwardCommand>(request) || std::holds_alternative<membership::ForwardRead>(request);
+  std::optional<Answered> ended;
+  while (!ended) {
+    ended = co_await pending->wait_until(Clock::now() + kAttempt);
+    if (ended || !needs_leader || replica_.status().leader_id == id) continue;
+    may_have_arrived = true;
+    co_return verdict(Verdict::kNotLeader);
+  }
+  const Answered& answered = *ended;
   if (!answered) {
     if (answered.error().may_have_arrived) may_have_arrived = true;
     co_return verdict(Verdict::kNotLeader, answered.error().what);
@@ -203,6 +222,10 @@ Reply Proposer::not_leader() const {
   return reply;
 }
 
-Moment Proposer::end_of_attempt(Moment deadline) const { return std::min(deadline, Clock::now() + kAttempt); }
+// A leader that stays the leader may only be slow, and would be as slow the next time. Some time is left for a new connection.
+Moment Proposer::end_of_attempt(Moment deadline) const {
+  const auto now = Clock::now();
+  return std::min(deadline, now + std::max<Clock::duration>(kAttempt, (deadline - now) / 4 * 3));
+}
 
 }  // namespace matriarch::consensus
