@@ -80,6 +80,18 @@ def test_a_step_that_would_lose_the_quorum_is_refused(herd):
     assert removed.returncode == 0, removed.stderr
 
 
+def test_the_only_voter_leaves_its_vote_to_who_stands_by(herd):
+    leader, (first, last) = leader_and_others(herd)
+    herd.put(leader, "k", "v")
+    assert herd.command(leader, "remove", "--force", first.name).returncode == 0
+    assert herd.wait_voters(1) is leader
+    removed = herd.command(last, "remove", "--force", leader.name)
+    assert removed.returncode == 0, removed.stderr
+    leader.destroy()
+    assert herd.wait_voters(1) is last
+    assert herd.value_of(last, "k") == "v"
+
+
 def test_snapshot_and_restore(herd):
     leader, (other, _) = leader_and_others(herd)
     herd.put(leader, "/service/x/config", "before")

@@ -161,7 +161,7 @@ Step next_step(const Situation& now) {
   if (now.list.size() == 2 && !now.two_voters_allowed) {
     return Complain{
         "two nodes cannot outvote a failure of either: add a third (a witness is enough), or allow it with "
-        "embedded.allow_two_voters, knowing that the loss of any one stops the cluster."};
+        "embedded.two_voters_without_witness, knowing that the loss of any one stops the cluster."};
   }
   return found_or_wait(now);
 }

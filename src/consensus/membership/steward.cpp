@@ -285,7 +285,14 @@ asio::awaitable<Reply> Steward::answer(AskRemove asked) {
   if (asked.raft_id != own_id_) co_return co_await take_out(asked.raft_id);
   // The leader goes last: somebody else leads, and takes this node out.
   const auto now = co_await look_around();
-  if (auto may = may_remove(now, own_id_); !may) co_return verdict(Reply::Verdict::kRefused, may.error());
+  if (auto may = may_remove(now, own_id_); !may) {
+    // Of two members one votes. For the hand-over the other does, too.
+    const auto heir = next_assignment(now, {.two_voters_allowed = true});
+    if (now.size() != 2 || !heir || heir->role != Role::kVoter) co_return verdict(Reply::Verdict::kRefused, may.error());
+    const auto promote = [&](raft::Replica::Changed done) { replica_.assign(heir->id, Role::kVoter, std::move(done)); };
+    const auto promoted = co_await change(promote);
+    if (!promoted) co_return reply_for(promoted.error());
+  }
   const auto begin = [&](raft::Replica::Changed done) { replica_.transfer(0, std::move(done)); };
   co_await change(begin);
   next_transfer_ = Clock::now() + kTransferPause;
