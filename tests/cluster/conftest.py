@@ -17,10 +17,19 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "soak: hours under faults; runs in ./check --full soak")
     config.addinivalue_line("markers", "earlier: needs the programs of an earlier commit; runs in ./check --full earlier")
     config.addinivalue_line("markers", "browser: needs Chromium; runs in ./check --full dashboard")
-    config.addinivalue_line("markers", "kubernetes: needs kube-apiserver, which takes a while to build; runs in ./check --full kubernetes")
+    config.addinivalue_line("markers", "kubernetes: needs kube-apiserver; runs in ./check --full kubernetes")
+    config.addinivalue_line("markers", "stores: the same on each of the five stores; runs in ./check --full stores")
+    config.addinivalue_line("markers", "not_on(stores): what cannot happen to these stores, as docs/stores.md says")
     config.addinivalue_line("markers", "alone: loads the machine, or measures it; nothing runs beside it")
 
 
 @pytest.fixture(scope="session")
 def build(request):
     return Path(request.config.getoption("--build")).resolve()
+
+
+def pytest_collection_modifyitems(items):
+    def can_happen(item):
+        return not any(kind in item.callspec.params.values() for mark in item.iter_markers("not_on") for kind in mark.kwargs["stores"])
+
+    items[:] = filter(can_happen, items)

@@ -2,12 +2,14 @@
 import os
 import subprocess
 import time
+from contextlib import contextmanager
 
 import pytest
 from herd import system
 from herd.days import hand_over_both_ways, live_through_its_days
 from herd.kubernetes import PROJECT, TOKEN, KubernetesHerd, PodsHerd
 from herd.patroni import KubernetesSite
+from herd.pods import StatefulSet
 from herd.writer import Writer, lost_writes, prepare, two_writers
 
 pytestmark = [pytest.mark.long, pytest.mark.kubernetes]
@@ -16,10 +18,15 @@ AWAY_S = int(os.environ.get("MATRIARCH_API_AWAY", "300"))
 
 def wait_called_primary(herd, node):
     system.wait_until(lambda: herd.called_primary() == [node.name], 20, lambda: f"{node.name} is called primary, not {herd.called_primary()}")
+    if herd.use_endpoints:
+        wanted = [(node.name, node.host, node.postgres_port)]
+        system.wait_until(lambda: herd.endpoints() == wanted, 20, lambda: f"the Endpoints are {wanted}, not {herd.endpoints()}")
 
 
-def test_a_cluster_lives_through_its_days(build):
-    with KubernetesHerd(build, scope="days", dynamic={"ttl": 20, "loop_wait": 2, "retry_timeout": 3, "synchronous_mode": True}) as herd:
+@pytest.mark.parametrize("use_endpoints", [False, True], ids=["ConfigMaps", "Endpoints"])
+def test_a_cluster_lives_through_its_days(build, use_endpoints):
+    dynamic = {"ttl": 20, "loop_wait": 2, "retry_timeout": 3, "synchronous_mode": True}
+    with KubernetesHerd(build, scope="days", dynamic=dynamic, use_endpoints=use_endpoints, networked=use_endpoints) as herd:
         live_through_its_days(herd, herd.kubernetes, lambda node: wait_called_primary(herd, node))
         wait_called_primary(herd, herd.leader())
         herd.configure(maximum_lag_on_failover=2000000)
@@ -62,6 +69,78 @@ def test_the_embedded_store_needs_no_kubernetes(build):
         assert lost_writes([writer], herd.leader()) == []
 
 
+@contextmanager
+def written_to(herd):
+    """A client that finds the primary among the Pods of the moment, and must lose nothing."""
+    prepare(herd.leader())
+    with Writer(herd.pods, pause_s=0.02, again_after_s=0.05, patience_s=1) as writer:
+        writer.wait_for_acks(20, 30)
+        yield writer
+        writer.wait_for_acks(20, 30)
+    assert two_writers([writer]) == []
+    assert lost_writes([writer], herd.leader()) == []
+
+
+def test_pods_come_back_with_other_addresses(build):
+    """A replica, the primary after the loss of its host, and all at once."""
+    with StatefulSet(build) as herd:
+        herd.scale(3)
+        with written_to(herd):
+            for lost in (lambda: herd.replicas()[:1], lambda: [herd.leader()], lambda: herd.nodes):
+                before = {pod: pod.host for pod in lost()}
+                for pod in before:
+                    pod.lose()
+                began = time.monotonic()
+                for pod in before:
+                    pod.start()
+                    assert pod.host not in before.values()
+                wait_called_primary(herd, herd.wait_whole())
+                print(f"{', '.join(pod.name for pod in before)} at another address: whole again after {time.monotonic() - began:.1f} s")
+
+
+def test_a_primary_hands_over_on_sigterm(build):
+    """With a lease so long that its end cannot be what lets another one lead."""
+    with StatefulSet(build, dynamic={"ttl": 60}) as herd:
+        herd.scale(3)
+        first = herd.leader()
+        with written_to(herd) as writer:
+            began = time.monotonic()
+            assert first.delete() == 0
+            ended = time.monotonic()
+            wait_called_primary(herd, herd.wait_leader(10, other_than=first))
+            writer.wait_for_acks(20)
+            print(f"SIGTERM: the Pod ended after {ended - began:.1f} s, {writer.gap_after(began):.1f} s without a write")
+            assert ended - began < 30 and writer.gap_after(began) < 10  # 30 s: the grace period of a Pod that names none
+            first.start()
+            herd.wait_whole()
+
+
+def test_from_one_pod_to_five_and_back(build):
+    """As docs/kubernetes.md has it. On the way back the Pod that has to go is the primary each time."""
+    with StatefulSet(build, dynamic={"synchronous_node_count": 4}) as herd:  # so that any may take over
+        three = herd.settings["embedded"]["peers"]
+        herd.settings["embedded"]["peers"] = three[:1]
+        herd.scale(1)
+        with written_to(herd) as writer:
+            herd.settings["embedded"]["peers"] = three
+            herd.scale(3)
+            herd.pods[0].delete()  # the StatefulSet replaces it, as its file has changed
+            herd.pods[0].start()
+            herd.wait_whole()
+            herd.scale(5)
+            for last in reversed(herd.pods[1:]):
+                herd.hand_over_to(last)
+                writer.wait_for_acks(20, 30)
+                if len(herd.nodes) == 2:
+                    herd.hand_over_to(herd.pods[0])
+                    herd.pods[0].execute("store", "remove", "--force", last.name)
+                    herd.nodes.pop().delete()
+                else:
+                    herd.nodes.pop().delete()
+                    herd.pods[0].execute("store", "remove", "--force", last.name)
+                wait_called_primary(herd, herd.wait_whole())
+
+
 def test_the_manifests_are_taken(build):
     with KubernetesHerd(build, size=0, scope="manifests") as herd:
         def kubectl(*arguments, given=None):
@@ -72,6 +151,7 @@ def test_the_manifests_are_taken(build):
 
         rendered = kubectl("kustomize", str(PROJECT / "packaging/kubernetes/base"))
         assert "apiVersion: policy/v1\n" in rendered
-        of_this_server = rendered.replace("apiVersion: policy/v1\n", "apiVersion: policy/v1beta1\n")  # the same fields; 1.21 renamed it
-        made = kubectl("apply", "-f", "-", given=of_this_server)
+        if herd.kubernetes.request("GET", "/apis/policy/v1")[0] == 404:
+            rendered = rendered.replace("apiVersion: policy/v1\n", "apiVersion: policy/v1beta1\n")  # the same fields; 1.21 renamed it
+        made = kubectl("apply", "-f", "-", given=rendered)
         assert made.count("created") == 10 and "statefulset.apps/main created" in made, made

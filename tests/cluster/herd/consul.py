@@ -16,30 +16,40 @@ PROJECT = Path(__file__).resolve().parents[3]
 class Consul:
     """One server. Its own limits are those of a site: a session lives ten seconds at least."""
 
-    def __init__(self, herd):
+    def __init__(self, herd, name="consul"):
         subprocess.run([PROJECT / "scripts/fetch-package", "consul-1.8"], check=True, stdout=subprocess.DEVNULL, timeout=300)
         self.program = shutil.copy(PROJECT / "build/consul-1.8/usr/bin/consul", herd.programs)
-        self.directory = system.owned_directory(herd.work / "consul")
+        self.name, self.directory = name, system.owned_directory(herd.work / name)
         self.port, self.ports = herd.ports.take(), [herd.ports.take() for _ in range(2)]
+        self.extra = {}  # settings that go over those below
+        self.token = ""  # of the tests' own requests
         self.process = None
 
     def start(self, deadline_s=30):
-        settings = {"server": True, "bootstrap_expect": 1, "bind_addr": "127.0.0.1", "data_dir": str(self.directory / "data"), "node_name": "consul",
+        if self.process is None:
+            self.spawn()
+        system.wait_until(lambda: self.get("status/leader"), deadline_s, f"Consul has a leader: see {self.directory / 'log'}")
+
+    def spawn(self):
+        settings = {"server": True, "bootstrap_expect": 1, "bind_addr": "127.0.0.1", "data_dir": str(self.directory / "data"), "node_name": self.name,
                     "disable_update_check": True, "leave_on_terminate": False, "performance": {"raft_multiplier": 1},
                     "ports": {"http": self.port, "server": self.ports[0], "serf_lan": self.ports[1], "serf_wan": -1, "dns": -1, "grpc": -1}}
         file = self.directory / "consul.json"
-        file.write_text(json.dumps(settings))
+        file.write_text(json.dumps(settings | self.extra | {"ports": settings["ports"] | self.extra.get("ports", {})}))
         file.chmod(0o644)
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen([*system.unprivileged(), str(self.program), "agent", "-config-file", str(file)], stdout=log, stderr=log,
                                             stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
-        system.wait_until(lambda: self.get("status/leader"), deadline_s, f"Consul has a leader: see {self.directory / 'log'}")
+
+    def request(self, method, path, body=None):
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v1/{path}", body and json.dumps(body).encode(), {"X-Consul-Token": self.token}, method=method)
+        with urllib.request.urlopen(request, timeout=5) as answer:
+            return json.loads(answer.read())
 
     def get(self, path):
         """The answer to a GET; nothing when there is none."""
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/v1/{path}", timeout=2) as answer:
-                return json.loads(answer.read())
+            return self.request("GET", path)
         except (urllib.error.URLError, OSError):
             return None
 

@@ -22,6 +22,7 @@ class Server:
         self.name, self.directory, self.program = name, system.owned_directory(herd.work / name), program
         self.client_port, self.peer_port = herd.ports.take(), herd.ports.take()
         self.endpoint = f"127.0.0.1:{self.client_port}"
+        self.options = []  # of this one alone
         self.process = None
 
     @property
@@ -34,7 +35,8 @@ class Server:
             self.process = subprocess.Popen([*system.unprivileged(), str(self.program), "--name", self.name, "--data-dir", str(self.directory / "data"),
                                              "--listen-client-urls", client, "--advertise-client-urls", client,
                                              "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                                             "--initial-cluster", ",".join(f"{server.name}=http://127.0.0.1:{server.peer_port}" for server in everybody), *options],
+                                             "--initial-cluster", ",".join(f"{server.name}=http://127.0.0.1:{server.peer_port}" for server in everybody),
+                                             *options, *self.options],
                                             stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
 
     def is_healthy(self):
@@ -101,6 +103,10 @@ class Etcd:
         done = system.run(["etcdctl", f"--endpoints={','.join(self.endpoints)}", *arguments], errors="replace", env=os.environ | {"ETCDCTL_API": "3"}, timeout=30)
         assert done.returncode == 0, f"{arguments}: {done.stderr}"
         return done.stdout
+
+    def compact(self, *login):
+        """Forgets every earlier version of every key."""
+        self.ctl(*login, "compact", str(json.loads(self.ctl(*login, "put", "-w", "json", "/compacted", "now"))["header"]["revision"]))
 
     def post(self, path, body):
         """One call of the API, which takes and gives keys and values in base64; etcdctl does not take any bytes."""

@@ -1,9 +1,10 @@
-"""A real kube-apiserver, built by scripts/fetch-kube-apiserver, and herds that keep their cluster there.
+"""A real kube-apiserver, fetched by scripts/fetch-kube-apiserver, and herds that keep their cluster there.
 
 No kubelet and no controller runs: the nodes are processes as anywhere, and each has a Pod of its name for its labels.
 """
 import json
 import os
+import re
 import shutil
 import signal
 import ssl
@@ -15,6 +16,7 @@ from pathlib import Path
 import yaml
 
 from . import system
+from .authority import Authority, publish
 from .cluster import Herd
 from .etcd import Etcd
 
@@ -26,51 +28,55 @@ LABELS = {"application": "patroni"}
 class KubeApiserver:
     """One API server with an etcd of its own. `kill` and `freeze` meet the API server alone."""
 
-    def __init__(self, herd):
+    def __init__(self, herd, etcd_servers=1):
         done = subprocess.run([PROJECT / "scripts/fetch-kube-apiserver"], check=True, text=True, stdout=subprocess.PIPE)
         self.program = shutil.copy(done.stdout.strip(), herd.programs)
         self.directory = system.owned_directory(herd.work / "kubernetes")
-        self.etcd, self.port = Etcd(herd), herd.ports.take()
-        self.url = f"https://127.0.0.1:{self.port}"
+        self.etcd, self.port = Etcd(herd, etcd_servers), herd.ports.take()
+        self.host = f"{herd.network.prefix}.254" if herd.network else "127.0.0.1"
+        self.url = f"https://{self.host}:{self.port}"
         self.process = None
-        self.make_certificates()
-        self.trust = ssl.create_default_context(cafile=self.file("server.crt"))
+        self.authority = Authority(self.directory)
+        self.certificate = self.authority.issue("server", self.host)
+        subprocess.run(["openssl", "genrsa", "-out", self.file("accounts.key"), "2048"], check=True, capture_output=True)
+        self.trust = ssl._create_unverified_context()  # the tests' own requests also reach a server whose certificate has expired
         (self.directory / "tokens.csv").write_text(f'{TOKEN},admin,1,"system:masters"\n{TOKEN_OF_NODES},system:serviceaccount:default:matriarch,2\n')
         self.kubeconfig = self.directory / "kubeconfig"
-        self.kubeconfig.write_text(yaml.safe_dump({
-            "apiVersion": "v1", "kind": "Config", "current-context": "test",
-            "clusters": [{"name": "here", "cluster": {"server": self.url, "certificate-authority": self.file("server.crt")}}],
-            "users": [{"name": "node", "user": {"token": TOKEN_OF_NODES}}],
-            "contexts": [{"name": "test", "context": {"cluster": "here", "user": "node"}}]}))
+        self.contexts = {}
+        self.add_context("test", {"server": self.url, "certificate-authority": self.authority.file}, {"token": TOKEN_OF_NODES})
         for file in self.directory.iterdir():
             file.chmod(0o644)
 
     def file(self, name):
         return str(self.directory / name)
 
-    def make_certificates(self):
-        """One that has signed itself is its own authority."""
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=kube-apiserver", "-addext",
-                        "subjectAltName=IP:127.0.0.1", "-keyout", self.file("server.key"), "-out", self.file("server.crt")], check=True, capture_output=True)
-        subprocess.run(["openssl", "genrsa", "-out", self.file("accounts.key"), "2048"], check=True, capture_output=True)
+    def add_context(self, name, cluster, user):
+        """To the kubeconfig, which a node may be reading meanwhile."""
+        self.contexts[name] = {"cluster": cluster, "user": user, "context": {"cluster": name, "user": name}}
+        lists = {f"{part}s": [{"name": one, part: parts[part]} for one, parts in self.contexts.items()] for part in ("cluster", "user", "context")}
+        publish(self.kubeconfig, yaml.safe_dump({"apiVersion": "v1", "kind": "Config", "current-context": "test"} | lists).encode())
 
     def start(self, deadline_s=120):
         self.etcd.start()
-        options = {"bind-address": "127.0.0.1", "advertise-address": "192.0.2.1", "endpoint-reconciler-type": "none", "secure-port": self.port,
-                   "insecure-port": 0, "etcd-servers": f"http://{self.etcd.endpoint}", "cert-dir": self.directory,
-                   "tls-cert-file": self.file("server.crt"), "tls-private-key-file": self.file("server.key"), "token-auth-file": self.file("tokens.csv"),
+        if self.process is None:
+            self.spawn()
+        system.wait_until(self.is_ready, deadline_s, f"Kubernetes is ready: see {self.directory / 'log'}")
+
+    def spawn(self):
+        options = {"bind-address": self.host, "advertise-address": "192.0.2.1", "endpoint-reconciler-type": "none", "secure-port": self.port,
+                   "client-ca-file": self.authority.file, "etcd-servers": f"http://{self.etcd.endpoint}", "cert-dir": self.directory,
+                   "tls-cert-file": self.certificate, "tls-private-key-file": self.certificate, "token-auth-file": self.file("tokens.csv"),
                    "authorization-mode": "RBAC", "service-account-issuer": "https://kubernetes.default.svc",
                    "service-account-signing-key-file": self.file("accounts.key"), "service-account-key-file": self.file("accounts.key"),
                    "service-cluster-ip-range": "10.96.0.0/16", "disable-admission-plugins": "ServiceAccount"}
         with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen([*system.unprivileged(), str(self.program), *[f"--{name}={value}" for name, value in options.items()]],
                                             stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
-        system.wait_until(self.is_ready, deadline_s, f"Kubernetes is ready: see {self.directory / 'log'}")
 
-    def request(self, method, path, body=None):
+    def request(self, method, path, body=None, token=TOKEN):
         """(status, document) of the answer; (0, reason) when there is none."""
         request = urllib.request.Request(self.url + path, method=method, data=None if body is None else json.dumps(body).encode(),
-                                         headers={"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
+                                         headers={"Authorization": f"Bearer {token}", "Content-Type": f"application/{'merge-patch+' if method == 'PATCH' else ''}json"})
         try:
             with urllib.request.urlopen(request, timeout=5, context=self.trust) as answer:
                 text = answer.read()
@@ -90,19 +96,29 @@ class KubeApiserver:
         assert status == 200, found
         return {item["metadata"]["name"]: item for item in found["items"] or []}
 
-    def grant_rights(self, file):
-        """What packaging/kubernetes gives to the Pods of a cluster, and nothing else."""
-        for one in yaml.safe_load_all((PROJECT / "packaging/kubernetes" / file).read_text()):
+    def change(self, method, path, body=None):
+        """Of something in the namespace; it must succeed."""
+        status, answer = self.request(method, f"/api/v1/namespaces/default/{path}", body)
+        assert status in (200, 201), answer
+        return answer
+
+    def grant_rights(self, file, use_endpoints):
+        """What packaging/kubernetes gives to the Pods of a cluster, and nothing else. Its comments say what `use_endpoints` changes."""
+        text = (PROJECT / "packaging/kubernetes" / file).read_text()
+        if use_endpoints:
+            text = re.sub(r"# (?=- |  )", "", text).replace("[configmaps]", "[endpoints]")
+        for one in yaml.safe_load_all(text):
             group, kind = one["apiVersion"], one["kind"].lower() + "s"
             for subject in one.get("subjects", []):
                 subject |= {"namespace": "default", "name": "matriarch"}  # whose token the nodes have
             status, answer = self.request("POST", f"/{'api' if group == 'v1' else 'apis'}/{group}/namespaces/default/{kind}", one)
             assert status == 201, answer
 
-    def create_pod(self, name, labels):
+    def create_pod(self, name, labels, address=None):
         pod = {"metadata": {"name": name, "labels": labels}, "spec": {"containers": [{"name": "postgres", "image": "none"}]}}
-        status, answer = self.request("POST", "/api/v1/namespaces/default/pods", pod)
-        assert status == 201, answer
+        self.change("POST", "pods", pod)
+        if address:
+            self.change("PATCH", f"pods/{name}/status", {"status": {"podIP": address, "podIPs": [{"ip": address}]}})
 
     def freeze(self):
         system.send([self.process.pid], signal.SIGSTOP)
@@ -118,27 +134,31 @@ class KubeApiserver:
 
 
 class KubernetesHerd(Herd):
-    """A herd whose cluster lives in Kubernetes. Endpoints refuse loopback addresses, so it is in ConfigMaps."""
+    """A herd whose cluster lives in Kubernetes. Endpoints refuse loopback addresses, so `use_endpoints` needs `networked`."""
 
-    def __init__(self, build, **options):
+    def __init__(self, build, use_endpoints=False, etcd_servers=1, **options):
         super().__init__(build, **options)
-        self.kubernetes = KubeApiserver(self)
+        self.kubernetes, self.use_endpoints = KubeApiserver(self, etcd_servers), use_endpoints
         os.environ["KUBECONFIG"] = str(self.kubernetes.kubeconfig)  # what a node outside of a Pod finds its way by
 
     rights = "store-rbac.yaml"
 
     def store_section(self, node):
-        return {"kubernetes": {"context": "test", "labels": LABELS}}
+        endpoints = {"use_endpoints": True, "ports": [{"name": "postgresql", "port": node.postgres_port}]} if self.use_endpoints else {}
+        return {"kubernetes": {"context": "test", "labels": LABELS} | endpoints}
+
+    def apply_manifests(self):
+        self.kubernetes.grant_rights(self.rights, self.use_endpoints)
+        for node in self.nodes:
+            self.kubernetes.create_pod(node.name, LABELS | {"cluster-name": self.scope}, node.place and node.host)
 
     def __enter__(self):
         super().__enter__()
         try:
             self.kubernetes.start()
-            self.kubernetes.grant_rights(self.rights)
-            for node in self.nodes:
-                self.kubernetes.create_pod(node.name, LABELS | {"cluster-name": self.scope})
-        except BaseException:
-            self.end_kubernetes()
+            self.apply_manifests()
+        except BaseException as error:
+            self.__exit__(type(error), error, None)
             raise
         return self
 
@@ -156,6 +176,11 @@ class KubernetesHerd(Herd):
     def called_primary(self):
         """The names of those that a service with the selector role=primary leads to."""
         return [name for name, pod in self.kubernetes.objects("pods").items() if pod["metadata"]["labels"].get("role") == "primary"]
+
+    def endpoints(self):
+        """Where a service of the cluster's name without a selector leads: (Pod, address, port)."""
+        subsets = self.kubernetes.objects("endpoints").get(self.scope, {}).get("subsets", [])
+        return [(address["targetRef"]["name"], address["ip"], port["port"]) for one in subsets for address in one["addresses"] for port in one["ports"]]
 
 
 class PodsHerd(KubernetesHerd):

@@ -6,7 +6,8 @@ import subprocess
 from . import system
 from .cluster import Herd
 
-JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar"
+JARS = ":".join(f"/usr/share/java/{name}.jar" for name in ("zookeeper", "slf4j-simple", "netty-codec", "netty-resolver", "netty-transport-native-unix-common"))
+JAVA = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", JARS]
 
 
 class ZooKeeper:
@@ -16,6 +17,7 @@ class ZooKeeper:
         self.directory = system.owned_directory(herd.work / "zookeeper")
         self.ports = [herd.ports.take() for _ in range(servers)]
         self.peers = [(herd.ports.take(), herd.ports.take()) for _ in range(servers)]
+        self.extra = [{} for _ in range(servers)]  # more settings of each
         self.processes = [None] * servers
 
     @property
@@ -31,7 +33,7 @@ class ZooKeeper:
     def start_one(self, server):
         data = system.owned_directory(self.directory / str(server))
         settings = {"dataDir": data, "clientPort": self.ports[server], "clientPortAddress": "127.0.0.1", "tickTime": 2000, "initLimit": 10, "syncLimit": 5,
-                    "maxClientCnxns": 0, "admin.enableServer": "false"}
+                    "maxClientCnxns": 0, "admin.enableServer": "false"} | self.extra[server]
         if len(self.ports) > 1:
             settings |= {f"server.{index + 1}": f"127.0.0.1:{peer}:{election}" for index, (peer, election) in enumerate(self.peers)}
         file = self.directory / f"{server}.cfg"
@@ -40,7 +42,7 @@ class ZooKeeper:
             path.chmod(0o644)
         with open(self.directory / f"{server}.log", "ab") as log:
             self.processes[server] = subprocess.Popen(
-                [*system.unprivileged(), "java", "-Xmx256m", "-XX:+UseSerialGC", "-cp", JARS, "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(file)],
+                [*system.unprivileged(), *JAVA, "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(file)],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
 
     def mode(self, server):
