@@ -26,6 +26,7 @@ void note_leaves(const boost::json::object& tree, const std::string& above, std:
 }
 
 std::string shown_or_none(const std::string& path, const boost::json::value& value) {
+  if (value.is_bool()) return value.get_bool() ? "true" : "false";
   return value.is_null() ? "(none)" : shown_value(path, value);
 }
 

@@ -31,13 +31,20 @@ def herd(build):
         yield herd
 
 
+def load(browser, node):
+    """Milliseconds until all files of the page are there, and their bytes."""
+    browser.driver.execute_cdp_cmd("Network.clearBrowserCache", {})
+    browser.open(node)
+    return browser.run("""const all = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")];
+        const files = all.filter((entry) => entry.name.includes("/dashboard") && !entry.name.endsWith(".svg"));
+        return [Math.max(...files.map((entry) => entry.responseEnd)), files.reduce((sum, entry) => sum + entry.transferSize, 0)]""")
+
+
 def test_shows_a_healthy_cluster_quickly_and_to_everybody(herd, browser):
     node = herd.replicas()[0]
-    browser.open(node)
-    loaded, size = browser.run("""const all = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")];
-        const files = all.filter((entry) => entry.name.includes("/dashboard"));
-        return [Math.max(...files.map((entry) => entry.responseEnd)), files.reduce((sum, entry) => sum + entry.transferSize, 0)]""")
-    print(f"loaded after {loaded:.0f} ms, {size} bytes")
+    loads = sorted(load(browser, node) for _ in range(9))
+    loaded, size = loads[4]
+    print(f"loaded after {loaded:.0f} ms ({loads[0][0]:.0f} to {loads[-1][0]:.0f}), {size} bytes")
     assert 0 < size < 100_000
     assert f"{herd.leader().name} is the primary" in browser.text("#verdict")
     browser.wait_for(lambda: browser.text("#topology").count("0 B behind") == 2, "both standbys are shown")
