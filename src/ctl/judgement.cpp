@@ -9,6 +9,7 @@
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "settings/dynamic.hpp"
+#include "settings/locked_commands.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -220,7 +221,15 @@ class Findings {
     }
   }
 
+  // An archive_command that is ignored archives nothing.
+  void locked_commands() {
+    const bool are_locked = std::any_of(facts_.members.begin(), facts_.members.end(), [](const MemberFacts& member) { return member.live.own.contains("lock_commands"); });
+    if (!are_locked) return;
+    for (const auto& complaint : settings::refuse_commands({}, configuration(facts_))) add(Verdict::kWarn, "command_ignored", "", settings::to_sentence(complaint));
+  }
+
   void cluster_warnings() {
+    locked_commands();
     if (modes_.paused) add(Verdict::kWarn, "paused", "", "automatic failover is off (paused" + to_text(settings_.pause_note) + ")");
     for (const auto& [name, note] : settings_.maintenance) add(Verdict::kWarn, "maintenance", name.text, "in maintenance" + to_text(note));
     for (const auto& member : facts_.members) {
@@ -275,6 +284,19 @@ std::string guarantee_of(const Facts& facts) {
                      confirmations == 1 ? "one node" : fmt::format("{} nodes", confirmations));
 }
 
+std::vector<std::string> steps_for_disks(const Facts& facts, std::string_view program) {
+  const auto is_sound_standby = [](const MemberFacts& member) { return member.live.replication_state == "streaming" && member.live.disk_trouble.empty(); };
+  std::vector<std::string> steps;
+  for (const auto& member : facts.members) {
+    if (member.live.disk_trouble.empty()) continue;
+    steps.push_back(fmt::format("on {}: make room on that disk, or mend it        (never remove files from pg_wal)", member.name));
+    if (member.live.runs_as_primary() && std::any_of(facts.members.begin(), facts.members.end(), is_sound_standby)) {
+      steps.push_back(fmt::format("{} switchover {}        (if that takes longer)", program, facts.cluster_name));
+    }
+  }
+  return steps;
+}
+
 std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgement, std::string_view program) {
   std::vector<std::string> steps;
   const auto has = [&](std::string_view code) {
@@ -282,7 +304,10 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   };
   const auto& name = facts.cluster_name;
   if (judgement.verdict == Verdict::kSplit) steps.push_back("keep clients away from all but the one that holds the leader key, then stop the others");
-  if (judgement.verdict == Verdict::kDown) {
+  // A failover now would only break that off.
+  const bool is_being_promoted = has("leader_in_recovery") && !has("paused") && !model::modes_of(facts.cluster).standby_cluster;
+  if (is_being_promoted) steps.push_back(fmt::format("{} why {}        (it is being promoted; this tells what it waits for)", program, facts.cluster.leader->name));
+  else if (judgement.verdict == Verdict::kDown) {
     steps.push_back(fmt::format("{} why-no-leader {}", program, name));
     // In pause nobody stops the server of a node whose agent is gone: after a failover there would be two primaries.
     if (has("paused")) {
@@ -301,17 +326,22 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   }
   if (has("store_voter_silent") || (has("store_unreachable") && facts.store_kind == "embedded")) steps.push_back(fmt::format("{} store status", program));
   if (has("store_few_voters")) steps.push_back(fmt::format("{} invite        (and on a third host what it prints, for a witness with --witness)", program));
-  if (has("configuration_refused")) steps.push_back(fmt::format("{} edit-config {}", program, name));
+  if (has("configuration_refused") || has("command_ignored")) steps.push_back(fmt::format("{} edit-config {}", program, name));
   if (has("paused")) steps.push_back(fmt::format("{} resume {}        (when the maintenance is over)", program, name));
   for (const auto& member : facts.members) {
     if (member.live.lacks_wal) steps.push_back(fmt::format("{} reinit {} {}        (its leader has removed the WAL that it needs)", program, name, member.name));
     else if (member.live.needs_copy) steps.push_back(fmt::format("{} reinit {} {}        (its data went another way, and pg_rewind cannot repair it)", program, name, member.name));
   }
+  // Before any restart, which such a disk may not allow.
+  if (const auto for_disks = steps_for_disks(facts, program); !for_disks.empty()) {
+    steps.insert(steps.end(), for_disks.begin(), for_disks.end());
+    return steps;
+  }
   // What has just failed on one member would fail on the next. It is tried again by itself, so the state alone does not tell.
   const auto failed = std::find_if(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) {
     return member.live.state.ends_with("start failed") || (member.live.there && member.live.state != "running" && !member.live.complaint.empty());
   });
-  if (failed != facts.members.end()) steps.push_back(fmt::format("{} restart {} {}        (once the reason above is mended)", program, name, failed->name));
+  if (failed != facts.members.end()) steps.push_back(fmt::format("{} restart {} {}        (once the reason above is mended; a setting, with edit-config)", program, name, failed->name));
   else if (has("pending_restart")) steps.push_back(fmt::format("{} {} {}", program, facts.members.size() > 1 ? "rolling-restart" : "restart", name));
   return steps;
 }

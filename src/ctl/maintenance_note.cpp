@@ -14,7 +14,7 @@ namespace {
 // Who typed it, also behind sudo.
 std::string who_asks(const Context& context) {
   std::string user = fmt::format("uid {}", ::getuid());
-  for (const char* name : {"SUDO_USER", "USER", "LOGNAME"}) {
+  for (const char* name : {"PATRONI_CTL_USERNAME", "SUDO_USER", "USER", "LOGNAME"}) {
     const auto found = context.environment().find(name);
     if (found == context.environment().end() || found->second.empty()) continue;
     user = found->second;

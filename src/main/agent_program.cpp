@@ -211,6 +211,7 @@ class AgentProgram {
       if (const auto view = store_->records().view()) configuration_.set_neighbours(model::neighbours_in(*view));
       const auto before = configuration_.settings();
       auto made = configuration_.make(std::move(document), reread);
+      if (!made && reread) journal_.event("reload_refused", {{"reason", "the file has a mistake, the old settings stay in force: see this node's log"}});
       if (!made) return tl::unexpected(made.error());
       if (is_dynamic) to_cache_ = *made;
       if (is_dynamic) tell_of_change(before->dynamic.document, **made);
@@ -296,6 +297,7 @@ class AgentProgram {
   // Nothing of PostgreSQL runs any more, so nobody has to wait for the end of the lease.
   asio::awaitable<void> end_with_guardian() {
     const auto fenced = co_await guardian_->guardian_lost();
+    journal_.log(Level::kError, fenced.may_still_write() ? "the guardian has died: this node ends" : "the guardian has died: PostgreSQL is stopped, and this node ends");
     if (fenced.may_still_write() || keeper_->state().outcome != model::LeaseOutcome::kHeld) co_return;
     const auto patience = std::make_shared<asio::steady_timer>(keeping_.executor(), guardian::LastResort::kFarewell);
     keeper_->release([patience] { patience->cancel(); });

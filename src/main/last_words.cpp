@@ -17,7 +17,8 @@ void give_lease_back(const guardian::LastResort& last_resort, const std::string&
   const auto lease = last_resort.forfeit_lease();
   if (lease == 0) return;
   const auto revoked = consensus::admin::revoke_lease({.endpoint = net::UnixEndpoint{socket}, .patience = guardian::LastResort::kFarewell}, lease);
-  if (!revoked) std::fprintf(stderr, "matriarch store: the lease is left to run out: %s\n", revoked.error().c_str());
+  const std::string fate = revoked ? "given back" : "left to run out: " + revoked.error();
+  std::fprintf(stderr, "matriarch store: guardian and agent have died; PostgreSQL is stopped, and the lease %s\n", fate.c_str());
 }
 
 }  // namespace

@@ -141,7 +141,8 @@ asio::awaitable<void> learn_pending_restart(Site& site) {
       "(SELECT f.setting FROM pg_catalog.pg_file_settings f WHERE f.name = s.name ORDER BY f.seqno DESC LIMIT 1) f ON true "
       "WHERE s.context = 'postmaster' AND s.name NOT LIKE 'recovery\\_target%' AND s.name NOT IN ('hot_standby', 'primary_conninfo', "
       "'primary_slot_name', 'restore_command', 'config_file', 'data_directory', 'hba_file', 'ident_file') "
-      "AND (s.pending_restart OR s.source = 'command line')";
+      // The mark outlives a line that was added and taken out again.
+      "AND ((s.pending_restart AND (f.setting IS NOT NULL OR s.source <> 'default')) OR s.source = 'command line')";
   const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
   if (!rows) {
     site.warn(fmt::format("could not ask which settings need a restart: {}", rows.error().what));

@@ -82,6 +82,10 @@ asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay>
 
 void tell(Site& site, const Look& look, bool stalls) {
   const bool is_news = site.board.now().disk_trouble != look.trouble || site.board.now().disk_stalls != stalls;
+  if (site.board.now().disk_trouble.empty() != look.trouble.empty()) {
+    site.journal.event(look.trouble.empty() ? "disk_sound" : "disk_trouble",
+                       {{"reason", look.trouble.empty() ? "it writes, and has room" : look.trouble}});
+  }
   site.board.change([&](model::PostgresNode& node) {
     node.disk_trouble = look.trouble;
     node.disk_stalls = stalls;

@@ -35,6 +35,11 @@ std::set<std::string> databases_at(const Rows& databases, const model::HostPort&
   return names;
 }
 
+void report_pooler(ports::Journal& journal, const std::string& pooler, const std::string& trouble) {
+  journal.log(ports::Level::kWarning, fmt::format("{}: {}", pooler, trouble));
+  journal.event("pooler_trouble", {{"pooler", pooler}, {"reason", trouble}});
+}
+
 }  // namespace
 
 struct PgBouncers::Console {
@@ -59,6 +64,8 @@ struct PgBouncers::Console {
     if (!connection) {
       Conninfo to = conninfo();
       auto opened = co_await Connection::open(std::move(to), deadline);
+      if (!opened && opened.error().what.find("not allowed") != std::string::npos)
+        opened.error().what += fmt::format(" (is {} among its admin_users?)", settings->pgbouncer.username);
       if (!opened) co_return tl::unexpected(opened.error());
       connection = std::move(*opened);
     }
@@ -94,17 +101,15 @@ asio::awaitable<void> PgBouncers::hold(Console console, std::shared_ptr<Event> h
   auto paused = databases;
   if (databases) paused = co_await console.ask("PAUSE", deadline);
   held->notify_all();
-  const auto complain = [&](const std::string& what) {
-    journal_.log(ports::Level::kWarning, fmt::format("{}: {}", console.name(), what));
-    journal_.event("pooler_trouble", {{"pooler", console.name()}, {"reason", what}});
-  };
+  const auto complain = [&](const std::string& what) { report_pooler(journal_, console.name(), what); };
   if (!databases || (!paused && !paused.error().connection_lost))
     co_return complain("the switchover goes on without a PAUSE: " + paused.error().what);
   if (!paused) complain("transactions that outlast matriarch.pgbouncer.pause_timeout fail: " + paused.error().what);
 
   auto routed_here = databases_at(*databases, console.settings->postgresql.connect_address);
   const bool is_routed = co_await await_new_route(console, std::move(routed_here));
-  if (!is_routed) complain("it leads to no new primary within matriarch.pgbouncer.resume_timeout, and is resumed");
+  if (!is_routed)
+    complain("it leads to no new primary within matriarch.pgbouncer.resume_timeout: is its file followed?");
   const auto resumed = co_await console.ask("RESUME", deadline_in(kConsolePatience));
   if (!resumed) co_return complain("RESUME failed: " + resumed.error().what);
   const auto took = std::chrono::duration_cast<model::Milliseconds>(std::chrono::steady_clock::now() - began);
@@ -147,8 +152,7 @@ asio::awaitable<void> PgBouncers::resume_what_was_left(Console console, std::uin
     const auto resumed = co_await console.ask("RESUME", deadline_in(kConsolePatience));
     if (resumed) co_return journal_.log(ports::Level::kWarning, console.name() + " was left paused: resumed");
     if (resumed.error().what.find("not paused") != std::string::npos) co_return;
-    if (std::exchange(complaint, resumed.error().what) != complaint)
-      journal_.log(ports::Level::kWarning, fmt::format("matriarch.pgbouncer: {}: {}", console.name(), complaint));
+    if (std::exchange(complaint, resumed.error().what) != complaint) report_pooler(journal_, console.name(), complaint);
   }
 }
 

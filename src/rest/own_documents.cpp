@@ -176,6 +176,7 @@ json::object status_document(const Reading& reading, const NodeStatus& status) {
     document["watchdog"] = {{"active", reading.snapshot->seen.watchdog_active}, {"healthy", reading.snapshot->seen.watchdog_healthy}};
     document["unprotected"] = reading.snapshot->decision.memory.unprotected_since != model::Instant{};
   }
+  if (reading.settings->lock_commands) document["lock_commands"] = true;
   document["peers"] = peer_rows(reading);
   document["certificates"] = certificate_rows(reading);
   return document;

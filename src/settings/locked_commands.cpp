@@ -73,8 +73,9 @@ Commands take_commands(boost::json::object& document) {
 Complaint locked(Severity severity, const std::string& path) {
   return {.severity = severity,
           .path = path,
-          .wrong = "has no effect in the dynamic configuration, because of matriarch.lock_commands",
-          .right = "set it in the file of each node"};
+          .wrong = "has no effect there, because of matriarch.lock_commands",
+          .right = "set it in the file of each node instead",
+          .where = "dynamic configuration"};
 }
 
 }  // namespace

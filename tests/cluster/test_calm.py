@@ -65,6 +65,7 @@ def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, ki
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
         assert watch.client.gap_after(at) < 7
+        assert kind is EtcdHerd or "guardian and agent have died" in leader.log.read_text()
         assert kind is EtcdHerd or "same device as pg_wal" in leader.log.read_text()
 
 
@@ -165,15 +166,16 @@ def test_a_full_disk_gives_up_its_ballast(build):
         herd.start(90)
         for runs in (True, False):
             system.wait_until(lambda: ballast.exists() and ballast.stat().st_blocks * 512 >= 64 << 20, 20, "room is reserved")
-            system.wait_until(lambda: "ballast" not in herd.ctl("status").stdout, 20, "status has no complaint")
+            system.wait_until(lambda: "make room" not in herd.ctl("status").stdout, 20, "status has no complaint")
             if not runs:
                 node.kill_everything()
             assert system.run(["fallocate", "-l", str(shutil.disk_usage(place).free + (1 << 20)), str(filler)]).returncode == 0
             if not runs:
                 node.start()
-            system.wait_until(lambda: "its ballast was released" in herd.ctl("status").stdout, 30, lambda: f"status says so{herd.diagnosis}")
+            system.wait_until(lambda: "its ballast was released" in herd.ctl("status", "--events", "0").stdout, 30, lambda: f"status says so{herd.diagnosis}")
             system.wait_until(lambda: node.get("/primary")[0] == 200, 30, lambda: f"it serves{herd.diagnosis}")
             assert node.query("CREATE TEMP TABLE t AS SELECT generate_series(1, 100000); SELECT pg_switch_wal()")
+            assert "make room" in herd.ctl("status").stdout and "disk_trouble" in herd.ctl("events").stdout
             filler.unlink()
         assert "same device as pg_wal" not in node.log.read_text()
         herd.configure(**{"matriarch.health.ballast": 0})
@@ -239,6 +241,10 @@ def test_the_operator_is_told_in_the_words_of_the_server(build):
         standby.write_settings()
         herd.ctl("reload", herd.scope, standby.name, "--force")
         herd.wait_healthy(60)
+
+        for value in ("off", "null"):
+            herd.configure(**{"postgresql.parameters.huge_pages": value})
+            system.wait_until(lambda: ("pending_restart" in leader.status()) == (value == "off"), 20, "a restart is pending until the change is taken back")
 
         leader.extra = {"postgresql": {"pg_hba": ["local all all trust", "host all all all scram-sha-256"]}}
         leader.write_settings()

@@ -127,6 +127,7 @@ def test_a_failover_while_it_lasts(build, browser):
         browser.wait_for(lambda: successor.name in browser.text("#verdict"), "who takes over")
         browser.picture("in-a-failover")
         assert "is the primary" not in browser.text("#verdict")
+        assert "failover orders" not in browser.text("#trouble"), "it would break this one off"
         gate.touch()
         browser.wait_for(lambda: f"{successor.name} is the primary" in browser.text("#verdict"), "the new primary")
 

@@ -131,6 +131,16 @@ def test_a_command_that_is_in_the_store_has_no_effect(node):
     assert "from the store" in node.get("/config")[1]
     assert "from the store" not in (node.data / "postgresql.conf").read_text()
     assert "archive_cleanup_command has no effect" in node.log.read_text()
+    assert "archive_cleanup_command has no effect" in node.herd.ctl("status").stdout
+
+
+def test_a_reload_that_is_refused_shows(node):
+    good = node.file.read_text()
+    node.file.write_text(good.replace("role: viewer", "role: boss"))
+    assert send(node, SECTION_USER, "POST", "/reload").status_code == 202
+    system.wait_until(lambda: "reload_refused" in node.get("/matriarch/events")[1], 10, "an event tells")
+    node.file.write_text(good)
+    assert "reload_refused" in node.herd.ctl("status").stdout
 
 
 @pytest.mark.parametrize("least, method, path, body", MATRIX, ids=[" ".join(row[:3]) for row in MATRIX])

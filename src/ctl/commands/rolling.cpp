@@ -95,7 +95,8 @@ void order(const Rolling& rolling, const MemberFacts& member, const char* what, 
   const auto answer =
       rolling.tally.send(member.stored, {.method = "POST", .endpoint = what, .body = body, .timeout = patience});
   if (answer && (!*answer || (*answer)->status != 200))
-    throw Failure{fmt::format("{} refused the {}: {}", member.name, what, describe(*answer))};
+    throw Failure{fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again", what,
+                              member.name, describe(*answer))};
 }
 
 void check_done(const Rolling& rolling, const Facts& facts, const std::string& name) {

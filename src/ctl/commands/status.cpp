@@ -30,7 +30,9 @@ std::vector<RecentEvent> last_events(const std::vector<MemberEvent>& events, std
   // What was asked is in `events`; here counts what happened, and once.
   for (auto event = events.rbegin(); event != events.rend() && recent.size() < count; ++event) {
     const std::string text = details_text(event->details);
-    const bool is_repeated = !recent.empty() && recent.back().member == event->member && recent.back().kind == event->kind && recent.back().text == text;
+    const bool is_repeated = std::any_of(recent.begin(), recent.end(), [&](const RecentEvent& later) {
+      return later.member == event->member && later.kind == event->kind && (later.text == text || later.kind == "start_failed");
+    });
     if (event->kind != "api_request" && !is_repeated) recent.push_back({event->at.substr(11, 8), event->member, event->kind, text});
   }
   std::reverse(recent.begin(), recent.end());
