@@ -119,8 +119,8 @@ asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) 
     StoreError error = answer.error();
     may_be_done = may_be_done || error.failure == StoreFailure::kUnknown;
     const bool may_pass = error.failure == StoreFailure::kUnknown || error.failure == StoreFailure::kUnreachable;
-    // That the last moment was too short hides no better reason.
-    if (may_pass && left < kShortestTry && !reason.empty()) error.what = reason;
+    // The last attempts are short: that one ran out of time hides no better reason.
+    if (error.what.ends_with("timed out") && !reason.empty()) error.what = reason;
     reason = error.what;
     if (!may_pass || !http_ || left_until(deadline) <= rest) {
       if (may_be_done) error.failure = StoreFailure::kUnknown;

@@ -108,17 +108,18 @@ void Client::close() {
 asio::awaitable<Client::Answer> Client::call(Request request, Deadline deadline) {
   Failure last = ended("no server of the store is known");
   bool was_ambiguous = false;
+  std::string reason;
   milliseconds length = kFirstPause;
   if (!searched_) co_await search(deadline);
   do {
     const auto order = servers_.in_order(Clock::now());
     for (std::size_t i = 0; i < order.size(); ++i) {
       if (left_until(deadline) == 0ms) break;
-      const bool is_hurried = left_until(deadline) < kLongestPause;
       Answer answer = co_await ask(order[i], request, share_of(deadline, i + 1 == order.size()));
       if (answer) co_return answer;
-      // That the last moment was too short hides no better reason.
-      if (is_hurried && answer.error().was_silent && !last.was_silent) answer.error().what = last.what;
+      // The last attempts are short: that one ran out of time hides no better reason.
+      if (!answer.error().was_silent || reason.empty()) reason = answer.error().what;
+      answer.error().what = reason;
       last = std::move(answer.error());
       if (last.kind == Failure::Kind::kRefused || last.kind == Failure::Kind::kLogin) co_return tl::unexpected(last);
       was_ambiguous = was_ambiguous || last.kind == Failure::Kind::kAmbiguous;

@@ -171,8 +171,8 @@ asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) 
     }
     Failed& failed = answer.error();
     may_be_done = may_be_done || failed.error.failure == StoreFailure::kUnknown;
-    // That the last moment was too short hides no better reason.
-    if (failed.may_pass && left < kShortestTry && !reason.empty()) failed.error.what = reason;
+    // The last attempts are short: that one ran out of time hides no better reason.
+    if (failed.error.what.ends_with("timed out") && !reason.empty()) failed.error.what = reason;
     reason = failed.error.what;
     const auto pause = failed.rest.value_or(rest);
     if (!failed.may_pass || closed_ || left_until(deadline) <= pause) {
