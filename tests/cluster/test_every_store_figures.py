@@ -30,7 +30,7 @@ def failover_s(herd):
 
 @pytest.mark.parametrize("kind", every_store("figures"))
 def test_at_rest_and_in_a_failover(build, kind):
-    with kind(build, {"ttl": TTL_S, "loop_wait": 10, "retry_timeout": 5}, in_clear=True) as herd:
+    with kind(build, dynamic={"ttl": TTL_S, "loop_wait": 10, "retry_timeout": 5}, in_clear=True) as herd:
         herd.start()
         if kind is not GuardedEmbedded:  # it asks no other server
             requests = requests_a_minute(herd)
