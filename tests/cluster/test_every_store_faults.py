@@ -13,7 +13,7 @@ from herd.watch import Uneventful, Watch
 from herd.writer import prepare
 
 pytestmark = [pytest.mark.long, pytest.mark.stores]
-STOPS_EARLY_S = 3  # at most, so that PostgreSQL is down when the lease ends
+STOPS_EARLY_S = 4  # up to 3 s to stop PostgreSQL within the lease, and one for the fault to be made
 
 
 @pytest.fixture(scope="module", params=every_store("faults"))
