@@ -26,7 +26,7 @@ std::vector<std::string> kube_apiserver_command(const std::string& directory, st
   std::ofstream(directory + "/tokens.csv") << kAdminToken << ",admin,1,\"system:masters\"\n";
   std::string etcd;
   for (const auto one : etcd_ports) etcd += fmt::format("{}http://127.0.0.1:{}", etcd.empty() ? "" : ",", one);
-  // Namespaces are made by nobody here, and no controller runs.
+  // No controller runs.
   return {KUBE_APISERVER,
           "--bind-address=127.0.0.1",
           "--advertise-address=192.0.2.1",

@@ -42,6 +42,9 @@ kubernetes::Place Conformance::place_of(const std::string& key) const {
 void Conformance::begin_in_kubernetes() {
   prefix_ =
       fmt::format("/conformance/t{}/", kubernetes::Clock::now().time_since_epoch().count());  // fit for a name there
+  const std::string name_space = fmt::format(R"({{"metadata":{{"name":"{}"}}}})", place_of(prefix_).name_space);
+  const auto made = ask_kubernetes({.method = "POST", .path = "namespaces", .body = name_space});
+  if (!made.is_good() && made.status != 409) throw std::runtime_error(made.body);
   for (const auto& name : {kMe, kOther}) create_pod(place_of(prefix_), name.text);
 }
 
