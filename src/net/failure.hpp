@@ -5,7 +5,6 @@
 #include <string>
 
 #include "net/http.hpp"
-#include "net/renewed_tls.hpp"
 
 namespace matriarch::net {
 
@@ -17,10 +16,6 @@ NetError net_error(NetFailure failure, const std::string& doing, const boost::sy
 inline NetError net_error(const std::string& doing, const boost::system::error_code& code) {
   return net_error(classify(code), doing, code);
 }
-
-// A server that refuses our certificate says little. Adds what is known here: that it has ended, or that there is none.
-NetError explained(NetError error, const RenewedTls& ours);
-bool has_certificate(const RenewedTls& ours);
 
 // The oldest entry of OpenSSL's error queue of this thread as text; empties the queue.
 std::string take_openssl_error();

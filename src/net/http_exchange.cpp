@@ -12,6 +12,7 @@
 #include <boost/beast/http.hpp>
 
 #include "net/failure.hpp"
+#include "net/tls_refusal.hpp"
 
 namespace matriarch::net {
 namespace asio = boost::asio;

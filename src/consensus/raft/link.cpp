@@ -18,6 +18,7 @@
 #include "net/failure.hpp"
 #include "net/listener.hpp"
 #include "net/printable.hpp"
+#include "net/tls_refusal.hpp"
 
 namespace matriarch::consensus::raft {
 

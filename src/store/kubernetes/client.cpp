@@ -14,6 +14,7 @@
 
 #include "model/json_text.hpp"
 #include "net/failure.hpp"
+#include "net/tls_refusal.hpp"
 #include "store/kubernetes/objects.hpp"
 #include "store/kubernetes/servers.hpp"
 

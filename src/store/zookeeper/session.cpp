@@ -11,6 +11,7 @@
 
 #include "net/boot_clock.hpp"
 #include "net/failure.hpp"
+#include "net/tls_refusal.hpp"
 
 namespace matriarch::store::zookeeper {
 namespace {

@@ -218,7 +218,7 @@ TEST_F(ApiTest, GuardsWhatChangesSomething) {
   EXPECT_EQ(response.status, 202u);
   EXPECT_EQ(posted_.size(), 1u);
   ASSERT_EQ(journal_.events.size(), 2u) << "both are remembered";
-  EXPECT_EQ(journal_.events.back(), R"(api_request {"request":"POST /reload","from":"127.0.0.1","status":202,"answer":"reload scheduled"})");
+  EXPECT_EQ(journal_.events.back(), R"(api_request {"request":"POST /reload","from":"127.0.0.1","user":"adm","status":202,"answer":"reload scheduled"})");
 }
 
 TEST_F(ApiTest, ATokenIsNoUseWithoutTls) {
