@@ -222,7 +222,7 @@ Reply Proposer::not_leader() const {
   return reply;
 }
 
-// A leader that stays the leader may only be slow, and would be as slow the next time. Some time is left for a new connection.
+// A leader that stays the leader may only be slow, and would be as slow the next time. Some time is left for another attempt.
 Moment Proposer::end_of_attempt(Moment deadline) const {
   const auto now = Clock::now();
   return std::min(deadline, now + std::max<Clock::duration>(kAttempt, (deadline - now) / 4 * 3));

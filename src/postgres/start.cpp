@@ -49,7 +49,7 @@ asio::awaitable<Outcome> prepare_signal_files(Site& site, const StartRequest& re
   const auto& control = site.board.now().control;
   auto make = [path = site.data_directory(), from = control ? control->checkpoint_timeline : model::Timeline{}]() -> FileResult {
     if (auto removed = remove_newest_stand_ins(path, from); !removed) return removed;
-    if (auto completed = complete_timeline_beginnings(path); !completed) return completed;
+    if (auto completed = complete_timeline_beginnings(path, from); !completed) return completed;
     return make_standby_signal(path);
   };
   const auto made = co_await on_file_thread(site.files, std::move(make));

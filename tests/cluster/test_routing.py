@@ -129,7 +129,8 @@ def test_clients_find_the_new_primary(herd, router, fault):
         herd.wait_healthy(90)
     served, found = first_after(direct.writers, timeline), max(first_after([client], timeline) for client in clients.all)
     silence, failed = max(client.gap_after(at) for client in clients.all), sum(client.failed for client in clients.all)
-    print(f"| {router} | {fault} | {silence:.1f} s | {max(0, found - served):.1f} s | {failed} | {bench.longest_gap_s():.1f} s | {len(bench.failed)} | {len(bench.refused)} |")
+    print(f"| {router} | {fault} | {silence:.1f} s | {max(0, found - served):.1f} s | {failed} |",
+          f"{bench.longest_gap_s():.1f} s | {len(bench.failed)} | {len(bench.refused)} |")
     assert writes_to_an_old_primary(clients.all, direct.writers) == []
     assert lost_writes(clients.all, herd.leader()) == []
     assert found - served < FOUND_WITHIN_S[router] + canary.worst_s

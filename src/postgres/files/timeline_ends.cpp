@@ -94,15 +94,18 @@ Number number_in(const system::Fd& file, std::uint64_t at) {
 FileResult complete_beginning(const std::string& hidden, const std::string& begun, std::uint64_t address,
                               std::uint64_t length) {
   const system::Fd from(::open(hidden.c_str(), O_RDONLY | O_CLOEXEC)), to(::open(begun.c_str(), O_RDWR | O_CLOEXEC));
-  if (!from || !to) return {};
+  if ((!from || !to) && errno == ENOENT) return {};
+  if (!from || !to) return tl::unexpected(fmt::format("could not open {} and {}: {}", hidden, begun, reason(errno)));
   const std::uint64_t page = number_in<std::uint32_t>(from, kPageSizeAt);
   const auto written_from = [&](const system::Fd& file, std::uint64_t at) {
     while (page > 0 && at < length && number_in<std::uint64_t>(file, at + kPageAddressAt) == address + at) at += page;
     return std::min(at, length);
   };
-  // Mostly the last page says that all is there.
+  // A WAL sender cuts between pages, so the last one says whether all is there.
   if (page == 0 || written_from(to, (length - 1) / page * page) == length) return {};
-  const std::uint64_t received = written_from(to, 0), held = written_from(from, 0);
+  const std::uint64_t received = written_from(to, 0);
+  std::uint64_t held = written_from(from, 0);
+  if (held < length) held -= std::min(held, page);  // it ends somewhere in that page
   if (held <= received) return {};
   const std::uint64_t last_page = received - std::min(received, page);  // it may have come in part
   if (copy_part(from.get(), to.get(), last_page, held) && ::fdatasync(to.get()) == 0) return {};
@@ -111,18 +114,17 @@ FileResult complete_beginning(const std::string& hidden, const std::string& begu
 
 }  // namespace
 
-FileResult complete_timeline_beginnings(const std::string& data_directory) {
+FileResult complete_timeline_beginnings(const std::string& data_directory, model::Timeline above) {
   const std::string wal = data_directory + "/pg_wal/";
   const model::Timeline newest = newest_history_file(data_directory);
   const std::uint64_t size = segment_size(wal);
-  if (size == 0 || !newest.known()) return {};
-  const auto history = read_history_file(data_directory, newest).lines;
-  for (auto ended = history.begin(); ended != history.end(); ++ended) {
-    const model::Timeline next = ended + 1 == history.end() ? newest : (ended + 1)->timeline;
-    const std::uint64_t length = ended->lsn.value % size;
+  for (model::Timeline begun{above.value + 1}; size != 0 && begun <= newest; ++begun.value) {
+    const auto history = read_history_file(data_directory, begun).lines;
+    const std::uint64_t length = history.empty() ? 0 : history.back().lsn.value % size;
     if (length == 0) continue;
-    auto done = complete_beginning(wal + wal_file_name(ended->timeline, ended->lsn, size),
-                                   wal + wal_file_name(next, ended->lsn, size), ended->lsn.value - length, length);
+    const auto& ended = history.back();
+    auto done = complete_beginning(wal + wal_file_name(ended.timeline, ended.lsn, size),
+                                   wal + wal_file_name(begun, ended.lsn, size), ended.lsn.value - length, length);
     if (!done) return done;
   }
   return {};

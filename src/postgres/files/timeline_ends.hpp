@@ -22,6 +22,7 @@ model::Result<std::vector<std::string>, std::string> restore_timeline_ends(const
 // promotion panics, and recovery ends early, without commits that this standby had confirmed.
 //
 // Completes such files from those that they hide, also beside a running standby: its receiver would write the same.
-FileResult complete_timeline_beginnings(const std::string& data_directory);
+// `above`: the timeline of the last checkpoint.
+FileResult complete_timeline_beginnings(const std::string& data_directory, model::Timeline above);
 
 }  // namespace matriarch::postgres
