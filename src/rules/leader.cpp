@@ -236,8 +236,8 @@ Plan promote_again(const Situation& s) {
             .says = "promoting again: recovery has not ended yet",
             .keep_lease = true};
   }
-  return {.says = fmt::format("no action. I am ({}), the leader with the lock", me(s)), .is_calm = true, .keep_lease = true, .needs = {.fresh_positions = true},
-          .wake_at = s.seen.now + Milliseconds(100)};
+  return {.says = fmt::format("no action. I am ({}), the leader with the lock", me(s)), .is_calm = true, .keep_lease = true,
+          .needs = {.fresh_positions = true, .linearizable_view = !s.seen.store.fresh}, .wake_at = s.seen.now + Milliseconds(100)};
 }
 
 }  // namespace
