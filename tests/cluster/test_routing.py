@@ -207,7 +207,7 @@ def test_checks_of_an_api_with_certificates_and_login(build):
                 except psycopg2.OperationalError:
                     return False
             system.wait_until(lambda: serves(way.port), 10, lambda: f"the checks succeed:\n{way.log.read_text()}")
-            assert serves(way.port + 1), "without a standby the primary is read from"
+            system.wait_until(lambda: serves(way.port + 1), 10, "without a standby the primary is read from")  # each port has its own checks
 
 
 # ---- alerts: what Prometheus says in the minutes after the primary's host was lost, with nobody fit to take over ----
