@@ -22,10 +22,15 @@ def is_whole(archive, last):
     return bool(files) and files == list(range(1, files[-1] + 1)) and files[-1] >= last
 
 
+def with_a_long_lease(kind, build):
+    """Here a lease that was given back is easily told from one that ran out."""
+    return kind(build, scope="calm", dynamic={"synchronous_mode": True, "ttl": 20, "loop_wait": 2, "retry_timeout": 3})
+
+
 @pytest.mark.parametrize("kind", [Herd, EtcdHerd], ids=["embedded", "etcd"])
 def test_a_killed_guardian_costs_no_lease(build, kind):
     """Who stops PostgreSQL in its place gives the lease back."""
-    with kind(build, scope="calm", dynamic={"synchronous_mode": True, "ttl": 20, "loop_wait": 2, "retry_timeout": 3}) as herd:
+    with with_a_long_lease(kind, build) as herd:
         herd.start(90)
         leader = herd.leader()
         prepare(leader)
@@ -44,7 +49,7 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
 
 @pytest.mark.parametrize("kind", [Herd, EtcdHerd], ids=["by the store", "by the next guardian's agent"])
 def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, kind):
-    with kind(build, scope="calm", dynamic={"synchronous_mode": True, "ttl": 20, "loop_wait": 2, "retry_timeout": 3}) as herd:
+    with with_a_long_lease(kind, build) as herd:
         herd.start(90)
         leader = herd.leader()
         prepare(leader)
