@@ -322,7 +322,7 @@ asio::awaitable<bool> Agent::start_up() {
   keep_page_truthful();
   co_await wait_for_store();
   if (stopping_) co_return true;
-  if (co_await namesake_.runs_already(settings_->name)) {
+  if (co_await namesake_.runs_already(settings_)) {
     leave_to_namesake(false);
     co_return false;
   }

@@ -24,16 +24,23 @@ asio::awaitable<bool> Namesake::answers(model::MemberName me, std::string api_ur
   co_return co_await world_.peers.another_answers(std::move(address), kPatience);
 }
 
-asio::awaitable<bool> Namesake::runs_already(model::MemberName me) const {
+// A leader key of our name shows one as well, while its member key is gone. A copied file has its address too.
+std::string Namesake::address_of_another(const model::Settings& settings) const {
+  if (const model::Member* key = key_of_another(settings.name)) return key->api_url;
+  const auto view = world_.store.view();
+  return view && view->is_led_by(settings.name) && !view->find(settings.name) ? settings.restapi.api_url() : "";
+}
+
+// Who has answered is asked until it is silent, whatever becomes of its keys meanwhile.
+asio::awaitable<bool> Namesake::runs_already(std::shared_ptr<const model::Settings> settings) const {
   const auto patience = world_.clock.now() + kLastProcessEndsWithin;
-  while (const model::Member* key = key_of_another(me)) {
-    std::string api_url = key->api_url;
-    const bool is_there = co_await answers(me, std::move(api_url));
-    if (!is_there) co_return false;
-    if (world_.clock.now() >= patience) co_return true;
+  const std::string api_url = address_of_another(*settings);
+  if (api_url.empty()) co_return false;
+  for (;;) {
+    const bool is_there = co_await answers(settings->name, api_url);
+    if (!is_there || world_.clock.now() >= patience) co_return is_there;
     co_await world_.clock.sleep_until(world_.clock.now() + kAskAgainAfter);
   }
-  co_return false;
 }
 
 bool Namesake::may_be_there(const model::Settings& settings) const {

@@ -14,7 +14,7 @@ class Namesake {
   explicit Namesake(World world) : world_(world) {}
 
   // At the start. This node's last process may answer for another moment.
-  boost::asio::awaitable<bool> runs_already(model::MemberName me) const;
+  boost::asio::awaitable<bool> runs_already(std::shared_ptr<const model::Settings> settings) const;
 
   // Two that start at the same moment find no key of each other. Later the member key shows whose session it has.
   bool may_be_there(const model::Settings& settings) const;
@@ -23,6 +23,7 @@ class Namesake {
 
  private:
   const model::Member* key_of_another(const model::MemberName& me) const;
+  std::string address_of_another(const model::Settings& settings) const;  // empty: there is no sign of one
   boost::asio::awaitable<bool> answers(model::MemberName me, std::string api_url) const;
 
   World world_;

@@ -9,7 +9,7 @@ target_link_libraries(matriarch_simulation PUBLIC matriarch_warnings matriarch_a
 add_executable(matriarch-simulate main_simulate.cpp)
 # A seed is one long row of small allocations.
 if(NOT MATRIARCH_SANITIZE)
-  target_link_libraries(matriarch-simulate PRIVATE mimalloc)
+  target_link_libraries(matriarch-simulate PRIVATE :libtcmalloc_minimal.so.4)
 endif()
 target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation CLI11::CLI11)
 
@@ -22,6 +22,7 @@ if(MATRIARCH_SANITIZE)
   set(simulated_seeds 200)
 endif()
 add_test(NAME simulation.seeds COMMAND matriarch-simulate --seeds ${simulated_seeds} --minutes 1)
+add_test(NAME simulation.namesake_whose_key_is_deleted COMMAND matriarch-simulate --seed 93661 --minutes 1)
 add_test(NAME simulation.same_seed_same_run COMMAND matriarch-simulate --seeds 4 --minutes 1 --twice)
 add_test(NAME simulation.deliberate_bugs COMMAND matriarch-simulate --replay)
 set_tests_properties(simulation.seeds simulation.same_seed_same_run simulation.deliberate_bugs PROPERTIES TIMEOUT 1200)
