@@ -18,6 +18,7 @@
 #include "consensus/server/api.hpp"
 #include "net/http_server.hpp"
 #include "system/realtime.hpp"
+#include "system/resident.hpp"
 #include "system/signals.hpp"
 
 namespace matriarch::consensus {
@@ -52,7 +53,7 @@ void be_small() {
   ::mallopt(M_ARENA_MAX, 1);
   ::mallopt(M_TRIM_THRESHOLD, 256 << 10);
   ::mallopt(M_MMAP_THRESHOLD, 256 << 10);
-  ::setenv("UV_THREADPOOL_SIZE", "2", 0);
+  ::setenv("UV_THREADPOOL_SIZE", "3", 0);
 }
 
 bool is_loopback(const std::string& host) {
@@ -182,6 +183,7 @@ int run_store(StoreProgramSettings settings) {
       settings.log(LogLevel::kInfo, "no real-time priority: " + granted.error().message());
     }
   }
+  (void)system::keep_used_pages();  // where it is not allowed, the guardian has said so
   int exit_code = kBeginAnew;
   while (exit_code == kBeginAnew) exit_code = run(settings);
   return exit_code;

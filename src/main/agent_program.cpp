@@ -49,6 +49,7 @@
 #include "store/kubernetes/signpost.hpp"
 #include "system/notify.hpp"
 #include "system/realtime.hpp"
+#include "system/resident.hpp"
 
 namespace matriarch::main {
 
@@ -287,6 +288,7 @@ class AgentProgram {
     asio::co_spawn(main_, receive_signals(), asio::detached);
     keeping_.start(kKeeperPriority);
     api_loop_.start(0);
+    (void)system::keep_used_pages();  // where it is not allowed, the guardian has said so
     (void)system::notify_service_manager("READY=1");
     run_main();
     api_loop_.stop();

@@ -1,14 +1,17 @@
 """What must not keep the clients waiting: a disk that hangs, a guardian that dies, an archiver that takes its time."""
+import os
+import re
 import shutil
 import signal
 import time
+from pathlib import Path
 
 import pytest
 from herd import system
 from herd.cluster import Herd
-from herd.disk import disk, hanging, is_possible
+from herd.disk import disk, hanging, hanging_in_a_commit, is_possible
 from herd.etcd import EtcdHerd
-from herd.watch import Uneventful, Watch
+from herd.watch import Canary, Uneventful, Watch
 from herd.writer import prepare
 
 
@@ -34,7 +37,7 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
         herd.start(90)
         leader = herd.leader()
         prepare(leader)
-        with Watch(herd) as watch:
+        with Watch(herd) as watch, Canary() as canary:
             at = time.monotonic()
             leader.process.send_signal(signal.SIGKILL)
             leader.process.wait(10)
@@ -44,7 +47,7 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
             leader.start()
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
-        assert watch.client.gap_after(at) < 5
+        assert watch.client.gap_after(at) < 2 + canary.worst_s
 
 
 @pytest.mark.parametrize("kind", [Herd, EtcdHerd], ids=["by the store", "by the next guardian's agent"])
@@ -88,6 +91,16 @@ def test_a_guardian_that_stood_still_starts_nothing_that_was_given_up(build):
         assert "no longer waits for this start" in afterwards.split("guardian: PostgreSQL started")[0]
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root to hand on a capability")
+def test_the_code_that_renews_the_lease_is_not_paged_out(build):
+    with Herd(build, size=1, scope="calm", capabilities=("ipc_lock",)) as herd:
+        herd.start(90)
+        [agent], [store] = herd.leader().agent(), herd.leader().store()
+        for pid in (agent, store):
+            code = re.findall(r"^\S+ r-xp .* /.*\n(?:.*\n)*?VmFlags:(.*)", Path(f"/proc/{pid}/smaps").read_text(), re.M)
+            assert sum("lo" in flags.split() for flags in code) > len(code) - 3 > 0  # but what is loaded later, to look up names
+
+
 def test_a_switchover_does_not_wait_for_the_archiver(build):
     """Nor does it cost the archive a file."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True}) as herd:
@@ -114,8 +127,9 @@ def test_a_switchover_does_not_wait_for_the_archiver(build):
 
 
 @pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
-def test_a_hanging_disk_below_the_store_costs_no_lease(build):
-    """Of all three nodes at once, for longer than a lease lasts."""
+@pytest.mark.parametrize("what", ["device", "journal", "file system"])
+def test_a_hanging_disk_below_the_store_costs_no_lease(build, what):
+    """Of all three nodes at once, for longer than a lease lasts. A file system is frozen by whoever takes a snapshot of it."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True}) as herd:
         with disk(herd.work) as (place, below):
             for node in herd.nodes:
@@ -123,7 +137,8 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build):
                 node.extra = {"embedded": {"data_dir": str(place / node.name / "consensus")}}
             herd.start(90)
             prepare(herd.leader())
-            with Uneventful(herd) as calm, hanging(below):
+            hang = {"device": hanging(below), "journal": hanging_in_a_commit(place, below), "file system": hanging(place)}[what]
+            with Uneventful(herd, gap_s=1.5) as calm, hang:  # a freeze begins with a flush to the disk that has pg_wal too
                 calm.last(5)
             leader = herd.leader()
             assert "fsync of the consensus directory" in leader.log.read_text()

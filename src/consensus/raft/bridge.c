@@ -30,6 +30,10 @@ struct bridge {
     int (*append)(struct raft_io *, struct raft_io_append *, const struct raft_entry[], unsigned, raft_io_append_cb);
     int (*start)(struct raft_io *, unsigned, raft_io_tick_cb, raft_io_recv_cb);
     raft_io_recv_cb receive;
+    raft_io_tick_cb tick;
+    unsigned tick_ms;
+    uint64_t tick_due;       /* by the loop's clock; 0 before the first tick */
+    uint64_t stood_still_ms; /* by how much the ticks were late, all together */
     int (*send)(struct raft_io *, struct raft_io_send *, const struct raft_message *, raft_io_send_cb);
     raft_term bound_term; /* bridge_bind */
     raft_index bound_index;
@@ -155,6 +159,38 @@ static int io_append(struct raft_io *io, struct raft_io_append *req, const struc
     return bridge->append(io, req, entries, n, cb);
 }
 
+/* libraft hands its writes to the kernel from the loop, trusting RWF_NOWAIT. But io_submit waits all the same for a file system that is frozen,
+ * and for ext4's journal when the file's time changes: the loop would answer nobody meanwhile. The linker (--wrap) brings libraft's call here, so
+ * that every write is left to a worker thread, as on a file system without that flag. */
+int __real_UvWriterInit(void *writer, uv_loop_t *loop, uv_file fd, bool direct, bool from_loop, unsigned writes, char *error);
+int __wrap_UvWriterInit(void *writer, uv_loop_t *loop, uv_file fd, bool direct, bool from_loop, unsigned writes, char *error)
+{
+    (void)from_loop;
+    return __real_UvWriterInit(writer, loop, fd, direct, false, writes, error);
+}
+
+/* --- time: who did not run has heard nobody, and must not take that for their silence --- */
+
+static uint64_t lateness(const struct bridge *bridge)
+{
+    const uint64_t now = uv_now(&bridge->loop);
+    return bridge->tick_due != 0 && now > bridge->tick_due ? now - bridge->tick_due : 0;
+}
+
+static raft_time io_time(struct raft_io *io)
+{
+    const struct bridge *bridge = (struct bridge *)((char *)io - offsetof(struct bridge, io));
+    return uv_now(&bridge->loop) - lateness(bridge) - bridge->stood_still_ms;
+}
+
+static void io_tick(struct raft_io *io)
+{
+    struct bridge *bridge = (struct bridge *)((char *)io - offsetof(struct bridge, io));
+    bridge->stood_still_ms += lateness(bridge);
+    bridge->tick_due = uv_now(&bridge->loop) + bridge->tick_ms;
+    bridge->tick(io);
+}
+
 /* --- messages: what libraft must not see, and what others must not --- */
 
 uint64_t bridge_term_of(struct bridge *bridge, uint64_t index)
@@ -270,7 +306,9 @@ static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, ra
 {
     struct bridge *bridge = (struct bridge *)((char *)io - offsetof(struct bridge, io));
     bridge->receive = receive;
-    return bridge->start(io, msecs, tick, io_receive);
+    bridge->tick = tick;
+    bridge->tick_ms = msecs;
+    return bridge->start(io, msecs, io_tick, io_receive);
 }
 
 /* --- the transport: who connects to whom is decided outside --- */
@@ -447,6 +485,7 @@ int bridge_open(struct bridge **out, const struct bridge_options *options, const
     bridge->io.start = io_start;
     bridge->send = bridge->io.send;
     bridge->io.send = io_send;
+    bridge->io.time = io_time;
     raft_uv_set_tracer(&bridge->io, &bridge->tracer);
     rv = raft_init(&bridge->raft, &bridge->io, &bridge->fsm, options->id, options->address);
     if (rv != 0) {
@@ -647,6 +686,7 @@ void bridge_set_pace(struct bridge *bridge, unsigned election_timeout_ms, unsign
     /* Of each member its own, or members that were started together would stand for election together. */
     struct tick tick = {.ms = tick_ms - (unsigned)(bridge->raft.id % (tick_ms / 4 + 1)), .from_now = 0};
     uv_walk(&bridge->loop, set_tick, &tick);
+    bridge->tick_ms = tick.ms;
     raft_set_election_timeout(&bridge->raft, election_timeout_ms);
 }
 
@@ -655,6 +695,9 @@ void bridge_suspect_leader(struct bridge *bridge, unsigned delay_ms)
     struct tick tick = {.ms = delay_ms, .from_now = 1};
     uv_update_time(&bridge->loop);
     uv_walk(&bridge->loop, set_tick, &tick);
+    bridge->stood_still_ms += lateness(bridge);
+    bridge->tick_ms = delay_ms;
+    bridge->tick_due = uv_now(&bridge->loop) + delay_ms;
     raft_set_election_timeout(&bridge->raft, 1);
 }
 
@@ -714,6 +757,8 @@ void bridge_get_status(struct bridge *bridge, struct bridge_status *status)
     status->is_changing_members = raft->configuration_uncommitted_index != 0 ||
                                   (raft_state(raft) == RAFT_LEADER && raft->leader_state.promotee_id != 0);
 }
+
+uint64_t bridge_stood_still_ms(struct bridge *bridge) { return bridge->stood_still_ms; }
 
 unsigned bridge_members(struct bridge *bridge, struct bridge_server *servers, unsigned max)
 {

@@ -112,6 +112,8 @@ int bridge_remove(struct bridge *bridge, uint64_t token, uint64_t id);
 int bridge_transfer(struct bridge *bridge, uint64_t token, uint64_t id);
 
 void bridge_get_status(struct bridge *bridge, struct bridge_status *status);
+/* For how long bridge_run() was due and not called, since the start. Raft's timeouts do not count that time. */
+uint64_t bridge_stood_still_ms(struct bridge *bridge);
 /* The present configuration (committed or not): how many there are; up to `max` are written. Addresses are valid
  * until the next bridge call. */
 unsigned bridge_members(struct bridge *bridge, struct bridge_server *servers, unsigned max);

@@ -94,6 +94,8 @@ struct Replica::Impl {
   void after_pass();
   void watch_status();
   void watch_disks(const ReplicaStatus& fresh);
+  void watch_standstill();
+  void tell_of_election(const ReplicaStatus& fresh);
   void judge_leases();
   void arm_lease_timer();
   void give_up(std::string why);
@@ -128,6 +130,7 @@ struct Replica::Impl {
   std::vector<std::function<void()>> later;
   std::map<std::uint64_t, Changed> changes;
   Disks disks;
+  std::chrono::milliseconds stood_still{0};  // all together
   bool prepares_change = false;
   std::uint64_t transfer = 0;  // the number of the change that only moves leadership
   bool keys_changed = false;
@@ -330,6 +333,8 @@ void Replica::Impl::watch_status() {
   const bool differs = fresh.state != known.state || fresh.term != known.term || fresh.leader_id != known.leader_id || fresh.overruled_index != known.overruled_index;
   const bool new_leadership = leads && (!led || fresh.term != known.term);
   watch_disks(fresh);
+  watch_standstill();
+  tell_of_election(fresh);
   pacer->watch(known, fresh);
   known = fresh;
   if (fresh.state == State::kUnavailable) return give_up("Raft cannot go on: " + std::string(bridge_last_words()));
@@ -385,9 +390,27 @@ void Replica::Impl::watch_disks(const ReplicaStatus& fresh) {
   } else {
     disks.forget_others();
   }
+  pacer->follow_disk(took);
   if (!took || *took < kSlow) return;
   complaints.say("disk", fmt::format("fsync of the consensus directory {} took {:.1f} s: its disk is busy. Leases do not wait for it, changes of the cluster do",
                                      settings.directory, std::chrono::duration<double>(*took).count()));
+}
+
+void Replica::Impl::watch_standstill() {
+  const std::chrono::milliseconds all(bridge_stood_still_ms(raft));
+  const auto fresh = all - std::exchange(stood_still, all);
+  if (fresh < pacer->pace().election_timeout) return;
+  complaints.say("standstill", fmt::format("this process stood still for {:.1f} s, and renewed no lease meanwhile: look for a paused machine, or a lack of processors or memory",
+                                           std::chrono::duration<double>(fresh).count()));
+}
+
+void Replica::Impl::tell_of_election(const ReplicaStatus& fresh) {
+  if (fresh.leader_id == known.leader_id) return;
+  const auto name_of = [&](std::uint64_t id) { return machine.nodes().contains(id) ? machine.nodes().at(id).name : fmt::format("member {:x}", id); };
+  if (fresh.leader_id != 0) return complaints.say("leader", fmt::format("{} leads Raft in term {}", name_of(fresh.leader_id), fresh.term), LogLevel::kInfo);
+  if (fresh.term != known.term) return;  // an election that another has begun
+  const bool led = known.leader_id == settings.id;
+  complaints.say("silence", led ? "no majority answers: this node leads Raft no more" : fmt::format("Raft's leader {} is silent: asking for votes", name_of(known.leader_id)));
 }
 
 void Replica::Impl::give_up(std::string why) {

@@ -42,3 +42,12 @@ def hanging(below):
         yield
     finally:
         run("fsfreeze", "-u", below)
+
+
+@contextmanager
+def hanging_in_a_commit(place, below):
+    """It stops while the journal writes what it knows of every file: who changes the time of one has to wait for that."""
+    with hanging(below):
+        commit = subprocess.Popen(["sh", "-c", 'find "$0" -type f -exec touch -c {} +; sync -f "$0"', place])
+        yield
+    commit.wait(30)

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include "consensus/raft/directory.hpp"
 #include "consensus/raft/replica.hpp"
@@ -106,6 +107,20 @@ TEST_F(Election, TheLongestLogWinsThoughItsTermIsOld) {
   ASSERT_TRUE(run_until([&] { return leader() != nullptr; }));
   EXPECT_EQ(leader(), replicas_[2].get());
   EXPECT_TRUE(put("c"));
+}
+
+// As when the machine that they share is paused.
+TEST_F(Election, NobodyIsDeposedForATimeInWhichNobodyRan) {
+  for (std::size_t i = 0; i < kMembers; ++i) start(i);
+  ASSERT_TRUE(run_until([&] { return leader() != nullptr; }));
+  ASSERT_TRUE(put("a"));
+  const auto term = leader()->status().term;
+  for (int pause = 0; pause < 8; ++pause) {
+    std::this_thread::sleep_for(3 * settings_[0].pace.election_timeout);
+    loop_.run_for(pause * 13ms + 30ms);
+  }
+  ASSERT_TRUE(run_until([&] { return leader() != nullptr; }));
+  EXPECT_EQ(leader()->status().term, term);
 }
 
 }  // namespace

@@ -1,0 +1,12 @@
+// A page that the kernel has dropped comes back from the disk, behind everything else that waits there.
+#pragma once
+
+#include "system/error.hpp"
+
+namespace matriarch::system {
+
+// What this process has used once, its code above all, stays in memory; what it never uses costs nothing.
+// Needs CAP_IPC_LOCK or an RLIMIT_MEMLOCK as large as the address space.
+SystemResult<void> keep_used_pages();
+
+}  // namespace matriarch::system
