@@ -1,8 +1,11 @@
 """A cluster whose state is in Consul."""
+import pytest
 from herd import system
 from herd.consul import ConsulHerd
 from herd.days import hand_over_both_ways, live_through_its_days
 from herd.patroni import ConsulSite
+from herd.watch import Watch
+from herd.writer import prepare
 
 TIMING = {"ttl": 20, "loop_wait": 2, "retry_timeout": 3}
 
@@ -21,6 +24,26 @@ def test_a_cluster_lives_through_its_days(build):
         herd.configure(maximum_lag_on_failover=2000000)
         listed = system.run([*system.unprivileged(), str(herd.programs / "matriarch"), "-d", f"consul://127.0.0.1:{herd.consul.port}", "list", herd.scope])
         assert listed.stdout.count("streaming") == 2, listed.stdout + listed.stderr
+
+
+@pytest.mark.long
+@pytest.mark.stores
+def test_a_failed_health_check_takes_the_lease_away(build):
+    """Consul ends the session at once, while its holder still counts on it."""
+    with ConsulHerd(build, scope="checked", dynamic=TIMING | {"synchronous_mode": False}) as herd:
+        for node in herd.nodes:
+            herd.consul.request("PUT", "agent/check/register", {"Name": f"host-{node.name}", "TTL": "1h", "Status": "passing"})
+            node.extra = {"consul": {"checks": [f"host-{node.name}"]}}
+        herd.start(90)
+        leader = herd.leader()
+        prepare(leader)
+        with Watch(herd) as watch:
+            herd.consul.request("PUT", f"agent/check/fail/host-{leader.name}")
+            herd.wait_leader(60, other_than=leader)
+            assert not leader.postmaster_is_primary()
+            assert f"host-{leader.name}" in leader.log.read_text()
+            herd.consul.request("PUT", f"agent/check/pass/host-{leader.name}")
+            watch.judge()
 
 
 def test_it_is_shared_with_patroni(build):

@@ -61,6 +61,7 @@ class Client : public std::enable_shared_from_this<Client> {
   const std::string& token() const { return settings_.token; }
   void set_token(const std::string& token) { settings_.token = token; }
   boost::asio::any_io_executor executor() const { return executor_; }
+  void complain(const std::string& words) { complaints_.say(words); }
   void close();
 
  private:

@@ -90,6 +90,7 @@ asio::awaitable<StoreResult<SessionGrant>> LeaseStore::open_session(Milliseconds
     StoreError error = answer.error();
     const auto shortest = shortest_session_in(error.what);
     if (!shortest || *shortest <= session_.shortest) {
+      if (may_end_early) client_->complain("no session; each of consul.checks must exist and pass: " + error.what);
       if (error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;
       co_return tl::unexpected(error);
     }

@@ -44,7 +44,7 @@ class Consul:
     def request(self, method, path, body=None):
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v1/{path}", body and json.dumps(body).encode(), {"X-Consul-Token": self.token}, method=method)
         with urllib.request.urlopen(request, timeout=5) as answer:
-            return json.loads(answer.read())
+            return json.loads(answer.read() or "null")
 
     def get(self, path):
         """The answer to a GET; nothing when there is none."""
