@@ -49,8 +49,7 @@ void Keeper::extend(Instant sent_at) {
   asio::post(executor_, [this, sent_at] {
     if (!holding()) return;
     // A ttl that was just raised may not have reached those who agreed.
-    const Milliseconds agreed = state_.ttl_granted.count() > 0 ? std::min(timing_.ttl, state_.ttl_granted) : timing_.ttl;
-    agreed_until_ = end_of(sent_at, agreed);
+    agreed_until_ = end_of(sent_at, ttl());
     extend_to(agreed_until_);
     publish(true);
   });
@@ -109,7 +108,7 @@ asio::awaitable<void> Keeper::ensure_session() {
     co_return;
   }
   state_.session = granted->session;
-  state_.ttl_granted = granted->ttl_granted;
+  note_granted(granted->ttl_granted);
   state_.last_contact = session_counted_from_ = sent;
   if (state_.outcome == LeaseOutcome::kUnreachable) state_.outcome = LeaseOutcome::kNone;
   next_renewal_ = sent + renew_interval();
@@ -128,6 +127,7 @@ asio::awaitable<void> Keeper::renew() {
   }
   const bool held = holding();
   if (state_.outcome != LeaseOutcome::kUnreachable) renewing_since_ = sent;
+  if (held) world_.watchdog.keep_alive(sent, state_.valid_until);  // a short timeout would end with this very attempt
   auto renewed = co_await world_.store.renew(state_.session, me_, held, call_timeout());
   const bool outcome_changed = held && !holding();  // released meanwhile
   if (outcome_changed) co_return;
@@ -135,7 +135,7 @@ asio::awaitable<void> Keeper::renew() {
     bool is_news = state_.outcome == LeaseOutcome::kUnreachable || (held && state_.outcome != LeaseOutcome::kHeld);
     state_.last_contact = session_counted_from_ = sent;
     state_.round_trip = world_.clock.now() - sent;
-    state_.ttl_granted = renewed->ttl_granted;
+    note_granted(renewed->ttl_granted);
     if (held) {
       state_.outcome = LeaseOutcome::kHeld;
       state_.longest_renewal = std::max(state_.longest_renewal, world_.clock.now() - renewing_since_);
@@ -182,7 +182,7 @@ asio::awaitable<bool> Keeper::refresh_session() {
   auto renewed = co_await world_.store.renew(state_.session, me_, false, call_timeout());
   if (renewed) {
     state_.last_contact = session_counted_from_ = sent;
-    state_.ttl_granted = renewed->ttl_granted;
+    note_granted(renewed->ttl_granted);
     next_renewal_ = sent + renew_interval();
     co_return true;
   }
@@ -305,7 +305,7 @@ asio::awaitable<void> Keeper::rebind_to_new_ttl() {
   }
   // The member key moves with the next publication; the old session is left to run out.
   state_.session = granted->session;
-  state_.ttl_granted = granted->ttl_granted;
+  note_granted(granted->ttl_granted);
   session_counted_from_ = sent;
   next_renewal_ = std::min(next_renewal_, sent + renew_interval());
   publish(true);
@@ -322,13 +322,21 @@ bool Keeper::has_permit() const {
   return world_.clock.now().time_since_epoch().count() < permit_until_.load(std::memory_order_acquire);
 }
 
-// A session without the lease carries the member key alone: it is renewed less often, which spares the store many an entry.
-Milliseconds Keeper::renew_interval() const { return std::max<Milliseconds>(holding() ? timing_.ttl / 4 : timing_.ttl / 2, Milliseconds(50)); }
+void Keeper::note_granted(Milliseconds ttl) {
+  state_.ttl_granted = ttl;
+  world_.watchdog.note_granted(ttl);
+}
 
-Milliseconds Keeper::retry_pause() const { return std::clamp<Milliseconds>(timing_.ttl / 20, Milliseconds(20), Milliseconds(1000)); }
+// Consul and ZooKeeper grant half of what is asked for, or less.
+Milliseconds Keeper::ttl() const { return state_.ttl_granted.count() > 0 ? std::min(timing_.ttl, state_.ttl_granted) : timing_.ttl; }
+
+// A session without the lease carries the member key alone: it is renewed less often, which spares the store many an entry.
+Milliseconds Keeper::renew_interval() const { return std::max<Milliseconds>(holding() ? ttl() / 4 : ttl() / 2, Milliseconds(50)); }
+
+Milliseconds Keeper::retry_pause() const { return std::clamp<Milliseconds>(ttl() / 20, Milliseconds(20), Milliseconds(1000)); }
 
 Milliseconds Keeper::call_timeout() const {
-  return std::min(timing_.retry_timeout, std::max<Milliseconds>(timing_.ttl / 4, Milliseconds(200)));
+  return std::min(timing_.retry_timeout, std::max<Milliseconds>(ttl() / 4, Milliseconds(200)));
 }
 
 Instant Keeper::end_of(Instant sent, Milliseconds ttl) const {

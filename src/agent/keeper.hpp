@@ -75,6 +75,8 @@ class Keeper {
   boost::asio::awaitable<void> rebind_to_new_ttl();
   bool holding() const;
   bool has_permit() const;
+  void note_granted(model::Milliseconds ttl);
+  model::Milliseconds ttl() const;
   model::Milliseconds renew_interval() const;
   model::Milliseconds retry_pause() const;
   model::Milliseconds call_timeout() const;

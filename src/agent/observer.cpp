@@ -43,6 +43,7 @@ model::Observation Observer::observe(Tasks& tasks, const Writer& writer, const D
   seen.wishes = desk.wishes();
   seen.last_event = std::move(last_event);
   seen.watchdog_active = world_.watchdog.is_active();
+  seen.watchdog_bites_at = world_.watchdog.bites_at();
   seen.watchdog_healthy = world_.watchdog.is_healthy();
   return seen;
 }

@@ -97,9 +97,6 @@ Plan read_control(const Situation& s) {
           .wake_at = s.seen.now + loop_wait(s)};
 }
 
-bool watchdog_is_not_needed(const Situation& s) { return s.seen.watchdog_active && !holds_lease(s); }
-Plan disable_watchdog(const Situation&) { return {.actions = {model::DisableWatchdog{}}}; }
-
 // What was dirty when the primary went down must be compared with whoever leads next.
 bool comparison_is_due(const Situation& s) {
   const bool is_settled = s.memory.rewind == RewindState::kSucceeded || rewind_failed_lately(s) ||
@@ -246,8 +243,7 @@ std::optional<model::Upstream> first_upstream(const Situation& s) {
 }
 
 Plan start_as_standby(const Situation& s, PostgresRole role, std::string says) {
-  std::optional<Milliseconds> timeout;
-  if (holds_lease(s)) timeout = s.seen.dynamic().primary_start_timeout;
+  const Milliseconds timeout = holds_lease(s) ? s.seen.dynamic().primary_start_timeout : kStandbyStartsWithin;
   Plan plan{.actions = {model::StartTask{{.kind = TaskKind::kFollow, .name = "restarting after failure", .upstream = first_upstream(s),
                                           .role = role, .timeout = timeout}}},
             .says = std::move(says),
@@ -273,7 +269,6 @@ Plan start_as_secondary(const Situation& s) { return start_as_standby(s, Postgre
 Table postgres_down_table() {
   std::vector<Rule> duties = comparison_duties_when_down();
   duties.insert(duties.begin(), {
-      {"watchdog-not-needed", watchdog_is_not_needed, disable_watchdog, "No server runs and no lease is held: the watchdog sleeps."},
       {"comparison-due-before-start", comparison_is_due, want_it, "The node will have to be compared with whoever leads."},
   });
   return {

@@ -247,6 +247,16 @@ Plan note_what_it_had(const Situation& s) {
 
 // ---- pause ---------------------------------------------------------------------------------------------------------
 
+// Nothing takes writes, nor is on its way there. After a hand-over the server may go on archiving for long.
+bool is_harmless(const Situation& s) {
+  const auto& task = s.seen.task;
+  if (task && task->phase == model::TaskPhase::kHandedOver) return true;
+  const bool is_down_or_follows = !s.seen.postgres.is_running || (!may_write(s) && s.seen.postgres.role == model::PostgresRole::kReplica);
+  return is_down_or_follows && (!task || runs_task(s, model::TaskKind::kFollow));
+}
+bool watchdog_is_not_needed(const Situation& s) { return s.seen.watchdog_active && is_harmless(s) && (!holds_lease(s) || store_is_unreachable(s)); }
+Plan disable_watchdog(const Situation&) { return {.actions = {model::DisableWatchdog{}}}; }
+
 bool in_pause(const Situation& s) { return paused(s) && (!s.memory.was_paused || s.seen.watchdog_active); }
 Plan note_pause(const Situation& s) {
   Plan plan{.memory = remembering(s, [](Memory& memory) { memory.was_paused = true; })};
@@ -288,6 +298,7 @@ Table prologue_table() {
       {"beat", beat_passed, note_position, "A loop_wait has passed: remember the position."},
       {"keeps-up", keeps_up, note_keeping_up, "This standby has all that its leader published: remember how far it was."},
       {"went-back", has_gone_back_since, note_what_it_had, "This member of the synchronous set has less than it had: remember how far it was (S10)."},
+      {"watchdog-not-needed", watchdog_is_not_needed, disable_watchdog, "Nothing here can take writes, and no lease is renewed: the watchdog sleeps."},
       {"pause", in_pause, note_pause, "Maintenance mode is on: the watchdog sleeps."},
       {"pause-ended", leaves_pause, note_end_of_pause,
        "Maintenance mode has ended: whatever was done by hand is found out first."},

@@ -7,6 +7,9 @@
 
 namespace matriarch::rules {
 
+// One that takes longer may be waiting for WAL: the rules look after it while it goes on starting.
+inline constexpr model::Milliseconds kStandbyStartsWithin{10'000};
+
 // Tagged nostream, or its data must not be mixed with anybody's.
 bool streams_from_nobody(const Situation& s);
 // The upstream this node should have now. Nothing: no streaming (nostream, nobody leads, or the leader has no address).

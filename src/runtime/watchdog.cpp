@@ -31,12 +31,21 @@ void Watchdog::apply_settings(const model::WatchdogSettings& settings, const mod
   if (switch_off) disable();
 }
 
-seconds Watchdog::wanted_timeout() const {
+seconds Watchdog::configured_timeout() const {
   if (settings_.safety_margin.count() < 0) return duration_cast<seconds>(timing_.ttl / 2);
   return duration_cast<seconds>(timing_.ttl - settings_.safety_margin);
 }
 
-bool Watchdog::slack_is_negative() const { return wanted_timeout() < timing_.loop_wait; }
+// The same share of the lease that is granted. Pings come with the renewals, four to a lease, and only while more than the timeout is left.
+seconds Watchdog::wanted_timeout() const {
+  constexpr model::Milliseconds kRenewalTakes{500};
+  const auto granted = granted_.load();
+  const auto lease = granted.count() > 0 ? std::min(granted, timing_.ttl) : timing_.ttl;
+  const seconds share = configured_timeout() * lease.count() / timing_.ttl.count();
+  return std::min(std::max(share, std::chrono::ceil<seconds>(lease / 3)), duration_cast<seconds>(lease * 99 / 100 - kRenewalTakes));
+}
+
+bool Watchdog::slack_is_negative() const { return configured_timeout() < timing_.loop_wait || wanted_timeout() < seconds(kShortestTimeout); }
 
 bool Watchdog::fail(const std::string& why) {
   if (settings_.mode == model::WatchdogMode::kRequired) warn_(why);
@@ -52,7 +61,7 @@ bool Watchdog::activate() {
     if (!std::exchange(said_unsupported_, true)) {
       warn_(fmt::format("Watchdog not supported because leader TTL {} s is less than 2x loop_wait {} s, or too short for safety_margin: the device would have to bite "
                         "after {} s, sooner than the next loop. watchdog.safety_margin: -1 takes half of the ttl",
-                        duration_cast<seconds>(timing_.ttl).count(), duration_cast<seconds>(timing_.loop_wait).count(), std::max<std::int64_t>(wanted_timeout().count(), 0)));
+                        duration_cast<seconds>(timing_.ttl).count(), duration_cast<seconds>(timing_.loop_wait).count(), std::max<std::int64_t>(std::min(configured_timeout(), wanted_timeout()).count(), 0)));
     }
     return settings_.mode != model::WatchdogMode::kRequired;
   }
@@ -92,11 +101,12 @@ void Watchdog::tell_how_it_ends() {
 void Watchdog::keep_alive(model::Instant now, model::Instant lease_until) {
   const std::unique_lock lock(mutex_, std::try_to_lock);
   if (!lock || !device_ || is_idle_) return;
-  // A shorter timeout is safe at any time, and with the longer one there might never be another ping.
-  if (actual_timeout_ > wanted_timeout() || (actual_timeout_ < wanted_timeout() && lease_until - now > wanted_timeout())) {
+  // A new timeout is a ping as well.
+  if (actual_timeout_ != wanted_timeout() && lease_until - now > wanted_timeout()) {
     if (auto changed = device_->set_timeout(wanted_timeout())) actual_timeout_ = *changed;
   }
   if (lease_until - now <= actual_timeout_) return;
+  bites_at_ = now + actual_timeout_;
   if (auto pinged = device_->keep_alive(); !pinged) warn_("watchdog: " + pinged.error().message());
 }
 
@@ -106,6 +116,7 @@ void Watchdog::disable() {
 }
 
 void Watchdog::drop_device() {
+  bites_at_.reset();
   if (!device_) return;
   if (has_no_way_out_) return keep_quiet();
   if (auto disarmed = device_->disarm(); !disarmed) warn_("watchdog stays armed, the machine will reset: " + disarmed.error().message());
@@ -129,6 +140,11 @@ void Watchdog::keep_quiet() {
 bool Watchdog::is_active() const {
   const std::lock_guard lock(mutex_);
   return device_ && !is_unsafe_ && !is_idle_;
+}
+
+std::optional<model::Instant> Watchdog::bites_at() const {
+  const std::lock_guard lock(mutex_);
+  return bites_at_;
 }
 
 bool Watchdog::is_healthy() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <mutex>
@@ -18,13 +19,16 @@ class Watchdog : public ports::Watchdog {
   explicit Watchdog(std::function<void(std::string)> warn) : warn_(std::move(warn)) {}
 
   void apply_settings(const model::WatchdogSettings& settings, const model::Timing& timing) override;
+  void note_granted(model::Milliseconds ttl) override { granted_ = ttl; }
   bool activate() override;
   void keep_alive(model::Instant now, model::Instant lease_until) override;
   void disable() override;
   bool is_active() const override;
+  std::optional<model::Instant> bites_at() const override;
   bool is_healthy() const override;
 
  private:
+  std::chrono::seconds configured_timeout() const;
   std::chrono::seconds wanted_timeout() const;
   bool slack_is_negative() const;
   bool fail(const std::string& why);
@@ -39,6 +43,8 @@ class Watchdog : public ports::Watchdog {
   model::Timing timing_;
   std::optional<system::WatchdogDevice> device_;
   std::chrono::seconds actual_timeout_{0};
+  std::atomic<model::Milliseconds> granted_{model::Milliseconds(0)};
+  std::optional<model::Instant> bites_at_;
   bool said_unsupported_ = false;  // once for these settings, not at every look
   bool is_unsafe_ = false;         // with these settings the device would reset after the lease's end
   bool has_no_way_out_ = false;

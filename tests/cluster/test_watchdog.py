@@ -1,54 +1,16 @@
 """The machine's watchdog, tied to the lease. The kernels of test machines have none: a pipe stands for the device, and whoever reads it for
 the hardware. It takes the bytes of the driver's protocol and resets "the machine" when they stop coming."""
-import os
-import select
 import signal
-import threading
 import time
 
 import pytest
 from herd import system
 from herd.cluster import Herd
 from herd.watch import Watch
+from herd.watchdog import StandInDevice
 from herd.writer import prepare, two_writers
 
 TTL_S, BITES_AFTER_S = 4, 2  # safety_margin -1: half of the lease
-
-
-class StandInDevice(threading.Thread):
-    """Armed by the first byte; disarmed by a V as the last one before it is closed."""
-
-    def __init__(self, node):
-        super().__init__(daemon=True)
-        self.node, self.path = node, node.directory / "watchdog"
-        os.mkfifo(self.path, 0o600)
-        owner = node.directory.stat()
-        os.chown(self.path, owner.st_uid, owner.st_gid)
-        self.pipe = os.open(self.path, os.O_RDONLY | os.O_NONBLOCK)
-        self.bites_at, self.bites, self.pings, self.last = None, [], 0, b""
-        self.stopping = threading.Event()
-
-    def run(self):
-        while not self.stopping.is_set():
-            select.select([self.pipe], [], [], 0.02)
-            try:
-                said = os.read(self.pipe, 4096)
-            except BlockingIOError:  # somebody has it open and says nothing
-                said = None
-            if said:
-                self.pings, self.last, self.bites_at = self.pings + len(said), said[-1:], time.monotonic() + BITES_AFTER_S
-            elif said == b"":
-                if self.last == b"V":
-                    self.bites_at = None
-                time.sleep(0.02)
-            if self.bites_at and time.monotonic() > self.bites_at:
-                self.bites_at, self.last = None, b""
-                if self.node.process is not None:
-                    self.bites.append(self.node.kill_everything())
-
-    @property
-    def is_armed(self):
-        return self.bites_at is not None
 
 
 class GuardedHerd(Herd):
@@ -111,6 +73,18 @@ def test_it_sleeps_in_pause(herd):
     system.wait_until(lambda: not herd.armed(), 10, "none is armed")
     assert herd.ctl("resume", herd.scope, "--wait").returncode == 0
     system.wait_until(lambda: herd.armed() == {herd.leader().name}, 10, "the leader's is armed again")
+
+
+def test_watchdog_without_store(herd):
+    leader = herd.leader()
+    stores = [pid for node in herd.replicas() for pid in node.store()]
+    system.send(stores, signal.SIGSTOP)
+    try:
+        system.wait_until(lambda: not herd.armed(), 10, "none is armed")
+        assert not herd.devices[leader.name].bites and not leader.postmaster_is_primary()
+    finally:
+        system.send(stores, signal.SIGCONT)
+    herd.wait_healthy(60)
 
 
 def test_it_resets_a_machine_on_which_nobody_is_left_to_fence(herd):

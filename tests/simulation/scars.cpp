@@ -243,6 +243,17 @@ void watchdog_after_handover(Act& act) {
   }
 }
 
+void watchdog_without_store(Act& act) {
+  for (auto& node : act.scene.nodes) node->watchdog().is_there = true;
+  SimNode& primary = act.primary();
+  act.scene.raft.answer_nobody(true);
+  act.until("the watchdog is disarmed", Milliseconds(10'000), [&] { return !primary.watchdog().bites_at; });
+  act.expect(primary.service_is_running(), "the watchdog reset a host because the store was away");
+  act.expect(!act.scene.instance_of(primary).may_write(), "a primary without an armed watchdog");
+  act.scene.raft.answer_nobody(false);
+  act.until_healed(Milliseconds(30'000));
+}
+
 void five_nodes(Modes& modes) {
   modes.nodes = 5;
   modes.tags.resize(5);
@@ -304,6 +315,7 @@ const std::vector<Script>& scars() {
       {"leaderless_by_bytes", "who has every confirmed commit leads, whatever bytes are missing", no_lag_allowed, leaderless_by_bytes},
       {"disk_full_flapping", "a disk that fills up again and again moves the primary a few times, not for ever", synchronous, disk_full_flapping},
       {"watchdog_after_handover", "the watchdog sleeps where nobody may write", with_watchdogs, watchdog_after_handover},
+      {"watchdog_without_store", "a store that is away resets no machine", with_watchdogs, watchdog_without_store},
       {"stuck_starting", "a standby that starts for days harms nobody, and can be copied anew", nullptr, stuck_starting},
       {"second_clone_wipes_first", "copies that are asked for twice end as one", nullptr, second_clone_wipes_first},
       {"data_gone_after_rewind", "failovers and failed repairs leave two copies at least", nullptr, data_gone_after_rewind},

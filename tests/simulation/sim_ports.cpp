@@ -33,7 +33,8 @@ void SimWatchdog::disable() {
 }
 
 void SimWatchdog::arm() {
-  device_.bites_at = clock_.true_time_of(clock_.now() + timeout());
+  bites_at_ = clock_.now() + timeout();
+  device_.bites_at = clock_.true_time_of(bites_at_);
   armed_();
 }
 

@@ -72,7 +72,9 @@ class SimWatchdog : public ports::Watchdog {
   bool activate() override;
   void keep_alive(model::Instant now, model::Instant lease_until) override;
   void disable() override;
+  void note_granted(Milliseconds) override {}  // the simulated store grants what is asked for
   bool is_active() const override { return open_; }
+  std::optional<model::Instant> bites_at() const override { return open_ ? std::optional(bites_at_) : std::nullopt; }
   bool is_healthy() const override { return settings_.mode != model::WatchdogMode::kRequired || (!is_too_short() && (open_ || device_.is_there)); }
 
  private:
@@ -86,6 +88,7 @@ class SimWatchdog : public ports::Watchdog {
   model::WatchdogSettings settings_;
   model::Timing timing_;
   bool open_ = false;
+  model::Instant bites_at_{};  // by this machine's clock
 };
 
 class SimPeers : public ports::Peers {

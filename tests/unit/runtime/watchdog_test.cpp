@@ -40,6 +40,21 @@ TEST_F(WatchdogTest, TheTestingDriverTellsItsFileTheTimeout) {
   EXPECT_THAT(told(), HasSubstr("Ctimeout=15\n"));
 }
 
+TEST_F(WatchdogTest, EveryRenewalPingsItInTimeWhateverIsGranted) {
+  for (const auto granted : {2s, 10s, 15s, 20s, 30s}) {
+    for (const auto margin : {-1s, 0s, 5s, 20s}) {
+      apply("testing", model::WatchdogMode::kRequired, margin);
+      watchdog_.note_granted(granted);
+      ASSERT_TRUE(watchdog_.activate());
+      const model::Instant now(100s), lease_until = now + granted - 300ms;
+      watchdog_.keep_alive(now, lease_until);
+      EXPECT_GT(watchdog_.bites_at(), now + model::Milliseconds(granted) / 4) << told();
+      EXPECT_LT(watchdog_.bites_at(), lease_until) << told();
+      watchdog_.disable();
+    }
+  }
+}
+
 TEST_F(WatchdogTest, ADeviceWithoutATimeoutIsRefusedWhereOneIsRequired) {
   apply("default");
   EXPECT_FALSE(watchdog_.activate());
