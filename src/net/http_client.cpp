@@ -26,6 +26,7 @@ class HttpClient::Impl {
   std::shared_ptr<Exchange> begin(HttpRequest request, std::optional<StreamOptions> streaming) {
     return std::make_shared<Exchange>(state_, std::move(request), std::move(streaming));
   }
+  void close_idle_connections() { state_->idle.clear(); }
 
  private:
   std::shared_ptr<ClientState> state_;
@@ -51,5 +52,7 @@ asio::awaitable<NetResult<HttpResponse>> HttpClient::stream(HttpRequest request,
   StreamOptions streaming{.on_chunk = std::move(on_chunk), .idle_timeout = idle_timeout, .on_silence = std::move(on_silence)};
   return Exchange::await(impl_->begin(std::move(request), std::move(streaming)), connect_timeout);
 }
+
+void HttpClient::close_idle_connections() { impl_->close_idle_connections(); }
 
 }  // namespace matriarch::net

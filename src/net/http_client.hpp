@@ -40,6 +40,9 @@ class HttpClient {
                                                          std::chrono::milliseconds idle_timeout,
                                                          OnSilence on_silence = nullptr);
 
+  // The next request makes a new connection, which a balancer may lead to another server.
+  void close_idle_connections();
+
  private:
   class Impl;
   std::shared_ptr<Impl> impl_;

@@ -43,6 +43,7 @@ struct RenewedTls::State {
   std::function<NetResult<TlsContext>()> make;  // none: it stays
   std::vector<std::string> files;
   std::atomic<TlsContext> current;
+  std::atomic<std::chrono::sys_seconds> ends{std::chrono::sys_seconds::max()};  // its certificate
   std::mutex reading;
   std::vector<Stamp> stamps;  // of what `current` was made of
 
@@ -52,6 +53,7 @@ struct RenewedTls::State {
     if (!made) return tl::unexpected(made.error());
     current.store(std::move(*made));
     stamps = seen;
+    if (const auto validity = files.front().empty() ? std::nullopt : validity_of(files.front())) ends = validity->ends;
     return {};
   }
 };
@@ -97,9 +99,9 @@ NetResult<void> RenewedTls::refresh() const {
 std::string RenewedTls::trouble() const {
   if (state_ == nullptr || state_->files.empty() || state_->files.front().empty()) return {};
   const auto& file = state_->files.front();
-  const auto validity = validity_of(file);
-  if (!validity || std::chrono::system_clock::now() < validity->ends) return {};
-  const std::time_t end = std::chrono::system_clock::to_time_t(validity->ends);
+  const auto ends = state_->ends.load();
+  if (std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()) < ends) return {};
+  const std::time_t end = std::chrono::system_clock::to_time_t(ends);
   std::tm date{};
   char text[32] = {};
   if (::gmtime_r(&end, &date) != nullptr) std::strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &date);

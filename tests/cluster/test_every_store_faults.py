@@ -10,26 +10,34 @@ import pytest
 from herd import system
 from herd.stores import GuardedEmbedded, GuardedZooKeeper, every_store
 from herd.watch import Uneventful, Watch
+from herd.watchdog import StandInDevice
 from herd.writer import prepare
 
 pytestmark = [pytest.mark.long, pytest.mark.stores]
-STOPS_EARLY_S = 4  # up to 3 s to stop PostgreSQL within the lease, and one for the fault to be made
+STOPS_EARLY_S = 4.5  # up to 3.5 s to stop PostgreSQL before the watchdog bites, and one for the fault to be made
 
 
 @pytest.fixture(scope="module", params=every_store("faults"))
 def living(build, request):
     with request.param(build) as herd:
+        herd.devices = {node.name: StandInDevice(node) for node in herd.nodes}
+        for device in herd.devices.values():
+            device.node.extra["watchdog"] = {"mode": "required", "device": str(device.path), "driver": "testing", "safety_margin": 2}
+            device.start()
         herd.start()
         prepare(herd.leader())
         yield herd
+        for device in herd.devices.values():
+            device.stopping.set()
 
 
 @pytest.fixture
 def herd(living):
-    """No agent dies of a fault, and afterwards the store leads applications to the primary."""
+    """No agent dies of a fault, no watchdog resets a machine, and afterwards the store leads applications to the primary."""
     living.wait_healthy(90)
     agents = [node.agent() for node in living.nodes]
     yield living
+    assert not any(device.bites for device in living.devices.values())
     leader = living.wait_healthy(90)
     wait(living, lambda: living.advertises(leader), 45, f"the store leads to {leader.name}")
     assert [node.agent() for node in living.nodes] == agents
@@ -67,6 +75,13 @@ def work_mem(value):
 def wait_for_work_mem(herd, value):
     for node in herd.nodes:
         wait(herd, lambda: node.query("SHOW work_mem") == [(value,)], 20, f"{node.name} has work_mem {value}")
+
+
+def test_the_next_agent_goes_on_with_the_lease(living):
+    with unnoticed(living) as time_span:
+        system.send(time_span.leader.agent(), signal.SIGKILL)
+        time_span.last(living.lease_s + 1)
+    assert living.devices[time_span.leader.name].is_armed
 
 
 def test_slow(herd):
@@ -122,7 +137,7 @@ def live_through(herd, outage):
         watch.client.wait_for_acks(1, 90)
         print(f"ttl {herd.ttl_s} s: writes for {served_s:.1f} s more, and again {time.monotonic() - returned:.1f} s after the store was back")
         watch.judge()
-    assert herd.lease_s - herd.ttl_s / 4 - STOPS_EARLY_S < served_s < herd.lease_s  # renewed four times in a ttl
+    assert herd.lease_s * 3 / 4 - STOPS_EARLY_S < served_s < herd.lease_s  # it is renewed after a quarter
     return leader.log.read_bytes()[logged:].decode(errors="replace")
 
 

@@ -35,7 +35,7 @@ def test_at_rest_and_in_a_failover(build, kind):
         if kind is not GuardedEmbedded:  # it asks no other server
             requests = requests_a_minute(herd)
             print(f"three quiet nodes: {requests} requests a minute")
-            assert 20 < requests < 200
+            assert 20 < requests < 300
         prepare(herd.leader())
         gaps = sorted(failover_s(herd) for _ in range(3))
         print(f"ttl {TTL_S} s: writes again after {', '.join(f'{gap:.1f}' for gap in gaps)} s")

@@ -10,6 +10,7 @@ from herd.days import hand_over_both_ways, live_through_its_days
 from herd.kubernetes import PROJECT, TOKEN, KubernetesHerd, PodsHerd
 from herd.patroni import KubernetesSite
 from herd.pods import StatefulSet
+from herd.watch import Canary
 from herd.writer import Writer, lost_writes, prepare, two_writers
 
 pytestmark = [pytest.mark.long, pytest.mark.kubernetes]
@@ -48,16 +49,17 @@ def test_the_embedded_store_needs_no_kubernetes(build):
         with Writer(herd.nodes) as writer:
             writer.wait_for_acks(100)
             herd.kubernetes.kill()
-            time.sleep(AWAY_S)
+            with Canary() as canary:
+                time.sleep(AWAY_S)
             assert herd.leader() is first
             longest = max((ended - began for began, ended in writer.silences(0.01)), default=0)
-            assert longest < 0.5
+            assert longest < 0.1 + canary.worst_s
             killed_at = first.kill_everything()
             second = herd.wait_leader(10, other_than=first)
             writer.wait_for_acks(100)
             gap = writer.gap_after(killed_at)
             print(f"Kubernetes was away for {AWAY_S} s: at most {longest * 1000:.0f} ms without a write; again {gap:.1f} s after the primary's host was lost")
-            assert gap < 4
+            assert gap < 2.5
             herd.kubernetes.start()
             wait_called_primary(herd, second)
             first.start()

@@ -16,6 +16,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   expect(number_of_session(text) >= 0);
   const auto shortest = shortest_session_in(text);
   expect(!shortest || shortest->count() >= 0);
+  const auto ttl = ttl_of_session_in(text);
+  expect(!ttl || ttl->count() > 0);
+  expect(number_of_session(session_of_key_in(text)) >= 0);
   expect(!error_of(500, text).what.empty());
   expect(service_name(text).size() <= 230);
   return 0;

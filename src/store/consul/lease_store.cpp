@@ -84,7 +84,6 @@ asio::awaitable<StoreResult<SessionGrant>> LeaseStore::open_session(Milliseconds
         co_return tl::unexpected(
             StoreError{StoreFailure::kRejected, "Consul made a session without an id: " + answer->body});
       const auto session = sessions_->remember(id);
-      ttls_[session] = lasts;
       co_return SessionGrant{.session = session, .ttl_granted = lasts};
     }
     StoreError error = answer.error();
@@ -102,17 +101,29 @@ asio::awaitable<StoreResult<SessionGrant>> LeaseStore::keep_alive(SessionToken s
   Call call{.method = "PUT", .path = "session/renew/" + sessions_->uuid_of(session)};
   const auto answer = co_await client_->call(std::move(call), deadline);
   if (!answer) co_return tl::unexpected(while_renewing(answer.error()));
-  const auto ttl = ttls_.find(session);
-  if (answer->status == 404 || ttl == ttls_.end()) {
-    co_return tl::unexpected(StoreError{StoreFailure::kLost, "the session has run out"});
-  }
-  co_return SessionGrant{.session = session, .ttl_granted = ttl->second};
+  if (answer->status == 404) co_return tl::unexpected(StoreError{StoreFailure::kLost, "the session has run out"});
+  const auto ttl = ttl_of_session_in(answer->body);
+  if (!ttl) co_return tl::unexpected(StoreError{StoreFailure::kUnreachable, "Consul does not tell the session's ttl"});
+  co_return SessionGrant{.session = session, .ttl_granted = *ttl};
+}
+
+// An agent that was restarted has only the number of the session that it goes on with. The leader key has its UUID.
+asio::awaitable<StoreResult<void>> LeaseStore::recall(SessionToken session, Deadline deadline) {
+  if (sessions_->knows(session)) co_return StoreResult<void>{};
+  Call call{.path = path_of_key(leader_), .parameters = {"consistent"}};
+  const auto answer = co_await client_->call(std::move(call), deadline);
+  if (!answer) co_return tl::unexpected(answer.error());
+  const std::string uuid = session_of_key_in(answer->body);
+  if (number_of_session(uuid) == session.value) sessions_->remember(uuid);
+  co_return StoreResult<void>{};
 }
 
 asio::awaitable<StoreResult<SessionGrant>> LeaseStore::renew(SessionToken session, MemberName me, bool holding,
                                                              Milliseconds timeout) {
   using namespace asio::experimental::awaitable_operators;
   const Deadline deadline = Clock::now() + timeout;
+  const auto recalled = co_await recall(session, deadline);
+  if (!recalled) co_return tl::unexpected(while_renewing(recalled.error()));
   if (!holding) co_return co_await keep_alive(session, deadline);
   // Side by side: the session does not say whose the leader key is.
   auto keeping = keep_alive(session, deadline);
@@ -141,10 +152,12 @@ asio::awaitable<StoreResult<void>> LeaseStore::confirm_leader(SessionToken sessi
 }
 
 asio::awaitable<StoreResult<void>> LeaseStore::close_session(SessionToken session, Milliseconds timeout) {
+  const Deadline deadline = Clock::now() + timeout;
+  const auto recalled = co_await recall(session, deadline);
+  if (!recalled) co_return recalled;
   Call call{.method = "PUT", .path = "session/destroy/" + sessions_->uuid_of(session)};
-  const auto answer = co_await client_->call(std::move(call), Clock::now() + timeout);
+  const auto answer = co_await client_->call(std::move(call), deadline);
   if (!answer) co_return tl::unexpected(answer.error());
-  ttls_.erase(session);
   sessions_->forget(session);
   co_return StoreResult<void>{};
 }

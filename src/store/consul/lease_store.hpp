@@ -5,7 +5,6 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -53,6 +52,7 @@ class LeaseStore final : public ports::LeaseStore {
                                                                              Deadline deadline);
   boost::asio::awaitable<ports::StoreResult<void>> confirm_leader(model::SessionToken session, model::MemberName me,
                                                                   Deadline deadline);
+  boost::asio::awaitable<ports::StoreResult<void>> recall(model::SessionToken session, Deadline deadline);
   Taken acquire_free(model::SessionToken session, model::MemberName me, model::AcquireLease guards,
                      std::int64_t emptied, Deadline deadline);
   Taken bind_own(model::SessionToken session, model::MemberName me, std::int64_t seen, Deadline deadline);
@@ -61,7 +61,6 @@ class LeaseStore final : public ports::LeaseStore {
   SessionSettings session_;
   std::shared_ptr<Sessions> sessions_;
   std::shared_ptr<Client> client_;
-  std::map<model::SessionToken, std::chrono::milliseconds> ttls_;
 };
 
 }  // namespace matriarch::store::consul

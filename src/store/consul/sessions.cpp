@@ -16,6 +16,11 @@ void Sessions::forget(model::SessionToken session) {
   uuids_.erase(session);
 }
 
+bool Sessions::knows(model::SessionToken session) const {
+  const std::lock_guard lock(mutex_);
+  return uuids_.contains(session);
+}
+
 std::string Sessions::uuid_of(model::SessionToken session) const {
   const std::lock_guard lock(mutex_);
   const auto found = uuids_.find(session);

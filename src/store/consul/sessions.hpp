@@ -14,6 +14,7 @@ class Sessions {
  public:
   model::SessionToken remember(const std::string& uuid);
   void forget(model::SessionToken session);
+  bool knows(model::SessionToken session) const;
   // Of one that is not known: a UUID that Consul does not know either.
   std::string uuid_of(model::SessionToken session) const;
 

@@ -105,13 +105,11 @@ ports::StoreResult<Committed> committed(std::string_view body) {
   return result;
 }
 
-std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view refusal) {
-  constexpr std::string_view kBefore = "must be between [";
+namespace {
+
+// "1m30s", as Go writes it.
+std::optional<std::chrono::milliseconds> ttl_of(std::string_view text) {
   constexpr double kLongestSession_s = 24 * 3600;
-  const auto found = refusal.find(kBefore);
-  if (found == std::string_view::npos) return std::nullopt;
-  auto text = refusal.substr(found + kBefore.size());
-  text = text.substr(0, text.find('='));
   double seconds = 0;
   while (!text.empty()) {
     double number = 0;
@@ -126,6 +124,32 @@ std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view re
   }
   if (seconds > kLongestSession_s) return std::nullopt;
   return std::chrono::ceil<std::chrono::milliseconds>(std::chrono::duration<double>(seconds));
+}
+
+std::string text_of_first(std::string_view body, std::string_view name) {
+  const auto document = model::read_json(body);
+  const auto* rows = document ? document->if_array() : nullptr;
+  const auto* first = rows != nullptr && !rows->empty() ? rows->front().if_object() : nullptr;
+  return first != nullptr ? model::text_at(*first, name) : std::string();
+}
+
+}  // namespace
+
+std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view refusal) {
+  constexpr std::string_view kBefore = "must be between [";
+  const auto found = refusal.find(kBefore);
+  if (found == std::string_view::npos) return std::nullopt;
+  const auto text = refusal.substr(found + kBefore.size());
+  return ttl_of(text.substr(0, text.find('=')));
+}
+
+std::optional<std::chrono::milliseconds> ttl_of_session_in(std::string_view body) {
+  const auto ttl = ttl_of(text_of_first(body, "TTL"));
+  return ttl && ttl->count() > 0 ? ttl : std::nullopt;
+}
+
+std::string session_of_key_in(std::string_view body) {
+  return text_of_first(body, "Session");
 }
 
 std::optional<std::vector<KeyValue>> keys_in(std::string_view body) {

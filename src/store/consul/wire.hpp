@@ -44,6 +44,11 @@ ports::StoreResult<Committed> committed(std::string_view body);
 // "Invalid Session TTL '5000000000', must be between [10s=24h0m0s]" -> 10 s; nothing for another text.
 std::optional<std::chrono::milliseconds> shortest_session_in(std::string_view refusal);
 
+// From the answer to PUT /v1/session/renew/...
+std::optional<std::chrono::milliseconds> ttl_of_session_in(std::string_view body);
+// The UUID in the answer to GET /v1/kv/KEY; empty: it has none.
+std::string session_of_key_in(std::string_view body);
+
 // The answer to GET /v1/kv/...; nothing when it is no list.
 std::optional<std::vector<KeyValue>> keys_in(std::string_view body);
 

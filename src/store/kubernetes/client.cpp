@@ -48,6 +48,11 @@ std::optional<std::chrono::milliseconds> rest_asked_for(const net::HttpResponse&
   return std::chrono::seconds(std::min<std::int64_t>(seconds, 3600));
 }
 
+// It is overloaded, or has lost its etcd: another one may be well.
+bool is_ailing(const net::HttpResponse& response) {
+  return response.status == 429 || response.status >= 500;
+}
+
 }  // namespace
 
 StoreError refusal_of(const Answer& answer) {
@@ -78,6 +83,7 @@ net::HttpClient& Client::server() {
 // Unless another request has left it before.
 void Client::leave(const std::string& address) {
   if (closed_ || net::to_string(endpoint()) != address) return;
+  server().close_idle_connections();
   preferred_ = (preferred_ + 1) % settings_.servers.size();
   looked_at_.reset();
 }
@@ -149,6 +155,7 @@ asio::awaitable<Client::Attempt> Client::ask(Call call, std::chrono::millisecond
   const std::string address = net::to_string(endpoint());
   auto request = request_of(call);
   const auto response = co_await server().request(std::move(request), timeout);
+  if (response && is_ailing(*response)) leave(address);
   if (response) co_return judge(call, *response);
   if (response.error().failure == net::NetFailure::kTls) complaints_.say(response.error().what);
   leave(address);
@@ -207,6 +214,7 @@ asio::awaitable<std::optional<Answer>> Client::watch(std::string path, net::OnCh
     if (!is_quiet) leave(address);
     co_return std::nullopt;
   }
+  if (is_ailing(*response)) leave(address);
   auto judged = judge(call, *response);
   if (judged) co_return std::move(*judged);
   co_return Answer{.status = response->status, .body = response->body};

@@ -152,6 +152,11 @@ RecordStore::Written Store::write_member(Change change, Deadline deadline) {
     co_return tl::unexpected(StoreError{StoreFailure::kRejected, what});
   }
   if (!answer->is_good()) co_return tl::unexpected(refusal_of(*answer));
+  const auto written = object_in(answer->body);
+  for (const auto& [label, value] : place_.all_labels()) {
+    if (!written || has_labels(*written, {{label, value}})) continue;
+    client_->tell(fmt::format("Pod {} lacks the label {}={}, so that nobody finds this member", pod, label, value));
+  }
   if (!labels_ && pod == place_.member) labels_ = std::make_shared<RoleLabels>(client_, place_);
   co_return took_effect(Kind::kPods, change, answer->body);
 }

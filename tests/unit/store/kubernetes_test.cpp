@@ -361,6 +361,21 @@ TEST_F(KubernetesAnswers, AServerThatIsBusySaysWhenToComeAgain) {
   EXPECT_EQ(requests_.size(), 3u);
 }
 
+TEST_F(KubernetesAnswers, AServerThatAilsIsLeftForAnother) {
+  net::HttpServer well(loop_.executor(),
+                       [](auto, auto, auto&) -> boost::asio::awaitable<std::optional<net::HttpResponse>> {
+                         co_return net::HttpResponse{.status = 200, .headers = {}, .body = "{}"};
+                       });
+  net::must(well.listen(net::ListenTcp{.address = "127.0.0.1"}));
+  auto both = settings();
+  both.servers.push_back({.host = "127.0.0.1", .port = well.port()});
+  for (const unsigned status : {429u, 500u, 503u, 504u}) {
+    answers_ = {{status}};
+    EXPECT_TRUE(call(a_client(both), {.path = "x"}, 2s)) << status;
+  }
+  EXPECT_EQ(requests_.size(), 4u);
+}
+
 TEST_F(KubernetesAnswers, OnlyARenewalHopesForRights) {
   const auto client = a_client(settings());
   const Answered forbidden{403, R"({"message":"configmaps is forbidden"})"};
