@@ -263,6 +263,7 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
     if (outcome) break;
   }
   site->set_state(model::PostgresState::kStopped);
+  site->board.change([&](model::PostgresNode& node) { node.complaint = outcome ? "" : "the copy failed: " + outcome.error().what; });
   if (outcome) co_return outcome;
   co_await look_at_directory(*site);
   if (site->directory.state == model::DataDirectory::kPresent) (void)co_await read_control_data(*site);  // of the data that stayed

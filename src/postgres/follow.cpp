@@ -80,7 +80,7 @@ asio::awaitable<Outcome> follow_by_reload(std::shared_ptr<Site> site, model::Ups
   site->configuration.upstream = std::move(upstream);
   co_await stay_standby(*site);
   const auto done = co_await write_and_reload(*site);
-  if (!done) co_return done;
+  if (!done || site->board.now().is_starting()) co_return done;
   co_return co_await refresh(site, site->tool_deadline());
 }
 

@@ -187,6 +187,11 @@ asio::awaitable<Outcome> Instance::refresh(model::Milliseconds timeout) { return
 
 namespace {
 asio::awaitable<Outcome> read_control(Shared site) { co_return co_await read_control_data(*site); }
+asio::awaitable<Outcome> rewind_and_tell(Shared site, ports::Source source) {
+  const auto outcome = co_await rewind_data(site, std::move(source));
+  site->board.change([&](model::PostgresNode& node) { node.complaint = outcome ? "" : "the rewind failed: " + outcome.error().what; });
+  co_return outcome;
+}
 asio::awaitable<Outcome> reload_now(Shared site) { co_return co_await reload_configuration(site, true); }
 asio::awaitable<Outcome> start_in_role(Shared site, model::PostgresRole role, std::optional<model::Upstream> upstream, std::optional<model::Milliseconds> timeout) {
   StartRequest request{.role = role, .upstream = std::move(upstream), .timeout = timeout};
@@ -219,7 +224,7 @@ asio::awaitable<Outcome> Instance::restart(std::optional<model::Milliseconds> ti
 asio::awaitable<Outcome> Instance::pre_promote() { return guarded(site_, run_pre_promote(site_)); }
 asio::awaitable<ports::PostgresResult<model::Timeline>> Instance::newest_timeline() { return postgres::newest_timeline(site_); }
 asio::awaitable<Outcome> Instance::promote(model::Timeline timeline, model::Milliseconds timeout) { return guarded(site_, promote_server(site_, timeline, timeout)); }
-asio::awaitable<Outcome> Instance::rewind(ports::Source source) { return guarded(site_, rewind_data(site_, std::move(source))); }
+asio::awaitable<Outcome> Instance::rewind(ports::Source source) { return guarded(site_, rewind_and_tell(site_, std::move(source))); }
 asio::awaitable<Outcome> Instance::crash_recovery() { return guarded(site_, recover_single_user(site_)); }
 asio::awaitable<Outcome> Instance::checkpoint() { return run_checkpoint(site_, kNever); }
 asio::awaitable<Outcome> Instance::copy_logical_slots(ports::Source leader, std::vector<std::string> slots) {

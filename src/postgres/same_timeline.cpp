@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::uint64_t kFirstRecords = 128;  // bytes; the end of recovery, or a checkpoint
 constexpr std::uint64_t kLastRecords = 1024;
+constexpr std::uint64_t kPage = 8192;  // XLOG_BLCKSZ
 
 struct Range {
   model::Lsn from;
@@ -25,6 +26,7 @@ struct Range {
 struct Bytes {
   std::string place, hex;
   std::uint64_t offset = 0;
+  model::Lsn from;
 };
 
 // What the leader's history says of the timeline with this number; nothing: it does not know one.
@@ -50,16 +52,29 @@ std::string prefix_of(model::Timeline timeline) {
   return fmt::format("{:08X}", timeline.value);
 }
 
-// As far as the file goes; in hexadecimal digits.
+// A file that is used again keeps the pages of its earlier life, which tell another address.
+bool has_page_of(std::ifstream& wal, std::uint64_t offset, std::uint64_t lsn) {
+  constexpr std::uint64_t kPlaceOfAddress = 8;  // XLogPageHeaderData.xlp_pageaddr
+  std::uint64_t address = 0;
+  wal.seekg(static_cast<std::streamoff>(offset - offset % kPage + kPlaceOfAddress));
+  return wal.read(reinterpret_cast<char*>(&address), sizeof address) && address == lsn - lsn % kPage;
+}
+
+// In hexadecimal digits, as far as they were written: after pg_rewind the control file names a position that the WAL
+// here has yet to reach.
 std::string local_bytes(const std::string& path, const Bytes& like) {
   std::ifstream wal(path, std::ios::binary);
-  std::string bytes(like.hex.size() / 2, '\0');
-  if (!wal.seekg(static_cast<std::streamoff>(like.offset))) return {};
-  wal.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  std::string digits;
-  for (std::streamsize i = 0; i < wal.gcount(); ++i) {
-    digits += fmt::format("{:02x}", static_cast<unsigned char>(bytes[static_cast<std::size_t>(i)]));
+  const std::uint64_t wanted = like.hex.size() / 2;
+  std::uint64_t count = 0;
+  while (count < wanted && has_page_of(wal, like.offset + count, like.from.value + count)) {
+    count = std::min(wanted, count + kPage - (like.offset + count) % kPage);
   }
+  std::string bytes(count, '\0');
+  wal.clear();
+  wal.seekg(static_cast<std::streamoff>(like.offset)).read(bytes.data(), static_cast<std::streamsize>(count));
+  bytes.erase(bytes.find_last_not_of('\0') + 1);
+  std::string digits;
+  for (const char byte : bytes) digits += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   return digits;
 }
 
@@ -73,7 +88,8 @@ std::string question(const std::vector<Range>& ranges, const std::vector<model::
   for (const auto timeline : timelines)
     prefixes += fmt::format("{}('{}')", prefixes.empty() ? "" : ", ", prefix_of(timeline));
   return fmt::format(
-      "SELECT substr(w.file_name, 9), w.file_offset - 1, encode(b.bytes, 'hex') FROM (VALUES {}) r(lsn, count), "
+      "SELECT substr(w.file_name, 9), w.file_offset - 1, encode(b.bytes, 'hex'), r.lsn "
+      "FROM (VALUES {}) r(lsn, count), "
       "LATERAL pg_walfile_name_offset(r.lsn) w, (VALUES {}) t(prefix), "
       "LATERAL pg_read_binary_file('pg_wal/' || t.prefix || substr(w.file_name, 9), w.file_offset - 1, r.count, true) "
       "b(bytes) "
@@ -94,7 +110,10 @@ asio::awaitable<std::vector<Bytes>> leaders_bytes(Site& site, const ports::Sourc
   std::vector<Bytes> found;
   for (const auto& row : rows.value_or(Rows())) {
     const auto offset = to_number<std::uint64_t>(row[1].value_or(""));
-    if (offset) found.push_back({.place = row[0].value_or(""), .hex = row[2].value_or(""), .offset = *offset});
+    const auto behind = model::parse_lsn(row[3].value_or(""));
+    if (!offset || !behind) continue;
+    found.push_back(
+        {.place = row[0].value_or(""), .hex = row[2].value_or(""), .offset = *offset, .from = {behind->value - 1}});
   }
   co_return found;
 }

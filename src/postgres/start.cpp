@@ -188,6 +188,7 @@ asio::awaitable<Outcome> start_server(std::shared_ptr<Site> site, StartRequest r
   site->callbacks.once_running = request.callback == "on_start" && changes_role(*site, request.role) ? "on_role_change" : request.callback;
   site->observed.status.reset();
   site->observed.upstream = {};
+  site->board.change([](model::PostgresNode& node) { node.upstream.reset(); });
   site->board.set_role(request.role);
   site->set_state(request.state);
   auto outcome = co_await launch_and_wait(site, request);

@@ -1,10 +1,13 @@
 // An operator asked the leader to give way: can it, and when not, why the request is dropped.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "rules/facts.hpp"
 #include "rules/failsafe.hpp"
 #include "rules/race.hpp"
 #include "rules/schedule.hpp"
+#include "rules/standbys.hpp"
 #include "rules/tables.hpp"
 
 namespace matriarch::rules {
@@ -54,6 +57,24 @@ Plan await_end_of_consent(const Situation& s) {
           .notes = {fmt::format("{}: the members agreed lately to a primary without store, waiting until their word has run out", action_name(s))}};
 }
 
+// A stop hands the last WAL only to those who are connected, and to a primary that has just come up nobody is.
+bool a_successor_streams(const Situation& s) {
+  if (!request(s).candidate.empty()) return streams_from_here(s, request(s).candidate);
+  return std::any_of(cluster(s).members.begin(), cluster(s).members.end(), [&](const auto& entry) {
+    const auto& [name, member] = entry;
+    return streams_from_here(s, name) && !member.tags.nofailover() && (!sync_active(s) || cluster(s).sync.is_voter(name));
+  });
+}
+bool standbys_are_connecting(const Situation& s) {
+  constexpr model::Milliseconds kConnectWithin{6'000};  // a WAL receiver tries every 5 s
+  const bool is_new = s.seen.now < std::max(s.memory.leads_since, s.seen.postgres.state_since) + kConnectWithin;
+  return s.seen.postgres.is_primary && is_new && !a_successor_streams(s);
+}
+Plan await_stream(const Situation& s) {
+  constexpr model::Milliseconds kBetweenLooks{50};
+  return {.needs = {.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kBetweenLooks}, .wake_at = s.seen.now + kBetweenLooks};
+}
+
 bool answer_is(const Situation& s, Successors::Answer answer) { return successors(s, false).answer == answer; }
 bool must_be_asked(const Situation& s) { return answer_is(s, Successors::Answer::kAsk); }
 Plan ask(const Situation& s) {
@@ -79,7 +100,7 @@ Plan nothing(const Situation&) { return {}; }
 
 bool request_can_be_met(const Situation& s) {
   if (!request_is_in_force(s) || names_another_leader(s) || asks_for_me(s) || names_nobody_in_pause(s)) return false;
-  return !members_are_bound(s) && answer_is(s, Successors::Answer::kYes);
+  return !members_are_bound(s) && !standbys_are_connecting(s) && answer_is(s, Successors::Answer::kYes);
 }
 
 Table failover_request_table() {
@@ -99,6 +120,8 @@ Table failover_request_table() {
               {"request-asks-members", must_be_asked, ask, "Ask the candidates whether they can lead."},
               {"request-awaits-members", are_being_asked, await_answers, "Wait for the candidates' answers."},
               {"request-impossible", nobody_can, drop_impossible, "Nobody can take over: drop the request and record why."},
+              {"request-awaits-stream", standbys_are_connecting, await_stream,
+               "This primary has just come up, and its successor does not stream yet: wait up to 6 s, or the last WAL would stay here."},
               {"request-accepted", always, nothing, "Somebody can take over."},
           },
   };

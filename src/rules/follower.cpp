@@ -138,8 +138,15 @@ std::string text_of(const model::Upstream& upstream) { return fmt::format("{}:{}
 bool asked_for_it_lately(const Situation& s) {
   return s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.seen.now < s.memory.follow_asked_at + kReloadTakes;
 }
+// After a rewind the start itself needs WAL of the leader. A server that starts cannot be asked whom it follows: it is told of each upstream once.
+bool may_be_told(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  if (!node.is_starting()) return true;
+  const bool was_told = s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.memory.follow_asked_at >= node.state_since;
+  return node.role == PostgresRole::kReplica && s.seen.now >= node.state_since + kStandbyStartsWithin && !was_told;
+}
 bool upstream_changed_needs_reload(const Situation& s) {
-  return upstream_changed(s) && !needs_restart(s) && !s.seen.postgres.is_starting() && !asked_for_it_lately(s);
+  return upstream_changed(s) && !needs_restart(s) && may_be_told(s) && !asked_for_it_lately(s);
 }
 Plan reload_to_follow(const Situation& s) {
   Memory memory = with_comparison_wanted(s);

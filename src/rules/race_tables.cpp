@@ -123,6 +123,20 @@ Plan stand_back_for_peer(const Situation& s) {
   return plan;
 }
 
+// An older copy that has all that was published looks like the data that confirmed the commits since. A server that has streamed is no such copy.
+bool former_leader_is_surer(const Situation& s) {
+  constexpr Milliseconds kHeadStart{10'000};
+  const auto& node = s.seen.postgres;
+  if (!sync_active(s) || node.received >= node.replayed || request_is_in_force(s) || s.seen.now >= s.memory.leaderless_since + kHeadStart) return false;
+  const model::Member* former = cluster(s).find(cluster(s).sync.leader);
+  if (!former || former->name == me(s) || former->tags.nofailover()) return false;
+  const auto* answer = answer_of(s, former->name, since_leaderless(s));
+  return !answer || !answer->reachable || !model::reaches(node.lsn, answer->lsn);
+}
+Plan stand_back_for_former(const Situation& s) {
+  return stand_back(s, kNotHealthiest, fmt::format("this server has not streamed since its start: {}, which led last, goes first", cluster(s).sync.leader));
+}
+
 bool peer_preferred(const Situation& s) { return somebody_is_preferred(s, contest(s)) && !votes_decide(s); }
 Plan stand_back_for_preferred(const Situation& s) { return stand_back(s, kNotHealthiest, somebody_is_preferred(s, contest(s)).value_or("")); }
 
@@ -253,6 +267,8 @@ Table race_table() {
               {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
               {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
               {"peer-ahead", peer_ahead, stand_back_for_peer, "A member that may lead has more WAL than we have.", "following"},
+              {"former-leader-first", former_leader_is_surer, stand_back_for_former,
+               "This synchronous standby has not streamed since its start, and may be an older copy: the leader of before, whose agent runs, gets 10 s to take the lock (S10).", "following"},
               {"peer-preferred", peer_preferred, stand_back_for_preferred, "A member with the same WAL has a higher failover_priority.", "following"},
               {"peer-has-slots", peer_has_slots, stand_back_for_slots,
                "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},

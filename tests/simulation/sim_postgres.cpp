@@ -98,6 +98,7 @@ void SimPostgres::look() {
   const bool was_running = node->is_running;
   node->is_running = instance().is_running();
   if (node->is_running && !was_running) {  // another postmaster, which somebody may have started by hand
+    node->received = {};
     if (node->role == PostgresRole::kPromoted) node->role = PostgresRole::kReplica;
     if (node->state == PostgresState::kStopped) node->state = PostgresState::kStarting;
   }
@@ -125,7 +126,9 @@ void SimPostgres::look() {
     const bool is_asked_in_vain = world_.random().chance(0.01);
     node->replica_timeline = node->is_primary || is_asked_in_vain ? model::Timeline{} : timeline;
     node->received_timeline = instance().is_streaming() ? timeline : model::Timeline{};
-    node->received = node->replayed = node->is_primary ? model::Lsn{} : model::Lsn{disk.position.lsn};
+    node->replayed = node->is_primary ? model::Lsn{} : model::Lsn{disk.position.lsn};
+    const bool has_streamed = instance().is_streaming() || node->received.known();
+    node->received = has_streamed ? node->replayed : model::Lsn{};
     node->replication_state = instance().is_streaming()                             ? model::ReplicationState::kStreaming
                               : troubles.archive_is_late > Milliseconds(0) ? model::ReplicationState::kInArchiveRecovery
                                                                              : model::ReplicationState::kNone;

@@ -150,6 +150,14 @@ TEST(StoreUnreachable, WhatWasDemotedIsStartedToBeRead) {
   EXPECT_FALSE(task_in(decision)->upstream);
 }
 
+TEST(Watchdog, SleepsOnAStandbyThatGaveTheLockBack) {
+  auto scene = a_leaderless_cluster();
+  scene.seen.watchdog_active = true;
+  EXPECT_TRUE(has<DisableWatchdog>(decided(scene)));
+  scene.seen.postgres.role = PostgresRole::kPromoted;
+  EXPECT_FALSE(has<DisableWatchdog>(decided(scene)));
+}
+
 TEST(Race, TheHealthiestStandbyTakesTheLock) {
   auto scene = a_leaderless_cluster();
   const auto decision = decided(scene);
@@ -479,6 +487,21 @@ TEST(Race, AVoterThatWasSetBackDoesNotLead) {
   // An operator who names it has his way.
   scene.cluster.failover = FailoverKey{.candidate = MemberName("n1"), .revision = {70}};
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
+}
+
+// While the store was away nothing was published.
+TEST(Race, AVoterThatNeverStreamedLetsTheFormerLeaderGoFirst) {
+  auto scene = a_leaderless_cluster();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}};
+  scene.cluster.status.slots["n1"] = scene.seen.postgres.lsn;
+  scene.seen.postgres.received = {};
+  EXPECT_THAT(decided(scene), FiredRule("former-leader-first"));
+  auto as_far = scene, gone = scene, late = scene;
+  as_far.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
+  gone.cluster.members.erase(MemberName("n2"));
+  late.memory.leaderless_since -= 10s;
+  for (const auto& other : {as_far, gone, late}) EXPECT_TRUE(has<AcquireLease>(decided(other)));
 }
 
 // ... and the leader of before, for which its own position is published.

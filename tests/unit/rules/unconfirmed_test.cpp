@@ -37,6 +37,21 @@ TEST(Unconfirmed, ItIsPromotedWhenTheVoterHasItsWal) {
   EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
+TEST(Unconfirmed, ANewPrimaryHandsOverWhenItsSuccessorStreams) {
+  for (const char* candidate : {"n3", ""}) {
+    auto scene = in_strict_mode(a_healthy_leader());
+    scene.settings.dynamic.synchronous_mode_strict = false;
+    scene.answers("n3", a_standby_at(scene, scene.seen.postgres.lsn));
+    scene.cluster.failover = {.leader = MemberName("n1"), .candidate = MemberName(candidate), .revision = {70}};
+    scene.seen.postgres.state_since = scene.seen.now;
+    scene.seen.postgres.wal_senders = {{.application_name = MemberName("n2")}};
+    EXPECT_THAT(decided(scene), FiredRule("request-awaits-stream"));
+    EXPECT_THAT(decided(scene), FiredRule("serve"));
+    scene.seen.postgres.wal_senders.push_back({.application_name = MemberName("n3")});
+    EXPECT_THAT(decided(scene), FiredRule("give-way"));
+  }
+}
+
 TEST(Unconfirmed, AVoterThatIsDownIsNotWaitedFor) {
   auto scene = a_former_primary_with_the_lock();
   scene.member("n3").state = "stopped";
