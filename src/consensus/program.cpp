@@ -183,7 +183,7 @@ int run_store(StoreProgramSettings settings) {
       settings.log(LogLevel::kInfo, "no real-time priority: " + granted.error().message());
     }
   }
-  (void)system::keep_used_pages();  // where it is not allowed, the guardian has said so
+  if (auto kept = system::keep_used_pages(); !kept) settings.log(LogLevel::kInfo, "may be paged out: " + kept.error().message());
   int exit_code = kBeginAnew;
   while (exit_code == kBeginAnew) exit_code = run(settings);
   return exit_code;

@@ -128,7 +128,8 @@ std::string Context::key_prefix(const std::string& cluster) const {
 StoreOperations Context::embedded_store() const {
   if (asks_member()) throw Failure{"run this as root or postgres, who may read the node's configuration"};
   if (!settings_.uses_embedded_store() || !world_.open_embedded) {
-    throw Failure{"This configuration uses etcd, which has tools of its own (etcdctl). `store` is for the embedded store: the section 'embedded'"};
+    throw Failure{fmt::format("This configuration uses {}, which has tools of its own{}. `store` is for the embedded store: the section 'embedded'", store_kind(),
+                              store_kind().starts_with("etcd") ? " (etcdctl)" : "")};
   }
   return world_.open_embedded(settings_);
 }

@@ -325,12 +325,15 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
     steps.push_back(fmt::format("on {}: systemctl status 'matriarch*'", facts.store_members->silent_voters.front()));
   }
   if (has("store_voter_silent") || (has("store_unreachable") && facts.store_kind == "embedded")) steps.push_back(fmt::format("{} store status", program));
-  if (has("store_few_voters")) steps.push_back(fmt::format("{} invite        (and on a third host what it prints, for a witness with --witness)", program));
+  if (has("store_few_voters") && !has("member_not_running") && judgement.verdict != Verdict::kDown) steps.push_back(fmt::format("{} invite        (and on a third host what it prints, for a witness with --witness; with files of your own, start it with embedded.peers)", program));
   if (has("configuration_refused") || has("command_ignored")) steps.push_back(fmt::format("{} edit-config {}", program, name));
   if (has("paused")) steps.push_back(fmt::format("{} resume {}        (when the maintenance is over)", program, name));
   for (const auto& member : facts.members) {
     if (member.live.lacks_wal) steps.push_back(fmt::format("{} reinit {} {}        (its leader has removed the WAL that it needs)", program, name, member.name));
     else if (member.live.needs_copy) steps.push_back(fmt::format("{} reinit {} {}        (its data went another way, and pg_rewind cannot repair it)", program, name, member.name));
+  }
+  if (has("store_unreachable") && facts.store_kind != "embedded") {
+    steps.push_back(fmt::format("bring {} back        (without it the primary stops when its lease ends, unless failsafe_mode is on)", facts.store_kind));
   }
   // Before any restart, which such a disk may not allow.
   if (const auto for_disks = steps_for_disks(facts, program); !for_disks.empty()) {
@@ -341,7 +344,9 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   const auto failed = std::find_if(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) {
     return member.live.state.ends_with("start failed") || (member.live.there && member.live.state != "running" && !member.live.complaint.empty());
   });
-  if (failed != facts.members.end()) steps.push_back(fmt::format("{} restart {} {}        (once the reason above is mended; a setting, with edit-config)", program, name, failed->name));
+  const bool lacks_data = failed != facts.members.end() && (failed->live.complaint.starts_with("the copy") || failed->live.complaint.starts_with("the rewind"));
+  if (lacks_data) steps.push_back(fmt::format("mend the reason above        ({} tries again by itself)", failed->name));
+  else if (failed != facts.members.end()) steps.push_back(fmt::format("{} restart {} {}        (once the reason above is mended; a setting, with edit-config)", program, name, failed->name));
   else if (has("pending_restart")) steps.push_back(fmt::format("{} {} {}", program, facts.members.size() > 1 ? "rolling-restart" : "restart", name));
   return steps;
 }

@@ -288,7 +288,7 @@ class AgentProgram {
     asio::co_spawn(main_, receive_signals(), asio::detached);
     keeping_.start(kKeeperPriority);
     api_loop_.start(0);
-    (void)system::keep_used_pages();  // where it is not allowed, the guardian has said so
+    if (auto kept = system::keep_used_pages(); !kept) journal_.log(Level::kInfo, "the agent may be paged out: " + kept.error().message());
     (void)system::notify_service_manager("READY=1");
     run_main();
     api_loop_.stop();

@@ -145,6 +145,8 @@ Check address_to_reach() {
   return [](const CheckContext& context, const std::string& path, const json::value& value) {
     const auto address = parsed(context, path, value, 1);
     if (!address || !context.probes.accepts_connections) return;
+    // Without a port the store's own counts, or another key's.
+    if (address->port == 1 && !value.get_string().ends_with(":1")) return;
     for (const std::string& host : split_list(address->host)) {
       if (!context.probes.accepts_connections(host, address->port)) {
         context.fail_validation(path, value, fmt::format("{} is not reachable", shown_value(path, value)));

@@ -101,25 +101,29 @@ def test_the_code_that_renews_the_lease_is_not_paged_out(build):
             assert sum("lo" in flags.split() for flags in code) > len(code) - 3 > 0  # but what is loaded later, to look up names
 
 
+@pytest.mark.alone
 def test_a_switchover_does_not_wait_for_the_archiver(build):
     """Nor does it cost the archive a file."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True}) as herd:
         archive = herd.work / "archive"
         archive.mkdir()
         archive.chmod(0o777)
-        herd.dynamic["postgresql"] = {"parameters": {"archive_mode": "on", "archive_command": f"sleep 2; cp %p {archive}/%f"}}
+        herd.dynamic["postgresql"] = {"parameters": {"archive_mode": "on", "archive_command": f"until [ -e {herd.work}/go ]; do sleep 0.2; done; cp %p {archive}/%f"}}
         herd.start(90)
         leader, target = herd.leader(), herd.candidate()
         prepare(leader)
-        with Watch(herd) as watch:
+        with Watch(herd) as watch, Canary() as canary:
             for _ in range(3):
                 watch.client.wait_for_acks(50, 30)
                 leader.query("SELECT pg_switch_wal()")
             at = time.monotonic()
             done = herd.ctl("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
             assert done.returncode == 0, done.stdout + done.stderr
+            watch.client.wait_for_acks(50, 30)
+            (herd.work / "go").touch()
             watch.judge(nothing_may_be_lost=True)
-        assert watch.client.gap_after(at) < 3
+        print(f"{watch.client.gap_after(at):.2f} s without a commit")
+        assert watch.client.gap_after(at) < 1 + 4 * canary.worst_s  # a switchover is a chain of programs
         assert herd.leader() is target
         last = int(target.query("SELECT pg_walfile_name(pg_current_wal_lsn())")[0][0][16:], 16)
         # The new primary archives the end of the timeline under the name of its own.

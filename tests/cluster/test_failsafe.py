@@ -31,6 +31,11 @@ def herd(build):
         yield begin(herd)
 
 
+def test_metrics_tell_of_it(herd):
+    values = {line.split("{")[0]: line.split()[-1] for line in herd.leader().get("/metrics")[1].splitlines()}
+    assert [values[f"patroni_failsafe_{name}"] for name in ("mode_enabled", "member", "mode_is_active")] == ["1", "1", "0"]
+
+
 def hang(herd, seconds):
     """Nobody may notice, neither that the store goes nor that it comes back."""
     with Uneventful(herd, GAP_S) as time_span:

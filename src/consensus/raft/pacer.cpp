@@ -14,7 +14,6 @@ using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kPaceSpreads{1};  // every member has applied what changed the pace
 constexpr std::chrono::seconds kHaste{1};        // then the pace of any election will do
-constexpr std::chrono::seconds kDiskStaysSlow{15};
 constexpr unsigned kFirstTurnMs = 10;
 constexpr unsigned kTurnMs = 40;  // longer than it takes to hear of the same end, and to ask for votes
 
@@ -51,16 +50,7 @@ void Pacer::set(Pace fresh) {
   if (std::exchange(pace_, fresh) != fresh) apply();
 }
 
-void Pacer::apply() const {
-  bridge_set_pace(raft_, ms(pace_.election_timeout) * (patient_until_ ? 2 : 1), ms(pace_.heartbeat));
-}
-
-void Pacer::follow_disk(std::optional<std::chrono::nanoseconds> fsync) {
-  const bool was_patient = patient_until_.has_value();
-  if (fsync && *fsync >= pace_.election_timeout) patient_until_ = steady_clock::now() + kDiskStaysSlow;
-  if (patient_until_ && steady_clock::now() > *patient_until_) patient_until_.reset();
-  if (was_patient != patient_until_.has_value() && !suspicion_) apply();
-}
+void Pacer::apply() const { bridge_set_pace(raft_, ms(pace_.election_timeout), ms(pace_.heartbeat)); }
 
 // In turns: who still believes in the leader refuses its vote, and who stands at the same moment as another splits the votes.
 void Pacer::suspect(std::uint64_t leader) {

@@ -22,9 +22,6 @@ class Pacer {
   Pace pace() const { return pace_; }  // in force
   // After leases came, went or changed.
   void follow_leases(const machine::Machine& machine);
-  // At every look, with the time of a write that has just ended. On a slow disk an election takes longer than a lease can wait, so a leader
-  // that falters is the better hope: its silence is borne twice as long.
-  void follow_disk(std::optional<std::chrono::nanoseconds> fsync);
 
   // The leader's connection has ended, and most likely its process: to wait for an election timeout would cost a lease that is
   // renewed through it half of its time. The voters stand for election one after the other, beginning at once.
@@ -46,7 +43,6 @@ class Pacer {
   Pace fastest_;
   Pace pace_;
   std::optional<Suspicion> suspicion_;
-  std::optional<std::chrono::steady_clock::time_point> patient_until_;
   boost::asio::steady_timer timer_;
   // A timer that has run out cannot be called back: its handler may come after the end of this object.
   std::shared_ptr<bool> life_ = std::make_shared<bool>(true);

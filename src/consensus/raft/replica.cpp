@@ -390,7 +390,6 @@ void Replica::Impl::watch_disks(const ReplicaStatus& fresh) {
   } else {
     disks.forget_others();
   }
-  pacer->follow_disk(took);
   if (!took || *took < kSlow) return;
   complaints.say("disk", fmt::format("fsync of the consensus directory {} took {:.1f} s: its disk is busy. Leases do not wait for it, changes of the cluster do",
                                      settings.directory, std::chrono::duration<double>(*took).count()));

@@ -105,6 +105,7 @@ int run_why(Context& context, Words words) {
   for (const auto& name : names) {
     if (!cluster->find(model::MemberName(name))) throw Failure{fmt::format("{} is not a member of {}", name, cluster_name)};
   }
+  if (cluster->members.empty() && !as_json) fmt::print(context.streams().err, "{} has no members in the store: the log of a node says what keeps it out\n", cluster_name);
   std::vector<const model::Member*> members;
   std::vector<Call> calls;
   for (const auto& [name, member] : cluster->members) {
