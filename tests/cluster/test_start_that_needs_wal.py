@@ -39,4 +39,6 @@ def test_it_gets_it_from_the_next_leader(build):
             herd.wait_leader(30, other_than=leader)
             leader.start()
             watch.judge()
-        assert "still starting" in standby.log.read_text() and standby.data.stat().st_ino == directory
+        last_start = standby.log.read_text().rsplit("entering standby mode", 1)[1]
+        assert last_start.index("started streaming WAL") < last_start.index("consistent recovery state reached")
+        assert standby.data.stat().st_ino == directory

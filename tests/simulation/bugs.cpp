@@ -75,7 +75,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"page-follows-recovery", "the guardian is told that a standby cannot write although it was told to promote", 28, {.page_follows_recovery = true}},
       {"unknown-is-success", "a write whose answer was lost counts as done", 1, {.client = {.unknown_is_success = true}}},
       {"stale-view", "the view before the promotion is the watch's, not a linearizable read", 1, {.client = {.stale_reads = true}}},
-      {"outside-sync-races", "a standby that commits did not wait for takes the lock", 95, without({"outside-sync", "no-longer-in-sync-set"})},
+      {"outside-sync-races", "a standby that commits did not wait for takes the lock", 31, without({"outside-sync", "no-longer-in-sync-set"})},
       {"votes-ignored", "in quorum mode a standby takes the lock without votes", 81, without({"votes-missing"})},
       {"standbys-trusted-at-once", "a standby is recorded before it has what was confirmed without it", 134, doing(trust_standbys_at_once)},
       {"nofailover-ignored", "a node tagged nofailover leads", 11, without({"not-allowed-to-promote", "no-longer-allowed"})},
@@ -95,7 +95,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"names-trusted-at-once", "synchronous_standby_names counts as in force when a session shows it", 4, seeing(trust_names_at_once)},
       {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", 1, without({"data-went-back", "lagging", "lags-after-all"})},
       {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", 307, without({"pause-may-go-on"})},
-      {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", 921, {.server_begins_anew = true}},
+      {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", 635, {.server_begins_anew = true}},
       {"divergence-ignored", "a standby with WAL of its own is never repaired", 1, seeing(find_no_divergence)},
   };
 }

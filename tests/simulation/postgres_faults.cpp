@@ -64,8 +64,15 @@ void crashed_child(Scene& scene, Random& dice) {
   // In a pause it begins anew by itself, and what it shows then is no promise (docs/troubleshooting.md).
   const bool may_begin_anew = !scene.configuration().synchronous_mode_strict || node.is_paused();
   const auto afterwards = may_begin_anew ? AfterCrash::kBeginsAnew : scene.stage.bugs.server_begins_anew ? AfterCrash::kShowsUnconfirmed : AfterCrash::kEnds;
-  scene.say(-1, node.name() + ": a server process crashes");
-  scene.instance_of(node).lose_a_child(afterwards);
+  const auto crash = [&scene, &node, afterwards] {
+    scene.say(-1, node.name() + ": a server process crashes");
+    scene.instance_of(node).lose_a_child(afterwards);
+  };
+  if (may_begin_anew || dice.chance(0.5)) return crash();
+  scene.say(-1, node.name() + ": isolated");  // so that commits wait when it comes
+  scene.network.isolate(node.id(), scene.modes.nodes);
+  scene.after(Milliseconds(300), crash);
+  scene.after(2 * scene.longest_ttl + Milliseconds(3'000), [&scene] { scene.network.heal(); });
 }
 void failing_promotion(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.some_node(dice), "promotions fail", [](Troubles& t) { t.refuses_promotion = true; }, [](Troubles& t) { t.refuses_promotion = false; });
