@@ -18,7 +18,7 @@ class Watchdog {
   virtual void keep_alive(model::Instant now, model::Instant lease_until) = 0;
   virtual void disable() = 0;
   virtual bool is_active() const = 0;
-  // By the last ping; nothing before the first one, and when it is not active.
+  // Unless it is pinged again; nothing when it is not active.
   virtual std::optional<model::Instant> bites_at() const = 0;
   virtual bool is_healthy() const = 0;
 };

@@ -127,7 +127,7 @@ Plan await_comparison(const Situation& s) {
   return plan;
 }
 
-bool upstream_changed_needs_restart(const Situation& s) { return upstream_changed(s) && needs_restart(s) && !restarts_lately_failed(s); }
+bool upstream_changed_needs_restart(const Situation& s) { return upstream_changed(s) && needs_restart(s) && !s.seen.postgres.is_starting() && !restarts_lately_failed(s); }
 Plan restart_to_follow(const Situation& s) {
   return {.actions = {model::StartTask{{.kind = TaskKind::kFollow, .name = "changing primary_conninfo and restarting", .upstream = wanted_upstream(s), .role = role_here(s)}}},
           .keep_lease = holds_lease(s),
@@ -138,11 +138,11 @@ std::string text_of(const model::Upstream& upstream) { return fmt::format("{}:{}
 bool asked_for_it_lately(const Situation& s) {
   return s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.seen.now < s.memory.follow_asked_at + kReloadTakes;
 }
-// After a rewind the start itself needs WAL of the leader. A server that starts cannot be asked whom it follows: it is told of each upstream once.
+// After a rewind the start itself needs WAL of the leader. A server that starts cannot be asked whom it follows: it is told once a minute.
 bool may_be_told(const Situation& s) {
   const auto& node = s.seen.postgres;
   if (!node.is_starting()) return true;
-  const bool was_told = s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.memory.follow_asked_at >= node.state_since;
+  const bool was_told = s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.memory.follow_asked_at >= std::max(node.state_since, s.seen.now - std::chrono::minutes(1));
   return node.role == PostgresRole::kReplica && s.seen.now >= node.state_since + kStandbyStartsWithin && !was_told;
 }
 bool upstream_changed_needs_reload(const Situation& s) {

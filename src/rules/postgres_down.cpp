@@ -185,6 +185,7 @@ Plan start_in_place(const Situation& s) {
                                           .role = PostgresRole::kPrimary, .timeout = s.seen.dynamic().primary_start_timeout}}},
             .says = "starting primary after failure",
             .keep_lease = true};
+  if (!s.seen.watchdog_active && !paused(s)) plan.actions.emplace(plan.actions.begin(), model::ActivateWatchdog{});
   if (sync_active(s) && changes_too_many(s) > 0) {
     plan.notes.push_back(fmt::format("the primary has moved {} times within {} min: PostgreSQL is started here again, though a standby could take over",
                                      s.seen.dynamic().failover_backoff_after + changes_too_many(s) - 1,

@@ -251,6 +251,7 @@ Plan note_what_it_had(const Situation& s) {
 bool is_harmless(const Situation& s) {
   const auto& task = s.seen.task;
   if (task && task->phase == model::TaskPhase::kHandedOver) return true;
+  if (runs_task(s, model::TaskKind::kDemote)) return !s.seen.postgres.is_running;
   const bool is_down_or_follows = !s.seen.postgres.is_running || (!may_write(s) && s.seen.postgres.role == model::PostgresRole::kReplica);
   return is_down_or_follows && (!task || runs_task(s, model::TaskKind::kFollow));
 }

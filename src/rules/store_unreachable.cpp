@@ -24,10 +24,11 @@ constexpr const char* kNotAccessible = "DCS is not accessible";
 Milliseconds stop_budget(const Situation& s) { return std::clamp<Milliseconds>(ttl(s) / 4, Milliseconds(100), Milliseconds(3'000)); }
 // A store that is away is no reason to reset the machine: PostgreSQL ends before the watchdog bites, which is then disabled.
 Instant last_moment_to_fence(const Situation& s) {
-  return std::min(s.seen.lease.valid_until, s.seen.watchdog_bites_at.value_or(Instant::max())) - s.seen.fence_budget;
+  const Instant time_to_disarm = s.seen.watchdog_bites_at.value_or(Instant::max()) - stop_budget(s) / 3;
+  return std::min(s.seen.lease.valid_until, time_to_disarm) - s.seen.fence_budget;
 }
 Instant last_moment_to_stop(const Situation& s) {
-  return std::min(s.seen.lease.valid_until - s.seen.fence_budget - stop_budget(s), last_moment_to_fence(s) - stop_budget(s) / 2);
+  return std::min(s.seen.lease.valid_until - s.seen.fence_budget - stop_budget(s), last_moment_to_fence(s) - stop_budget(s) / 3);
 }
 
 bool in_pause(const Situation& s) { return paused(s); }

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "system/clock.hpp"
+
 namespace matriarch::runtime {
 
 using std::chrono::duration_cast;
@@ -77,6 +79,7 @@ bool Watchdog::activate() {
   auto timeout = device_->set_timeout(wanted_timeout());
   if (!timeout) timeout = device_->timeout();
   actual_timeout_ = timeout ? *timeout : std::chrono::seconds(kShortestTimeout);
+  bites_at_ = model::Instant(system::boot_time()) + actual_timeout_;
   if (timeout && actual_timeout_ <= wanted_timeout()) return true;
   // It would reset the machine after the lease's end, or, since it is not pinged then, although all is well.
   const std::string why = timeout ? fmt::format("Watchdog timeout {} seconds does not ensure safe termination within {} seconds", actual_timeout_.count(), wanted_timeout().count())

@@ -158,6 +158,21 @@ TEST(Watchdog, SleepsOnAStandbyThatGaveTheLockBack) {
   EXPECT_FALSE(has<DisableWatchdog>(decided(scene)));
 }
 
+TEST(Watchdog, SleepsWhenTheStoreGoesInTheMiddleOfAHandOver) {
+  auto scene = a_crashed_leader();
+  scene.seen.watchdog_active = true;
+  scene.seen.store.reachable = false;
+  scene.seen.task = RunningTask{.request = {.kind = TaskKind::kDemote, .demote = DemoteMode::kGraceful}, .phase = TaskPhase::kStopping};
+  EXPECT_TRUE(has<DisableWatchdog>(decided(scene)));
+}
+
+TEST(Watchdog, WakesBeforeAPrimaryIsStarted) {
+  auto scene = a_crashed_leader();
+  scene.memory.recovering = true;
+  EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
+  EXPECT_TRUE(has<ActivateWatchdog>(decided(scene)));
+}
+
 TEST(Race, TheHealthiestStandbyTakesTheLock) {
   auto scene = a_leaderless_cluster();
   const auto decision = decided(scene);

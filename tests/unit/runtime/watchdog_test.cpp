@@ -31,6 +31,7 @@ TEST_F(WatchdogTest, TheTestingDriverTellsItsFileTheTimeout) {
   apply("testing");
   EXPECT_TRUE(watchdog_.activate());
   EXPECT_EQ(told(), "Ctimeout=25\n");
+  EXPECT_TRUE(watchdog_.bites_at());
   watchdog_.keep_alive(model::Instant(0s), model::Instant(30s));
   watchdog_.disable();
   EXPECT_EQ(told(), "Ctimeout=25\n1V");
