@@ -14,6 +14,7 @@ using std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kPaceSpreads{1};  // every member has applied what changed the pace
 constexpr std::chrono::seconds kHaste{1};        // then the pace of any election will do
+constexpr unsigned kPatienceOfLeader = 3;  // election timeouts
 constexpr unsigned kFirstTurnMs = 10;
 constexpr unsigned kTurnMs = 40;  // longer than it takes to hear of the same end, and to ask for votes
 
@@ -50,7 +51,9 @@ void Pacer::set(Pace fresh) {
   if (std::exchange(pace_, fresh) != fresh) apply();
 }
 
-void Pacer::apply() const { bridge_set_pace(raft_, ms(pace_.election_timeout), ms(pace_.heartbeat)); }
+// A follower answers an entry only when it has written it, and an entry takes the place of a heartbeat: on busy disks a leader hears nothing for
+// two ticks in a row. It gives up only to let others lead; nothing that it confirms depends on that.
+void Pacer::apply() const { bridge_set_pace(raft_, ms(pace_.election_timeout) * (leads_ ? kPatienceOfLeader : 1), ms(pace_.heartbeat)); }
 
 // In turns: who still believes in the leader refuses its vote, and who stands at the same moment as another splits the votes.
 void Pacer::suspect(std::uint64_t leader) {
@@ -69,6 +72,8 @@ void Pacer::suspect(std::uint64_t leader) {
 // The first round fails when those who stood last lack entries. Haste ends with a leader, or when votes are cast: what has to be
 // written to a slow disk must not be hurried.
 void Pacer::watch(const ReplicaStatus& before, const ReplicaStatus& now) {
+  const bool leads = now.state == State::kLeader;
+  if (std::exchange(leads_, leads) != leads) apply();
   if (!suspicion_) return;
   const bool has_leader = now.leader_id != 0 && now.leader_id != before.leader_id;
   if (has_leader || now.term != before.term || steady_clock::now() - suspicion_->since > kHaste) {

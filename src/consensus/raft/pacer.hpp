@@ -42,6 +42,7 @@ class Pacer {
   std::uint64_t id_;
   Pace fastest_;
   Pace pace_;
+  bool leads_ = false;
   std::optional<Suspicion> suspicion_;
   boost::asio::steady_timer timer_;
   // A timer that has run out cannot be called back: its handler may come after the end of this object.

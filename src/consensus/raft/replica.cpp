@@ -133,6 +133,7 @@ struct Replica::Impl {
   std::chrono::milliseconds stood_still{0};  // all together
   bool prepares_change = false;
   std::uint64_t transfer = 0;  // the number of the change that only moves leadership
+  std::uint64_t transfer_term = 0;
   bool keys_changed = false;
   bool anything_applied = false;
   bool spread_wanted = false;
@@ -407,7 +408,7 @@ void Replica::Impl::tell_of_election(const ReplicaStatus& fresh) {
   if (fresh.leader_id == known.leader_id) return;
   const auto name_of = [&](std::uint64_t id) { return machine.nodes().contains(id) ? machine.nodes().at(id).name : fmt::format("member {:x}", id); };
   if (fresh.leader_id != 0) return complaints.say("leader", fmt::format("{} leads Raft in term {}", name_of(fresh.leader_id), fresh.term), LogLevel::kInfo);
-  if (fresh.term != known.term) return;  // an election that another has begun
+  if (fresh.term != known.term || known.term == transfer_term) return;  // an election that another has begun
   const bool led = known.leader_id == settings.id;
   complaints.say("silence", led ? "no majority answers: this node leads Raft no more" : fmt::format("Raft's leader {} is silent: asking for votes", name_of(known.leader_id)));
 }
@@ -558,6 +559,7 @@ void Replica::transfer(std::uint64_t id, Changed done) {
   if (impl.is_changing()) return done(tl::unexpected(ChangeError::kBusy));
   impl.change_now(std::move(done), [&](std::uint64_t token) {
     impl.transfer = token;
+    impl.transfer_term = impl.known.term;
     return bridge_transfer(impl.raft, token, id);
   });
 }
