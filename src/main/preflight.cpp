@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <sstream>
 #include <vector>
+#include <thread>
 
 #include "guardian/marks.hpp"
 #include "guardian/run_directory.hpp"
@@ -70,6 +71,12 @@ std::vector<Port> ports_of(const model::Settings& settings) {
   return ports;
 }
 
+// A process that was killed is not found any more, and keeps its ports until its last thread is back from the disk. Nothing tells when.
+bool comes_free(const Port& port) {
+  for (int look = 0; look < 20 && is_taken(port); ++look) std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  return !is_taken(port);
+}
+
 // Of an earlier run of this node. A PostgreSQL may have been started by anybody: it is to be taken over.
 bool lives_on(Ward ward, const model::Settings& settings, const std::string& run_directory) {
   return !guardian::find_marked(guardian::mark(ward, run_directory)).empty() ||
@@ -86,7 +93,7 @@ std::optional<std::string> already_running(const model::Settings& settings, cons
 std::optional<std::string> ports_in_use(const model::Settings& settings, const std::string& run_directory) {
   for (const Port& port : ports_of(settings)) {
     if (!is_taken(port) || lives_on(port.holder, settings, run_directory)) continue;
-    if (!is_taken(port)) continue;  // the last of an earlier run ended between the two looks
+    if (comes_free(port)) continue;
     return fmt::format("{}: port {} on {} is in use by another program: stop that one (ss -ltnp 'sport = :{}' names it) or choose another port",
                        port.key, port.number, port.host.empty() ? "*" : port.host, port.number);
   }

@@ -135,6 +135,8 @@ struct RecordingGuardian : ports::Guardian {
 };
 
 struct NoWatchdog : ports::Watchdog {
+  void note_granted(model::Milliseconds) override {}
+  std::optional<model::Instant> bites_at() const override { return std::nullopt; }
   void apply_settings(const model::WatchdogSettings&, const model::Timing&) override {}
   bool activate() override { return true; }
   void keep_alive(Instant, Instant) override {}
