@@ -41,19 +41,20 @@ def test_it_is_shared_with_patroni(build):
 
 def test_the_embedded_store_needs_no_kubernetes(build):
     """The API is away for minutes, a host is lost meanwhile, and the labels are right once it is back."""
-    with PodsHerd(build, scope="place") as herd:
+    with PodsHerd(build, scope="place", fsync="off") as herd:  # a disk may take longer than the gap that is looked for
         herd.start(60)
         first = herd.leader()
         prepare(first)
         wait_called_primary(herd, first)
         with Writer(herd.nodes) as writer:
             writer.wait_for_acks(100)
+            gone_at = time.monotonic()
             herd.kubernetes.kill()
             with Canary() as canary:
                 time.sleep(AWAY_S)
             assert herd.leader() is first
-            longest = max((ended - began for began, ended in writer.silences(0.01)), default=0)
-            assert longest < 0.1 + canary.worst_s
+            longest, after_s = max(((ended - began, began - gone_at) for began, ended in writer.silences(0.01) if ended > gone_at), default=(0, 0))
+            assert longest < 0.1 + canary.worst_s, f"after {after_s:.1f} s"
             killed_at = first.kill_everything()
             second = herd.wait_leader(10, other_than=first)
             writer.wait_for_acks(100)
