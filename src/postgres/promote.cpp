@@ -14,6 +14,8 @@
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/text.hpp"
+#include "system/proc.hpp"
+#include "system/process.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -51,6 +53,23 @@ asio::awaitable<Recovery> ask_recovery(Site& site, Deadline deadline) {
   const auto rows = co_await site.session.query(std::move(sql), deadline);
   if (!rows || rows->size() != 1) co_return Recovery::kUnknown;
   co_return rows->front().front() == "f" ? Recovery::kOver : Recovery::kGoesOn;
+}
+
+asio::awaitable<std::optional<system::Fd>> find_startup_process(Site& site, Deadline deadline) {
+  std::string sql = "SELECT pid FROM pg_catalog.pg_stat_get_activity(NULL) WHERE backend_type = 'startup'";
+  const auto rows = co_await site.session.query(std::move(sql), deadline);
+  if (!rows || rows->size() != 1) co_return std::nullopt;
+  const auto stat = system::process_stat(to_number<int>(rows->front().front().value_or("")).value_or(0));
+  if (!stat || !site.postmaster.process || stat->parent != site.postmaster.process->pid) co_return std::nullopt;
+  auto pidfd = system::open_pidfd_of(*stat);
+  if (!pidfd) co_return std::nullopt;
+  co_return std::move(*pidfd);
+}
+
+// A startup process that gets the request while it tries to stream sleeps out wal_retrieve_retry_interval before it acts
+// (WaitForWALToBecomeAvailable). The signal by which the postmaster passed the request on wakes it again.
+void wake(const std::optional<system::Fd>& startup_process) {
+  if (startup_process) (void)system::send_signal(*startup_process, SIGUSR2);  // ESRCH: recovery is over
 }
 
 void note_primary(Site& site) {
@@ -118,6 +137,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   site->board.set_role(model::PostgresRole::kPromoted);
   if (role != model::PostgresRole::kPromoted) run_callback(*site, "on_role_change");
 
+  const auto startup_process = co_await find_startup_process(*site, deadline);
   while (std::chrono::steady_clock::now() < deadline) {
     const Recovery recovery = co_await ask_recovery(*site, deadline);
     if (!site->is_running()) co_return failure("PostgreSQL ended while it was being promoted; its log tells why");
@@ -128,6 +148,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
       asio::co_spawn(site->executor, prepare_for_latecomers(site, std::max(timeline, site->board.now().timeline)), asio::detached);
       co_return Outcome();
     }
+    wake(startup_process);
     co_await sleep_for(model::Milliseconds(5));
   }
   co_return tl::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished after {} ms", timeout.count()), .still_starting = true});

@@ -14,6 +14,7 @@
 #include "postgres/files/data_directory.hpp"
 #include "postgres/herd.hpp"
 #include "postgres/files/stand_ins.hpp"
+#include "system/proc.hpp"
 
 namespace matriarch::postgres::real {
 namespace {
@@ -299,6 +300,28 @@ TEST_F(Replication, PromotionTakesMillisecondsWhenThePrimaryIsDead) {
   std::printf("promotion to first write: median %.0f ms, %.0f to %.0f ms, n=%d\n", times[kRounds / 2], times.front(), times.back(), kRounds);
   RecordProperty("median_ms", std::to_string(times[kRounds / 2]));
   EXPECT_LT(times[kRounds / 2], 1000);
+}
+
+TEST_F(Replication, APromotionDoesNotSleepUntilTheNextAttemptToStream) {
+  const auto patient = [](model::Settings& settings) { settings.postgresql.parameters["wal_retrieve_retry_interval"] = "5min"; };
+  Member first(loop, directory.path(), "node_1"), second(loop, directory.path(), "node_2", patient);
+  first.become_first();
+  second.clone_from(first);
+  first.stop();
+  const std::string of_startup = " FROM pg_stat_activity WHERE backend_type = 'startup'";
+  wait_for_rows(second, "SELECT wait_event" + of_startup, "RecoveryRetrieveRetryInterval");
+  const pid_t startup = std::stoi(second.sql("SELECT pid" + of_startup));
+  // As after the reload before a promotion: the request meets a startup process that has asked for a WAL receiver and has none yet.
+  ::kill(second.postmaster(), SIGSTOP);
+  loop.until([&] { return system::process_stat(second.postmaster())->state == 'T'; });
+  ::kill(startup, SIGHUP);
+  loop.until([&] { return system::has_pending_signal(second.postmaster(), SIGUSR1); });
+  std::optional<ports::PostgresResult<void>> promoted;
+  boost::asio::co_spawn(loop.io, second.instance().promote({}, 10s), [&](std::exception_ptr, ports::PostgresResult<void> outcome) { promoted = outcome; });
+  loop.until([&] { return second.node().role != model::PostgresRole::kReplica; });
+  ::kill(second.postmaster(), SIGCONT);
+  loop.until([&] { return promoted.has_value(); });
+  EXPECT_TRUE(*promoted) << why(*promoted);
 }
 
 TEST_F(Replication, AFormerPrimaryThatWentItsOwnWayIsRewound) {
