@@ -119,7 +119,7 @@ TEST(StoreCluster, AKilledLeaderIsReplacedAtOnce) {
   }
 }
 
-// An entry in between puts the next heartbeat off: followers must not take that for the leader's silence.
+// Whatever comes between two heartbeats, followers must not miss the leader.
 TEST(StoreCluster, ATrickleOfWritesIsNoReasonForElections) {
   StoreCluster cluster(3);
   cluster.start_all();

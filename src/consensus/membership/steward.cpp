@@ -335,12 +335,17 @@ asio::awaitable<void> Steward::follow_the_lease() {
   if (target == members.end() || target->member.role != Role::kVoter || !target->is_alive || !target->is_caught_up) {
     co_return;
   }
-  if (!replica_.may_elect_quickly(target->member.id)) co_return;  // nobody's lease is renewed meanwhile
+  const auto stays = [&](std::string_view why) {
+    complaints_.say("leadership", fmt::format("Raft leadership stays here for now, although {} holds {}: {}", holder->value, settings_.leader_key, why), LogLevel::kInfo);
+  };
+  // Nobody's lease is renewed during an election.
+  if (!replica_.may_elect_quickly(target->member.id)) co_return stays("its disk or this node's has been slow lately");
   next_transfer_ = Clock::now() + kTransferPause;
   const auto id = target->member.id;
   const auto begin = [&](raft::Replica::Changed done) { replica_.transfer(id, std::move(done)); };
   const auto moved = co_await change(begin);
   if (moved) log_(LogLevel::kInfo, fmt::format("Raft leadership went to {}, which holds {}", holder->value, settings_.leader_key));
+  else stays(words(moved.error()));
 }
 
 asio::awaitable<Reply> Steward::answer(AskTransfer asked) {

@@ -183,12 +183,17 @@ static raft_time io_time(struct raft_io *io)
     return uv_now(&bridge->loop) - lateness(bridge) - bridge->stood_still_ms;
 }
 
+/* Every tick sends a heartbeat, also right after an entry. libraft 0.22.1 takes a follower that said nothing between two ticks for unreachable,
+ * even if it was asked nothing, and may then hold the next entry back for a whole tick. */
 static void io_tick(struct raft_io *io)
 {
     struct bridge *bridge = (struct bridge *)((char *)io - offsetof(struct bridge, io));
+    const unsigned heartbeat_ms = bridge->raft.heartbeat_timeout;
     bridge->stood_still_ms += lateness(bridge);
     bridge->tick_due = uv_now(&bridge->loop) + bridge->tick_ms;
+    raft_set_heartbeat_timeout(&bridge->raft, 0);
     bridge->tick(io);
+    raft_set_heartbeat_timeout(&bridge->raft, heartbeat_ms);
 }
 
 /* --- messages: what libraft must not see, and what others must not --- */

@@ -8,7 +8,7 @@ namespace matriarch::consensus::raft {
 
 struct Pace {
   std::chrono::milliseconds election_timeout;  // without a word from the leader; Raft draws from one to two of these
-  std::chrono::milliseconds heartbeat;         // an entry in between puts one off, by no more than the fastest heartbeat
+  std::chrono::milliseconds heartbeat;         // whatever entries were sent in between
   bool operator==(const Pace&) const = default;
 };
 

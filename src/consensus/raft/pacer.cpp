@@ -51,7 +51,7 @@ void Pacer::set(Pace fresh) {
   if (std::exchange(pace_, fresh) != fresh) apply();
 }
 
-// A follower answers an entry only when it has written it, and an entry takes the place of a heartbeat: on busy disks a leader hears nothing for
+// A follower answers an entry only when it has written it, and a tick may carry one: on busy disks a leader hears nothing for
 // two ticks in a row. It gives up only to let others lead; nothing that it confirms depends on that.
 void Pacer::apply() const { bridge_set_pace(raft_, ms(pace_.election_timeout) * (leads_ ? kPatienceOfLeader : 1), ms(pace_.heartbeat)); }
 

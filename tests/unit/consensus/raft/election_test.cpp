@@ -123,5 +123,22 @@ TEST_F(Election, NobodyIsDeposedForATimeInWhichNobodyRan) {
   EXPECT_EQ(leader()->status().term, term);
 }
 
+// The first tick after an entry is too early for a heartbeat of libraft's own, and the second misses the answer.
+TEST_F(Election, AnEntryAfterTwoQuietTicksIsSentAtOnce) {
+  constexpr auto kTick = 400ms;
+  for (auto& settings : settings_) settings.pace = {.election_timeout = 3 * kTick, .heartbeat = kTick};
+  for (std::size_t i = 0; i < kMembers; ++i) start(i);
+  ASSERT_TRUE(run_until([&] { return leader() != nullptr; }, 30s));
+  ASSERT_TRUE(put("a"));
+  auto quickest = std::chrono::steady_clock::duration::max();
+  for (int round = 0; round < 3; ++round) {
+    loop_.run_for(2 * kTick + 10ms);
+    const auto began = std::chrono::steady_clock::now();
+    ASSERT_TRUE(put("b"));
+    quickest = std::min(quickest, std::chrono::steady_clock::now() - began);
+  }
+  EXPECT_LT(quickest / 1ms, kTick / 2ms);
+}
+
 }  // namespace
 }  // namespace matriarch::consensus::raft
