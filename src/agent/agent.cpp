@@ -382,14 +382,10 @@ asio::awaitable<void> Agent::shut_down() {
   }
   tasks_.cancel();
   while (tasks_.running()) co_await alarm_.sleep_until(world_.clock.now() + loop_wait());
-  const bool was_leader = world_.board.lease().holds(world_.clock.now());
   // The stop may take long; the lease is kept until the control file says "shut down" (docs/invariants.md S8).
   keeps_lease_for_stop_ = true;
   asio::co_spawn(executor_, keep_lease_for_stop(), EndsTheAgent{});
-  ports::StopRequest stop{.mode = ports::StopMode::kFast};
-  const auto limit = settings_->dynamic.primary_stop_timeout;
-  if (settings_->dynamic.synchronous() && limit.count() > 0) stop.limit = limit;
-  auto stopped = co_await world_.postgres.stop(std::move(stop));
+  const auto stopped = co_await step_down_.leave();
   keeps_lease_for_stop_ = false;
   if (!stopped) {
     world_.journal.log(Level::kError, "PostgreSQL shutdown failed, leader key not removed: " + stopped.error().what);
@@ -397,19 +393,9 @@ asio::awaitable<void> Agent::shut_down() {
     world_.keeper.stop(false);
     co_return;
   }
-  world_.guardian.publish_writable(false);
-  world_.watchdog.disable();
   if (exit_ && exit_->set_data_aside) {
     auto aside = co_await world_.postgres.set_data_aside(".failed");
     if (!aside) world_.journal.log(Level::kError, "could not set the data directory aside: " + aside.error().what);
-  }
-  if (was_leader) {
-    model::ReleaseLease release{.reason = "shutdown"};
-    if (stopped->last.known()) release.optime = stopped->last;
-    writer_.release(release);
-    // Without an answer the key goes with the session.
-    const Instant patience = world_.clock.now() + 2 * settings_->dynamic.timing.retry_timeout + settings_->dynamic.timing.ttl;
-    while (world_.clock.now() < patience && writer_.under_way().contains(model::WriteKind::kReleaseLease)) co_await alarm_.sleep_until(patience);
   }
   world_.keeper.stop(true);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
+#include <boost/system/system_error.hpp>
 #include <memory>
 
 #include "agent/finished.hpp"
@@ -44,9 +45,7 @@ asio::awaitable<FinishedTask> StepDown::perform(TaskRequest request, Watcher wat
   co_return failed(request, "unknown demotion");
 }
 
-// The checkpoint is done while clients are still served, so that the stop itself is short. A fast stop ends only after
-// every connected standby has received the shutdown checkpoint; then the lease goes back with that position, and only
-// then (docs/invariants.md S8).
+// The checkpoint is done while clients are still served, so that the stop itself is short.
 asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher watcher) {
   auto checkpointed = co_await world_.postgres.checkpoint();
   if (!checkpointed)
@@ -55,28 +54,51 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
   if (world_.poolers != nullptr && has_successor && !watcher.is_cancelled()) co_await world_.poolers->hold_clients();
   if (watcher.is_cancelled()) co_return failed(request, "cancelled before the stop");
   watcher.enter(TaskPhase::kStopping);
-  ports::StopRequest stop{.mode = ports::StopMode::kFast, .archives_last_wal = request.demote == DemoteMode::kCluster};
+  CleanStop how{.hands_over = request.demote == DemoteMode::kGraceful,
+                .archives_last_wal = request.demote == DemoteMode::kCluster,
+                .handed_over = [watcher] { watcher.enter(TaskPhase::kHandedOver); }};
+  const auto stopped = co_await stop_cleanly(std::move(how));
+  co_return judged(request, stopped);
+}
+
+// No rule runs any more that would see to the watchdog.
+asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
+  CleanStop how{.hands_over = world_.keeper.state().holds(world_.clock.now()),
+                .writes_no_more = [this] { world_.watchdog.disable(); }};
+  return stop_cleanly(std::move(how));
+}
+
+// A fast stop ends only after every connected standby has received the shutdown checkpoint; then the lease goes back
+// with that position, and only then (docs/invariants.md S8).
+asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop how) {
+  ports::StopRequest stop{.mode = ports::StopMode::kFast, .archives_last_wal = how.archives_last_wal};
   if (settings_->dynamic.synchronous() && settings_->dynamic.primary_stop_timeout.count() > 0)
     stop.limit = settings_->dynamic.primary_stop_timeout;
-  const auto under_way = std::make_shared<HandOver>(executor_, world_.clock, watcher);
-  if (request.demote == DemoteMode::kGraceful) {
+  const auto under_way = std::make_shared<HandOver>(executor_, world_.clock, how);
+  if (how.hands_over) {
     stop.on_shutdown_checkpoint = [this, under_way](const ports::ShutdownPositions& positions) {
       asio::co_spawn(executor_, hand_over_while_archiving(under_way, positions.last), EndsTheAgent{});
     };
   }
-  auto stopped = co_await world_.postgres.stop(std::move(stop));
+  ports::PostgresResult<ports::ShutdownPositions> stopped;
+  try {
+    stopped = co_await world_.postgres.stop(std::move(stop));
+  } catch (const boost::system::system_error& cancelled) {
+    stopped = tl::unexpected(ports::PostgresError{.what = cancelled.what()});
+  }
   under_way->has_stopped = true;
-  if (!stopped) co_return failed(request, stopped.error().what);
+  if (!stopped) co_return tl::unexpected(stopped.error());
   serve_no_more();
+  how.writes_no_more();
   if (under_way->gives_back)
     co_await under_way->over.sleep_until(world_.clock.now() + settings_->dynamic.timing.ttl);
-  else if (request.demote == DemoteMode::kGraceful) {
+  else if (how.hands_over) {
     std::optional<model::Lsn> optime;
     if (stopped->last.known()) optime = stopped->last;
     co_await give_lease_back(optime);
-    watcher.enter(TaskPhase::kHandedOver);
+    how.handed_over();
   }
-  co_return succeeded(request);
+  co_return ports::PostgresResult<void>();
 }
 
 // After its last checkpoint the server writes nothing any more, but it lives until everything is archived. Nobody has
@@ -92,8 +114,9 @@ asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOv
   if (under_way->has_stopped) co_return;
   under_way->gives_back = true;
   serve_no_more();
+  under_way->how.writes_no_more();
   co_await give_lease_back(last);
-  if (!under_way->has_stopped) under_way->watcher.enter(TaskPhase::kHandedOver);
+  if (!under_way->has_stopped) under_way->how.handed_over();
   under_way->over.ring();
 }
 

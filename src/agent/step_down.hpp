@@ -30,6 +30,8 @@ class StepDown {
     std::function<bool()> is_cancelled;
   };
   boost::asio::awaitable<model::FinishedTask> perform(model::TaskRequest request, Watcher watcher);
+  // The planned end of this node, whether it leads or not.
+  boost::asio::awaitable<ports::PostgresResult<void>> leave();
   // Everything of PostgreSQL dies now; the lease stays.
   boost::asio::awaitable<ports::PostgresResult<void>> fence(std::string reason);
   // The end of it, for a server that has stopped: the position is there when the key is gone.
@@ -37,15 +39,22 @@ class StepDown {
 
  private:
   using Outcome = model::FinishedTask;
+  struct CleanStop {
+    bool hands_over = false;
+    bool archives_last_wal = false;
+    std::function<void()> writes_no_more = [] {};
+    std::function<void()> handed_over = [] {};
+  };
   struct HandOver {
-    HandOver(boost::asio::any_io_executor executor, ports::Clock& clock, Watcher whose)
-        : over(std::move(executor), clock), watcher(std::move(whose)) {}
+    HandOver(boost::asio::any_io_executor executor, ports::Clock& clock, CleanStop its)
+        : over(std::move(executor), clock), how(std::move(its)) {}
     Alarm over;  // rings when the lease was given back
-    Watcher watcher;
+    CleanStop how;
     bool gives_back = false;
-    bool has_stopped = false;
+    bool has_stopped = false;  // or the stop has failed, or was called off
   };
   boost::asio::awaitable<Outcome> hand_over(model::TaskRequest request, Watcher watcher);
+  boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
   boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last);
   boost::asio::awaitable<bool> a_successor_has(model::Lsn last);
   boost::asio::awaitable<Outcome> stop_within_lease(model::TaskRequest request, Watcher watcher);

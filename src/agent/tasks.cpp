@@ -41,12 +41,14 @@ Tasks::Tasks(asio::any_io_executor executor, World world, StepDown& step_down, N
 std::optional<FinishedTask> Tasks::take_finished() { return std::exchange(finished_, std::nullopt); }
 
 bool Tasks::start(TaskRequest request) {
-  if (running_) return false;
+  if (running_ && (request.demote != DemoteMode::kImmediate || fencing_)) return false;
+  cancel();
+  disown();
   running_ = model::RunningTask{.request = request, .started_at = world_.clock.now()};
   cancel_ = std::make_shared<asio::cancellation_signal>();
   // The coroutine clears its slot at its very end, when this task may be forgotten already: its signal lives as long as it.
   auto ended = [signal = cancel_](std::exception_ptr thrown) { EndsTheAgent{}(thrown); };
-  asio::co_spawn(executor_, run(++serial_, std::move(request)), asio::bind_cancellation_slot(cancel_->slot(), std::move(ended)));
+  asio::co_spawn(executor_, run(serial_, std::move(request)), asio::bind_cancellation_slot(cancel_->slot(), std::move(ended)));
   return true;
 }
 
@@ -65,6 +67,14 @@ void Tasks::fence(std::string reason) {
 }
 
 // ---- the slot ------------------------------------------------------------------------------------------------------
+
+// Of a task that has not wound down: its end no longer counts.
+void Tasks::disown() {
+  ++serial_;
+  if (running_ && when_done_) std::exchange(when_done_, nullptr)(failed(running_->request, "given up"));
+}
+
+bool Tasks::is_called_off(std::uint64_t serial) const { return serial != serial_ || !running_ || running_->cancelled; }
 
 asio::awaitable<void> Tasks::run(std::uint64_t serial, TaskRequest request) {
   FinishedTask finished;
@@ -85,7 +95,7 @@ void Tasks::finish(FinishedTask finished) {
     world_.journal.log(ports::Level::kError, fmt::format("{} failed: {}", finished.request.name, finished.error));
   }
   record_copy(finished);
-  record_failed_start(finished);
+  record_failure(finished);
   running_.reset();
   cancel_.reset();
   wound_down_.ring();
@@ -103,10 +113,13 @@ void Tasks::record_copy(const FinishedTask& finished) {
   else world_.journal.event("copy_failed", {{"from", finished.request.source.text}, {"reason", finished.error.empty() ? "cancelled" : finished.error}});
 }
 
-void Tasks::record_failed_start(const FinishedTask& finished) {
+void Tasks::record_failure(const FinishedTask& finished) {
   const TaskKind kind = finished.request.kind;
-  const bool starts = kind == TaskKind::kStart || kind == TaskKind::kFollow || kind == TaskKind::kRestart;
-  if (starts && finished.result == TaskResult::kFailed) world_.journal.event("start_failed", {{"reason", finished.error}});
+  const bool is_repeated = std::exchange(last_error_, finished.error) == finished.error;
+  if (finished.result != TaskResult::kFailed || is_repeated) return;
+  const bool starts = kind == TaskKind::kStart || kind == TaskKind::kFollow || kind == TaskKind::kRestart || kind == TaskKind::kCrashRecovery;
+  if (starts) world_.journal.event("start_failed", {{"reason", finished.error}});
+  if (kind == TaskKind::kRewind) world_.journal.event("rewind_failed", {{"from", finished.request.source.text}, {"reason", finished.error}});
 }
 
 void Tasks::enter(TaskPhase phase) {
@@ -130,7 +143,9 @@ asio::awaitable<FinishedTask> Tasks::perform(TaskRequest request) {
     case TaskKind::kCrashRecovery: co_return judged(request, co_await world_.postgres.crash_recovery());
     case TaskKind::kRewind: co_return co_await rewind(std::move(request));
     case TaskKind::kDemote: {
-      StepDown::Watcher watcher{.enter = [this](TaskPhase phase) { enter(phase); }, .is_cancelled = [this] { return running_ && running_->cancelled; }};
+      const auto serial = serial_;
+      StepDown::Watcher watcher{.enter = [this, serial](TaskPhase phase) { if (serial == serial_) enter(phase); },
+                                .is_cancelled = [this, serial] { return is_called_off(serial); }};
       co_return co_await step_down_.perform(std::move(request), std::move(watcher));
     }
     case TaskKind::kCopySlots: {
@@ -211,8 +226,9 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> Tasks::claim_timeline() 
   co_return next;
 }
 
-// Everything that may take time comes before the last look at the lease; between that look and the signal nothing waits.
+// Everything that may take time comes before the last look at the lease, but for a few files: from then on the guardian watches the server.
 asio::awaitable<FinishedTask> Tasks::promote(TaskRequest request) {
+  const auto serial = serial_;
   // One that was signalled before may leave recovery any moment.
   const bool is_signalled = world_.postgres.node()->role == PostgresRole::kPromoted;
   enter(is_signalled ? TaskPhase::kPromoteSignalled : TaskPhase::kPrePromote);
@@ -223,10 +239,11 @@ asio::awaitable<FinishedTask> Tasks::promote(TaskRequest request) {
       finished.pre_promote_failed = true;
       co_return finished;
     }
-    if (running_ && running_->cancelled) co_return failed(request, "cancelled before the promotion");
+    if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
     auto named = co_await world_.postgres.set_sync_names(request.sync_names_before_start.text);
     if (!named) co_return failed(request, named.error().what);
   }
+  if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
   const auto refused = [&](std::string why) {
     auto finished = failed(request, std::move(why));
     if (is_signalled) finished.result = TaskResult::kStillStarting;
@@ -238,7 +255,7 @@ asio::awaitable<FinishedTask> Tasks::promote(TaskRequest request) {
   if (!lease.armed || lease.valid_until < world_.clock.now() + kPromoteBudget + world_.guardian.fence_budget()) {
     co_return refused("the lease is too short for a promotion");
   }
-  if (running_ && running_->cancelled) co_return failed(request, "cancelled before the promotion");
+  if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
   world_.guardian.publish_writable(true);
   enter(TaskPhase::kPromoteSignalled);
   const Milliseconds limit = std::max<Milliseconds>(settings_->dynamic.timing.loop_wait, Milliseconds(30'000));
@@ -274,8 +291,7 @@ asio::awaitable<void> Tasks::run_fence(std::string reason) {
   cancel();
   const auto patience = world_.clock.now() + kWindDown;
   while (running_ && world_.clock.now() < patience) co_await wound_down_.sleep_until(patience);
-  // A task that did not wind down in time is disowned: its end no longer counts.
-  ++serial_;
+  disown();
   running_ = model::RunningTask{.request = {.kind = TaskKind::kDemote, .name = "demote", .demote = DemoteMode::kImmediateNoLock},
                                               .started_at = world_.clock.now(), .phase = TaskPhase::kStopping, .cancelled = true};
   cancel_.reset();

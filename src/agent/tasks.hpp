@@ -27,7 +27,7 @@ class Tasks {
   // The task that ended since the last call; shown once.
   std::optional<model::FinishedTask> take_finished();
 
-  // False when the slot is occupied.
+  // False when the slot is occupied. An immediate demotion takes it from any task but the fence.
   bool start(model::TaskRequest request);
   // Winds the running task down; it ends with kCancelled.
   void cancel();
@@ -48,12 +48,14 @@ class Tasks {
   boost::asio::awaitable<Outcome> promote(model::TaskRequest request);
   boost::asio::awaitable<ports::PostgresResult<model::Timeline>> claim_timeline();
   boost::asio::awaitable<Outcome> rewind(model::TaskRequest request);
+  void disown();
+  bool is_called_off(std::uint64_t serial) const;
   boost::asio::awaitable<void> run_fence(std::string reason);
   std::vector<ports::Source> sources_for(const model::TaskRequest& request) const;
   std::optional<ports::Source> source_of(const model::MemberName& name) const;
   void enter(model::TaskPhase phase);
   void finish(model::FinishedTask finished);
-  void record_failed_start(const model::FinishedTask& finished);
+  void record_failure(const model::FinishedTask& finished);
   void record_copy(const model::FinishedTask& finished);
 
   boost::asio::any_io_executor executor_;
@@ -68,6 +70,7 @@ class Tasks {
   std::uint64_t serial_ = 0;  // of the task that owns the slot
   Alarm wound_down_;
   bool fencing_ = false;
+  std::string last_error_;  // of the task before
   model::Timeline newest_timeline_;  // that any view or member told of
 };
 

@@ -20,6 +20,8 @@ asio::awaitable<void> learn(std::shared_ptr<Site> site, Complaint complaint) {
   const auto& now = site->board.now();
   if (now.complaint == text && now.upstream_lacks_wal == lacks_wal && now.awaits_other_timeline == awaits_other)
     co_return;
+  if (!text.empty() && text != now.complaint)
+    site->journal.event(is_of_streaming ? "receives_nothing" : "postgres_said", {{"reason", text}});
   site->board.change([&](model::PostgresNode& node) {
     node.complaint = std::move(text);
     node.upstream_lacks_wal = lacks_wal;

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -37,8 +38,8 @@ void look_for_room(const std::string& directory, Look& look) {
 }
 
 // Always the same block, so that it takes no room that may be missing.
-void write_a_block(const std::string& directory, Look& look) {
-  const std::string file = directory + "/matriarch.probe";
+void write_a_block(const std::string& directory, const char* name, Look& look) {
+  const std::string file = directory + "/" + name;
   const system::Fd fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   const std::array<char, 512> block{};
   const bool written = fd && ::pwrite(fd.get(), block.data(), block.size(), 0) == static_cast<ssize_t>(block.size()) &&
@@ -59,13 +60,20 @@ void look_at_ballast(const std::string& wal, std::int64_t size, Look& look) {
   }
 }
 
-// pg_wal is left out of every copy, and is where commits wait.
+bool are_on_two_devices(const std::string& one, const std::string& other) {
+  struct stat first {};
+  struct stat second {};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev != second.st_dev;
+}
+
+// Copies leave out pg_wal, where commits wait, and whatever begins with pgsql_tmp.
 Look look_at(const std::string& data_directory, std::int64_t ballast) {
   Look look;
   const std::string wal = data_directory + "/pg_wal";
   look_at_ballast(wal, ballast, look);
   for (const std::string& directory : {data_directory, wal}) look_for_room(directory, look);
-  write_a_block(wal, look);
+  write_a_block(wal, "matriarch.probe", look);
+  if (are_on_two_devices(data_directory, wal)) write_a_block(data_directory, "pgsql_tmp.matriarch.probe", look);
   return look;
 }
 
@@ -119,7 +127,7 @@ asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) 
     if (!in_time) {
       const auto seconds = std::chrono::duration<double>(patience).count();
       tell(*site,
-           {.trouble = fmt::format("nothing was written to {}/pg_wal for {} s", site->data_directory(), seconds),
+           {.trouble = fmt::format("nothing was written to {} or its pg_wal for {} s", site->data_directory(), seconds),
             .used = site->board.now().disk_used},
            true);
       co_await under_way->ended.wait_beyond(0, kNever);

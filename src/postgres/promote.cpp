@@ -137,7 +137,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   site->board.set_role(model::PostgresRole::kPromoted);
   if (role != model::PostgresRole::kPromoted) run_callback(*site, "on_role_change");
 
-  const auto startup_process = co_await find_startup_process(*site, deadline);
+  std::optional<system::Fd> startup_process;
   while (std::chrono::steady_clock::now() < deadline) {
     const Recovery recovery = co_await ask_recovery(*site, deadline);
     if (!site->is_running()) co_return failure("PostgreSQL ended while it was being promoted; its log tells why");
@@ -148,6 +148,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
       asio::co_spawn(site->executor, prepare_for_latecomers(site, std::max(timeline, site->board.now().timeline)), asio::detached);
       co_return Outcome();
     }
+    if (!startup_process) startup_process = co_await find_startup_process(*site, deadline);
     wake(startup_process);
     co_await sleep_for(model::Milliseconds(5));
   }

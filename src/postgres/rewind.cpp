@@ -8,6 +8,7 @@
 #include <boost/system/system_error.hpp>
 #include <fmt/format.h>
 
+#include "postgres/clone.hpp"
 #include "postgres/disk.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/handed_conninfo.hpp"
@@ -101,6 +102,15 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_under_mark(Site
   co_return outcome;
 }
 
+// Nobody knows how far that rewind came. The data may be untouched, so it stays until the copy is complete.
+asio::awaitable<Outcome> replace_by_a_copy(std::shared_ptr<Site> site, ports::Source source) {
+  site->warn("an earlier rewind did not end: the data directory may be between two histories, and is copied anew");
+  std::vector<ports::Source> sources{std::move(source)};
+  const auto copied = co_await clone_data(site, std::move(sources), nullptr);
+  if (!copied) co_return failure("an earlier rewind did not end, and the new copy failed: " + copied.error().what);
+  co_return Outcome();
+}
+
 }  // namespace
 
 bool is_point_of_no_return(std::string_view line) { return line.find("need to copy ") != std::string_view::npos; }
@@ -137,7 +147,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   co_await look_at_directory(*site);
   (void)co_await read_control_data(*site);  // can_rewind() sees whether it is there
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
-  if (half_rewound) co_return co_await give_up_half_rewound(*site, "an earlier rewind did not end");
+  if (half_rewound) co_return co_await replace_by_a_copy(site, std::move(source));
   const bool possible = co_await can_rewind(*site);
   if (!possible) co_return impossible("pg_rewind cannot work here: the program is missing, or neither wal_log_hints nor data checksums were on");
   auto healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());

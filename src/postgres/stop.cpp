@@ -166,6 +166,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   if (!site->is_running()) {
     tell_no_clients(*progress);
     if (!options.is_restart) site->set_state(model::PostgresState::kStopped);
+    if (site->board.now().disk_stalls) co_return ports::ShutdownPositions{};
     (void)co_await read_control_data(*site);  // a directory without control data has no positions to tell
     co_return (co_await shutdown_positions(*site)).value_or(ports::ShutdownPositions{});
   }
@@ -202,6 +203,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   tell_no_clients(*progress);
   finish(*site, options, *progress);
   ports::ShutdownPositions result;
+  if (mode == ports::StopMode::kImmediate && site->board.now().disk_stalls) co_return result;  // the lease must not wait for it
   const auto control = co_await read_control_data(*site);
   if (control) result = (co_await shutdown_positions(*site)).value_or(result);
   if (options.request.archives_last_wal) co_await archive_to_the_end(*site);

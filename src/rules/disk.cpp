@@ -12,8 +12,15 @@ namespace {
 
 using model::TaskKind;
 
+// These wait for a checkpoint or for files, however long that takes.
+bool waits_for_the_disk(const model::TaskRequest& task) {
+  return task.kind == TaskKind::kRestart || task.kind == TaskKind::kPromote ||
+         task.demote == model::DemoteMode::kGraceful;
+}
 bool is_stalled(const Situation& s) {
-  return s.seen.postgres.disk_stalls && holds_lease(s) && may_write(s) && !paused(s) && !in_standby_cluster(s);
+  const bool needs_the_disk =
+      s.seen.task ? waits_for_the_disk(s.seen.task->request) && s.seen.postgres.is_running : may_write(s);
+  return s.seen.postgres.disk_stalls && holds_lease(s) && needs_the_disk && !paused(s) && !in_standby_cluster(s);
 }
 
 bool can_write_all_of_mine(const Situation& s, const model::PeerStatus& answer) {
@@ -26,7 +33,7 @@ bool somebody_can_write_all_of_mine(const Situation& s) {
 }
 // Where all disks stand still, as of one storage below all nodes, nobody could do better.
 bool can_give_way(const Situation& s) {
-  return is_stalled(s) && changes_too_many(s) == 0 && successors(s, false).answer == Successors::Answer::kYes &&
+  return is_stalled(s) && successors(s, false).answer == Successors::Answer::kYes &&
          (sync_active(s) || somebody_can_write_all_of_mine(s));  // the server still sends what its disk has
 }
 
@@ -65,6 +72,16 @@ Rule stalled_disk_duty() {
 Rule stalled_disk_verdict() {
   return {"disk-stalls-and-successor-ready", can_give_way, give_way,
           "The primary's disk writes nothing, and another member can lead: kill the server, then give the lease back."};
+}
+
+Rule stalled_task_duty() {
+  return {"disk-stalls-during-task", is_stalled, ask_who_could,
+          "A switchover, restart or promotion waits for a disk that writes nothing: ask who could take over."};
+}
+Rule stalled_task_verdict() {
+  return {"task-stalls-and-successor-ready", can_give_way, give_way,
+          "The task waits for a disk that writes nothing, and another member can lead: give it up, kill the server, "
+          "then give the lease back."};
 }
 
 }  // namespace matriarch::rules

@@ -12,5 +12,8 @@ Plan stand_back_for_disk(const Situation& s);
 // For the holder of the lease: ask who could take over, then give way.
 Rule stalled_disk_duty();
 Rule stalled_disk_verdict();
+// The same while a task occupies the server.
+Rule stalled_task_duty();
+Rule stalled_task_verdict();
 
 }  // namespace matriarch::rules

@@ -95,6 +95,16 @@ void keep_published(const Situation& s, const MemberName& voter, StatusKey& stat
   position = std::max(position, *published);
 }
 
+// Also where the slots of members are not published (member_slots_ttl: 0), or not used.
+void publish_position_of(const Situation& s, const MemberName& voter, StatusKey& status) {
+  const auto& slots = s.seen.postgres.slots;
+  const std::string name = model::slot_name_of(voter);
+  const auto slot = std::find_if(slots.begin(), slots.end(), [&](const auto& one) { return one.name == name; });
+  const Lsn position = slot != slots.end() && s.seen.dynamic().use_slots ? slot->restart_lsn : flushed_by(s, voter);
+  if (position.known()) status.slots[name] = position;
+  keep_published(s, voter, status);
+}
+
 StatusKey status_now(const Situation& s) {
   const auto& node = s.seen.postgres;
   StatusKey status{.optime = node.lsn};
@@ -103,7 +113,7 @@ StatusKey status_now(const Situation& s) {
     if (all_slots || s.seen.dynamic().slots.contains(slot.name)) status.slots[slot.name] = slot.logical ? slot.confirmed_flush_lsn : slot.restart_lsn;
   }
   status.slots[model::slot_name_of(me(s))] = node.lsn;
-  for (const MemberName& voter : cluster(s).sync.voters) keep_published(s, voter, status);
+  for (const MemberName& voter : cluster(s).sync.voters) publish_position_of(s, voter, status);
   for (const auto& [slot, seen_at] : retained_slots(s)) {
     if (status.slots.contains(slot)) status.retain_slots.push_back(slot);
   }

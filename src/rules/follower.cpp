@@ -156,14 +156,17 @@ Plan reload_to_follow(const Situation& s) {
 }
 
 // A copy may have to take the place of the old data before it is complete, so it needs the site's consent; and one member after the other,
-// by name, so that not all old copies are gone at once.
+// by name, so that not all old copies are gone at once. Who lets its turn pass (it is stopped, or may not be copied) is not waited for.
 bool is_my_turn_to_be_copied(const Situation& s) {
-  const auto& members = cluster(s).members;
-  return std::none_of(members.begin(), members.end(), [&](const auto& entry) {
-    const auto& [name, member] = entry;
+  constexpr model::Milliseconds kTurn{60'000};
+  auto my_turn = s.seen.postgres.wal_came_at;
+  for (const auto& [name, member] : cluster(s).members) {
     const bool streams = model::text_at(member.data, "replication_state") == "streaming";
-    return name < me(s) && !cluster(s).is_led_by(name) && !streams && !member.tags.nostream();
-  });
+    if (!(name < me(s)) || cluster(s).is_led_by(name) || streams || member.tags.nostream()) continue;
+    if (model::text_at(member.data, "state") == "creating replica") return false;
+    my_turn += kTurn;
+  }
+  return s.seen.now >= my_turn;
 }
 bool is_kept_in_the_past(const Situation& s) {
   const auto& settings = s.seen.settings->postgresql;

@@ -114,6 +114,7 @@ boost::json::object member_document(const Situation& s) {
   add_pending_restart(s, document);
   if (positions_are_published(s)) add_positions(s, document);
   if (is_unready) document.erase("replication_state");  // readers take "streaming" for a member that serves
+  if (!s.seen.postgres.disk_trouble.empty()) document["disk_trouble"] = true;
   add_scheduled_restart(s, document);
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
   document["matriarch_version"] = model::kVersion;

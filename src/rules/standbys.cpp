@@ -105,6 +105,8 @@ std::vector<Standby> sync_candidates(const Situation& s) {
                         .priority = member.tags.sync_priority(), .nofailover = member.tags.nofailover()});
   }
   std::sort(standbys.begin(), standbys.end(), comes_first);
+  // Only who is synchronous can take over: rather one whose disk writes.
+  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !cluster(s).find(standby.name)->data.contains("disk_trouble"); });
   std::stable_partition(standbys.begin(), standbys.end(), [](const Standby& standby) { return !standby.nofailover; });
   return standbys;
 }
@@ -143,6 +145,7 @@ Names as_members_write(const Situation& s, const Names& names) {
   return result;
 }
 bool streams_from_here(const Situation& s, const MemberName& name) { return sender_of(s, name) != nullptr; }
+model::Lsn flushed_by(const Situation& s, const MemberName& name) { return streams_from_here(s, name) ? sender_of(s, name)->flush : model::Lsn{}; }
 Names waited_for_now(const Situation& s) { return as_members_write(s, members_of(s.seen.postgres.sync_names)); }
 Names voters_now(const Situation& s) { return as_members_write(s, cluster(s).sync.voters); }
 

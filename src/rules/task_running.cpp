@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "rules/disk.hpp"
 #include "rules/facts.hpp"
 #include "rules/race.hpp"
 #include "rules/tables.hpp"
@@ -112,6 +113,7 @@ Table task_running_table() {
       .duties =
           {
               {"ask-who-could-take-over", must_ask_successors, ask_successors, "Crash recovery takes too long: ask whether somebody else could lead."},
+              stalled_task_duty(),
               {"busy", wishes_must_wait, refuse_wishes, "An operator's request needs the server, which is busy: say with what."},
           },
       .verdicts =
@@ -124,6 +126,7 @@ Table task_running_table() {
               {"crash-recovery-too-long", give_up_recovery, end_recovery,
                "Crash recovery of the lock holder takes too long and somebody else can lead: give the lease back."},
               {"launch-stuck", launch_is_stuck, give_up_launch, "The lock holder's server has not even been launched within primary_start_timeout: give the lock back."},
+              stalled_task_verdict(),
               {"make-room-for-reinitialize", forced_reinitialize, make_room, "A reinitialization by force takes the server from the running task."},
               {"lease-during-task", holder, keep_lease_meanwhile, "The lock holder's task goes on under its lease."},
               {"task-in-progress", always, let_it_run, "The task goes on."},

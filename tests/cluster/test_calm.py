@@ -3,6 +3,7 @@ import os
 import re
 import shutil
 import signal
+import subprocess
 import time
 from pathlib import Path
 
@@ -102,7 +103,8 @@ def test_the_code_that_renews_the_lease_is_not_paged_out(build):
 
 
 @pytest.mark.alone
-def test_a_switchover_does_not_wait_for_the_archiver(build):
+@pytest.mark.parametrize("how", ["switchover", "stop of the service"])
+def test_a_switchover_does_not_wait_for_the_archiver(build, how):
     """Nor does it cost the archive a file."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True}) as herd:
         archive = herd.work / "archive"
@@ -117,10 +119,17 @@ def test_a_switchover_does_not_wait_for_the_archiver(build):
                 watch.client.wait_for_acks(50, 30)
                 leader.query("SELECT pg_switch_wal()")
             at = time.monotonic()
-            done = herd.ctl("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
-            assert done.returncode == 0, done.stdout + done.stderr
+            if how == "switchover":
+                done = herd.ctl("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
+                assert done.returncode == 0, done.stdout + done.stderr
+            else:
+                system.send([leader.guardian()], signal.SIGTERM)
+                herd.wait_leader(15, other_than=leader)
             watch.client.wait_for_acks(50, 30)
             (herd.work / "go").touch()
+            if how != "switchover":
+                assert leader.process.wait(60) == 0
+                leader.start()
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.2f} s without a commit")
         assert watch.client.gap_after(at) < 1 + 4 * canary.worst_s  # a switchover is a chain of programs
@@ -152,7 +161,8 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build, what):
 
 
 @pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
-def test_a_primary_whose_disk_hangs_is_replaced(build):
+@pytest.mark.parametrize("case", ["serving", "switchover", *(pytest.param(case, marks=pytest.mark.long) for case in ("restart", "pg_wal elsewhere"))])
+def test_a_primary_whose_disk_hangs_is_replaced(build, case):
     """No commit that waits for it is confirmed, not even when the disk comes back."""
     health = {"storage_stall_after": 3}
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True, "matriarch": {"health": health}}) as herd, disk(herd.work, size_mb=900) as (place, below):
@@ -162,6 +172,12 @@ def test_a_primary_whose_disk_hangs_is_replaced(build):
         parameters = {"unix_socket_directories": str(first.directory), "max_wal_size": "200MB"}
         first.extra = {"matriarch": {"run_dir": str(first.directory / "run")}, "postgresql": {"parameters": parameters}}
         herd.start(90)
+        if case == "pg_wal elsewhere":
+            first.stop()
+            subprocess.run(["mv", first.data / "pg_wal", first.directory / "wal"], check=True)
+            (first.data / "pg_wal").symlink_to(first.directory / "wal")
+            first.start()
+            herd.wait_healthy(90)
         if herd.leader() is not first:
             done = herd.ctl("failover", herd.scope, "--candidate", first.name, "--force", timeout=60)
             assert done.returncode == 0, done.stdout + done.stderr
@@ -170,6 +186,10 @@ def test_a_primary_whose_disk_hangs_is_replaced(build):
         with Watch(herd) as watch:
             at = time.monotonic()
             with hanging(below):
+                if case in ("switchover", "restart"):  # an operator who sees commits hang; its checkpoint never ends
+                    done = herd.ctl(case, herd.scope, *([first.name] if case == "restart" else []), "--force", timeout=60)
+                    assert case == "switchover" or done.returncode != 0
+                    assert "[task-stalls-and-successor-ready]" in first.log.read_text()
                 herd.wait_leader(40, other_than=first)
                 watch.client.wait_for_acks(100, 30)
             watch.judge(nothing_may_be_lost=True)

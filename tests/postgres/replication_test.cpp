@@ -545,12 +545,15 @@ TEST_F(Replication, HalfRewoundDataNeverStartsAndIsCopiedAnew) {
   EXPECT_THAT(why(started), HasSubstr("between two histories"));
   const auto report = loop.run(second.instance().check_divergence(first.as_source(), 3s));
   EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kNeedsRewind) << report.says;
-  const auto rewound = loop.run(second.instance().rewind(first.as_source()));
-  ASSERT_FALSE(rewound);
-  EXPECT_TRUE(rewound.error().impossible) << why(rewound);
-  EXPECT_EQ(second.node().data_directory, model::DataDirectory::kEmpty);
+  first.stop();
+  const auto in_vain = loop.run(second.instance().rewind(first.as_source()));
+  ASSERT_FALSE(in_vain);
+  EXPECT_FALSE(in_vain.error().impossible) << why(in_vain);
+  EXPECT_EQ(second.node().data_directory, model::DataDirectory::kPresent) << "it may be the last copy, and untouched";
+  EXPECT_TRUE(is_half_rewound(second.data()));
 
-  const auto copied = loop.run(second.instance().clone({first.as_source()}, {}));
+  ASSERT_TRUE(loop.run(first.instance().start(model::PostgresRole::kPrimary, std::nullopt, std::nullopt)));
+  const auto copied = loop.run(second.instance().rewind(first.as_source()));
   ASSERT_TRUE(copied) << why(copied);
   second.follow(first);
   EXPECT_FALSE(is_half_rewound(second.data()));

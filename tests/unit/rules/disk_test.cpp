@@ -30,6 +30,24 @@ TEST(Disk, APrimaryWhoseDiskStandsStillGivesWayToAMemberThatCanWrite) {
   EXPECT_EQ(task_in(gives_way)->demote, DemoteMode::kImmediate);
 }
 
+TEST(Disk, ATaskThatWaitsForItDoesNotKeepTheLease) {
+  auto scene = a_healthy_leader();
+  scene.seen.postgres.disk_stalls = true;
+  for (const TaskRequest& task : {TaskRequest{.kind = TaskKind::kRestart}, TaskRequest{.kind = TaskKind::kPromote},
+                                  TaskRequest{.kind = TaskKind::kDemote, .demote = DemoteMode::kGraceful}}) {
+    auto busy = scene;
+    busy.seen.task = RunningTask{.request = task, .started_at = scene.seen.now};
+    EXPECT_THAT(decided(busy), FiredRule("lease-during-task"));
+    EXPECT_THAT(decided(busy).needs.poll_peers, Contains(MemberName("n2")));
+    busy.answers("n2", a_standby_at(scene, Lsn{0x5000000}));
+    const auto gives_way = decided(busy);
+    EXPECT_THAT(gives_way, FiredRule("task-stalls-and-successor-ready"));
+    ASSERT_TRUE(task_in(gives_way));
+    busy.seen.task->request = *task_in(gives_way);
+    EXPECT_THAT(decided(busy), FiredRule("lease-during-task")) << "until the server is dead";
+  }
+}
+
 TEST(Disk, WithoutSynchronousReplicationTheSuccessorMustHaveEverything) {
   auto scene = a_healthy_leader();
   scene.seen.postgres.disk_stalls = true;
@@ -71,6 +89,13 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   EXPECT_THAT(decision, FiredRule("upstream-lacks-wal"));
   ASSERT_TRUE(task_in(decision));
   EXPECT_EQ(task_in(decision)->kind, TaskKind::kReinitialize);
+  auto second = scene;
+  second.cluster.members[MemberName("a")].name = MemberName("a");
+  EXPECT_FALSE(task_in(decided(second))) << "it is another's turn";
+  second.seen.postgres.wal_came_at = scene.seen.now - 60s;
+  EXPECT_TRUE(task_in(decided(second))) << "which has passed";
+  second.member("a").data["state"] = "creating replica";
+  EXPECT_FALSE(task_in(decided(second))) << "one after the other";
   scene.memory.copied_at = scene.seen.now - 70s;
   EXPECT_TRUE(task_in(decided(scene))) << "the last copy went on for some time";
   scene.memory.copied_at = scene.seen.now - 29s;

@@ -150,6 +150,35 @@ TEST(Status, KeepsHowFarAVoterWas) {
   EXPECT_EQ(later.front().status.slots.at("n2"), Lsn{0x5000000});
 }
 
+TEST(Status, SaysHowFarAVoterIsAlsoWithoutPublishedSlots) {
+  auto scene = a_synchronous_leader({"n2"}, "n2");
+  scene.memory.rhythm.status_written_at = scene.seen.now - 1h;
+  scene.cluster.status.slots.clear();
+  for (auto& sender : scene.seen.postgres.wal_senders) sender.flush = Lsn{0x4ffff80};
+  scene.seen.postgres.slots = {{.name = "n2", .restart_lsn = Lsn{0x4ffff00}}};
+  const auto published = [&] { return actions_of<WriteStatus>(decided(scene)).at(0).status.slots.at("n2"); };
+  scene.settings.dynamic.member_slots_ttl = 0ms;
+  EXPECT_EQ(published(), Lsn{0x4ffff00});
+  scene.settings.dynamic.use_slots = false;
+  EXPECT_EQ(published(), Lsn{0x4ffff80}) << "a slot that is left over stands still";
+}
+
+TEST(Priority, AStandbyWhoseDiskIsFullMakesWayForASoundOne) {
+  auto scene = a_synchronous_leader({"n2"}, "n2");
+  scene.cluster.members[MemberName("n3")] = scene.member("n2");
+  scene.member("n3").name = MemberName("n3");
+  auto sender = scene.seen.postgres.wal_senders.front();
+  sender.application_name = MemberName("n3");
+  sender.sync_state = SyncState::kAsync;
+  scene.seen.postgres.wal_senders.push_back(sender);
+  const auto changes = [&] { return has<WriteSync>(decided(scene)) || has<SetSyncNames>(decided(scene)); };
+  EXPECT_FALSE(changes());
+  scene.member("n2").data["disk_trouble"] = true;
+  EXPECT_TRUE(changes());
+  scene.member("n3").data["disk_trouble"] = true;
+  EXPECT_FALSE(changes());
+}
+
 // Nothing ends the connection of a standby whose machine is gone.
 TEST(Priority, AStandbyThatNeitherConfirmsNorAnswersIsNotWaitedForLong) {
   auto scene = a_synchronous_leader({"n2"}, "n2");
