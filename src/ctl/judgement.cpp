@@ -92,6 +92,9 @@ std::vector<Candidate> examine_all(const Facts& facts) {
 constexpr std::uint64_t kNearlyFull = 90;  // percent
 constexpr double kSlowWriteMs = 500;
 
+std::string state_of(const MemberFacts& member) { return (member.live.state.ends_with(" failed") ? "PostgreSQL's " : "PostgreSQL is ") + member.live.state; }
+bool refuses_a_setting(const MemberFacts& member) { return member.live.state == "running" && member.live.complaint.starts_with("the next start"); }
+bool keeps_its_agent_out(const MemberFacts& member) { return member.live.complaint.starts_with("the agent is not let in"); }
 std::string complaint_of(const MemberFacts& member) { return member.live.complaint.empty() ? "" : ": " + member.live.complaint; }
 
 class Findings {
@@ -135,7 +138,7 @@ class Findings {
     const auto* leader = facts_.leader();
     if (!leader) return add(Verdict::kDown, "leader_without_member", name, "holds the leader key but has no member key");
     if (!leader->live.there) return add(Verdict::kDown, "leader_unreachable", name, "holds the leader key and does not answer: " + leader->live.error);
-    if (leader->live.state != "running") return add(Verdict::kDown, "leader_not_running", name, "holds the leader key, but PostgreSQL is " + leader->live.state + complaint_of(*leader));
+    if (leader->live.state != "running") return add(Verdict::kDown, "leader_not_running", name, "holds the leader key, but " + state_of(*leader) + complaint_of(*leader));
     if (leader->live.in_recovery != modes_.standby_cluster) {
       add(Verdict::kDown, "leader_in_recovery", name, modes_.standby_cluster ? "leads a standby cluster but is not in recovery" : "holds the leader key but is in recovery");
     }
@@ -186,11 +189,12 @@ class Findings {
     if (!leads && !member.live.there) return add(Verdict::kWarn, "member_unreachable", member.name, "does not answer: " + member.live.error);
     certificates_of(member);
     disk_of(member);
+    if (refuses_a_setting(member)) add(Verdict::kRisk, "setting_refused", member.name, member.live.complaint);
     if (member.live.pending_restart) add(Verdict::kWarn, "pending_restart", member.name, "needs a restart to take changed settings over");
     if (leads || !member.live.there) return;
-    if (member.live.state != "running") add(Verdict::kWarn, "member_not_running", member.name, "PostgreSQL is " + member.live.state + complaint_of(member));
+    if (member.live.state != "running") add(Verdict::kWarn, "member_not_running", member.name, state_of(member) + complaint_of(member));
     else if (member.live.replication_state != "streaming") {
-      const std::string why = member.live.cannot_compare.empty() ? "" : " (it cannot compare itself with the leader: " + member.live.cannot_compare + ")";
+      const std::string why = member.live.cannot_compare.empty() || member.live.complaint.find("pg_hba") != std::string::npos ? "" : " (it cannot compare itself with the leader: " + member.live.cannot_compare + ")";
       add(Verdict::kWarn, "not_streaming", member.name, (member.live.replication_state.empty() ? "has no source of WAL" : "is " + member.live.replication_state) + why + complaint_of(member));
     } else if (!member.live.cannot_compare.empty()) {
       add(Verdict::kWarn, "not_compared", member.name, "cannot compare itself with the leader, and has no vote in quorum mode until it has: " + member.live.cannot_compare);
@@ -304,6 +308,12 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   };
   const auto& name = facts.cluster_name;
   if (judgement.verdict == Verdict::kSplit) steps.push_back("keep clients away from all but the one that holds the leader key, then stop the others");
+  // Members share their settings: a failover or a restart would make it worse.
+  const auto has_wrong_setting = [](const MemberFacts& member) { return refuses_a_setting(member) || keeps_its_agent_out(member); };
+  if (std::any_of(facts.members.begin(), facts.members.end(), has_wrong_setting)) {
+    steps.push_back(fmt::format("{} edit-config {}        (or the node's file and reload: mend the reason above before any restart)", program, name));
+    if (facts.leader() != nullptr) return steps;
+  }
   // A failover now would only break that off.
   const bool is_being_promoted = has("leader_in_recovery") && !has("paused") && !model::modes_of(facts.cluster).standby_cluster;
   if (is_being_promoted) steps.push_back(fmt::format("{} why {}        (it is being promoted; this tells what it waits for)", program, facts.cluster.leader->name));
@@ -346,6 +356,7 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   });
   const bool lacks_data = failed != facts.members.end() && (failed->live.complaint.starts_with("the copy") || failed->live.complaint.starts_with("the rewind"));
   if (lacks_data) steps.push_back(fmt::format("mend the reason above        ({} tries again by itself)", failed->name));
+  else if (failed != facts.members.end() && failed->live.complaint.starts_with("the stop")) steps.push_back(fmt::format("on {}: see whether archive_command hangs        (it comes back by itself afterwards)", failed->name));
   else if (failed != facts.members.end()) steps.push_back(fmt::format("{} restart {} {}        (once the reason above is mended; a setting, with edit-config)", program, name, failed->name));
   else if (has("pending_restart")) steps.push_back(fmt::format("{} {} {}", program, facts.members.size() > 1 ? "rolling-restart" : "restart", name));
   return steps;

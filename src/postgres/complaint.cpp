@@ -58,9 +58,38 @@ asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site) 
   return learn(std::move(site), complaint_about_streaming_in);
 }
 
+asio::awaitable<void> learn_what_it_refuses(Site& site) {
+  // What waits for a restart "could not be applied" either.
+  std::string sql =
+      "SELECT COALESCE(f.name || ' = ' || pg_catalog.quote_literal(f.setting), f.sourcefile || ' line ' || "
+      "f.sourceline, 'postgresql.conf') || ': ' || f.error FROM pg_catalog.pg_file_settings f "
+      "WHERE f.error IS NOT NULL AND NOT EXISTS (SELECT FROM pg_catalog.pg_settings s WHERE s.context = 'postmaster' "
+      "AND (pg_catalog.lower(s.name) = pg_catalog.lower(f.name) OR f.error LIKE '%\"' || s.name || '\"%')) "
+      "UNION ALL SELECT 'pg_hba.conf line ' || line_number || ': ' || error FROM pg_catalog.pg_hba_file_rules "
+      "WHERE error IS NOT NULL AND type IS NULL LIMIT 1";
+  const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
+  if (!rows) co_return site.warn("could not ask whether the server takes its files: " + rows.error().what);
+  const std::string refused =
+      rows->empty() ? "" : "the next start would fail because of " + rows->front().front().value_or("");
+  if (std::exchange(site.of_configuration.refused, refused) == refused) co_return;
+  if (!refused.empty()) site.journal.event("setting_refused", {{"reason", refused}});
+  forget_complaint(site);
+}
+
+void note_if_not_let_in(Site& site, std::string_view error) {
+  const auto words = error.find("FATAL:");
+  const bool is_passing = error.find("the database system is") != std::string_view::npos ||
+                          error.find("terminating ") != std::string_view::npos;
+  if (words == std::string_view::npos || is_passing) return;
+  const std::string_view said = error.substr(words, error.find('\n', words) - words);
+  site.board.change(
+      [&](model::PostgresNode& node) { node.complaint = "the agent is not let in: " + std::string(said); });
+}
+
 void forget_complaint(Site& site) {
-  site.board.change([](model::PostgresNode& node) {
-    node.complaint.clear();
+  if (site.board.now().complaint == site.of_configuration.refused) return;
+  site.board.change([&](model::PostgresNode& node) {
+    node.complaint = site.of_configuration.refused;
     node.upstream_lacks_wal = node.awaits_other_timeline = false;
   });
 }

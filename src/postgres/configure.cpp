@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "model/quantity.hpp"
+#include "postgres/complaint.hpp"
 #include "postgres/formats/conninfo.hpp"
 #include "model/guc_check.hpp"
 #include "model/guc_table.hpp"
@@ -251,6 +252,7 @@ asio::awaitable<Outcome> reload_configuration(std::shared_ptr<Site> site_ptr, bo
     site.info("No PostgreSQL configuration items changed, nothing to reload.");
   }
   if (can_ask) co_await learn_pending_restart(site);
+  if (can_ask) co_await learn_what_it_refuses(site);
   co_return Outcome();
 }
 

@@ -146,6 +146,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   auto status = rows && rows->size() == 1 ? parse_status(rows->front()) : std::nullopt;
   if (!status) {
     note_failure(*site);
+    if (!rows) note_if_not_let_in(*site, rows.error().what);
     co_return failure(rows ? "the status query gave no answer that can be read" : rows.error().what);
   }
   // The first answer tells the version; what it was asked with may have been the oldest.
@@ -169,9 +170,9 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   if (status->in_recovery) {
     co_await learn_upstream(*site, *status, deadline);
     co_await learn_replica_timeline(*site, *status, deadline);
-    if (receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
-    else if (!site->board.now().complaint.empty()) forget_complaint(*site);
   }
+  if (status->in_recovery && receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
+  else if (site->postmaster.process == process) forget_complaint(*site);
   auto upstream = status->in_recovery ? upstream_of(*site) : std::nullopt;
   site->board.change([&](model::PostgresNode& node) { node.upstream = std::move(upstream); });
   co_return Outcome();

@@ -70,6 +70,7 @@ void on_end(Site& site) {
   site.session.close();
   site.observed.forget_processes();
   site.names_to_read.reset();
+  site.of_configuration.refused.clear();
   if (!site.postmaster.end_expected) {
     kill_orphans(site);
     site.warn(fmt::format("the postmaster (pid {}) has ended: {}", process.pid, how.value_or("its exit status is not known")));

@@ -107,6 +107,7 @@ struct NamesToRead {
 struct Upkeep {
   Turn turn;
   std::vector<std::string> complaints;              // as last logged
+  std::string refused;                              // by the running server, in its words
 };
 
 // The user's scripts, and which of them is due: `start` decides, `postmaster` and `configure` call.

@@ -76,7 +76,10 @@ asio::awaitable<void> look_for_shutdown_checkpoint(std::shared_ptr<Site> site, s
   if (!control || site->board.now().control->cluster_state != "shut down") co_return;
   const auto positions = co_await shutdown_positions(*site);
   if (!positions || std::exchange(progress->told_checkpoint, true)) co_return;
-  site->board.change([](model::PostgresNode& node) { node.is_primary = false; });  // it takes and writes nothing any more
+  site->board.change([](model::PostgresNode& node) {
+    node.is_primary = false;  // it takes and writes nothing any more
+    if (node.is_running) node.complaint = "the stop waits until archive_command and the standbys have all its WAL";
+  });
   run_callback(*site, "on_stop");  // before anybody takes over what goes with it, as an address
   progress->request.on_shutdown_checkpoint(*positions);
 }
@@ -132,7 +135,8 @@ asio::awaitable<bool> commits_hang(Site& site) {
 void finish(Site& site, const StopOptions& options, const StopProgress& progress) {
   if (options.is_restart) return;
   site.set_state(model::PostgresState::kStopped);
-  if (!progress.told_checkpoint) run_callback(site, "on_stop");
+  if (progress.told_checkpoint) site.board.change([](model::PostgresNode& node) { node.complaint.clear(); });
+  else run_callback(site, "on_stop");
 }
 
 }  // namespace

@@ -122,6 +122,7 @@ def test_a_switchover_does_not_wait_for_the_archiver(build, how):
             if how == "switchover":
                 done = herd.ctl("switchover", herd.scope, "--leader", leader.name, "--candidate", target.name, "--force", timeout=60)
                 assert done.returncode == 0, done.stdout + done.stderr
+                assert "the stop waits until archive_command" in herd.ctl("status").stdout
             else:
                 system.send([leader.guardian()], signal.SIGTERM)
                 herd.wait_leader(15, other_than=leader)
@@ -293,6 +294,36 @@ def test_the_operator_is_told_in_the_words_of_the_server(build):
         leader.extra = {"postgresql": {"pg_hba": ["local all all trust", "host all all all scram-sha-256"]}}
         leader.write_settings()
         herd.ctl("reload", herd.scope, leader.name, "--force")
+        system.wait_until(lambda: leader.query("SELECT count(*) FROM pg_hba_file_rules WHERE 'replication' = ANY(database)") == [(0,)], 20, "the file is written")
+        leader.query("SELECT pg_reload_conf()")
         system.send([pid for pid in standby.family() if "walreceiver" in system.command_line(pid)], signal.SIGTERM)
         system.wait_until(lambda: "no pg_hba.conf entry for replication connection" in herd.ctl("status", node=leader).stdout, 30,
                           lambda: f"status names the missing line{herd.ctl('status', node=leader).stdout}")
+        system.wait_until(lambda: "no pg_hba.conf entry" in herd.ctl("events", node=leader).stdout, 30, "events name it too")
+
+
+def test_a_setting_that_the_next_start_would_fail_on_is_named_at_once(build):
+    def status_has(words):
+        system.wait_until(lambda: words in herd.ctl("status").stdout, 30, lambda: f"status says {words}:\n{herd.ctl('status').stdout}")
+
+    def reload_with(*pg_hba):
+        standby.extra = {"postgresql": {"pg_hba": list(pg_hba)}} if pg_hba else {}
+        standby.write_settings()
+        herd.ctl("reload", herd.scope, standby.name, "--force")
+
+    with Herd(build, scope="calm", dynamic={"synchronous_mode": False}) as herd:
+        herd.start(90)
+        standby = herd.replicas()[0]
+        herd.configure(**{"postgresql.parameters.timezone": "Europe/Berln"})
+        status_has("the next start would fail because of timezone = 'Europe/Berln'")
+        herd.configure(**{"postgresql.parameters.timezone": "null", "postgresql.parameters.huge_pages": "off"})
+        status_has("rolling-restart")  # what only waits for a restart is no mistake
+        reload_with("local all all trust", "host all all all scram-sha-256", "host app app all md6")
+        status_has('invalid authentication method "md6"')
+        reload_with("local all all trust", "host all all all scram-sha-256", "hostssl app app all md5")  # which can never match
+        status_has("rolling-restart")
+        reload_with("host app app all md5")
+        herd.ctl("restart", herd.scope, standby.name, "--force")
+        status_has("the agent is not let in: FATAL:  no pg_hba.conf entry")
+        reload_with()
+        herd.wait_healthy(60)

@@ -121,6 +121,14 @@ void restart_in_turn(Context& context, Tally& tally, const model::Cluster& clust
   }
 }
 
+// A member that is down shows no pending restart, though it may be that very setting which keeps it down.
+void check_that_none_has_failed(const std::vector<const Member*>& members) {
+  for (const Member* member : members) {
+    if (!model::text_at(member->data, "state").ends_with("start failed")) continue;
+    throw Failure{fmt::format("{0} does not start, and the others may not either. `why {0}` tells the cause; to go on all the same, name the members", member->name)};
+  }
+}
+
 // Those that the options leave of the selected ones.
 std::vector<const Member*> narrowed(std::vector<const Member*> members, const RestartOptions& options, bool is_scheduled) {
   if (options.pending && !is_scheduled) std::erase_if(members, [](const Member* member) { return !is_pending_restart(*member); });
@@ -132,8 +140,12 @@ std::vector<const Member*> narrowed(std::vector<const Member*> members, const Re
 int restart_members(Context& context, Tally& tally, const std::string& cluster_name, const Selection& selection, const RestartOptions& options) {
   const auto cluster = context.read(cluster_name);
   const auto selected = select_members(context, *cluster, cluster_name, selection);
+  if (options.pending && context.strict() && selection.names.empty()) check_that_none_has_failed(selected);
   const auto time = restart_time(context, options);
   const auto members = narrowed(selected, options, time.has_value());
+  if (time && members.size() > 1 && context.strict()) {
+    fmt::print(context.streams().err, "Warning: {} restart at the same moment, even if one does not come back; rolling-restart takes them in turn\n", names_of(members));
+  }
   if (!tally.is_dry_run()) confirm_restart(context, members, options, time);
   json::object body;
   if (options.pending) body["restart_pending"] = true;

@@ -80,12 +80,17 @@ std::optional<std::string> doubt(const Rolling& rolling, const Facts& facts) {
 // Throws Failure, so that what took one member down does not take the next one down too.
 Facts await_whole(const Rolling& rolling, const std::string& after) {
   const auto deadline = std::chrono::steady_clock::now() + kUntilWhole;
+  auto next_word = std::chrono::steady_clock::now() + 3s;
   while (true) {
     Facts facts = gather(rolling.context, rolling.cluster, kProbe);
     const auto why = doubt(rolling, facts);
     if (!why) return facts;
     if (std::chrono::steady_clock::now() >= deadline)
       throw Failure{fmt::format("stopped after {}: {}\n{}", after, *why, rolling.go_on)};
+    if (std::chrono::steady_clock::now() >= next_word) {
+      rolling.say(fmt::format("waiting for up to {} s more: {}", (deadline - next_word) / 1s, *why));
+      next_word += 30s;
+    }
     rolling.context.sleep_for(kBetweenLooks);
   }
 }

@@ -67,6 +67,10 @@ int run_why_no_leader(Context& context, Words words) {
     const auto* member = facts.find(candidate.name);
     const auto* verdict = member ? member->live.own.if_contains("verdict") : nullptr;
     if (verdict && verdict->is_object()) fmt::print(context.out(), "  says {:<11} {}\n", cell_at(verdict->get_object(), "rule"), cell_at(verdict->get_object(), "says"));
+    if (member && member->live.state != "running" && !member->live.complaint.empty()) {
+      fmt::print(context.out(), "  to be mended first: {}\n", member->live.complaint);
+      continue;
+    }
     fmt::print(context.out(), "  to make it lead: {} failover {} --candidate {}{}\n", context.invocation(), cluster_name, candidate.name,
                candidate.loss_bytes ? fmt::format("   (may lose up to {})", bytes_text(*candidate.loss_bytes)) : "   (what it may lose is not known)");
   }

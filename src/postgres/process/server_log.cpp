@@ -91,7 +91,16 @@ std::string complaint_in(std::string_view log) {
   const auto is_wanted = [](std::string_view message) {
     return (message.starts_with("FATAL:") || message.starts_with("PANIC:")) && !is_consequence(message);
   };
-  return last_message(log, is_wanted, [](std::string_view) { return false; });
+  const auto never = [](std::string_view) { return false; };
+  std::string fatal = last_message(log, is_wanted, never);
+  if (!contains_any(fatal, {"contains errors", "could not load "})) return fatal;
+  // Which line of the file it is was said before.
+  const auto is_mistake = [](std::string_view message) {
+    return message.starts_with("LOG:") &&
+           contains_any(message, {"invalid ", "unrecognized ", "syntax error", "end-of-line "});
+  };
+  const std::string mistake = last_message(log, is_mistake, never);
+  return mistake.empty() ? fatal : fmt::format("{} {}", fatal, mistake);
 }
 
 std::string complaint_about_streaming_in(std::string_view log) {

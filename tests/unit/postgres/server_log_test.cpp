@@ -17,6 +17,9 @@ TEST(ServerLog, NamesTheReasonWithItsHint) {
   EXPECT_EQ(complaint_in("PANIC:  could not write to file \"pg_wal/xlogtemp.9\": No space left on device\n"),
             "PANIC:  could not write to file \"pg_wal/xlogtemp.9\": No space left on device");
   EXPECT_EQ(complaint_in(""), "");
+  EXPECT_EQ(
+      complaint_in("LOG:  invalid IP mask\nFATAL:  could not load pg_hba.conf\nLOG:  database system is shut down\n"),
+      "FATAL:  could not load pg_hba.conf LOG:  invalid IP mask");
 }
 
 TEST(ServerLog, WhatOnlyFollowsIsNoReason) {
