@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/system/system_error.hpp>
 #include <memory>
 
@@ -63,6 +64,7 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
 
 // No rule runs any more that would see to the watchdog.
 asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
+  is_leaving_ = true;
   CleanStop how{.hands_over = world_.keeper.state().holds(world_.clock.now()),
                 .writes_no_more = [this] { world_.watchdog.disable(); }};
   return stop_cleanly(std::move(how));
@@ -202,15 +204,26 @@ asio::awaitable<void> StepDown::release(std::optional<model::Lsn> last, std::fun
   world_.keeper.release(std::move(done));
 }
 
-// Until the view shows it, the rules would still take this node for the holder.
+// Until the view shows it, the rules would still take this node for the holder. Who leaves decides nothing any more,
+// and waits for one attempt: without an answer the key goes with the session.
 asio::awaitable<void> StepDown::give_lease_back(std::optional<model::Lsn> last) {
-  std::function<void()> nothing_more = [] {};
-  co_await release(last, std::move(nothing_more));
+  const auto was_tried = std::make_shared<bool>(false);
+  std::function<void()> done = [] {};
+  if (is_leaving_) {
+    done = [this, was_tried] {
+      asio::post(executor_, [this, was_tried] {
+        *was_tried = true;
+        stir();
+      });
+    };
+  }
+  co_await release(last, std::move(done));
   world_.journal.log(ports::Level::kInfo, "Leader key released");
   const auto patience = world_.clock.now() + settings_->dynamic.timing.ttl;
-  while (world_.clock.now() < patience && world_.store.view() && world_.store.view()->is_led_by(settings_->name)) {
-    co_await stirred_.sleep_until(patience);
-  }
+  const auto is_over = [&] {
+    return is_leaving_ ? *was_tried : !world_.store.view() || !world_.store.view()->is_led_by(settings_->name);
+  };
+  while (world_.clock.now() < patience && !is_over()) co_await stirred_.sleep_until(patience);
 }
 
 }  // namespace matriarch::agent

@@ -66,6 +66,7 @@ class StepDown {
   World world_;
   std::shared_ptr<const model::Settings> settings_;
   Alarm stirred_;
+  bool is_leaving_ = false;
 };
 
 }  // namespace matriarch::agent

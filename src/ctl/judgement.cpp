@@ -94,7 +94,7 @@ constexpr double kSlowWriteMs = 500;
 
 std::string state_of(const MemberFacts& member) { return (member.live.state.ends_with(" failed") ? "PostgreSQL's " : "PostgreSQL is ") + member.live.state; }
 bool refuses_a_setting(const MemberFacts& member) { return member.live.state == "running" && member.live.complaint.starts_with("the next start"); }
-bool keeps_its_agent_out(const MemberFacts& member) { return member.live.complaint.starts_with("the agent is not let in"); }
+bool keeps_its_agent_out(const MemberFacts& member) { return member.live.complaint.starts_with("the agent is not let in") && member.live.complaint.find("too many clients") == std::string::npos; }
 std::string complaint_of(const MemberFacts& member) { return member.live.complaint.empty() ? "" : ": " + member.live.complaint; }
 
 class Findings {
@@ -310,9 +310,10 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   if (judgement.verdict == Verdict::kSplit) steps.push_back("keep clients away from all but the one that holds the leader key, then stop the others");
   // Members share their settings: a failover or a restart would make it worse.
   const auto has_wrong_setting = [](const MemberFacts& member) { return refuses_a_setting(member) || keeps_its_agent_out(member); };
-  if (std::any_of(facts.members.begin(), facts.members.end(), has_wrong_setting)) {
+  const bool is_misconfigured = std::any_of(facts.members.begin(), facts.members.end(), has_wrong_setting);
+  if (is_misconfigured) {
     steps.push_back(fmt::format("{} edit-config {}        (or the node's file and reload: mend the reason above before any restart)", program, name));
-    if (facts.leader() != nullptr) return steps;
+    if (facts.leader() != nullptr && keeps_its_agent_out(*facts.leader())) return steps;
   }
   // A failover now would only break that off.
   const bool is_being_promoted = has("leader_in_recovery") && !has("paused") && !model::modes_of(facts.cluster).standby_cluster;
@@ -350,6 +351,7 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
     steps.insert(steps.end(), for_disks.begin(), for_disks.end());
     return steps;
   }
+  if (is_misconfigured) return steps;
   // What has just failed on one member would fail on the next. It is tried again by itself, so the state alone does not tell.
   const auto failed = std::find_if(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) {
     return member.live.state.ends_with("start failed") || (member.live.there && member.live.state != "running" && !member.live.complaint.empty());

@@ -20,7 +20,7 @@ asio::awaitable<void> learn(std::shared_ptr<Site> site, Complaint complaint) {
   const auto& now = site->board.now();
   if (now.complaint == text && now.upstream_lacks_wal == lacks_wal && now.awaits_other_timeline == awaits_other)
     co_return;
-  if (!text.empty() && text != now.complaint)
+  if (!text.empty() && std::exchange(site->server_log.last_told, text) != text)
     site->journal.event(is_of_streaming ? "receives_nothing" : "postgres_said", {{"reason", text}});
   site->board.change([&](model::PostgresNode& node) {
     node.complaint = std::move(text);
@@ -58,7 +58,7 @@ asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site) 
   return learn(std::move(site), complaint_about_streaming_in);
 }
 
-asio::awaitable<void> learn_what_it_refuses(Site& site) {
+asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
   // What waits for a restart "could not be applied" either.
   std::string sql =
       "SELECT COALESCE(f.name || ' = ' || pg_catalog.quote_literal(f.setting), f.sourcefile || ' line ' || "
@@ -67,7 +67,7 @@ asio::awaitable<void> learn_what_it_refuses(Site& site) {
       "AND (pg_catalog.lower(s.name) = pg_catalog.lower(f.name) OR f.error LIKE '%\"' || s.name || '\"%')) "
       "UNION ALL SELECT 'pg_hba.conf line ' || line_number || ': ' || error FROM pg_catalog.pg_hba_file_rules "
       "WHERE error IS NOT NULL AND type IS NULL LIMIT 1";
-  const auto rows = co_await site.session.query(std::move(sql), site.tool_deadline());
+  const auto rows = co_await site.session.query(std::move(sql), deadline);
   if (!rows) co_return site.warn("could not ask whether the server takes its files: " + rows.error().what);
   const std::string refused =
       rows->empty() ? "" : "the next start would fail because of " + rows->front().front().value_or("");
@@ -87,6 +87,8 @@ void note_if_not_let_in(Site& site, std::string_view error) {
 }
 
 void forget_complaint(Site& site) {
+  const auto& now = site.board.now();
+  if (now.is_primary || now.replication_state == model::ReplicationState::kStreaming) site.server_log.last_told.clear();
   if (site.board.now().complaint == site.of_configuration.refused) return;
   site.board.change([&](model::PostgresNode& node) {
     node.complaint = site.of_configuration.refused;

@@ -15,7 +15,7 @@ asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site);
 // A standby that runs without a source of WAL.
 asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site);
 // After a reload: a running server passes over a wrong line of its files, and does not start with it.
-asio::awaitable<void> learn_what_it_refuses(Site& site);
+asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline);
 // The error of one of the agent's own questions.
 void note_if_not_let_in(Site& site, std::string_view error);
 // It serves, or receives WAL. What it refuses of its files stays.

@@ -252,7 +252,7 @@ asio::awaitable<Outcome> reload_configuration(std::shared_ptr<Site> site_ptr, bo
     site.info("No PostgreSQL configuration items changed, nothing to reload.");
   }
   if (can_ask) co_await learn_pending_restart(site);
-  if (can_ask) co_await learn_what_it_refuses(site);
+  if (can_ask) co_await learn_what_it_refuses(site, site.tool_deadline());
   co_return Outcome();
 }
 

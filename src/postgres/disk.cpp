@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <cerrno>
@@ -67,12 +68,13 @@ bool are_on_two_devices(const std::string& one, const std::string& other) {
 }
 
 // Copies leave out pg_wal, where commits wait, and whatever begins with pgsql_tmp.
-Look look_at(const std::string& data_directory, std::int64_t ballast) {
+Look look_at(const std::string& data_directory, std::int64_t ballast, std::atomic<bool>& wal_writes) {
   Look look;
   const std::string wal = data_directory + "/pg_wal";
   look_at_ballast(wal, ballast, look);
   for (const std::string& directory : {data_directory, wal}) look_for_room(directory, look);
   write_a_block(wal, "matriarch.probe", look);
+  wal_writes = true;
   if (are_on_two_devices(data_directory, wal)) write_a_block(data_directory, "pgsql_tmp.matriarch.probe", look);
   return look;
 }
@@ -80,10 +82,12 @@ Look look_at(const std::string& data_directory, std::int64_t ballast) {
 struct UnderWay {
   std::optional<Look> look;
   Event ended;
+  std::shared_ptr<std::atomic<bool>> wal_writes = std::make_shared<std::atomic<bool>>(false);
 };
 
 asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way) {
-  auto work = [data = site->data_directory(), size = site->settings->dynamic.ballast] { return look_at(data, size); };
+  auto work = [data = site->data_directory(), size = site->settings->dynamic.ballast,
+               wal_writes = under_way->wal_writes] { return look_at(data, size, *wal_writes); };
   under_way->look = co_await on_file_thread(site->disk_thread, std::move(work));
   under_way->ended.notify_all();
 }
@@ -104,6 +108,21 @@ void tell(Site& site, const Look& look, bool stalls) {
   site.board.tell("the disk changed");
 }
 
+// Behind a data disk that hangs commits may go on, from memory into a sound pg_wal: such a server has not stalled.
+asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
+  const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
+  while (!under_way.look && !site.closed) {
+    const model::Lsn before = site.board.now().lsn;
+    const bool in_time = co_await under_way.ended.wait_beyond(0, patience.count() > 0 ? deadline_in(patience) : kNever);
+    if (in_time) co_return;
+    const bool wal_writes = *under_way.wal_writes;
+    const std::string trouble =
+        fmt::format("nothing was written to {}{} for {} s", site.data_directory(), wal_writes ? "" : "/pg_wal",
+                    std::chrono::duration<double>(patience).count());
+    tell(site, {.trouble = trouble, .used = site.board.now().disk_used}, !wal_writes || site.board.now().lsn == before);
+  }
+}
+
 }  // namespace
 
 asio::awaitable<void> make_room_to_start(Site& site) {
@@ -121,17 +140,8 @@ asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) 
   while (site->postmaster.is(process) && !site->closed) {
     const auto under_way = std::make_shared<UnderWay>();
     asio::co_spawn(site->executor, look(site, under_way), asio::detached);
-    const model::Milliseconds patience = site->settings->dynamic.storage_stall_after;
-    const bool in_time =
-        co_await under_way->ended.wait_beyond(0, patience.count() > 0 ? deadline_in(patience) : kNever);
-    if (!in_time) {
-      const auto seconds = std::chrono::duration<double>(patience).count();
-      tell(*site,
-           {.trouble = fmt::format("nothing was written to {} or its pg_wal for {} s", site->data_directory(), seconds),
-            .used = site->board.now().disk_used},
-           true);
-      co_await under_way->ended.wait_beyond(0, kNever);
-    }
+    co_await await_look(*site, *under_way);
+    if (!under_way->look) co_return;
     tell(*site, *under_way->look, false);
     const std::string before = std::exchange(ballast_error, under_way->look->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)

@@ -63,6 +63,8 @@ void settle_after_cancellation(Site& site) {
 // Every long operation passes through here.
 template <typename Result>
 asio::awaitable<Result> guarded(Shared site, asio::awaitable<Result> operation) {
+  // Work on files cannot be interrupted, and may end long after its task was given up: the next step is not taken then.
+  co_await asio::this_coro::throw_if_cancelled(true);
   try {
     Result result = co_await std::move(operation);
     co_return result;

@@ -171,6 +171,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
     co_await learn_upstream(*site, *status, deadline);
     co_await learn_replica_timeline(*site, *status, deadline);
   }
+  if (!site->of_configuration.refused.empty()) co_await learn_what_it_refuses(*site, deadline);  // it may be mended by hand
   if (status->in_recovery && receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
   else if (site->postmaster.process == process) forget_complaint(*site);
   auto upstream = status->in_recovery ? upstream_of(*site) : std::nullopt;

@@ -14,6 +14,7 @@
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/text.hpp"
+#include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
 
@@ -22,9 +23,17 @@ namespace {
 
 // As pg_ctl promote does, without its process: the file, then the signal. Needs no connection of the server's.
 asio::awaitable<Outcome> request_promotion(Site& site) {
+  const auto asked = site.postmaster.process;
   auto create = [path = site.data_directory()] { return create_promote_file(path); };
   const bool created = co_await on_file_thread(site.files, std::move(create));
   if (!created) co_return failure(fmt::format("could not create {}/promote", site.data_directory()));
+  if (site.postmaster.process != asked) {  // the disk took so long: the request must not meet the next server
+    auto remove = [path = site.data_directory()] { return system::remove_tree(path + "/promote").has_value(); };
+    co_await asio::this_coro::throw_if_cancelled(false);
+    const bool removed = co_await on_file_thread(site.files, std::move(remove));
+    co_await asio::this_coro::throw_if_cancelled(true);
+    co_return failure(removed ? "PostgreSQL has ended" : "PostgreSQL has ended, and the file promote could not be removed");
+  }
   const auto sent = signal_postmaster(site, SIGUSR1);
   if (!sent) co_return failure(sent.error());
   if (!*sent) co_return failure("PostgreSQL has ended");

@@ -122,6 +122,7 @@ struct DueCallbacks {
 struct LogOfServer {
   ServerLog log;                                    // of the file threads
   std::optional<system::Fd> copier;                 // pidfd of the process behind its stderr
+  std::string last_told;                            // as an event, since it last served or streamed
 };
 
 struct Site : std::enable_shared_from_this<Site> {

@@ -156,17 +156,19 @@ Plan reload_to_follow(const Situation& s) {
 }
 
 // A copy may have to take the place of the old data before it is complete, so it needs the site's consent; and one member after the other,
-// by name, so that not all old copies are gone at once. Who lets its turn pass (it is stopped, or may not be copied) is not waited for.
+// so that not all old copies are gone at once. Turns go round by the clock: a member that is stopped, or may not be copied, holds nobody up. The
+// second half of a turn is for the others to hear of a copy.
 bool is_my_turn_to_be_copied(const Situation& s) {
-  constexpr model::Milliseconds kTurn{60'000};
-  auto my_turn = s.seen.postgres.wal_came_at;
+  std::int64_t before_me = 0, waiting = 1;
   for (const auto& [name, member] : cluster(s).members) {
     const bool streams = model::text_at(member.data, "replication_state") == "streaming";
-    if (!(name < me(s)) || cluster(s).is_led_by(name) || streams || member.tags.nostream()) continue;
+    if (name == me(s) || cluster(s).is_led_by(name) || streams || member.tags.nostream()) continue;
     if (model::text_at(member.data, "state") == "creating replica") return false;
-    my_turn += kTurn;
+    ++waiting;
+    if (name < me(s)) ++before_me;
   }
-  return s.seen.now >= my_turn;
+  const auto half_a_turn = std::max(2 * loop_wait(s), model::Milliseconds(10'000));
+  return waiting == 1 || s.seen.wall_now.time_since_epoch() / half_a_turn % (2 * waiting) == 2 * before_me;
 }
 bool is_kept_in_the_past(const Situation& s) {
   const auto& settings = s.seen.settings->postgresql;

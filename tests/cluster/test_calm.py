@@ -184,6 +184,7 @@ def test_a_primary_whose_disk_hangs_is_replaced(build, case):
             assert done.returncode == 0, done.stdout + done.stderr
             herd.wait_healthy(90)
         prepare(first)
+        blocker = first.connect()
         with Watch(herd) as watch:
             at = time.monotonic()
             with hanging(below):
@@ -191,6 +192,11 @@ def test_a_primary_whose_disk_hangs_is_replaced(build, case):
                     done = herd.ctl(case, herd.scope, *([first.name] if case == "restart" else []), "--force", timeout=60)
                     assert case == "switchover" or done.returncode != 0
                     assert "[task-stalls-and-successor-ready]" in first.log.read_text()
+                if case == "pg_wal elsewhere":  # commits go on from memory, until they wait for somebody who needs the disk
+                    system.wait_until(lambda: "nothing was written to" in first.log.read_text(), 20, "the disk is named")
+                    watch.client.wait_for_acks(100, 30)
+                    assert first.is_leader()
+                    blocker.cursor().execute("BEGIN; LOCK TABLE acknowledged")
                 herd.wait_leader(40, other_than=first)
                 watch.client.wait_for_acks(100, 30)
             watch.judge(nothing_may_be_lost=True)

@@ -8,7 +8,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
 #include "postgres/files/data_directory.hpp"
@@ -322,6 +324,25 @@ TEST_F(Replication, APromotionDoesNotSleepUntilTheNextAttemptToStream) {
   ::kill(second.postmaster(), SIGCONT);
   loop.until([&] { return promoted.has_value(); });
   EXPECT_TRUE(*promoted) << why(*promoted);
+}
+
+// Called off while it works on files, by a caller that takes no exceptions for that, as the agent's tasks.
+TEST_F(Replication, APromotionThatWasCalledOffTakesNoFurtherStep) {
+  namespace asio = boost::asio;
+  Member first(loop, directory.path(), "node_1"), second(loop, directory.path(), "node_2");
+  first.become_first();
+  second.clone_from(first);
+  asio::cancellation_signal cancel;
+  const auto task = [&]() -> asio::awaitable<void> {
+    co_await asio::this_coro::throw_if_cancelled(false);
+    asio::post(loop.io, [&] { cancel.emit(asio::cancellation_type::terminal); });
+    (void)co_await second.instance().promote({}, 10s);
+  };
+  bool has_ended = false;
+  asio::co_spawn(loop.io, task(), asio::bind_cancellation_slot(cancel.slot(), [&](std::exception_ptr) { has_ended = true; }));
+  loop.until([&] { return has_ended; });
+  EXPECT_EQ(second.node().role, model::PostgresRole::kReplica);
+  EXPECT_EQ(second.sql("SELECT pg_is_in_recovery()"), "t");
 }
 
 TEST_F(Replication, AFormerPrimaryThatWentItsOwnWayIsRewound) {

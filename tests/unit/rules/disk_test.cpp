@@ -77,6 +77,7 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   scene.seen.postgres.replication_state = ReplicationState::kNone;
   scene.seen.postgres.upstream_lacks_wal = true;
   scene.seen.postgres.wal_came_at = scene.seen.now - 9s;
+  for (auto& [name, member] : scene.cluster.members) member.data["replication_state"] = "streaming";
   scene.memory.rewind = RewindState::kNotNeeded;
   scene.memory.divergence_compared_with = fmt::format("n2@{}", scene.member("n2").timeline);
   scene.memory.divergence_wanted_at = scene.seen.now;
@@ -89,13 +90,19 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   EXPECT_THAT(decision, FiredRule("upstream-lacks-wal"));
   ASSERT_TRUE(task_in(decision));
   EXPECT_EQ(task_in(decision)->kind, TaskKind::kReinitialize);
-  auto second = scene;
-  second.cluster.members[MemberName("a")].name = MemberName("a");
-  EXPECT_FALSE(task_in(decided(second))) << "it is another's turn";
-  second.seen.postgres.wal_came_at = scene.seen.now - 60s;
-  EXPECT_TRUE(task_in(decided(second))) << "which has passed";
-  second.member("a").data["state"] = "creating replica";
-  EXPECT_FALSE(task_in(decided(second))) << "one after the other";
+  const auto turns_beside = [&](const char* other, const char* state) {
+    auto two = scene;
+    two.cluster.members[MemberName(other)].data["state"] = state;
+    std::string turns;
+    for (int half = 0; half < 8; ++half) {
+      two.seen.wall_now = WallTime(half * 2 * scene.settings.dynamic.timing.loop_wait);
+      turns += task_in(decided(two)) ? 'x' : '.';
+    }
+    return turns;
+  };
+  EXPECT_EQ(turns_beside("z", "running"), "x...x...");
+  EXPECT_EQ(turns_beside("a", "stopped"), "..x...x.");
+  EXPECT_EQ(turns_beside("z", "creating replica"), "........");
   scene.memory.copied_at = scene.seen.now - 70s;
   EXPECT_TRUE(task_in(decided(scene))) << "the last copy went on for some time";
   scene.memory.copied_at = scene.seen.now - 29s;
