@@ -154,8 +154,12 @@ def test_cancelled_sync_wait(herd):
     client.join(60)
     system.send([*receivers, *frozen], signal.SIGCONT)
     assert outcome and outcome != ["acknowledged"]
-    herd.wait_healthy(90)
+    # In strict mode /sync names standbys that are not back yet. Without it they would leave the record, just before the next test needs one.
+    leader = herd.wait_healthy(90)
+    confirms = "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync' AND NOT pg_is_in_recovery()"
+    system.wait_until(lambda: leader.query(confirms) and leader.status().get("replication"), 30, "a standby confirms commits again")
     configure(herd, synchronous_mode_strict=None)
+    herd.wait_healthy(90)
 
 
 def test_three_primaries_after_partition(herd):
