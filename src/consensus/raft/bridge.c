@@ -275,6 +275,16 @@ static int is_overruled(struct bridge *bridge, const struct raft_append_entries 
     return lost != 0;
 }
 
+/* libraft 0.22.1 lowers its commit index to the end of a message that ends before it. Entries that were applied here could then be replaced
+ * without a word, and this member's keys would differ from the others' for ever. */
+static void keep_commit_index(struct bridge *bridge, struct raft_append_entries *sent)
+{
+    const raft_index end = sent->prev_log_index + sent->n_entries;
+    if (end < raft_commit_index(&bridge->raft) && sent->leader_commit > end) {
+        sent->leader_commit = end;
+    }
+}
+
 static void drop_entries(struct raft_append_entries *sent)
 {
     unsigned i;
@@ -299,6 +309,9 @@ static void io_receive(struct raft_io *io, struct raft_message *message)
     if (message->type == RAFT_APPEND_ENTRIES && is_overruled(bridge, &message->append_entries)) {
         drop_entries(&message->append_entries);
         return;
+    }
+    if (message->type == RAFT_APPEND_ENTRIES) {
+        keep_commit_index(bridge, &message->append_entries);
     }
     if (message->type == RAFT_REQUEST_VOTE && has_gone_back(bridge) &&
         !reaches(message->request_vote.last_log_term, message->request_vote.last_log_index, bridge)) {

@@ -58,7 +58,8 @@ class Election : public ::testing::Test {
   void join(std::size_t from, std::uint64_t token, std::size_t to) {
     if (!replicas_[from]) return;
     std::array<int, 2> ends{-1, -1};
-    const bool is_there = replicas_[to] && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0;
+    const bool is_there = replicas_[to] && from != cut_off_ && to != cut_off_ &&
+                          ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0;
     if (is_there) replicas_[to]->accepted(from + 1, settings_[from].address, ends[1]);
     replicas_[from]->connected(token, ends[0]);
   }
@@ -87,6 +88,7 @@ class Election : public ::testing::Test {
 
   boost::asio::io_context loop_{1};
   std::string directory_;
+  std::size_t cut_off_ = kMembers;  // gets no new connection
   std::array<ReplicaSettings, kMembers> settings_;
   std::array<std::unique_ptr<Replica>, kMembers> replicas_;
 };
@@ -107,6 +109,38 @@ TEST_F(Election, TheLongestLogWinsThoughItsTermIsOld) {
   ASSERT_TRUE(run_until([&] { return leader() != nullptr; }));
   EXPECT_EQ(leader(), replicas_[2].get());
   EXPECT_TRUE(put("c"));
+}
+
+// The first that it hears of the new leader is a heartbeat from before the entries that were lost.
+TEST_F(Election, WhoAppliedWhatADirectoryFromThePastLostIsOverruled) {
+  for (std::size_t i = 0; i < kMembers; ++i) start(i);
+  const auto has = [&](std::size_t which, const char* key) {
+    return replicas_.at(which)->machine().find(key) != nullptr;
+  };
+  ASSERT_TRUE(run_until([&] { return leader() != nullptr; }));
+  ASSERT_TRUE(put("a"));
+  ASSERT_TRUE(run_until([&] { return has(0, "a") && has(1, "a"); }));
+  replicas_[0].reset();
+  replicas_[1].reset();
+  const std::string copy = directory_ + "/copy";
+  std::filesystem::copy(settings_[0].directory, copy);
+  start(0);
+  ASSERT_TRUE(run_until([&] { return leader() != nullptr && put("lost"); }, 30s));
+  ASSERT_TRUE(run_until([&] { return has(2, "lost"); }));
+
+  cut_off_ = 2;
+  replicas_[0].reset();
+  ASSERT_TRUE(run_until([&] { return leader() == nullptr; }));
+  std::filesystem::remove_all(settings_[0].directory);
+  std::filesystem::rename(copy, settings_[0].directory);
+  for (std::size_t i = 0; i < 2; ++i) {
+    set_term(i, 1'000);
+    start(i);
+  }
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(run_until([&] { return leader() != nullptr && put("new"); }, 30s));
+  loop_.run_for(500ms);  // what waits for the connection is dropped by then
+  cut_off_ = kMembers;
+  EXPECT_TRUE(run_until([&] { return replicas_[2]->status().overruled_index != 0; }));
 }
 
 // As when the machine that they share is paused.
