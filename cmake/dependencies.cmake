@@ -16,7 +16,7 @@ pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22.1)
 # Linked into the program: bookworm itself has no such release, and a package of ours installs there.
 find_library(RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBRARY_DIRS} REQUIRED)
 set_target_properties(PkgConfig::RAFT PROPERTIES INTERFACE_LINK_LIBRARIES "${RAFT_ARCHIVE};PkgConfig::LIBUV;lz4")
-target_link_options(PkgConfig::RAFT INTERFACE LINKER:--wrap=UvWriterInit)  # see src/consensus/raft/bridge.c
+target_link_options(PkgConfig::RAFT INTERFACE LINKER:--wrap=UvWriterInit,--wrap=electionStart)  # see src/consensus/raft/bridge.c
 
 # The vocabulary: allowed in every room except guardian/.
 add_library(matriarch_vocabulary INTERFACE)

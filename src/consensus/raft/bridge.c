@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 _Static_assert((int)BRIDGE_STANDBY == RAFT_STANDBY && (int)BRIDGE_VOTER == RAFT_VOTER && (int)BRIDGE_SPARE == RAFT_SPARE, "roles are libraft's");
@@ -167,6 +168,21 @@ int __wrap_UvWriterInit(void *writer, uv_loop_t *loop, uv_file fd, bool direct, 
 {
     (void)from_loop;
     return __real_UvWriterInit(writer, loop, fd, direct, false, writes, error);
+}
+
+/* A directory from the past has forgotten terms. Counted on by one they would be given again, and different entries of one term and index pass
+ * for the same. So a term is at least the time of its election, in tenths of a second. Raft only needs it to grow. */
+void __real_electionStart(struct raft *raft);
+void __wrap_electionStart(struct raft *raft)
+{
+    struct timespec now;
+    if (!raft->candidate_state.in_pre_vote && clock_gettime(CLOCK_REALTIME, &now) == 0) {
+        const raft_term tenths = (raft_term)now.tv_sec * 10 + (raft_term)now.tv_nsec / 100000000;
+        if (tenths > raft->current_term) {
+            raft->current_term = tenths - 1; /* libraft adds one, and writes it down */
+        }
+    }
+    __real_electionStart(raft);
 }
 
 /* --- time: who did not run has heard nobody, and must not take that for their silence --- */

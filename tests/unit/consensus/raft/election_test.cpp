@@ -101,9 +101,10 @@ TEST_F(Election, TheLongestLogWinsThoughItsTermIsOld) {
   std::size_t behind = replicas_[0]->leads() ? 1 : 0;
   replicas_.at(behind).reset();
   ASSERT_TRUE(put("b"));
+  const auto term = leader()->status().term;
   for (auto& replica : replicas_) replica.reset();
 
-  set_term(behind, 1'000);
+  set_term(behind, term + 1'000);
   start(behind);
   start(2);
   ASSERT_TRUE(run_until([&] { return leader() != nullptr; }));
@@ -122,6 +123,7 @@ TEST_F(Election, WhoAppliedWhatADirectoryFromThePastLostIsOverruled) {
   ASSERT_TRUE(run_until([&] { return has(0, "a") && has(1, "a"); }));
   replicas_[0].reset();
   replicas_[1].reset();
+  ASSERT_TRUE(run_until([&] { return leader() == nullptr; }));  // so that a whole term is lost
   const std::string copy = directory_ + "/copy";
   std::filesystem::copy(settings_[0].directory, copy);
   start(0);
@@ -133,10 +135,8 @@ TEST_F(Election, WhoAppliedWhatADirectoryFromThePastLostIsOverruled) {
   ASSERT_TRUE(run_until([&] { return leader() == nullptr; }));
   std::filesystem::remove_all(settings_[0].directory);
   std::filesystem::rename(copy, settings_[0].directory);
-  for (std::size_t i = 0; i < 2; ++i) {
-    set_term(i, 1'000);
-    start(i);
-  }
+  start(0);
+  start(1);
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(run_until([&] { return leader() != nullptr && put("new"); }, 30s));
   loop_.run_for(500ms);  // what waits for the connection is dropped by then
   cut_off_ = kMembers;
