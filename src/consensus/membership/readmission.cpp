@@ -15,7 +15,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto kTestimonyTime = 1s;
-constexpr auto kLeaveTime = 10s;  // a change of members, which waits for another one
+constexpr auto kPatienceWithTheRest = 200ms;  // once a majority has answered; an election waits meanwhile
+constexpr auto kLeaveTime = 10s;              // a change of members, which waits for another one
 constexpr auto kCatchUpTime = 5s;
 constexpr auto kBetweenRounds = 100ms;
 
@@ -153,13 +154,16 @@ asio::awaitable<Admission> Readmission::hold_round(std::shared_ptr<Round> round)
   const auto members = replica_.members();
   for (const auto& member : members) begin(member.address, member.id);
   for (const auto& peer : settings_.peers) begin(peer, 0);
+  const auto heard_out = Clock::now() + kPatienceWithTheRest;
   for (;;) {
     const auto said = round->said;
     for (const auto& one : said) begin(one.leader_address, 0);
     const bool all_asked = round->open == 0;
     const auto admission = judge_return(members, own_id_, own_log(), said, all_asked);
-    if (admission != Admission::kNotYet || all_asked) co_return admission;
-    co_await heard_.wait_until(Clock::now() + kTestimonyTime);
+    // The quickest to answer may be from the past too.
+    const bool is_hasty = admission == Admission::kGranted && !is_led(said) && Clock::now() < heard_out;
+    if ((admission != Admission::kNotYet && !is_hasty) || all_asked) co_return admission;
+    co_await heard_.wait_until(is_hasty ? heard_out : Clock::now() + kTestimonyTime);
   }
 }
 
