@@ -69,6 +69,8 @@ def test_a_copy_of_a_directory_is_named_by_its_status(herd):
     herd.wait_voters(3)
     for number in range(20):
         herd.put(leader, "k", str(number))
+    # The other two are a majority, and the copy has forgotten only what its node had confirmed.
+    system.wait_until(lambda: not any(member["behind"] for member in herd.status(leader)["members"]), 20, "everybody has confirmed the changes")
     old.kill_everything()
     assert herd.command(leader, "status").returncode in (0, 1)
     system.wait_until(lambda: herd.command(leader, "status").returncode == 1, 20, "a missing voter is told by the exit code")

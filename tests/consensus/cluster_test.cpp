@@ -279,6 +279,12 @@ void put_many(const StoreCluster& cluster, std::size_t through, int count) {
   for (int i = 0; i < count; ++i) ASSERT_EQ(client.put("k", std::to_string(i)).status, 200u);
 }
 
+// A majority is enough for a commit, and a copy has forgotten only what its own node had confirmed.
+bool all_have_confirmed(const StoreCluster& cluster, std::size_t leader) {
+  const auto members = cluster.status(leader).at("members").as_array();
+  return std::all_of(members.begin(), members.end(), [](const auto& member) { return member.at("behind") == 0; });
+}
+
 bool is_another(const std::string& id, const std::string& former) { return !id.empty() && id != former; }
 
 // Goes on as a new member, votes again, and the next loss costs nothing.
@@ -302,6 +308,7 @@ TEST(StoreCluster, AFollowersDirectoryFromThePastBecomesANewMember) {
   const auto former = id_of(cluster, old);
   cluster.take_copy(old);
   put_many(cluster, leader, 3);  // few are enough
+  ASSERT_TRUE(StoreCluster::eventually([&] { return all_have_confirmed(cluster, leader); }));
   cluster.go_back_to_copy(old);
   expect_new_life(cluster, old, former);
   // The same copy once more: of a member that is gone.
