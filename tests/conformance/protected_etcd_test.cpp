@@ -57,6 +57,15 @@ TEST_F(ProtectedEtcd, ALoginIsRepeatedWhenItsTokenHasRunOut) {
   }
 }
 
+TEST_F(ProtectedEtcd, ALoginMayTakeLongerThanARequestMay) {
+  Cluster cluster(Kind::kEtcd, 1, {.bcrypt_cost = 12});  // a quarter of a second on a fast machine
+  demand_login(cluster);
+  store::etcd::LeaseStore leases(loop_.executor(), as_root(cluster, "right"), prefix_);
+  bool is_open = false;
+  for (int attempt = 0; attempt < 100 && !is_open; ++attempt) is_open = wait(leases.open_session(30s, 100ms)).has_value();
+  EXPECT_TRUE(is_open);
+}
+
 // etcd refuses requests that bear a token from before.
 TEST_F(ProtectedEtcd, ALoginThatIsNotWantedAnyMoreIsForgotten) {
   Cluster cluster(Kind::kEtcd, 1);

@@ -96,7 +96,7 @@ std::vector<std::string> Cluster::etcd_command(int server) const {
   const std::string peer_url = fmt::format("http://127.0.0.1:{}", node.peer_port);
   std::vector<std::string> argv = {"etcd", "--name", fmt::format("n{}", server), "--data-dir", data_directory(server), "--listen-client-urls", client_url, "--advertise-client-urls", client_url,
           "--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url, "--initial-cluster", members, "--initial-cluster-token", directory_, "--logger", "zap",
-          "--log-outputs", "stderr", "--auth-token-ttl", std::to_string(protection_.token_ttl_s)};
+          "--log-outputs", "stderr", "--auth-token-ttl", std::to_string(protection_.token_ttl_s), "--bcrypt-cost", std::to_string(protection_.bcrypt_cost)};
   if (is_protected) {
     argv.insert(argv.end(), {"--cert-file", protection_.certfile, "--key-file", protection_.keyfile, "--trusted-ca-file", protection_.cafile, "--client-cert-auth"});
   }

@@ -31,6 +31,7 @@ Abilities abilities_of(Kind kind);
 struct Protection {
   std::string certfile, keyfile, cafile;  // a client without a certificate of that authority is turned away
   int token_ttl_s = 300;                  // of a login, once there are users
+  int bcrypt_cost = 10;                   // one more doubles the time of a login
 };
 
 class Cluster {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <charconv>
@@ -23,6 +24,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kFirstPause = 20ms;
 constexpr milliseconds kLongestPause = 250ms;
 constexpr milliseconds kShortestAttempt = 10ms;
+constexpr milliseconds kLoginTime = 5s;
 constexpr milliseconds kBetweenSearches = 2s;
 // Members are replaced one by one over the years; one that has just been started tells its address a little later.
 constexpr milliseconds kBetweenDiscoveries = 5min;
@@ -148,9 +150,10 @@ asio::awaitable<Client::Answer> Client::ask(ServerPtr server, Request request, D
     note(server, *failure);
     co_return tl::unexpected(*failure);
   }
+  const std::string token = token_;
   Answer answer = co_await send(server, request, deadline);
   if (!answer && answer.error().kind == Failure::Kind::kLogin && !settings_.username.empty()) {
-    if (auto failure = co_await log_in(server, deadline)) co_return tl::unexpected(*failure);
+    if (auto failure = co_await log_in(server, token, deadline)) co_return tl::unexpected(*failure);
     answer = co_await send(server, request, deadline);
   } else if (!answer && answer.error().kind == Failure::Kind::kLogin) {
     answer.error().what += " (no username and password are configured for the store)";
@@ -249,7 +252,7 @@ asio::awaitable<std::optional<Failure>> Client::prepare(ServerPtr server, Deadli
     if (auto failure = co_await shake_hands(server, deadline)) co_return failure;
   }
   if (token_.empty() && !settings_.username.empty() && !is_open_) {
-    if (auto failure = co_await log_in(server, deadline)) co_return failure;
+    if (auto failure = co_await log_in(server, token_, deadline)) co_return failure;
   }
   if (!server->is_verified) co_return co_await verify(server, deadline);
   co_return std::nullopt;
@@ -276,9 +279,10 @@ asio::awaitable<std::optional<Failure>> Client::verify(ServerPtr server, Deadlin
   json::object body = range(known_key_);
   body["serializable"] = true;
   const Request read{.path = "/kv/range", .body = model::write_json(body), .repeatable = true, .is_local = true};
+  const std::string token = token_;
   Answer answer = co_await send(server, read, deadline);
   if (!answer && answer.error().kind == Failure::Kind::kLogin && !settings_.username.empty()) {
-    if (auto failure = co_await log_in(server, deadline)) co_return failure;
+    if (auto failure = co_await log_in(server, token, deadline)) co_return failure;
     answer = co_await send(server, read, deadline);
   }
   if (!answer) co_return not_processed(answer.error());
@@ -286,13 +290,42 @@ asio::awaitable<std::optional<Failure>> Client::verify(ServerPtr server, Deadlin
   co_return std::nullopt;
 }
 
+// To check a password is made to be slow, and a server finishes it though nobody waits any more. If every attempt began its own, a busy
+// server would get ever more of them and answer none in time. So a login outlasts the request that needed it, and serves all that follow.
+asio::awaitable<std::optional<Failure>> Client::log_in(ServerPtr server, std::string refused_token, Deadline deadline) {
+  const auto has_another_token = [&] { return !token_.empty() && token_ != refused_token; };
+  if (has_another_token()) co_return std::nullopt;
+  const auto [entry, is_new] = logins_.try_emplace(server->name, std::make_shared<Login>());
+  const auto login = entry->second;
+  if (is_new) asio::co_spawn(executor_, see_through(shared_from_this(), server, login, std::max(deadline, Clock::now() + kLoginTime)), asio::detached);
+  while (!login->is_over && !has_another_token()) {
+    if (Clock::now() >= deadline) co_return ended(fmt::format("login as '{}' at {}: no answer yet", settings_.username, server->name));
+    const auto timer = std::make_shared<asio::steady_timer>(executor_, deadline);
+    awaiting_login_.push_back(timer);
+    boost::system::error_code woken;
+    co_await timer->async_wait(asio::redirect_error(asio::use_awaitable, woken));
+  }
+  co_return login->failure;
+}
+
+asio::awaitable<void> Client::see_through(std::shared_ptr<Client> self, ServerPtr server, std::shared_ptr<Login> login, Deadline deadline) {
+  login->failure = co_await self->fetch_token(server, deadline);
+  login->is_over = true;
+  self->logins_.erase(server->name);
+  for (const auto& waiter : std::exchange(self->awaiting_login_, {})) {
+    if (const auto timer = waiter.lock()) timer->cancel();
+  }
+}
+
 // The old token is kept when this fails: it may still do elsewhere.
-asio::awaitable<std::optional<Failure>> Client::log_in(ServerPtr server, Deadline deadline) {
+asio::awaitable<std::optional<Failure>> Client::fetch_token(ServerPtr server, Deadline deadline) {
+  const auto user = std::pair(settings_.username, settings_.password);
   const json::object credentials{{"name", settings_.username}, {"password", settings_.password}};
   net::HttpRequest message{.method = "POST", .target = version_ + "/auth/authenticate", .body = model::write_json(credentials)};
   message.headers.push_back({"Content-Type", "application/json"});
   auto response = co_await exchange(server, std::move(message), deadline);
   if (!response) co_return not_processed(response.error());
+  if (user != std::pair(settings_.username, settings_.password)) co_return Failure{.what = "the credentials were changed during the login"};
   if (response->status >= 400) {
     Failure failure = failure_of(response->status, response->body);
     if (failure.what.find("authentication is not enabled") != std::string::npos) {

@@ -5,12 +5,15 @@
 #include <atomic>
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/json.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <random>
 #include <string>
+#include <vector>
 
 #include "store/complaints.hpp"
 #include "store/etcd/discovery.hpp"
@@ -81,6 +84,10 @@ class Client : public std::enable_shared_from_this<Client> {
   using Answer = Outcome<boost::json::object>;
 
   using Response = Outcome<net::HttpResponse>;
+  struct Login {
+    bool is_over = false;
+    std::optional<Failure> failure;
+  };
 
   boost::asio::awaitable<Answer> ask(ServerPtr server, Request request, Deadline deadline);
   boost::asio::awaitable<Answer> send(ServerPtr server, Request request, Deadline deadline);
@@ -91,7 +98,9 @@ class Client : public std::enable_shared_from_this<Client> {
   boost::asio::awaitable<std::optional<Failure>> shake_hands(ServerPtr server, Deadline deadline);
   boost::asio::awaitable<std::optional<Failure>> verify(ServerPtr server, Deadline deadline);
   boost::asio::awaitable<bool> has_quorum(ServerPtr server, Deadline deadline);
-  boost::asio::awaitable<std::optional<Failure>> log_in(ServerPtr server, Deadline deadline);
+  boost::asio::awaitable<std::optional<Failure>> log_in(ServerPtr server, std::string refused_token, Deadline deadline);
+  static boost::asio::awaitable<void> see_through(std::shared_ptr<Client> self, ServerPtr server, std::shared_ptr<Login> login, Deadline deadline);
+  boost::asio::awaitable<std::optional<Failure>> fetch_token(ServerPtr server, Deadline deadline);
   boost::asio::awaitable<bool> pause(std::chrono::milliseconds& length, Deadline deadline);
   boost::asio::awaitable<void> discover();
   boost::asio::awaitable<void> search(Deadline deadline);
@@ -110,6 +119,8 @@ class Client : public std::enable_shared_from_this<Client> {
   Servers servers_;
   std::string version_;  // "/v3", once a server told
   std::string token_;
+  std::map<std::string, std::shared_ptr<Login>> logins_;  // under way, by the name of their server
+  std::vector<std::weak_ptr<boost::asio::steady_timer>> awaiting_login_;
   bool is_open_ = false;  // it said that it knows no logins
   std::uint64_t cluster_id_ = 0;
   std::uint64_t newest_term_ = 0;
