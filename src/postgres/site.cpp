@@ -24,7 +24,7 @@ std::string Site::program(const std::string& name) const {
   const auto& p = postgresql();
   const auto renamed = p.bin_name.find(name);
   const std::string& file = renamed == p.bin_name.end() || renamed->second.empty() ? name : renamed->second;
-  return p.bin_dir.empty() ? file : p.bin_dir + "/" + file;
+  return p.bin_dir.empty() || file.starts_with('/') ? file : p.bin_dir + "/" + file;
 }
 
 int Site::version() const {
