@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include "agent/alarm.hpp"
 #include "agent/keeper.hpp"
 #include "agent/step_down.hpp"
 #include "agent/unexpected.hpp"
@@ -15,6 +16,9 @@ using model::WriteKind;
 
 // A refused key that lives as long as its session is written again at the next look after this, or at once under a new session.
 constexpr model::Milliseconds kAgainAfter{200};
+// A lost race is tried again at once. What fails more often in a row is refused for a reason that does not pass so soon.
+constexpr int kQuickAttempts = 5;
+constexpr int kToldEvery = 50;
 
 bool Writer::is_refused(std::int64_t session) const { return session == refused_session_ && world_.clock.now() < again_at_; }
 
@@ -80,17 +84,26 @@ void Writer::spawn(WriteKind kind, std::string what, Write write) {
 }
 
 asio::awaitable<void> Writer::carry_out(WriteKind kind, std::string what, Write write) {
+  const auto began = world_.clock.now();
   auto written = co_await std::move(write);
-  under_way_.erase(kind);
-  if (!written) {
+  if (written) {
+    failures_.erase(kind);
+  } else {
     if (kind == WriteKind::kMember || kind == WriteKind::kInitialize) {
       refused_session_ = world_.keeper.state().session.value;
       again_at_ = world_.clock.now() + kAgainAfter;
     }
-    const bool raced = written.error().failure == ports::StoreFailure::kConflict;
-    world_.journal.log(raced ? ports::Level::kInfo : ports::Level::kWarning,
-                       fmt::format("could not write /{}: {}", what, written.error().what));
+    const auto in_a_row = ++failures_[kind];
+    const bool raced = written.error().failure == ports::StoreFailure::kConflict && in_a_row <= kQuickAttempts;
+    if (in_a_row <= kQuickAttempts || in_a_row % kToldEvery == 0) {
+      world_.journal.log(raced ? ports::Level::kInfo : ports::Level::kWarning, fmt::format("could not write /{}: {}", what, written.error().what));
+    }
+    if (in_a_row > kQuickAttempts && world_.clock.now() < began + kAgainAfter) {
+      Alarm pause(executor_, world_.clock);
+      co_await pause.sleep_until(began + kAgainAfter);
+    }
   }
+  under_way_.erase(kind);
   notify_("wrote /" + what);
 }
 

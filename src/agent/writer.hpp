@@ -3,6 +3,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <map>
 #include <set>
 #include <string>
 
@@ -49,6 +50,7 @@ class Writer {
   Notify notify_;
   std::shared_ptr<const model::Settings> settings_;
   std::set<model::WriteKind> under_way_;
+  std::map<model::WriteKind, std::int64_t> failures_;  // in a row
   std::int64_t refused_session_ = 0;  // under which a key that lives as long could not be written
   model::Instant again_at_{};
 };
