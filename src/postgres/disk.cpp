@@ -123,7 +123,30 @@ asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
   }
 }
 
+// Nothing when the agent ends meanwhile.
+asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site) {
+  const auto under_way = std::make_shared<UnderWay>();
+  asio::co_spawn(site->executor, look(site, under_way), asio::detached);
+  co_await await_look(*site, *under_way);
+  if (under_way->look) tell(*site, *under_way->look, false);
+  co_return under_way->look;
+}
+
+asio::awaitable<void> look_while_down(std::shared_ptr<Site> site, std::weak_ptr<void> wanted) {
+  for (;;) {
+    co_await sleep_for(kBetweenLooks);
+    if (wanted.expired() || site->closed) co_return;
+    if (!site->is_running()) co_await look_and_tell(site);
+  }
+}
+
 }  // namespace
+
+std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<Site>& site) {
+  auto wanted = std::make_shared<Done>();
+  asio::co_spawn(site->executor, look_while_down(site, wanted), asio::detached);
+  return wanted;
+}
 
 asio::awaitable<void> make_room_to_start(Site& site) {
   auto work = [wal = site.data_directory() + "/pg_wal", size = site.settings->dynamic.ballast] {
@@ -138,12 +161,9 @@ asio::awaitable<void> make_room_to_start(Site& site) {
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {
   std::string ballast_error;
   while (site->postmaster.is(process) && !site->closed) {
-    const auto under_way = std::make_shared<UnderWay>();
-    asio::co_spawn(site->executor, look(site, under_way), asio::detached);
-    co_await await_look(*site, *under_way);
-    if (!under_way->look) co_return;
-    tell(*site, *under_way->look, false);
-    const std::string before = std::exchange(ballast_error, under_way->look->ballast_error);
+    const auto seen = co_await look_and_tell(site);
+    if (!seen) co_return;
+    const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)
       site->warn(fmt::format("no ballast (matriarch.health.ballast: 0 does without): {}", ballast_error));
     co_await sleep_for(std::max(site->settings->dynamic.timing.loop_wait, kBetweenLooks));

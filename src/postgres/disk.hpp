@@ -13,4 +13,7 @@ asio::awaitable<void> make_room_to_start(Site& site);
 // As long as that postmaster runs.
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process);
 
+// For a stop or a restart, which go on working with files when the postmaster has ended. As long as the result is kept.
+[[nodiscard]] std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<Site>& site);
+
 }  // namespace matriarch::postgres

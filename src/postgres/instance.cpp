@@ -12,6 +12,7 @@
 #include "postgres/clone.hpp"
 #include "postgres/comparison.hpp"
 #include "postgres/configure.hpp"
+#include "postgres/disk.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/follow.hpp"
 #include "postgres/observe.hpp"
@@ -85,6 +86,7 @@ asio::awaitable<Outcome> read_history_of(Shared site, model::Timeline timeline) 
 asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Milliseconds> timeout) {
   const auto role = site->board.now().role;
   const auto upstream = site->configuration.upstream;
+  const auto watched = watch_disk_without_server(site);
   site->set_state(model::PostgresState::kRestarting);
   StopOptions stop{.request = {.mode = ports::StopMode::kFast, .checkpoint_first = true}, .is_restart = true};
   const auto stopped = co_await stop_server(site, std::move(stop));
@@ -200,6 +202,7 @@ asio::awaitable<Outcome> start_in_role(Shared site, model::PostgresRole role, st
   co_return co_await start_server(site, std::move(request));
 }
 asio::awaitable<ports::PostgresResult<ports::ShutdownPositions>> stop_as_asked(Shared site, ports::StopRequest request) {
+  const auto watched = watch_disk_without_server(site);
   StopOptions options{.request = std::move(request)};
   co_return co_await stop_server(site, std::move(options));
 }

@@ -94,6 +94,7 @@ struct Expecting {
 asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_ptr<Birth> birth, LaunchRequest request) {
   const std::uint64_t fences = site->fences;
   const auto log = co_await open_server_log(site);
+  if (!birth->is_awaited) co_return;  // given up while the disk stood still
   request.log_fd = log->get();
   auto launched = co_await site->launcher.launch(std::move(request));
   if (launched && (!birth->is_awaited || fences != site->fences)) {

@@ -18,8 +18,7 @@ bool waits_for_the_disk(const model::TaskRequest& task) {
          task.demote == model::DemoteMode::kGraceful;
 }
 bool is_stalled(const Situation& s) {
-  const bool needs_the_disk =
-      s.seen.task ? waits_for_the_disk(s.seen.task->request) && s.seen.postgres.is_running : may_write(s);
+  const bool needs_the_disk = s.seen.task ? waits_for_the_disk(s.seen.task->request) : may_write(s);
   return s.seen.postgres.disk_stalls && holds_lease(s) && needs_the_disk && !paused(s) && !in_standby_cluster(s);
 }
 

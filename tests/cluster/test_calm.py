@@ -5,6 +5,7 @@ import shutil
 import signal
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -202,6 +203,44 @@ def test_a_primary_whose_disk_hangs_is_replaced(build, case):
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
         assert watch.client.gap_after(at) < 20
+        for node in herd.nodes:
+            node.kill_everything()
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
+@pytest.mark.parametrize("command", ["restart", "switchover"])
+def test_a_disk_that_hangs_when_the_primary_has_just_stopped(build, command):
+    """The moment is held by a pg_controldata that waits for the disk once no server runs."""
+    with Herd(build, scope="calm", dynamic={"matriarch": {"health": {"storage_stall_after": 2}}}) as herd, disk(herd.work, size_mb=900) as (place, _):
+        first = herd.nodes[0]
+        first.data = system.owned_directory(place / "n1") / "data"
+        armed, reached, tool = (first.directory / name for name in ("armed", "reached", "pg_controldata"))
+        tool.write_text(f"""#!/bin/sh
+            if [ -e {armed} ]; then
+              while [ -e {first.data}/postmaster.pid ]; do sleep 0.05; done
+              touch {reached}; sleep 1; touch {place}/n1/file
+            fi
+            exec {system.POSTGRES_BIN}/pg_controldata "$@"\n""")
+        tool.chmod(0o755)
+        first.extra = {"matriarch": {"run_dir": str(first.directory / "run")},
+                       "postgresql": {"parameters": {"unix_socket_directories": str(first.directory)}, "bin_name": {"pg_controldata": str(tool)}}}
+        herd.start(90)
+        if herd.leader() is not first:
+            assert herd.ctl("failover", herd.scope, "--candidate", first.name, "--force", timeout=60).returncode == 0
+            herd.wait_healthy(90)
+        prepare(first)
+        with Watch(herd) as watch, ThreadPoolExecutor() as operator:
+            armed.touch()
+            operator.submit(herd.ctl, command, herd.scope, *([first.name] if command == "restart" else []), "--force", timeout=60)
+            system.wait_until(reached.exists, 30, "the server has stopped")
+            with hanging(place):
+                herd.wait_leader(15, other_than=first)
+                watch.client.wait_for_acks(100, 30)
+                armed.unlink()
+            assert "[task-stalls-and-successor-ready]" in first.log.read_text()
+            herd.wait_healthy(60)
+            watch.judge(nothing_may_be_lost=True)
         for node in herd.nodes:
             node.kill_everything()
 

@@ -43,6 +43,9 @@ TEST(Disk, ATaskThatWaitsForItDoesNotKeepTheLease) {
     const auto gives_way = decided(busy);
     EXPECT_THAT(gives_way, FiredRule("task-stalls-and-successor-ready"));
     ASSERT_TRUE(task_in(gives_way));
+    auto stopped = busy;
+    stopped.seen.postgres.is_running = false;
+    EXPECT_THAT(decided(stopped), FiredRule("task-stalls-and-successor-ready")) << "files are read after the stop too";
     busy.seen.task->request = *task_in(gives_way);
     EXPECT_THAT(decided(busy), FiredRule("lease-during-task")) << "until the server is dead";
   }
