@@ -1,0 +1,69 @@
+"""What has failed is named, and not done again to the next member or without a pause."""
+import re
+import time
+import urllib.request
+
+import pytest
+from herd import system
+from herd.cluster import Herd
+from herd.etcd import EtcdHerd
+
+pytestmark = pytest.mark.long
+
+
+def test_a_setting_that_keeps_one_member_down_is_not_tried_on_the_others(build):
+    with Herd(build, dynamic={"synchronous_mode": False}) as herd:
+        herd.start(90)
+        leader, standby = herd.leader(), herd.replicas()[0]
+        postmaster = leader.postmaster()
+        herd.configure(**{"postgresql.parameters.shared_preload_libraries": "no_such_thing"})
+        system.wait_until(lambda: all("pending_restart" in node.status() for node in herd.nodes), 20, "the setting is read")
+        assert herd.ctl("restart", herd.scope, standby.name, "--force").returncode != 0
+        system.wait_until(lambda: "start failed" in herd.ctl("list").stdout, 20, "the failure is published")
+
+        done = herd.ctl("restart", herd.scope, "--pending", "--force")
+        assert done.returncode != 0
+        assert f"{standby.name} does not start, and the others may not either" in done.stderr
+        done = herd.ctl("restart", herd.scope, "--scheduled", "2100-01-01T00:00+00:00", "--force")
+        assert "restart at the same moment" in done.stderr
+        assert leader.postmaster() == postmaster
+
+
+def test_a_rewind_that_fails_is_an_event_and_keeps_the_data(build):
+    with Herd(build, dynamic={"synchronous_mode": False}) as herd:
+        herd.start(90)
+        old = herd.leader()
+        old.kill_everything()
+        herd.wait_leader(30, other_than=old, without=old)
+        alone = ["setpriv", f"--reuid={old.data.stat().st_uid}", system.POSTGRES_BIN / "postgres", "--single", "-D", old.data, "postgres"]
+        (old.data / "postmaster.pid").unlink()
+        assert system.run(alone, input="SET synchronous_commit = local; CREATE TABLE only_here ()\n").returncode == 0
+        tool = old.directory / "pg_rewind"
+        tool.write_text(f'#!/bin/sh\nexec {system.POSTGRES_BIN}/pg_rewind "$@" --source-server=host=/nowhere\n')
+        tool.chmod(0o755)
+        old.extra = {"postgresql": {"bin_name": {"pg_rewind": str(tool)}, "remove_data_directory_on_rewind_failure": False}}
+        mark = (old.data / "PG_VERSION").stat().st_ino
+        old.start()
+        system.wait_until(lambda: re.search("rewind_failed.*/nowhere", herd.ctl("events").stdout), 40, lambda: f"the event{herd.diagnosis}")
+        assert (old.data / "PG_VERSION").stat().st_ino == mark
+
+
+def test_a_full_etcd_is_not_flooded_with_the_writes_that_it_refuses(build):
+    def refused():
+        with urllib.request.urlopen(f"http://{herd.etcd.endpoint}/metrics", timeout=5) as answer:
+            counts = re.findall(r'^grpc_server_handled_total{grpc_code="ResourceExhausted".* (\S+)$', answer.read().decode(), re.M)
+        return sum(map(float, counts))
+
+    with EtcdHerd(build, servers=1, dynamic={"synchronous_mode": True, "ttl": 20, "loop_wait": 1, "retry_timeout": 3}) as herd:
+        herd.start(90)
+        leader, standby = herd.leader(), herd.candidate()
+        alarm = {"memberID": herd.etcd.get("/")["header"]["member_id"], "alarm": "NOSPACE"}
+        herd.etcd.post("/maintenance/alarm", alarm | {"action": "ACTIVATE"})
+        standby.kill_everything()
+        system.wait_until(lambda: "could not write /sync" in leader.log.read_text(), 20, "the leader wants another synchronous standby")
+        began, before = time.monotonic(), refused()
+        system.wait_until(lambda: refused() > before + 50, 30, "it goes on trying")
+        assert time.monotonic() - began > 2
+        assert leader.log.read_text().count("could not write /sync") < 10
+        herd.etcd.post("/maintenance/alarm", alarm | {"action": "DEACTIVATE"})
+        system.wait_until(lambda: herd.key("sync")["sync_standby"] not in (None, standby.name), 20, "the other standby takes its place")
