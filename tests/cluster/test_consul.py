@@ -2,7 +2,7 @@
 import pytest
 from herd import system
 from herd.consul import ConsulHerd
-from herd.days import hand_over_both_ways, live_through_its_days
+from herd.days import fail_over_both_ways, hand_over_both_ways, live_through_its_days
 from herd.patroni import ConsulSite
 from herd.watch import Watch
 from herd.writer import prepare
@@ -49,3 +49,10 @@ def test_a_failed_health_check_takes_the_lease_away(build):
 def test_it_is_shared_with_patroni(build):
     with ConsulSite(build, runs=("patroni", "matriarch")) as site:
         hand_over_both_ways(site)
+
+
+@pytest.mark.long
+@pytest.mark.stores
+def test_patroni_and_matriarch_replace_each_other(build):
+    with ConsulSite(build, runs=("patroni", "matriarch")) as site:
+        fail_over_both_ways(site)

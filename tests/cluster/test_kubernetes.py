@@ -6,7 +6,7 @@ from contextlib import contextmanager
 
 import pytest
 from herd import system
-from herd.days import hand_over_both_ways, live_through_its_days
+from herd.days import fail_over_both_ways, hand_over_both_ways, live_through_its_days
 from herd.kubernetes import PROJECT, TOKEN, KubernetesHerd, PodsHerd
 from herd.patroni import KubernetesSite
 from herd.pods import StatefulSet
@@ -18,7 +18,7 @@ AWAY_S = int(os.environ.get("MATRIARCH_API_AWAY", "300"))
 
 
 def wait_called_primary(herd, node):
-    system.wait_until(lambda: herd.called_primary() == [node.name], 20, lambda: f"{node.name} is called primary, not {herd.called_primary()}")
+    system.wait_until(lambda: herd.called_primary() == [node.name], 30, lambda: f"{node.name} is called primary, not {herd.called_primary()}")
     if herd.use_endpoints:
         wanted = [(node.name, node.host, node.postgres_port)]
         system.wait_until(lambda: herd.endpoints() == wanted, 20, lambda: f"the Endpoints are {wanted}, not {herd.endpoints()}")
@@ -37,6 +37,30 @@ def test_a_cluster_lives_through_its_days(build, use_endpoints):
 def test_it_is_shared_with_patroni(build):
     with KubernetesSite(build, runs=("patroni", "matriarch")) as site:
         hand_over_both_ways(site)
+
+        def lock():
+            annotations = site.kubernetes.objects("configmaps")[f"{site.scope}-leader"]["metadata"]["annotations"]
+            return annotations.get("leader"), annotations["acquireTime"]
+
+        of_patroni = lock()
+        site.nodes[1].stop()  # and with it the session under which it has led
+        assert lock() == of_patroni
+
+
+def test_patroni_and_matriarch_replace_each_other(build):
+    with KubernetesSite(build, runs=("patroni", "matriarch")) as site:
+        fail_over_both_ways(site)
+
+
+@pytest.mark.parametrize("kind", [KubernetesHerd, PodsHerd], ids=["as the store", "as the place"])
+def test_signs_that_somebody_removed_come_back(build, kind):
+    with kind(build, scope="signs", use_endpoints=True, networked=True, dynamic={"ttl": 20, "loop_wait": 2, "retry_timeout": 3}) as herd:
+        herd.start(90)
+        leader = herd.leader()
+        wait_called_primary(herd, leader)
+        herd.kubernetes.change("PATCH", f"pods/{leader.name}", {"metadata": {"labels": {"role": None}}})
+        herd.kubernetes.change("PATCH", f"endpoints/{herd.scope}", {"subsets": []})
+        wait_called_primary(herd, leader)
 
 
 def test_the_embedded_store_needs_no_kubernetes(build):

@@ -3,7 +3,7 @@ import time
 
 import pytest
 from herd import system
-from herd.days import hand_over_both_ways, live_through_its_days
+from herd.days import fail_over_both_ways, hand_over_both_ways, live_through_its_days
 from herd.patroni import ZooKeeperSite
 from herd.writer import Writer, lost_writes, prepare, two_writers
 from herd.zookeeper import ZooKeeperHerd
@@ -27,6 +27,13 @@ def test_a_cluster_lives_through_its_days(build):
 def test_it_is_shared_with_patroni(build):
     with ZooKeeperSite(build, runs=("patroni", "matriarch")) as site:
         hand_over_both_ways(site)
+
+
+@pytest.mark.long
+@pytest.mark.stores
+def test_patroni_and_matriarch_replace_each_other(build):
+    with ZooKeeperSite(build, runs=("patroni", "matriarch")) as site:
+        fail_over_both_ways(site)
 
 
 @pytest.mark.long

@@ -138,6 +138,16 @@ TEST_F(Lease, TheKeyEndsWithItsSession) {
   EXPECT_THAT(wait(leases_->renew(session, kMe, true, kBudget)), FailedWith(StoreFailure::kLost));
 }
 
+// Patroni writes its name, and leaves whatever else it finds there.
+TEST_F(Lease, TheEndOfASessionLeavesTheKeyOfAnother) {
+  const auto session = a_session(*leases_);
+  ASSERT_THAT(wait(leases_->acquire(session, kMe, {}, kBudget)), Succeeded());
+  ASSERT_THAT(wait(leases_->release(kMe, kBudget)), Succeeded());
+  put_record("leader", kOther.text);
+  ASSERT_THAT(wait(leases_->close_session(session, kBudget)), Succeeded());
+  EXPECT_TRUE(wait(a_store()->read(kBudget)).value()->is_led_by(kOther));
+}
+
 TEST_F(Lease, TheKeyRunsOutWhenNobodyRenewsAndNotBefore) {
   auto store = a_store();
   const auto grant = wait(leases_->open_session(abilities_of(kind_under_test()).short_ttl, kBudget));

@@ -54,8 +54,11 @@ void Cache::put(Kind kind, const Object& object) {
   if (found != known.entries.end() && found->second.object.version >= object.version) return;
   auto entry = entry_of(kind, object, found == known.entries.end() ? nullptr : &found->second);
   if (kind == Kind::kObjects && object.name == names_.leader) node_->lock.saw(lock_in(object));
+  const auto pod_differs = [&](const Object& old) {
+    return old.annotations != object.annotations || old.labels != object.labels;
+  };
   const bool is_news = found == known.entries.end() || found->second.records != entry.records ||
-                       (kind == Kind::kPods && found->second.object.annotations != object.annotations);
+                       (kind == Kind::kPods && pod_differs(found->second.object));
   known.entries.insert_or_assign(object.name, std::move(entry));
   is_outdated_ = is_outdated_ || is_news;
 }

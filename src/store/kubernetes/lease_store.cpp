@@ -267,9 +267,10 @@ asio::awaitable<StoreResult<void>> LeaseStore::give_back(MemberName me, std::opt
     const auto leader = co_await read_leader(deadline);
     if (!leader) co_return tl::unexpected(leader.error());
     const Lock lock = lock_of(*leader);
-    const bool is_ours = session ? lock.session == session->value : lock.leader == me.text;
-    if (lock.leader.empty() || !is_ours) co_return StoreResult<void>{};
-    Fields fields{.annotations = {{"leader", nullptr}}};
+    // Patroni takes the lock and leaves our annotation as it is: the session alone does not say whose it is.
+    const bool is_ours = lock.leader == me.text && (!session || lock.session == session->value);
+    if (!is_ours) co_return StoreResult<void>{};
+    Fields fields{.annotations = {{"leader", nullptr}, {kSession, nullptr}}};
     if (place_.use_endpoints) fields.subsets = json::array();
     auto call = change_of(path(), fields, (*leader)->version);
     const auto answer = co_await client_->call(std::move(call), deadline);

@@ -2,6 +2,8 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include "store/kubernetes/requests.hpp"
 
@@ -11,6 +13,7 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr std::chrono::seconds kPatience{10};
+constexpr std::chrono::seconds kBetweenAttempts{1};
 
 }  // namespace
 
@@ -30,8 +33,12 @@ asio::awaitable<void> RoleLabels::catch_up() {
     auto call = change_of(place_.pods() + "/" + place_.member, fields, 0);
     const auto answer = co_await client_->call(std::move(call), Clock::now() + kPatience);
     const bool may_pass = !answer && answer.error().failure != ports::StoreFailure::kRejected && !client_->is_closed();
-    if (may_pass) continue;
-    if (fields.labels == wanted_) wanted_.clear();
+    if (may_pass) {  // a server that asks for a longer pause than we have patience makes the call end at once
+      asio::steady_timer rest(client_->executor(), kBetweenAttempts);
+      co_await rest.async_wait(asio::use_awaitable);
+    } else if (fields.labels == wanted_) {
+      wanted_.clear();
+    }
   }
   is_busy_ = false;
 }

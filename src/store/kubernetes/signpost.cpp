@@ -17,6 +17,8 @@ using ports::StoreResult;
 
 constexpr std::chrono::seconds kAttempt{5};  // also the rest after a refusal
 constexpr std::chrono::seconds kRest{1};
+// Others may remove a label or the Endpoints. The rights of such a node allow no watch, so it looks now and then.
+constexpr std::chrono::seconds kSignsLast{15};
 
 // What another has changed meanwhile is read again.
 bool is_overtaken(const Answer& answer) {
@@ -38,6 +40,7 @@ void Signpost::follow(const model::Cluster& cluster) {
   if (!member) return;  // it has not told of itself yet
   const bool leads = cluster.is_led_by(me) && leads_();
   wanted_ = Sign{.labels = labels_of_member(*member, leads, place_), .leads = leads};
+  if (Clock::now() > shown_at_ + kSignsLast) shown_.reset();
   if (wanted_ == shown_ || is_busy_) return;
   is_busy_ = true;
   asio::co_spawn(client_->executor(), catch_up(), asio::detached);
@@ -52,6 +55,7 @@ asio::awaitable<void> Signpost::catch_up() {
     tell(done);
     if (done) {
       shown_ = sign;
+      shown_at_ = Clock::now();
       continue;
     }
     const bool is_refused = done.error().failure == ports::StoreFailure::kRejected;

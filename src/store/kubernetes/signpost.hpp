@@ -49,6 +49,7 @@ class Signpost : public std::enable_shared_from_this<Signpost> {
   Place place_;
   std::function<bool()> leads_;
   std::optional<Sign> wanted_, shown_;
+  Clock::time_point shown_at_;
   Client::Report report_;
   bool is_busy_ = false, is_behind_ = false;
 };

@@ -48,3 +48,13 @@ def hand_over_both_ways(site):
     site.wait_healthy(60)
     site.switch_to(site.nodes[0], "patronictl")
     site.wait_healthy(60)
+
+
+def fail_over_both_ways(site):
+    """Each kind takes over when the host of the other is lost, and the other comes back as its standby."""
+    site.start()
+    for lost, other in (site.nodes, reversed(site.nodes)):
+        lost.kill_everything()
+        assert site.wait_leader(60, other_than=lost) is other
+        lost.start()
+        site.wait_healthy(90)

@@ -188,4 +188,4 @@ class PodsHerd(KubernetesHerd):
     rights = "base/rbac.yaml"
 
     def store_section(self, node):
-        return Herd.store_section(self, node) | {"matriarch": {"kubernetes": {"context": "test", "labels": LABELS}}}
+        return Herd.store_section(self, node) | {"matriarch": super().store_section(node)}

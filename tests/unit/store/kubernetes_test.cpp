@@ -13,6 +13,7 @@
 #include "store/kubernetes/client.hpp"
 #include "store/kubernetes/place.hpp"
 #include "store/kubernetes/requests.hpp"
+#include "store/kubernetes/role_labels.hpp"
 #include "store/kubernetes/servers.hpp"
 #include "store/kubernetes/store.hpp"
 #include "store/layout/write.hpp"
@@ -186,6 +187,13 @@ TEST_F(KubernetesCache, ARenewalIsNoNews) {
   EXPECT_EQ(cache_.find(Kind::kObjects, "demo-leader")->version, 6);
 }
 
+TEST_F(KubernetesCache, ALabelThatWasRemovedIsNews) {
+  load({{.name = "pg1", .version = 2, .labels = {{"role", "primary"}}}}, {}, 5);
+  const auto before = cache_.snapshot();
+  change(an_object("pg1", 6, {}), Kind::kPods);
+  EXPECT_NE(cache_.snapshot(), before);
+}
+
 TEST_F(KubernetesCache, ALockThatStandsStillRunsOut) {
   load({}, {a_lock(4, "a")}, 5);
   const auto end = cache_.judge_lock();
@@ -261,6 +269,8 @@ TEST(KubernetesPlace, OnlyTheHolderOfTheLockIsCalledTheLeader) {
   EXPECT_EQ(labels("primary", "running", false), R"({"role":null,"temporary":null,"new":null})");
   EXPECT_EQ(labels("replica", "running", false), R"({"role":"replica","temporary":"replica","new":null})");
   EXPECT_EQ(labels("replica", "creating replica", false), R"({"role":null,"temporary":null,"new":"yes"})");
+  place.standby_leader_value = "relay";
+  EXPECT_THAT(labels("standby_leader", "running", true), testing::HasSubstr(R"("role":"relay")"));
 }
 
 TEST(KubernetesPlace, TheEndpointsNameOneAddress) {
@@ -359,6 +369,18 @@ TEST_F(KubernetesAnswers, AServerThatIsBusySaysWhenToComeAgain) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().failure, ports::StoreFailure::kUnreachable);
   EXPECT_EQ(requests_.size(), 3u);
+}
+
+TEST_F(KubernetesAnswers, LabelsAreNotPressedOnAServerThatIsBusy) {
+  answers_ = {{429, "{}", {{"Retry-After", "60"}}}, {200}};
+  model::Member member;
+  member.role = "primary";
+  member.state = "running";
+  const auto began = Clock::now();
+  const auto labels = std::make_shared<RoleLabels>(a_client(settings()), Place{.scope = "demo", .member = "pg1"});
+  labels->follow(member, true, {.name = "pg1"});
+  loop_.run_until([&] { return requests_.size() == 2; });
+  EXPECT_GE(Clock::now() - began, 1s);
 }
 
 TEST_F(KubernetesAnswers, AServerThatAilsIsLeftForAnother) {
