@@ -55,12 +55,12 @@ asio::awaitable<void> Watcher::run() {
 }
 
 asio::awaitable<bool> Watcher::follow() {
-  const std::int64_t known = view_.complete_to();
+  const std::int64_t known = newest_known();
   // Consul adds up to a sixteenth, so that not all answer at once.
   const auto wait = silence_bound_ / 2, timeout = wait + wait / 4;
   Call call{.path = path_of_key(prefix_), .parameters = {"recurse", "consistent"}};
   if (!must_read_) {
-    call.parameters.push_back(fmt::format("index={}", known));
+    call.parameters.push_back(fmt::format("index={}", view_.complete_to()));
     call.parameters.push_back(fmt::format("wait={}ms", wait.count()));
   }
   const auto answer = co_await client_->ask(std::move(call), timeout);
@@ -82,18 +82,23 @@ asio::awaitable<ports::StoreResult<Client::Keys>> Watcher::keys_of(ports::StoreR
   co_return keys;
 }
 
+// Our own writes included: whatever is asked after their answer has them.
+std::int64_t Watcher::newest_known() const {
+  return view_.is_loaded() ? view_.snapshot()->revision.value : 0;
+}
+
 // An index that went back is that of a store that was restored, or that has forgotten what was deleted long ago: all is
-// taken as it is, but for an answer that is older than a write of our own.
+// taken as it is, unless something newer was learned while the answer was on its way.
 void Watcher::take(const Client::Keys& keys, std::int64_t known_when_sent) {
   if (view_.is_loaded() && keys.index == view_.complete_to()) return;
   const bool went_back = keys.index < known_when_sent;
-  must_read_ = went_back && view_.snapshot()->revision.value > known_when_sent;
+  must_read_ = went_back && newest_known() > known_when_sent;
   if (!must_read_) view_.load(keys.all, keys.index, known_when_sent);
 }
 
 asio::awaitable<ports::StoreResult<std::shared_ptr<const model::Cluster>>> Watcher::read(Deadline deadline) {
   const auto self = shared_from_this();
-  const std::int64_t known = view_.complete_to();
+  const std::int64_t known = newest_known();
   Call call{.path = path_of_key(prefix_), .parameters = {"recurse", "consistent"}};
   const auto answer = co_await client_->call(std::move(call), deadline);
   const auto keys = co_await keys_of(answer, deadline);

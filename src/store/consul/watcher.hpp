@@ -31,6 +31,7 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   boost::asio::awaitable<bool> follow();
   boost::asio::awaitable<ports::StoreResult<Client::Keys>> keys_of(ports::StoreResult<Answer> answer,
                                                                    Deadline deadline);
+  std::int64_t newest_known() const;
   void take(const Client::Keys& keys, std::int64_t known_when_sent);
 
   std::shared_ptr<Client> client_;
