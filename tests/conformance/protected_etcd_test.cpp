@@ -2,6 +2,7 @@
 #include <thread>
 
 #include "conformance/fixture.hpp"
+#include "conformance/proxy.hpp"
 #include "model/json_text.hpp"
 #include "net/tls.hpp"
 #include "unit/net/certificates.hpp"
@@ -64,6 +65,18 @@ TEST_F(ProtectedEtcd, ALoginMayTakeLongerThanARequestMay) {
   bool is_open = false;
   for (int attempt = 0; attempt < 100 && !is_open; ++attempt) is_open = wait(leases.open_session(30s, 100ms)).has_value();
   EXPECT_TRUE(is_open);
+}
+
+TEST_F(ProtectedEtcd, ALoginWhoseAnswerIsLostIsNotWaitedFor) {
+  Cluster cluster(Kind::kEtcd, 1, {.bcrypt_cost = 4});
+  demand_login(cluster);
+  Proxy proxy(cluster.port(0));
+  auto through_proxy = as_root(cluster, "right");
+  through_proxy.endpoints = settings({proxy.port()}).endpoints;
+  store::etcd::LeaseStore leases(loop_.executor(), through_proxy, prefix_);
+  proxy.hang_at("/auth/authenticate");
+  EXPECT_THAT(wait(leases.open_session(30s, 1200ms)), testing::Not(Succeeded()));
+  EXPECT_THAT(wait(leases.open_session(30s, 3s)), Succeeded());
 }
 
 // etcd refuses requests that bear a token from before.

@@ -42,6 +42,7 @@ struct Proxy::Connection : std::enable_shared_from_this<Proxy::Connection> {
         self->loses_answer = true;
       }
       if (self->proxy.hangs_) return;  // and reads no more
+      if (auto& at = self->proxy.hangs_at_; !at.empty() && std::string_view(self->request.data(), size).find(at) != std::string_view::npos) return at.clear();
       asio::async_write(self->server, asio::buffer(self->request.data(), size), [self](error_code broken, std::size_t) {
         broken ? self->close() : self->from_client();
       });
@@ -119,6 +120,10 @@ void Proxy::deliver_dropped_request() {
 
 void Proxy::hang(bool hangs) {
   asio::post(context_, [this, hangs] { hangs_ = hangs; });
+}
+
+void Proxy::hang_at(std::string text) {
+  asio::post(context_, [this, text = std::move(text)] { hangs_at_ = text; });
 }
 
 BlackHole::BlackHole() : acceptor_(context_) {

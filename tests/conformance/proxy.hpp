@@ -33,6 +33,8 @@ class Proxy {
   void deliver_dropped_request();
   // From now on: connections stay open and nothing passes, either way.
   void hang(bool hangs);
+  // The same for the connection of the next request whose bytes contain `text`, and for no other.
+  void hang_at(std::string text);
   int dropped() const { return dropped_.load(); }
 
  private:
@@ -45,7 +47,7 @@ class Proxy {
   std::uint16_t upstream_;
   std::atomic<int> dropped_{0};
   // On the proxy's thread.
-  std::string text_;
+  std::string text_, hangs_at_;
   int answers_ = 0, requests_ = 0;
   bool hangs_ = false;
   std::string dropped_request_;

@@ -25,6 +25,7 @@ constexpr milliseconds kFirstPause = 20ms;
 constexpr milliseconds kLongestPause = 250ms;
 constexpr milliseconds kShortestAttempt = 10ms;
 constexpr milliseconds kLoginTime = 5s;
+constexpr milliseconds kLoginAlone = 1s;
 constexpr milliseconds kBetweenSearches = 2s;
 // Members are replaced one by one over the years; one that has just been started tells its address a little later.
 constexpr milliseconds kBetweenDiscoveries = 5min;
@@ -292,11 +293,14 @@ asio::awaitable<std::optional<Failure>> Client::verify(ServerPtr server, Deadlin
 
 // To check a password is made to be slow, and a server finishes it though nobody waits any more. If every attempt began its own, a busy
 // server would get ever more of them and answer none in time. So a login outlasts the request that needed it, and serves all that follow.
+// Its answer may be lost, though: after a while one more is begun beside it.
 asio::awaitable<std::optional<Failure>> Client::log_in(ServerPtr server, std::string refused_token, Deadline deadline) {
   const auto has_another_token = [&] { return !token_.empty() && token_ != refused_token; };
   if (has_another_token()) co_return std::nullopt;
-  const auto [entry, is_new] = logins_.try_emplace(server->name, std::make_shared<Login>());
-  const auto login = entry->second;
+  auto& latest = logins_[server->name];
+  const bool is_new = !latest || Clock::now() >= latest->alone_until;
+  if (is_new) latest = std::make_shared<Login>(Login{.alone_until = Clock::now() + (latest ? kLoginTime : kLoginAlone)});
+  const auto login = latest;
   if (is_new) asio::co_spawn(executor_, see_through(shared_from_this(), server, login, std::max(deadline, Clock::now() + kLoginTime)), asio::detached);
   while (!login->is_over && !has_another_token()) {
     if (Clock::now() >= deadline) co_return ended(fmt::format("login as '{}' at {}: no answer yet", settings_.username, server->name));
@@ -311,7 +315,7 @@ asio::awaitable<std::optional<Failure>> Client::log_in(ServerPtr server, std::st
 asio::awaitable<void> Client::see_through(std::shared_ptr<Client> self, ServerPtr server, std::shared_ptr<Login> login, Deadline deadline) {
   login->failure = co_await self->fetch_token(server, deadline);
   login->is_over = true;
-  self->logins_.erase(server->name);
+  std::erase_if(self->logins_, [&](const auto& latest) { return latest.second == login; });
   for (const auto& waiter : std::exchange(self->awaiting_login_, {})) {
     if (const auto timer = waiter.lock()) timer->cancel();
   }

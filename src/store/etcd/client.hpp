@@ -85,6 +85,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   using Response = Outcome<net::HttpResponse>;
   struct Login {
+    Deadline alone_until;  // then another may begin beside it
     bool is_over = false;
     std::optional<Failure> failure;
   };
