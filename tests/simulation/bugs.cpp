@@ -71,6 +71,8 @@ std::vector<NamedBug> deliberate_bugs() {
       {"fresh-leader-expires", "a new leader of the store expires leases at once", 2, {.store = {.fresh_leader_expires = true}}},
       {"past-votes", "a store from a snapshot votes as if it had never acknowledged more", 2, {.store = {.past_votes = true}}},
       {"own-notes-trusted", "a new leader of the store judges leases by its own notes alone", 1174, {.store = {.asks_nobody = true}}},
+      {"deposed-leader-confirms", "a deposed leader of the store gets its keep-alives noted", 17, {.store = {.deposed_confirms = true}}},
+      {"restarted-voter-knows", "a restarted store claims to know of the keep-alives before its start", 22, {.store = {.restarted_knows = true}}},
       {"permit-never-expires", "the keeper renews for an agent that hangs", 10, {.permit_never_expires = true}},
       {"page-follows-recovery", "the guardian is told that a standby cannot write although it was told to promote", 135, {.page_follows_recovery = true}},
       {"unknown-is-success", "a write whose answer was lost counts as done", 1, {.client = {.unknown_is_success = true}}},

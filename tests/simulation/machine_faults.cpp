@@ -31,6 +31,11 @@ void kill_store(Scene& scene, Random& dice) {
   SimNode& node = scene.target(dice);
   scene.say(-1, node.name() + ": store process killed");
   node.kill_store();
+  if (!dice.chance(0.2)) return;
+  scene.say(-1, "... and those of all others: nobody remembers a keep-alive");
+  for (auto& other : scene.nodes) {
+    if (other.get() != &node) other->kill_store();
+  }
 }
 void kill_postmaster(Scene& scene, Random& dice) {
   SimNode& node = scene.target(dice);

@@ -70,9 +70,22 @@ void slow_network(Scene& scene, Random& dice) {
 
 // ---- the store -----------------------------------------------------------------------------------------------------
 
-void store_hiccup(Scene& scene, Random&) {
+void depose_until(Scene& scene, NodeId wanted, int tries) {
+  if (tries == 0 || scene.faults_are_over || scene.raft.leader() == wanted) return;
+  scene.raft.depose(Milliseconds(1'500));
+  scene.after(Milliseconds(400), [&scene, wanted, tries] { depose_until(scene, wanted, tries - 1); });
+}
+// Now and then to a node that the primary's does not hear, while others hear both: who was deposed learns of it late.
+void store_hiccup(Scene& scene, Random& dice) {
   scene.say(-1, "the store loses its leader");
-  scene.raft.depose();
+  const SimNode* primary = scene.leader();
+  const SimNode& next = scene.some_node(dice);
+  if (!primary || primary == &next || !dice.chance(0.5)) return scene.raft.depose();
+  scene.say(-1, fmt::format("... until {} leads it, which {} does not reach", next.name(), primary->name()));
+  scene.network.cut(primary->id(), next.id());
+  scene.network.cut(next.id(), primary->id());
+  scene.after(Milliseconds(8'000), [&scene] { scene.network.heal(); });
+  depose_until(scene, next.id(), 12);
 }
 // Commits take long, and the leader is away for about as long as a lease lasts: an expiry and a renewal meet in the log.
 void slow_store(Scene& scene, Random& dice) {

@@ -92,11 +92,10 @@ void RaftModel::go_back(NodeId replica, Copy copy) {
   one.has_gone_back = true;
 }
 
-void RaftModel::depose() {
+void RaftModel::depose(Milliseconds unaware_for) {
   if (!leader_) return;
-  // It goes on until it misses the others, or hears of another.
   const bool led = is_up(*leader_) && replicas_[static_cast<std::size_t>(*leader_)].clock.may_judge();
-  if (led) deposed_ = {.node = *leader_, .term = term_, .knows = std::make_shared<const machine::Machine>(machine_), .until = world_.now() + 2 * kElectionTimeout};
+  if (led) deposed_ = {.node = *leader_, .term = term_, .knows = std::make_shared<const machine::Machine>(machine_), .until = world_.now() + unaware_for};
   replicas_[static_cast<std::size_t>(*leader_)].clock.follow();
   leader_.reset();
   leaderless_since_ = world_.now();
@@ -173,7 +172,7 @@ void RaftModel::set_up(NodeId replica, bool up) {
   if (r.up == up) return;
   r.up = up;
   r.clock = machine::LeaseClock(time());
-  if (up) r.clock.observe_all(machine_, time());
+  if (up) r.clock.observe_all(machine_, bugs_.restarted_knows ? std::chrono::nanoseconds() : time());
   if (!up && leader_ == replica) depose();
 }
 
@@ -228,7 +227,7 @@ void RaftModel::note(const std::shared_ptr<Round>& round, NodeId voter) {
   if (!there) return;
   world_.at(world_.now() + *there, kNobody, [this, round, voter, leader] {
     auto& one = replicas_[static_cast<std::size_t>(voter)];
-    if (!has_a_say(one) || one.term != round->of.term) return;
+    if (!has_a_say(one) || (one.term != round->of.term && !bugs_.deposed_confirms)) return;
     one.clock.renewed(round->lease.id, Milliseconds(round->lease.ttl_ms), time());
     const auto back = voter == leader ? std::optional<Instant::duration>(Instant::duration{}) : network_.carries(voter, leader);
     if (!back) return;

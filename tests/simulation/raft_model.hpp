@@ -28,6 +28,8 @@ struct StoreBugs {
   bool fresh_leader_expires = false;     // a new leader counts from what the old one knew, without waiting
   bool past_votes = false;               // a log that has gone back votes as if it had never been longer
   bool asks_nobody = false;              // a new leader takes its own notes for the latest
+  bool deposed_confirms = false;         // keep-alives are noted for the leader of any term
+  bool restarted_knows = false;          // who was started just now says that no lease was renewed lately
 };
 
 class RaftModel {
@@ -67,8 +69,8 @@ class RaftModel {
   std::optional<NodeId> leader() const { return leader_; }
   // How long a commit takes at the most: a busy disk.
   void set_commit_time(std::chrono::microseconds longest) { longest_commit_ = longest; }
-  // Leadership leaves the present leader, as by a hiccup of its disk.
-  void depose();
+  // Leadership leaves the present leader, as by a hiccup of its disk. It goes on for so long, or until it hears of another.
+  void depose(Milliseconds unaware_for = Milliseconds(300));
   std::uint64_t elections() const { return term_; }
 
  private:
