@@ -140,6 +140,8 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<Site> 
   report.verdict = verdict_of(divergence);
   report.says = describe(*local, *remote, divergence);
   const Namesake namesake = co_await find_namesake(*site, leader, *local, *remote, deadline);
+  if (namesake == Namesake::kUnknown)
+    co_return model::DivergenceReport{.leader = leader.name, .says = "the leader did not show its WAL in time"};
   if (namesake != Namesake::kNone) {
     using Verdict = model::DivergenceReport::Verdict;
     report.verdict = namesake == Namesake::kNeedsCopy ? Verdict::kNeedsCopy : Verdict::kNeedsRewind;

@@ -111,10 +111,8 @@ asio::awaitable<Outcome> replace_by_a_copy(std::shared_ptr<Site> site, ports::So
   co_return Outcome();
 }
 
-}  // namespace
-
-bool is_point_of_no_return(std::string_view line) { return line.find("need to copy ") != std::string_view::npos; }
-
+// Data between two histories must never serve, and another pg_rewind cannot know what the first one changed: it is removed, a copy replaces
+// it. Always an error, `impossible`.
 asio::awaitable<Outcome> give_up_half_rewound(Site& site, std::string what) {
   site.log(ports::Level::kError, what + ": the data directory is between two histories and is removed, to be copied anew");
   auto remove = [path = site.data_directory()]() -> FileResult {
@@ -131,6 +129,10 @@ asio::awaitable<Outcome> give_up_half_rewound(Site& site, std::string what) {
   });
   co_return impossible(what);
 }
+
+}  // namespace
+
+bool is_point_of_no_return(std::string_view line) { return line.find("need to copy ") != std::string_view::npos; }
 
 asio::awaitable<bool> an_earlier_rewind_did_not_end(Site& site) {
   auto look = [path = site.data_directory()] { return is_half_rewound(path); };

@@ -16,8 +16,5 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
 bool is_point_of_no_return(std::string_view line);
 
 asio::awaitable<bool> an_earlier_rewind_did_not_end(Site& site);
-// Data between two histories must never serve, and another pg_rewind cannot know what the first one changed: it is removed, a copy replaces
-// it. Always an error, `impossible`.
-asio::awaitable<Outcome> give_up_half_rewound(Site& site, std::string what);
 
 }  // namespace matriarch::postgres

@@ -97,16 +97,26 @@ std::string question(const std::vector<Range>& ranges, const std::vector<model::
       places, prefixes);
 }
 
-asio::awaitable<std::vector<Bytes>> leaders_bytes(Site& site, const ports::Source& leader, std::string sql,
-                                                  Deadline deadline) {
+using Shown = std::optional<std::vector<Bytes>>;
+
+// Nothing: no answer, so ask again. A refusal lasts, and must not keep the standbys of a site without a rewind user
+// out.
+asio::awaitable<Shown> leaders_bytes(Site& site, const ports::Source& leader, std::string sql, Deadline deadline) {
+  constexpr std::string_view kQueryCanceled = "57014";
+  const std::string cannot_be_told = "whether this node is on the leader's own timeline cannot be told: ";
   auto conninfo = source_conninfo(*site.settings, leader, rewind_user(site));
   (*conninfo)["target_session_attrs"] = "read-write";
   (*conninfo)["connect_timeout"] = "3";
   (*conninfo)["options"] = "-c statement_timeout=2000 -c search_path=pg_catalog";
   const auto connection = co_await Connection::open(*conninfo, deadline);
-  if (!connection) co_return std::vector<Bytes>();
+  if (!connection && connection.error().timed_out) co_return std::nullopt;
+  if (!connection) {
+    site.warn(cannot_be_told + connection.error().what);
+    co_return std::vector<Bytes>();
+  }
   const auto rows = co_await (*connection)->query(std::move(sql), deadline);
-  if (!rows) site.warn("whether this node is on the leader's own timeline cannot be told: " + rows.error().what);
+  if (!rows && (rows.error().connection_lost || rows.error().sqlstate == kQueryCanceled)) co_return std::nullopt;
+  if (!rows) site.warn(cannot_be_told + rows.error().what);
   std::vector<Bytes> found;
   for (const auto& row : rows.value_or(Rows())) {
     const auto offset = to_number<std::uint64_t>(row[1].value_or(""));
@@ -140,8 +150,9 @@ asio::awaitable<Namesake> find_namesake(Site& site, const ports::Source& leader,
   std::vector<Range> ranges{{theirs->begin(), std::min(kFirstRecords, length)}, {{common_end.value - last}, last}};
   std::string sql = question(ranges, theirs->files);
   const auto bytes = co_await leaders_bytes(site, leader, std::move(sql), deadline);
-  auto differ = [path = site.data_directory() + "/pg_wal/" + prefix_of(local.timeline), bytes] {
-    return std::any_of(bytes.begin(), bytes.end(), [&](const Bytes& part) {
+  if (!bytes) co_return Namesake::kUnknown;
+  auto differ = [path = site.data_directory() + "/pg_wal/" + prefix_of(local.timeline), parts = *bytes] {
+    return std::any_of(parts.begin(), parts.end(), [&](const Bytes& part) {
       const std::string ours = local_bytes(path + part.place, part);
       return ours != part.hex.substr(0, ours.size());
     });

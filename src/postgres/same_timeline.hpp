@@ -9,7 +9,8 @@
 namespace matriarch::postgres {
 
 enum class Namesake {
-  kNone,       // the timeline is the same one; also where it cannot be told
+  kNone,       // the timeline is the same one; also where the leader will not show its WAL
+  kUnknown,    // the leader did not answer
   kCanRewind,  // they began at different positions, and the leader is on a later one by now: pg_rewind sees the
                // difference
   kNeedsCopy,  // pg_rewind would take the two for one

@@ -38,7 +38,7 @@ asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
   if (site->is_running()) co_return failure("PostgreSQL is running");
   co_await look_at_directory(*site);
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
-  if (half_rewound) co_return co_await give_up_half_rewound(*site, "an earlier rewind did not end");
+  if (half_rewound) co_return failure("an earlier rewind did not end: the data stays until a new copy replaces it");
   co_await make_room_to_start(*site);
   auto prepare = [path = site->data_directory()] { return prepare_single_user(path); };
   const auto prepared = co_await on_file_thread(site->files, std::move(prepare));

@@ -456,7 +456,12 @@ TEST_F(Replication, TimelinesOfOneNumberAreToldApart) {
   third.sql("INSERT INTO t SELECT 3 FROM generate_series(1, 2000)");
 
   second.stop();
+  const std::string reads = "pg_read_binary_file(text, bigint, bigint, boolean)";
+  third.sql("ALTER FUNCTION " + reads + " RENAME TO quick; CREATE FUNCTION pg_catalog." + reads + " RETURNS bytea LANGUAGE sql AS 'SELECT NULL::bytea FROM pg_sleep(60)'");
   auto report = loop.run(second.instance().check_divergence(third.as_source(), 3s));
+  EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kUnknown) << "a leader that is too slow proves nothing: " << report.says;
+  third.sql("DROP FUNCTION " + reads + "; ALTER FUNCTION quick(text, bigint, bigint, boolean) RENAME TO pg_read_binary_file");
+  report = loop.run(second.instance().check_divergence(third.as_source(), 3s));
   EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kNeedsCopy) << report.says;
   const auto started = loop.run(second.instance().start(model::PostgresRole::kReplica, std::nullopt, std::nullopt));
   ASSERT_TRUE(started) << why(started);
@@ -566,6 +571,7 @@ TEST_F(Replication, HalfRewoundDataNeverStartsAndIsCopiedAnew) {
   EXPECT_THAT(why(started), HasSubstr("between two histories"));
   const auto report = loop.run(second.instance().check_divergence(first.as_source(), 3s));
   EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kNeedsRewind) << report.says;
+  EXPECT_FALSE(loop.run(second.instance().crash_recovery()));
   first.stop();
   const auto in_vain = loop.run(second.instance().rewind(first.as_source()));
   ASSERT_FALSE(in_vain);
