@@ -51,6 +51,7 @@ void watch_ends(const std::shared_ptr<Site>& site, const Status& status) {
   }
   if (status.receiver.pid == site->observed.receiver_end.first) return;
   site->observed.receiver_end.first = status.receiver.pid;
+  site->observed.receiver_seen_at = boot_now();
   site->observed.receiver_end.second = Watching();
   if (status.receiver.pid == 0) return;
   site->observed.receiver_end.second = watch_end(site, status.receiver.pid, [](Site& s) {
@@ -106,6 +107,11 @@ asio::awaitable<void> learn_replica_timeline(Site& site, const Status& status, D
   site.board.change([&](model::PostgresNode& node) { node.replica_timeline = timeline; });
 }
 
+// A receiver calls itself streaming from its birth, also one that is turned away and born again ten times a second.
+bool has_lasted(const Site& site, int receiver) {
+  return receiver == site.observed.receiver_end.first && boot_now() - site.observed.receiver_seen_at >= model::Milliseconds(500);
+}
+
 // For longer than a receiver takes to connect again.
 bool receives_nothing(const Site& site) {
   const auto& node = site.board.now();
@@ -158,7 +164,8 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
     const auto before = std::pair(node.lsn, node.postmaster_start_time);
     apply(*status, node);
     node.observed_at = boot_now();
-    const bool wal_came = node.replication_state == model::ReplicationState::kStreaming || before != std::pair(node.lsn, node.postmaster_start_time);
+    const bool streams = node.replication_state == model::ReplicationState::kStreaming && has_lasted(*site, status->receiver.pid);
+    const bool wal_came = streams || before != std::pair(node.lsn, node.postmaster_start_time);
     if (wal_came) node.wal_came_at = node.observed_at;
     node.server_version = site->session.server_version();
     if (!status->in_recovery) node.has_recovery_signal = false;

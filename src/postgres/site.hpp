@@ -85,6 +85,7 @@ struct Observed {
   std::optional<Deadline> timeline_asked_at;        // IDENTIFY_SYSTEM
   std::map<int, Watching> sender_ends;              // pid of a WAL sender -> its end
   std::pair<int, Watching> receiver_end;
+  model::Instant receiver_seen_at{};                // for the first time
   Event replication_ended;                          // a WAL sender, or the receiver
   std::set<std::string> confirmed_while_waiting;    // process and positions of each synchronous sender that was behind while commits waited
 

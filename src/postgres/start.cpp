@@ -13,6 +13,7 @@
 #include "postgres/postmaster.hpp"
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/timeline_ends.hpp"
+#include "postgres/formats/divergence.hpp"
 #include "postgres/formats/text.hpp"
 
 extern char** environ;  // NOLINT: as POSIX declares it
@@ -47,9 +48,11 @@ asio::awaitable<Outcome> prepare_signal_files(Site& site, const StartRequest& re
   site.configuration.recovery.clear();
   if (is_primary) co_return Outcome();
   const auto& control = site.board.now().control;
-  auto make = [path = site.data_directory(), from = control ? control->checkpoint_timeline : model::Timeline{}]() -> FileResult {
+  const bool was_standby = control && position_from(*control).in_recovery;
+  auto make = [path = site.data_directory(), from = control ? control->checkpoint_timeline : model::Timeline{}, was_standby]() -> FileResult {
     if (auto removed = remove_newest_stand_ins(path, from); !removed) return removed;
     if (auto completed = complete_timeline_beginnings(path, from); !completed) return completed;
+    if (auto hidden = was_standby ? hide_abandoned_wal(path, from) : FileResult(); !hidden) return hidden;
     return make_standby_signal(path);
   };
   const auto made = co_await on_file_thread(site.files, std::move(make));

@@ -112,7 +112,32 @@ FileResult complete_beginning(const std::string& hidden, const std::string& begu
   return tl::unexpected(fmt::format("could not complete {} from {}: {}", begun, hidden, reason(errno)));
 }
 
+bool is_written_to_its_end(const std::string& path, std::uint64_t address, std::uint64_t size) {
+  const system::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const std::uint64_t page = file ? number_in<std::uint32_t>(file, kPageSizeAt) : 0;
+  return page > 0 && page <= size &&
+         number_in<std::uint64_t>(file, size - page + kPageAddressAt) == address + size - page;
+}
+
 }  // namespace
+
+FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above) {
+  const std::string wal = data_directory + "/pg_wal/";
+  const model::Timeline newest = newest_history_file(data_directory);
+  const std::uint64_t size = segment_size(wal);
+  if (size == 0 || newest <= above) return {};
+  const auto history = read_history_file(data_directory, newest).lines;
+  for (std::size_t i = 0; i < history.size(); ++i) {
+    const auto& ended = history[i];
+    const model::Timeline next = i + 1 < history.size() ? history[i + 1].timeline : newest;
+    const std::uint64_t length = ended.lsn.value % size;
+    const std::string old = wal + wal_file_name(ended.timeline, ended.lsn, size);
+    const std::string begun = wal + wal_file_name(next, ended.lsn, size);
+    if (next <= above || system::exists(begun) || !is_written_to_its_end(old, ended.lsn.value - length, size)) continue;
+    if (auto copied = copy_segment(old, begun, length, file_mode_in(data_directory)); !copied) return copied;
+  }
+  return {};
+}
 
 FileResult complete_timeline_beginnings(const std::string& data_directory, model::Timeline above) {
   const std::string wal = data_directory + "/pg_wal/";

@@ -116,9 +116,9 @@ std::string complaint_about_streaming_in(std::string_view log) {
 }
 
 bool tells_of_other_timeline(std::string_view complaint) {
-  constexpr std::array<std::string_view, 3> kWords{" is not a child of database system timeline ",
-                                                   " is not in this server's history",
-                                                   " of the primary is behind recovery timeline "};
+  constexpr std::array<std::string_view, 4> kWords{
+      " is not a child of database system timeline ", " is ahead of the WAL flush position ",
+      " is not in this server's history", " of the primary is behind recovery timeline "};
   return std::any_of(kWords.begin(), kWords.end(),
                      [&](std::string_view words) { return complaint.find(words) != std::string_view::npos; });
 }

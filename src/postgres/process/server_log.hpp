@@ -16,7 +16,7 @@ namespace matriarch::postgres {
 std::string complaint_in(std::string_view log);
 // The same for a standby that runs, but receives no WAL.
 std::string complaint_about_streaming_in(std::string_view log);
-// That the server asks for a timeline which its upstream is not on.
+// That the server asks for a timeline which its upstream is not on, or for the rest of a record that it never had.
 bool tells_of_other_timeline(std::string_view complaint);
 // That the upstream does not have what comes next here, and never will.
 bool tells_of_missing_wal(std::string_view complaint);
