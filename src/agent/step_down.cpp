@@ -70,6 +70,12 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
   return stop_cleanly(std::move(how));
 }
 
+asio::awaitable<bool> StepDown::leaves_in_vain() {
+  if (!world_.postgres.node()->disk_stalls || !world_.keeper.state().holds(world_.clock.now())) co_return false;
+  const auto successors = co_await ask_successors();
+  co_return std::any_of(successors.begin(), successors.end(), [](const auto& one) { return one.disk_trouble.empty(); });
+}
+
 // A fast stop ends only after every connected standby has received the shutdown checkpoint; then the lease goes back
 // with that position, and only then (docs/invariants.md S8).
 asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop how) {
@@ -123,27 +129,30 @@ asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOv
 }
 
 // The one that was asked for; else every standby that answers, since any of them may win.
-asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last) {
+asio::awaitable<std::vector<model::PeerStatus>> StepDown::ask_successors() {
+  const auto successors = std::make_shared<std::vector<model::PeerStatus>>();
   const auto view = world_.store.view();
-  if (!view) co_return false;
+  if (!view) co_return *successors;
   std::vector<ports::PeerAddress> members;
   for (const auto& [name, member] : view->members) {
     const bool is_asked_for = !view->failover || view->failover->candidate.empty() || view->failover->candidate == name;
     if (name != settings_->name && is_asked_for && !member.api_url.empty())
       members.push_back({.name = name, .api_url = member.api_url});
   }
-  struct Count {
-    int complete = 0, behind = 0;
+  std::function<void(model::MemberName, model::PeerStatus)> on_answer = [successors](const model::MemberName&,
+                                                                                     const model::PeerStatus& status) {
+    if (status.reachable && status.in_recovery.value_or(false) && !status.tags.nofailover())
+      successors->push_back(status);
   };
-  const auto successors = std::make_shared<Count>();
-  std::function<void(model::MemberName, model::PeerStatus)> on_answer =
-      [successors, last](const model::MemberName&, const model::PeerStatus& status) {
-        if (!status.reachable || !status.in_recovery.value_or(false) || status.tags.nofailover()) return;
-        ++(status.lsn >= last ? successors->complete : successors->behind);
-      };
   co_await world_.peers.poll(std::move(members), settings_->dynamic.timing.retry_timeout, std::move(on_answer),
                              nullptr);
-  co_return successors->complete > 0 && successors->behind == 0;
+  co_return *successors;
+}
+
+asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last) {
+  const auto successors = co_await ask_successors();
+  const auto is_complete = [last](const model::PeerStatus& one) { return one.lsn >= last; };
+  co_return !successors.empty() && std::all_of(successors.begin(), successors.end(), is_complete);
 }
 
 // The store is unreachable: a clean stop as long as the lease allows; the guardian ends what is left of it.

@@ -9,9 +9,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "agent/alarm.hpp"
 #include "agent/world.hpp"
+#include "model/peer.hpp"
 #include "model/task.hpp"
 
 namespace matriarch::agent {
@@ -32,6 +34,8 @@ class StepDown {
   boost::asio::awaitable<model::FinishedTask> perform(model::TaskRequest request, Watcher watcher);
   // The planned end of this node, whether it leads or not.
   boost::asio::awaitable<ports::PostgresResult<void>> leave();
+  // That end waits for a disk that writes nothing, while a standby with a working one could serve.
+  boost::asio::awaitable<bool> leaves_in_vain();
   // Everything of PostgreSQL dies now; the lease stays.
   boost::asio::awaitable<ports::PostgresResult<void>> fence(std::string reason);
   // The end of it, for a server that has stopped: the position is there when the key is gone.
@@ -56,6 +60,7 @@ class StepDown {
   boost::asio::awaitable<Outcome> hand_over(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
   boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last);
+  boost::asio::awaitable<std::vector<model::PeerStatus>> ask_successors();
   boost::asio::awaitable<bool> a_successor_has(model::Lsn last);
   boost::asio::awaitable<Outcome> stop_within_lease(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<Outcome> stop_at_once(model::TaskRequest request, Watcher watcher);

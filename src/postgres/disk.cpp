@@ -21,7 +21,7 @@
 namespace matriarch::postgres {
 namespace {
 
-constexpr model::Milliseconds kBetweenLooks(2'000);
+constexpr model::Milliseconds kBetweenLooks(2'000), kLeastBetweenLooks(200);
 
 struct Look {
   std::string trouble;
@@ -108,18 +108,32 @@ void tell(Site& site, const Look& look, bool stalls) {
   site.board.tell("the disk changed");
 }
 
+// Where one storage is below all nodes, each of the others must have named its trouble before a primary is called
+// stalled: so a look that hangs is told after half of the patience, and the next one begins within a fifth of it.
+model::Milliseconds between_looks(const model::DynamicSettings& dynamic) {
+  const auto usual = std::max(dynamic.timing.loop_wait, kBetweenLooks);
+  const auto patience = dynamic.storage_stall_after;
+  return patience.count() > 0 ? std::clamp(patience / 5, kLeastBetweenLooks, usual) : usual;
+}
+
 // Behind a data disk that hangs commits may go on, from memory into a sound pg_wal: such a server has not stalled.
 asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
   const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
-  while (!under_way.look && !site.closed) {
-    const model::Lsn before = site.board.now().lsn;
-    const bool in_time = co_await under_way.ended.wait_beyond(0, patience.count() > 0 ? deadline_in(patience) : kNever);
-    if (in_time) co_return;
-    const bool wal_writes = *under_way.wal_writes;
+  const auto tell_of = [&](model::Milliseconds time, bool stalls) {
     const std::string trouble =
-        fmt::format("nothing was written to {}{} for {} s", site.data_directory(), wal_writes ? "" : "/pg_wal",
-                    std::chrono::duration<double>(patience).count());
-    tell(site, {.trouble = trouble, .used = site.board.now().disk_used}, !wal_writes || site.board.now().lsn == before);
+        fmt::format("nothing was written to {}{} for {} s", site.data_directory(),
+                    *under_way.wal_writes ? "" : "/pg_wal", std::chrono::duration<double>(time).count());
+    tell(site, {.trouble = trouble, .used = site.board.now().disk_used}, stalls);
+  };
+  model::Lsn before = site.board.now().lsn;
+  for (int halves = 1; !under_way.look && !site.closed; ++halves) {
+    const Deadline half_over = patience.count() > 0 ? deadline_in(patience / 2) : kNever;
+    const bool in_time = co_await under_way.ended.wait_beyond(0, half_over);
+    if (in_time) co_return;
+    if (halves == 1) tell_of(patience / 2, false);
+    if (halves % 2 != 0) continue;
+    const bool wal_stands = std::exchange(before, site.board.now().lsn) == site.board.now().lsn;
+    tell_of(patience, !*under_way.wal_writes || wal_stands);
   }
 }
 
@@ -166,7 +180,7 @@ asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) 
     const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)
       site->warn(fmt::format("no ballast (matriarch.health.ballast: 0 does without): {}", ballast_error));
-    co_await sleep_for(std::max(site->settings->dynamic.timing.loop_wait, kBetweenLooks));
+    co_await sleep_for(between_looks(site->settings->dynamic));
   }
 }
 

@@ -27,12 +27,15 @@ asio::awaitable<Outcome> request_promotion(Site& site) {
   auto create = [path = site.data_directory()] { return create_promote_file(path); };
   const bool created = co_await on_file_thread(site.files, std::move(create));
   if (!created) co_return failure(fmt::format("could not create {}/promote", site.data_directory()));
-  if (site.postmaster.process != asked) {  // the disk took so long: the request must not meet the next server
+  const auto cancellation = co_await asio::this_coro::cancellation_state;
+  const bool is_called_off = cancellation.cancelled() != asio::cancellation_type::none;
+  if (is_called_off || site.postmaster.process != asked) {  // the disk took so long: the request must meet no server
     auto remove = [path = site.data_directory()] { return system::remove_tree(path + "/promote").has_value(); };
     co_await asio::this_coro::throw_if_cancelled(false);
     const bool removed = co_await on_file_thread(site.files, std::move(remove));
     co_await asio::this_coro::throw_if_cancelled(true);
-    co_return failure(removed ? "PostgreSQL has ended" : "PostgreSQL has ended, and the file promote could not be removed");
+    const std::string why = is_called_off ? "the promotion was called off" : "PostgreSQL has ended";
+    co_return failure(removed ? why : why + ", and the file promote could not be removed");
   }
   const auto sent = signal_postmaster(site, SIGUSR1);
   if (!sent) co_return failure(sent.error());

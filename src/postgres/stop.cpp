@@ -187,7 +187,8 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
     if (!done) site->warn(fmt::format("before the stop: {}", done.error().what));
   }
   if (!options.is_restart) site->set_state(model::PostgresState::kStopping);
-  co_await run_before_stop(site, limit_from_now(options.request));
+  const bool gives_way = mode == ports::StopMode::kImmediate && site->board.now().disk_stalls;
+  if (!gives_way) co_await run_before_stop(site, limit_from_now(options.request));  // even to start it may wait for the disk
 
   if (!site->is_running()) {
     finish(*site, options, *progress);

@@ -163,7 +163,7 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build, what):
 
 
 @pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
-@pytest.mark.parametrize("case", ["serving", "switchover", *(pytest.param(case, marks=pytest.mark.long) for case in ("restart", "pg_wal elsewhere"))])
+@pytest.mark.parametrize("case", ["serving", "switchover", *(pytest.param(case, marks=pytest.mark.long) for case in ("restart", "stop", "pg_wal elsewhere"))])
 def test_a_primary_whose_disk_hangs_is_replaced(build, case):
     """No commit that waits for it is confirmed, not even when the disk comes back."""
     health = {"storage_stall_after": 3}
@@ -193,6 +193,8 @@ def test_a_primary_whose_disk_hangs_is_replaced(build, case):
                     done = herd.ctl(case, herd.scope, *([first.name] if case == "restart" else []), "--force", timeout=60)
                     assert case == "switchover" or done.returncode != 0
                     assert "[task-stalls-and-successor-ready]" in first.log.read_text()
+                if case == "stop":
+                    system.send([first.guardian()], signal.SIGTERM)
                 if case == "pg_wal elsewhere":  # commits go on from memory, until they wait for somebody who needs the disk
                     system.wait_until(lambda: "nothing was written to" in first.log.read_text(), 20, "the disk is named")
                     watch.client.wait_for_acks(100, 30)
@@ -200,9 +202,34 @@ def test_a_primary_whose_disk_hangs_is_replaced(build, case):
                     blocker.cursor().execute("BEGIN; LOCK TABLE acknowledged")
                 herd.wait_leader(40, other_than=first)
                 watch.client.wait_for_acks(100, 30)
+            if case == "stop":
+                first.stop()
+                first.start()
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
         assert watch.client.gap_after(at) < 20
+        for node in herd.nodes:
+            node.kill_everything()
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
+def test_a_disk_that_hangs_below_all_nodes_costs_no_primary(build):
+    """Nobody could do better. Several times, as the nodes look at their disks at other moments."""
+    dynamic = {"synchronous_mode": True, "matriarch": {"health": {"storage_stall_after": 4}}}
+    with Herd(build, scope="calm", dynamic=dynamic) as herd, disk(herd.work, size_mb=1500) as (place, below):
+        for node in herd.nodes:
+            node.data = system.owned_directory(place / node.name) / "data"
+            node.extra = {"matriarch": {"run_dir": str(node.directory / "run")}, "embedded": {"data_dir": str(node.directory / "consensus")},
+                          "postgresql": {"parameters": {"unix_socket_directories": str(node.directory)}}}
+        herd.start(90)
+        leader = herd.leader()
+        postmaster = leader.postmaster()
+        for times in range(1, 5):
+            with hanging(below):
+                system.wait_until(lambda: all(node.log.read_text().count("pg_wal for 4 s") >= times for node in herd.nodes), 20, "each names its disk")
+            system.wait_until(lambda: not any("disk_trouble" in node.status().get("matriarch", {}) for node in herd.nodes), 20, "the disks write again")
+            assert herd.leader() is leader and leader.postmaster() == postmaster
         for node in herd.nodes:
             node.kill_everything()
 
@@ -289,6 +316,53 @@ def test_in_strict_mode_a_crashed_primary_is_a_standby_until_its_wal_has_arrived
         system.wait_until(lambda: leader.get("/primary")[0] == 200, 10, lambda: f"it leads again{herd.diagnosis}")
         assert herd.wait_healthy(60) is leader
         system.wait_until(lambda: all(node.query("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
+
+
+@pytest.mark.parametrize("synchronous", [False, pytest.param(True, marks=pytest.mark.long)])
+def test_a_primary_that_dies_in_its_recovery_is_not_waited_for(build, synchronous):
+    """As if it were starting, for primary_start_timeout. Its recovery is held up by a file that has to be read first."""
+    with Herd(build, scope="calm", dynamic={"synchronous_mode": synchronous}) as herd:
+        herd.start(60)
+        first = herd.leader()
+        prepare(first)
+        with Watch(herd) as watch:
+            os.mkfifo(first.data / "backup_label")
+            shutil.chown(first.data / "backup_label", first.data.owner())
+            system.send(first.find("walwriter"), signal.SIGKILL)
+            system.wait_until(lambda: first.find(": startup"), 10, "the recovery has begun")
+            startup = first.find(": startup")
+            system.send(startup, signal.SIGSTOP)
+            (first.data / "backup_label").unlink()
+            system.send(startup, signal.SIGKILL)
+            watch.client.wait_for_acks(100, 20)
+            herd.wait_healthy(60)
+            watch.judge(nothing_may_be_lost=synchronous)
+
+
+@pytest.mark.long
+def test_a_standby_whose_wal_ends_inside_a_lost_record_follows(build):
+    """At the end of a file: it would ask the new primary for the next one of the old timeline, for ever."""
+    with EtcdHerd(build, scope="calm", dynamic={"synchronous_mode": False, "maximum_lag_on_failover": 2**30}) as herd:
+        herd.start(60)
+        first = herd.leader()
+        ahead, behind = herd.replicas()
+        behind.stop()
+        ahead.query("SELECT pg_wal_replay_pause()")
+        system.wait_until(lambda: ahead.query("SELECT pg_get_wal_replay_pause_state()") == [("paused",)], 30, "its replay stands")
+        [(end, file)] = first.query("SELECT lsn, pg_walfile_name(lsn) FROM pg_logical_emit_message(true, '', repeat('x', 17000000)) lsn")
+        system.wait_until(lambda: ahead.query(f"SELECT pg_last_wal_receive_lsn() >= '{end}'") == [(True,)], 30, "it has the record")
+        ahead.kill_everything()
+        first.kill_everything()
+        (ahead.data / "pg_wal" / file).unlink()
+        (ahead.data / "pg_wal" / "archive_status" / f"{file}.done").unlink(missing_ok=True)
+        behind.start()
+        system.wait_until(lambda: behind.is_leader() and behind.query("SELECT WHERE NOT pg_is_in_recovery()"), 60, lambda: f"{behind.name} leads{herd.diagnosis}")
+        ahead.start()
+        behind.query("SELECT txid_current()")
+        [(end,)] = behind.query("SELECT pg_current_wal_lsn()")
+        has_replayed = f"SELECT FROM pg_stat_replication WHERE replay_lsn >= '{end}'"
+        system.wait_until(lambda: behind.query(has_replayed), 60, lambda: f"{ahead.name} replays up to {end}{herd.diagnosis}")
+        assert "does not find its way to timeline 2" in ahead.log.read_text()
 
 
 def test_a_standby_that_missed_too_much_is_copied_anew(build):
