@@ -34,6 +34,16 @@ TEST(Metrics, AreCalledAsInPatroni) {
   EXPECT_EQ(text.back(), '\n');
 }
 
+TEST(Metrics, TellOfFailsafeMode) {
+  Situation replica;
+  replica.as_replica();
+  const std::string enabled = R"(patroni_failsafe_mode_enabled{scope="orders",name="pg-a"} )", member = R"(patroni_failsafe_member{scope="orders",name="pg-a"} )";
+  EXPECT_THAT(metrics(replica), testing::AllOf(HasSubstr(enabled + "0"), HasSubstr(member + "0")));
+  replica.settings.dynamic.failsafe_mode = true;
+  replica.cluster.failsafe = {{model::MemberName("pg-a"), "http://x"}};
+  EXPECT_THAT(metrics(replica), testing::AllOf(HasSubstr(enabled + "1"), HasSubstr(member + "1")));
+}
+
 TEST(Metrics, PrintZeroForWhatIsNotKnown) {
   Situation down;
   down.as_replica().without_store().node().query_failed = true;
