@@ -366,12 +366,7 @@ asio::awaitable<void> Agent::keep_lease_for_stop() {
     const auto timing = settings_->dynamic.timing;
     const auto now = world_.clock.now();
     world_.keeper.grant_permit(now + std::max<Milliseconds>(timing.loop_wait + 2 * timing.retry_timeout, 3 * timing.ttl));
-    const bool is_in_vain = co_await step_down_.leaves_in_vain();
-    if (is_in_vain && keeps_lease_for_stop_) {
-      world_.journal.log(Level::kWarning, "the stop waits for a disk that writes nothing: the lease runs out, and PostgreSQL is killed before its end");
-      world_.keeper.grant_permit(Instant{});
-      co_return;
-    }
+    co_await step_down_.give_way_if_stalled();
     co_await world_.clock.sleep_until(now + timing.loop_wait);
   }
 }

@@ -70,10 +70,36 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
   return stop_cleanly(std::move(how));
 }
 
-asio::awaitable<bool> StepDown::leaves_in_vain() {
-  if (!world_.postgres.node()->disk_stalls || !world_.keeper.state().holds(world_.clock.now())) co_return false;
+asio::awaitable<void> StepDown::give_way_if_stalled() {
+  const auto is_stalled = [this] {
+    return world_.postgres.node()->disk_stalls && world_.keeper.state().holds(world_.clock.now());
+  };
+  if (!is_stalled()) co_return;
   const auto successors = co_await ask_successors();
-  co_return std::any_of(successors.begin(), successors.end(), [](const auto& one) { return one.disk_trouble.empty(); });
+  if (!is_stalled() || !can_take_over(successors)) co_return;
+  std::string reason = "giving way in the stop: " + world_.postgres.node()->disk_trouble;
+  world_.journal.log(ports::Level::kWarning, reason);
+  const auto fenced = co_await world_.postgres.fence(std::move(reason), kImmediateStopLimit);
+  if (!fenced && !fenced.error().is_dying) {
+    world_.journal.log(ports::Level::kError, "PostgreSQL could not be killed: " + fenced.error().what);
+    co_return;
+  }
+  serve_no_more();
+  world_.watchdog.disable();
+  co_await give_lease_back(std::nullopt);
+}
+
+// With a disk that works, and without the loss of a confirmed commit.
+bool StepDown::can_take_over(const Successors& successors) const {
+  const auto view = world_.store.view();
+  if (!view) return false;
+  const bool is_synchronous = settings_->dynamic.synchronous() && view->sync.active();
+  const auto able = std::count_if(successors.begin(), successors.end(), [&](const auto& successor) {
+    const auto& [name, status] = successor;
+    const bool is_complete = is_synchronous ? view->sync.is_voter(name) : status.lsn >= world_.postgres.node()->lsn;
+    return is_complete && status.disk_trouble.empty() && !status.watchdog_failed;
+  });
+  return able > (is_synchronous ? view->sync.quorum : 0);
 }
 
 // A fast stop ends only after every connected standby has received the shutdown checkpoint; then the lease goes back
@@ -129,8 +155,8 @@ asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOv
 }
 
 // The one that was asked for; else every standby that answers, since any of them may win.
-asio::awaitable<std::vector<model::PeerStatus>> StepDown::ask_successors() {
-  const auto successors = std::make_shared<std::vector<model::PeerStatus>>();
+asio::awaitable<StepDown::Successors> StepDown::ask_successors() {
+  const auto successors = std::make_shared<Successors>();
   const auto view = world_.store.view();
   if (!view) co_return *successors;
   std::vector<ports::PeerAddress> members;
@@ -139,10 +165,10 @@ asio::awaitable<std::vector<model::PeerStatus>> StepDown::ask_successors() {
     if (name != settings_->name && is_asked_for && !member.api_url.empty())
       members.push_back({.name = name, .api_url = member.api_url});
   }
-  std::function<void(model::MemberName, model::PeerStatus)> on_answer = [successors](const model::MemberName&,
+  std::function<void(model::MemberName, model::PeerStatus)> on_answer = [successors](const model::MemberName& name,
                                                                                      const model::PeerStatus& status) {
     if (status.reachable && status.in_recovery.value_or(false) && !status.tags.nofailover())
-      successors->push_back(status);
+      successors->emplace(name, status);
   };
   co_await world_.peers.poll(std::move(members), settings_->dynamic.timing.retry_timeout, std::move(on_answer),
                              nullptr);
@@ -151,7 +177,7 @@ asio::awaitable<std::vector<model::PeerStatus>> StepDown::ask_successors() {
 
 asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last) {
   const auto successors = co_await ask_successors();
-  const auto is_complete = [last](const model::PeerStatus& one) { return one.lsn >= last; };
+  const auto is_complete = [last](const auto& successor) { return successor.second.lsn >= last; };
   co_return !successors.empty() && std::all_of(successors.begin(), successors.end(), is_complete);
 }
 

@@ -5,11 +5,11 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "agent/alarm.hpp"
 #include "agent/world.hpp"
@@ -34,8 +34,8 @@ class StepDown {
   boost::asio::awaitable<model::FinishedTask> perform(model::TaskRequest request, Watcher watcher);
   // The planned end of this node, whether it leads or not.
   boost::asio::awaitable<ports::PostgresResult<void>> leave();
-  // That end waits for a disk that writes nothing, while a standby with a working one could serve.
-  boost::asio::awaitable<bool> leaves_in_vain();
+  // Beside that end, when no rule runs any more: what `disk-stalls-and-successor-ready` does at other times.
+  boost::asio::awaitable<void> give_way_if_stalled();
   // Everything of PostgreSQL dies now; the lease stays.
   boost::asio::awaitable<ports::PostgresResult<void>> fence(std::string reason);
   // The end of it, for a server that has stopped: the position is there when the key is gone.
@@ -43,6 +43,7 @@ class StepDown {
 
  private:
   using Outcome = model::FinishedTask;
+  using Successors = std::map<model::MemberName, model::PeerStatus>;
   struct CleanStop {
     bool hands_over = false;
     bool archives_last_wal = false;
@@ -60,7 +61,8 @@ class StepDown {
   boost::asio::awaitable<Outcome> hand_over(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
   boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last);
-  boost::asio::awaitable<std::vector<model::PeerStatus>> ask_successors();
+  boost::asio::awaitable<Successors> ask_successors();
+  bool can_take_over(const Successors& successors) const;
   boost::asio::awaitable<bool> a_successor_has(model::Lsn last);
   boost::asio::awaitable<Outcome> stop_within_lease(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<Outcome> stop_at_once(model::TaskRequest request, Watcher watcher);

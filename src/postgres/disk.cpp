@@ -130,7 +130,7 @@ asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
     const Deadline half_over = patience.count() > 0 ? deadline_in(patience / 2) : kNever;
     const bool in_time = co_await under_way.ended.wait_beyond(0, half_over);
     if (in_time) co_return;
-    if (halves == 1) tell_of(patience / 2, false);
+    if (halves == 1) tell_of(patience / 2, site.board.now().disk_stalls);  // an earlier look may hang still
     if (halves % 2 != 0) continue;
     const bool wal_stands = std::exchange(before, site.board.now().lsn) == site.board.now().lsn;
     tell_of(patience, !*under_way.wal_writes || wal_stands);

@@ -47,12 +47,17 @@ asio::awaitable<Outcome> prepare_signal_files(Site& site, const StartRequest& re
   site.configuration.upstream = is_primary ? std::nullopt : request.upstream;
   site.configuration.recovery.clear();
   if (is_primary) co_return Outcome();
-  const auto& control = site.board.now().control;
-  const bool was_standby = control && position_from(*control).in_recovery;
-  auto make = [path = site.data_directory(), from = control ? control->checkpoint_timeline : model::Timeline{}, was_standby]() -> FileResult {
+  const auto control = site.board.now().control;
+  if (control && position_from(*control).in_recovery) {
+    auto hide = [path = site.data_directory(), from = control->checkpoint_timeline, replayed = site.board.now().replayed] {
+      return hide_abandoned_wal(path, from, replayed);
+    };
+    const auto hidden = co_await on_file_thread(site.files, std::move(hide));
+    if (!hidden) site.warn("the server may not find its way to the new timeline: " + hidden.error());
+  }
+  auto make = [path = site.data_directory(), from = control ? control->checkpoint_timeline : model::Timeline{}]() -> FileResult {
     if (auto removed = remove_newest_stand_ins(path, from); !removed) return removed;
     if (auto completed = complete_timeline_beginnings(path, from); !completed) return completed;
-    if (auto hidden = was_standby ? hide_abandoned_wal(path, from) : FileResult(); !hidden) return hidden;
     return make_standby_signal(path);
   };
   const auto made = co_await on_file_thread(site.files, std::move(make));

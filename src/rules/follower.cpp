@@ -202,7 +202,8 @@ bool clings_to_an_abandoned_timeline(const Situation& s) {
   // A server that speaks another language says nothing that could be read.
   const bool has_another_trouble = !node.complaint.empty() && !node.awaits_other_timeline;
   // A receiver tells of the timeline that it asks for, not of the one that is replayed.
-  const bool is_behind = mine.known() && reference(s) && (mine < reference(s)->timeline || node.awaits_other_timeline);
+  const bool leader_refuses = node.awaits_other_timeline && node.upstream && cluster(s).is_led_by(node.upstream->name);
+  const bool is_behind = mine.known() && reference(s) && (mine < reference(s)->timeline || leader_refuses);
   const bool had_time = s.seen.now >= std::max(node.wal_came_at, s.memory.follow_asked_at) + kPatience;
   return is_to_stream && !has_another_trouble && !paused(s) && !is_in_maintenance(s) && !unlocked(s) && node.replication_state != model::ReplicationState::kStreaming &&
          is_same_as_leader(s) && is_behind && had_time &&

@@ -121,22 +121,22 @@ bool is_written_to_its_end(const std::string& path, std::uint64_t address, std::
 
 }  // namespace
 
-FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above) {
+FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above, model::Lsn replayed) {
   const std::string wal = data_directory + "/pg_wal/";
   const model::Timeline newest = newest_history_file(data_directory);
   const std::uint64_t size = segment_size(wal);
   if (size == 0 || newest <= above) return {};
   const auto history = read_history_file(data_directory, newest).lines;
-  for (std::size_t i = 0; i < history.size(); ++i) {
-    const auto& ended = history[i];
-    const model::Timeline next = i + 1 < history.size() ? history[i + 1].timeline : newest;
-    const std::uint64_t length = ended.lsn.value % size;
-    const std::string old = wal + wal_file_name(ended.timeline, ended.lsn, size);
-    const std::string begun = wal + wal_file_name(next, ended.lsn, size);
-    if (next <= above || system::exists(begun) || !is_written_to_its_end(old, ended.lsn.value - length, size)) continue;
-    if (auto copied = copy_segment(old, begun, length, file_mode_in(data_directory)); !copied) return copied;
-  }
-  return {};
+  const auto ended =
+      std::find_if(history.begin(), history.end(), [&](const auto& line) { return line.lsn == replayed; });
+  if (ended == history.end()) return {};
+  const model::Timeline next = ended + 1 == history.end() ? newest : (ended + 1)->timeline;
+  const std::uint64_t length = replayed.value % size;
+  const std::string old = wal_file_name(ended->timeline, replayed, size), begun = wal_file_name(next, replayed, size);
+  if (system::exists(wal + begun) || !is_written_to_its_end(wal + old, replayed.value - length, size)) return {};
+  return keep_from_archive(wal, begun).and_then([&] {
+    return copy_segment(wal + old, wal + begun, length, file_mode_in(data_directory));
+  });
 }
 
 FileResult complete_timeline_beginnings(const std::string& data_directory, model::Timeline above) {

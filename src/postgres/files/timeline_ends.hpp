@@ -26,10 +26,9 @@ model::Result<std::vector<std::string>, std::string> restore_timeline_ends(const
 FileResult complete_timeline_beginnings(const std::string& data_directory, model::Timeline above);
 
 // A standby whose WAL ends with a file, inside a record that the next timeline does not have, waits for the rest of
-// that record, and nobody can send it. Where the old timeline's file is written to its end, this makes the new one's as
-// a promotion does, up to the switch point: the server then reads that one. Nothing is removed. Only for a stopped
-// server whose control file has a minimum recovery point: by that PostgreSQL refuses the new timeline if anything
-// behind the switch point was replayed.
-FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above);
+// that record, and nobody can send it. If it has `replayed` exactly to a switch point, and the old timeline's file is
+// written to its end, this makes the new one's as a promotion does: the server then reads that one. For a stopped
+// standby; nothing is removed.
+FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above, model::Lsn replayed);
 
 }  // namespace matriarch::postgres

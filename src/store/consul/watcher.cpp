@@ -90,8 +90,8 @@ std::int64_t Watcher::newest_known() const {
 // An index that went back is that of a store that was restored, or that has forgotten what was deleted long ago: all is
 // taken as it is, unless something newer was learned while the answer was on its way.
 void Watcher::take(const Client::Keys& keys, std::int64_t known_when_sent) {
-  if (view_.is_loaded() && keys.index == view_.complete_to()) return;
   const bool went_back = keys.index < known_when_sent;
+  if (view_.is_loaded() && keys.index == view_.complete_to() && !went_back) return;
   must_read_ = went_back && newest_known() > known_when_sent;
   if (!must_read_) view_.load(keys.all, keys.index, known_when_sent);
 }

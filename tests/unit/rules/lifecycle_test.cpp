@@ -1125,6 +1125,9 @@ TEST(Follower, AServerThatClingsToAnAbandonedTimelineIsRestartedOnce) {
   EXPECT_FALSE(task_in(decided(scene))) << "something else keeps it from streaming";
   scene.memory.restarted_to_stream_from.clear();
   scene.seen.postgres.replica_timeline = Timeline{3};
+  scene.seen.postgres.upstream->name = MemberName("n3");
+  EXPECT_FALSE(task_in(decided(scene))) << "the standby that it streams from is catching up";
+  scene.seen.postgres.upstream->name = MemberName("n2");
   EXPECT_TRUE(task_in(decided(scene))) << "it asks for the leader's timeline, at a position that is not on it";
   scene.seen.postgres.complaint.clear();
   scene.seen.postgres.awaits_other_timeline = false;
