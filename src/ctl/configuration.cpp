@@ -77,7 +77,8 @@ settings::Complaints of_use(const settings::Complaints& complaints) {
                                     "restapi.certfile", "restapi.keyfile", "etcd", "consul", "exhibitor", "kubernetes", "raft", "zookeeper", "embedded"};
   settings::Complaints found;
   std::copy_if(complaints.begin(), complaints.end(), std::back_inserter(found), [](const settings::Complaint& complaint) {
-    return std::any_of(kUsed.begin(), kUsed.end(), [&](const char* key) { return complaint.path.starts_with(key); });
+    const bool is_of_the_whole = complaint.path.empty();  // as two stores
+    return is_of_the_whole || std::any_of(kUsed.begin(), kUsed.end(), [&](const char* key) { return complaint.path.starts_with(key); });
   });
   return found;
 }

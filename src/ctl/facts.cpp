@@ -120,6 +120,7 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
   if (view) facts.cluster = **view;
   else {
     facts.store_error = view.error().what.empty() ? "no answer" : view.error().what;
+    facts.store_refuses = view.error().failure == ports::StoreFailure::kRejected && !context.asks_member();
     facts.cluster = only_this_node(context.settings());
   }
   facts.store_members = context.store_members();

@@ -47,6 +47,7 @@ struct Facts {
   std::string cluster_name;
   model::WallTime at{};
   std::string store_kind, store_error;  // error empty: the store answered
+  bool store_refuses = false;           // it is there, and does not let us in
   std::int64_t store_milliseconds = 0;
   std::optional<StoreMembers> store_members;    // of the embedded store
   model::Cluster cluster;
@@ -54,6 +55,8 @@ struct Facts {
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   const MemberFacts* leader() const;    // holder of the leader key
+  // By the leader key; without a store by its own word.
+  bool leads(const MemberFacts& member) const { return store_answered() ? cluster.is_led_by(member.stored.name) : member.live.runs_as_primary(); }
 };
 
 // The node of the configuration, for when the store says nothing of anybody; empty when the configuration is of no node.

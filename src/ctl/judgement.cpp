@@ -80,7 +80,7 @@ Candidate examine(const Facts& facts, const MemberFacts& member) {
 std::vector<Candidate> examine_all(const Facts& facts) {
   std::vector<Candidate> candidates;
   for (const auto& member : facts.members) {
-    if (!facts.cluster.is_led_by(member.stored.name)) candidates.push_back(examine(facts, member));
+    if (!facts.leads(member)) candidates.push_back(examine(facts, member));
   }
   std::stable_sort(candidates.begin(), candidates.end(), [](const Candidate& a, const Candidate& b) {
     if (a.eligible() != b.eligible()) return a.eligible();
@@ -145,7 +145,7 @@ class Findings {
   }
 
   void store() {
-    if (!facts_.store_answered()) add(Verdict::kRisk, "store_unreachable", "", fmt::format("{} does not answer: {}", facts_.store_kind, facts_.store_error));
+    if (!facts_.store_answered()) add(Verdict::kRisk, "store_unreachable", "", fmt::format("{} {}: {}", facts_.store_kind, facts_.store_refuses ? "refuses" : "does not answer", facts_.store_error));
     if (!facts_.store_members) return;
     const auto& members = *facts_.store_members;
     if (members.answered && !members.silent_voters.empty()) add(Verdict::kRisk, "store_voter_silent", "", describe(members));
@@ -174,6 +174,12 @@ class Findings {
     const bool others = facts_.members.size() > 1;
     const bool nobody = std::none_of(candidates.begin(), candidates.end(), [](const Candidate& candidate) { return candidate.eligible(); });
     if (facts_.store_answered() && others && nobody) add(Verdict::kRisk, "no_candidate", "", "nobody could take over now");
+    // A member that was stopped has no key any more. The embedded store still knows of it; elsewhere only its slot tells.
+    const auto& kept = facts_.cluster.status.retain_slots;
+    const auto is_of_another = [&](const std::string& slot) { return slot != model::slot_name_of(facts_.cluster.leader->name); };
+    if (!others && facts_.leader() != nullptr && facts_.store_kind != "embedded" && std::any_of(kept.begin(), kept.end(), is_of_another)) {
+      add(Verdict::kRisk, "no_candidate", "", "nobody could take over now: the last standby has left the cluster");
+    }
     for (const auto& member : facts_.members) {
       if (const auto silence = member.live.takes_no_connections_for) {
         add(Verdict::kRisk, "no_connections", member.name, fmt::format("PostgreSQL has taken no new connection for {:.0f} s", *silence));
@@ -185,7 +191,7 @@ class Findings {
   }
 
   void warnings_of(const MemberFacts& member) {
-    const bool leads = facts_.cluster.is_led_by(member.stored.name);
+    const bool leads = facts_.leads(member);
     if (!leads && !member.live.there) return add(Verdict::kWarn, "member_unreachable", member.name, "does not answer: " + member.live.error);
     certificates_of(member);
     disk_of(member);
@@ -328,7 +334,10 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
     }
     for (const auto& candidate : judgement.candidates) {
       if (!candidate.loss_bytes) continue;
-      steps.push_back(fmt::format("{} failover {} --candidate {}        (may lose up to {})", program, name, candidate.name, bytes_text(*candidate.loss_bytes)));
+      // Nobody knows how far a primary came that cannot be asked.
+      const bool is_all_known = facts.leader() != nullptr && facts.leader()->live.has_positions;
+      steps.push_back(fmt::format("{} failover {} --candidate {}        ({}may lose {}{})", program, name, candidate.name, candidate.eligible() ? "if none comes by itself within a ttl; " : "",
+                                  bytes_text(*candidate.loss_bytes), is_all_known ? "" : ", and what the primary wrote after its last report"));
       break;
     }
   }
@@ -343,7 +352,9 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
     if (member.live.lacks_wal) steps.push_back(fmt::format("{} reinit {} {}        (its leader has removed the WAL that it needs)", program, name, member.name));
     else if (member.live.needs_copy) steps.push_back(fmt::format("{} reinit {} {}        (its data went another way, and pg_rewind cannot repair it)", program, name, member.name));
   }
-  if (has("store_unreachable") && facts.store_kind != "embedded") {
+  if (facts.store_refuses) {
+    steps.push_back(fmt::format("mend the login or token for {} in the configuration, or its rights        (docs/stores.md says which are needed)", facts.store_kind));
+  } else if (has("store_unreachable") && facts.store_kind != "embedded") {
     steps.push_back(fmt::format("bring {} back        (without it the primary stops when its lease ends, unless failsafe_mode is on)", facts.store_kind));
   }
   // Before any restart, which such a disk may not allow.

@@ -44,7 +44,7 @@ std::string head_line(const Facts& facts, const Judgement& judgement) {
   const std::string who = facts.cluster.leader ? fmt::format("{} {}{}", model::modes_of(facts.cluster).standby_cluster ? "standby leader" : "primary", facts.cluster.leader->name, since_text(facts))
                           : facts.store_answered() ? std::string("no leader")
                                                    : std::string("leader not known");
-  const std::string store = facts.store_answered() ? fmt::format("{} ok {} ms", facts.store_kind, facts.store_milliseconds) : fmt::format("{} unreachable", facts.store_kind);
+  const std::string store = facts.store_answered() ? fmt::format("{} ok {} ms", facts.store_kind, facts.store_milliseconds) : fmt::format("{} {}", facts.store_kind, facts.store_refuses ? "refuses" : "unreachable");
   return fmt::format("{}  {:<7}  {}   PostgreSQL {}   TL {}   {}\n", facts.cluster_name, to_text(judgement.verdict), who, postgres_text(facts),
                      timeline ? fmt::format("{}", *timeline) : "?", store);
 }
@@ -121,7 +121,8 @@ std::vector<std::string> planned_lines(const Facts& facts) {
   return lines;
 }
 
-std::string role_text(const MemberFacts& member) {
+std::string role_text(const Facts& facts, const MemberFacts& member) {
+  if (!facts.store_answered() && facts.leads(member)) return "primary";
   switch (member.view.role) {
     case model::MemberRole::kLeader: return "primary";
     case model::MemberRole::kStandbyLeader: return "leader";
@@ -153,14 +154,14 @@ std::string notes_of(const MemberFacts& member) {
 }
 
 std::string behind_text(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
-  if (facts.cluster.is_led_by(member.stored.name)) return "-";
+  if (facts.leads(member)) return "-";
   const auto found = std::find_if(judgement.candidates.begin(), judgement.candidates.end(), [&](const Candidate& candidate) { return candidate.name == member.name; });
   return found != judgement.candidates.end() && found->loss_bytes ? bytes_text(*found->loss_bytes) : "?";
 }
 
 std::string member_rows(const Facts& facts, const Judgement& judgement) {
   std::vector<std::vector<std::string>> rows{{"MEMBER", "ROLE", "STATE", "BEHIND", "NOTES"}};
-  for (const auto& member : facts.members) rows.push_back({member.name, role_text(member), state_text(member), behind_text(facts, member, judgement), notes_of(member)});
+  for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(member)});
   for (auto& row : rows) {
     for (auto& cell : row) cell = model::on_one_line(cell);
   }

@@ -63,7 +63,7 @@ bool Watchdog::activate() {
     if (!std::exchange(said_unsupported_, true)) {
       warn_(fmt::format("Watchdog not supported because leader TTL {} s is less than 2x loop_wait {} s, or too short for safety_margin: the device would have to bite "
                         "after {} s, sooner than the next loop. watchdog.safety_margin: -1 takes half of the ttl",
-                        duration_cast<seconds>(timing_.ttl).count(), duration_cast<seconds>(timing_.loop_wait).count(), std::max<std::int64_t>(std::min(configured_timeout(), wanted_timeout()).count(), 0)));
+                        std::chrono::duration<double>(timing_.ttl).count(), std::chrono::duration<double>(timing_.loop_wait).count(), std::max<std::int64_t>(std::min(configured_timeout(), wanted_timeout()).count(), 0)));
     }
     return settings_.mode != model::WatchdogMode::kRequired;
   }

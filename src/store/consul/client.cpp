@@ -40,6 +40,11 @@ StoreError error_of(const net::NetError& error, bool is_read) {
   return {may_be_done ? StoreFailure::kUnknown : StoreFailure::kUnreachable, error.what};
 }
 
+std::string_view right_for(std::string_view path) {
+  if (path.starts_with("session/")) return "session_prefix with write";
+  return path.starts_with("agent/") ? "service_prefix with write" : "key_prefix with write";
+}
+
 }  // namespace
 
 std::string path_of_key(std::string_view key) {
@@ -93,6 +98,8 @@ asio::awaitable<StoreResult<Answer>> Client::ask(Call call, std::chrono::millise
     co_return Answer{.status = response->status, .body = response->body, .index = index_in(*response)};
   }
   auto error = consul::error_of(response->status, response->body);
+  if (response->status == 403)
+    error.what += fmt::format("; consul.token must be set and may need {}", right_for(call.path));
   if (is_read && error.failure == StoreFailure::kUnknown) error.failure = StoreFailure::kUnreachable;
   tell(error);
   co_return tl::unexpected(error);

@@ -90,6 +90,9 @@ TEST_F(Commands, ConfigurationErrorsComeFirst) {
   EXPECT_EQ(desk.run({"list"}), 1);
   EXPECT_THAT(desk.err, StartsWith("Error: Can not find suitable configuration of distributed configuration store\nAvailable implementations: consul, "));
   EXPECT_EQ(desk.run({"-d", "etcd3://x", "list"}), 0);
+  desk.environment["PATRONI_CONSUL_HOST"] = desk.environment["PATRONI_ETCD3_HOSTS"] = "x";
+  EXPECT_EQ(desk.run({"list"}), 1);
+  EXPECT_THAT(desk.err, HasSubstr("names 2 stores"));
 }
 
 TEST_F(Commands, AStoreThatDoesNotAnswerIsNamed) {

@@ -150,7 +150,32 @@ TEST(StatusReport, OfAnOutageSaysWhatToDo) {
   EXPECT_THAT(text, HasSubstr("orders  DOWN     no leader "));
   EXPECT_THAT(text, HasSubstr("  because  nobody holds the leader key\n           pg-a does not answer: connection refused\n"));
   EXPECT_THAT(text, HasSubstr("  writes   not possible\n"));
-  EXPECT_THAT(text, HasSubstr("  next     1. matriarch why-no-leader orders\n           2. matriarch failover orders --candidate pg-b        (may lose up to 0 B)\n"));
+  EXPECT_THAT(text, HasSubstr("  next     1. matriarch why-no-leader orders\n           2. matriarch failover orders --candidate pg-b        "
+                              "(if none comes by itself within a ttl; may lose 0 B, and what the primary wrote after its last report)\n"));
+}
+
+TEST(StatusReport, WithoutAStoreThePrimaryIsStillOne) {
+  auto facts = healthy();
+  facts.store_kind = "consul";
+  facts.store_error = "Permission denied";
+  facts.store_refuses = true;
+  facts.cluster.leader.reset();
+  member(facts, "pg-a").view.role = model::MemberRole::kReplica;
+  const auto text = status_text(facts, judge(facts, "matriarch"), {});
+  EXPECT_THAT(text, HasSubstr("pg-a    primary "));
+  EXPECT_THAT(text, HasSubstr("consul refuses: Permission denied\n"));
+  EXPECT_THAT(text, HasSubstr("mend the login or token for consul"));
+  EXPECT_THAT(text, testing::Not(testing::AnyOf(HasSubstr("no source of WAL"), HasSubstr("bring consul back"))));
+}
+
+TEST(Judgement, MissesTheLastStandby) {
+  auto facts = healthy();
+  facts.store_kind = "consul";
+  facts.members.resize(1);
+  facts.cluster.status.retain_slots = {"pg_a"};
+  EXPECT_EQ(verdict(facts), "OK");
+  facts.cluster.status.retain_slots.push_back("pg_b");
+  EXPECT_EQ(verdict(facts), "RISK no_candidate");
 }
 
 TEST(StatusReport, NamesTheVoterThatDoesNotAnswer) {
