@@ -1,4 +1,5 @@
 """Clients around a fault, and the verdict on what they saw."""
+import os
 import threading
 import time
 
@@ -28,6 +29,22 @@ class Canary(threading.Thread):
     def __exit__(self, kind, error, trace):
         self.stopping.set()
         self.join(10)
+
+
+class DiskCanary(Canary):
+    """The same for the disk below `directory`, which other tests write to as well."""
+
+    def __init__(self, directory):
+        super().__init__()
+        self.file = directory / "canary"
+
+    def run(self):
+        with open(self.file, "wb", buffering=0) as file:
+            while not self.stopping.wait(0.05):
+                began = time.monotonic()
+                os.pwrite(file.fileno(), b"x", 0)
+                os.fdatasync(file.fileno())
+                self.worst_s = max(self.worst_s, time.monotonic() - began)
 
 
 class Watch:
@@ -91,11 +108,12 @@ class Uneventful:
     def __init__(self, herd, gap_s=None):
         self.herd, self.leader, self.gap_s = herd, herd.leader(), gap_s
         self.timeline = self.leader.status()["timeline"]
-        self.watch, self.canary = Watch(herd), Canary()
+        self.watch, self.canary, self.disk = Watch(herd), Canary(), DiskCanary(herd.work)
 
     def __enter__(self):
         self.watch.__enter__()
         self.canary.__enter__()
+        self.disk.__enter__()
         self.began = time.monotonic()
         return self
 
@@ -108,11 +126,13 @@ class Uneventful:
 
     def __exit__(self, kind, error, trace):
         self.canary.__exit__(kind, error, trace)
+        self.disk.__exit__(kind, error, trace)
         if kind is not None:
             self.watch.stop()
             return
         self.watch.judge(nothing_may_be_lost=True)
         gap = self.watch.client.gap_after(self.began)
-        print(f"at most {gap * 1000:.0f} ms without a commit; this machine made a program wait up to {self.canary.worst_s * 1000:.0f} ms")
-        assert gap < (self.gap_s or UNNOTICED_S + self.canary.worst_s)
+        print(f"at most {gap * 1000:.0f} ms without a commit; this machine made a program wait up to {self.canary.worst_s * 1000:.0f} ms, "
+              f"its disk {self.disk.worst_s * 1000:.0f} ms")
+        assert gap < (self.gap_s or UNNOTICED_S + self.canary.worst_s + 2 * self.disk.worst_s)  # a commit is written on two nodes
         assert self.herd.leader() is self.leader and self.leader.status()["timeline"] == self.timeline
