@@ -2,6 +2,9 @@
 
 #include <poll.h>
 
+#include <algorithm>
+
+#include "guardian/fence.hpp"
 #include "guardian/instance.hpp"
 #include "guardian/run_directory.hpp"
 #include "guardian/marks.hpp"
@@ -11,6 +14,11 @@ namespace matriarch::guardian {
 namespace {
 
 constexpr int kBetweenSweeps = 1;  // ms
+// Halfway between the guardian's SIGKILL and the end of the lease.
+constexpr Duration kBackUpMargin = kKillMargin / 2;
+// A write to the page is no event. Half of the shortest ttl: no lease begins and ends between two looks.
+constexpr Duration kBetweenLooks = std::chrono::milliseconds(500);
+constexpr Instant kNever = Instant::max();
 
 }  // namespace
 
@@ -40,6 +48,37 @@ bool LastResort::may_be_left_running() const {
   const auto told = page_.acknowledgement().read();
   const bool foreign = told.status == ReadStatus::kGood && told.value.postmaster_is_foreign != 0;
   return foreign || !posture.value.needs_lease();
+}
+
+// The end of the lease that PostgreSQL stands on, unless the guardian has looked since its SIGKILL was due: then it has judged for itself.
+// REQUIRES: `now` was read before the page, or a thread that was held up in between would take a renewed lease for one that has ended.
+Instant LastResort::end_left_unkept(Instant now) const {
+  const auto told = page_.acknowledgement().read();
+  const bool runs = told.value.postmaster || told.value.left_behind != 0;
+  if (told.status != ReadStatus::kGood || !runs || told.value.postmaster_is_foreign != 0) return kNever;
+  FenceInput input{.now = now, .max_ttl = Duration::max(), .posture = page_.posture().read()};
+  input.lease = page_.lease().read();
+  input.wall_offset = Duration(input.lease.value.wall_offset);
+  const Judgement judgement = judge(input);
+  const bool has_looked = Instant(Duration(told.value.looked_at)) + kKillMargin >= judgement.ends;
+  return judgement.ground != Ground::kHeld || has_looked ? kNever : judgement.ends;
+}
+
+void LastResort::back_up(const std::function<void(Outcome)>& fenced) const {
+  Instant kept = kNever;  // a guardian that stands still goes on telling of the server that was killed
+  while (true) {
+    const Instant now(system::boot_time());
+    const Instant end = end_left_unkept(now);
+    const Duration left = end == kept || end == kNever ? kBetweenLooks : end - kBackUpMargin - now;
+    if (left <= Duration::zero()) {
+      kept = end;
+      if (const Outcome outcome = fence(); outcome.what != Outcome::kNothingRan) fenced(outcome);
+      continue;
+    }
+    const auto pause = std::chrono::ceil<std::chrono::milliseconds>(std::min(left, kBetweenLooks));
+    pollfd ended{.fd = fd(), .events = POLLIN, .revents = 0};
+    if (::poll(&ended, 1, static_cast<int>(pause.count())) > 0) return;
+  }
 }
 
 LastResort::Outcome LastResort::act(std::chrono::milliseconds limit) const {

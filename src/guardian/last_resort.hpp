@@ -1,10 +1,12 @@
 // What the agent and the store do when the guardian dies: whoever is left ends a primary at once, and itself.
 //
 // A guardian that is gone cannot keep the lease's end, and a service manager may take its time to start another. So both
-// programs watch its pidfd. They act without a word to each other: doing it twice does no harm.
+// programs watch its pidfd. They act without a word to each other: doing it twice does no harm. Nor can a guardian that stands
+// still: they keep the lease's end a moment after it.
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <string>
 
 #include "guardian/page.hpp"
@@ -32,6 +34,9 @@ class LastResort {
     std::chrono::nanoseconds took{};
     bool may_still_write() const { return what == kLeftRunning || what == kNotGone; }
   };
+  // Blocks until the guardian has ended. Meanwhile fences whenever a lease is about to end and the guardian has not looked at it, and
+  // tells `fenced`. For a thread of its own.
+  void back_up(const std::function<void(Outcome)>& fenced) const;
   // After the guardian's end. The caller then exits with kGuardianGone: the next guardian brings its own programs.
   // Blocks until done, `limit` at most.
   Outcome act(std::chrono::milliseconds limit = std::chrono::seconds(10)) const;
@@ -54,6 +59,7 @@ class LastResort {
       : page_(std::move(page)), guardian_(std::move(guardian)), data_directory_(std::move(data_directory)) {}
   ProcessRef postmaster() const;
   bool may_be_left_running() const;
+  Instant end_left_unkept(Instant now) const;
 
   Page page_;
   system::Fd guardian_;

@@ -24,6 +24,7 @@
 #include "main/configuration.hpp"
 #include "main/guarded_launcher.hpp"
 #include "main/kubernetes_access.hpp"
+#include "main/last_words.hpp"
 #include "main/programs.hpp"
 #include "main/open_store.hpp"
 #include "main/own_commands.hpp"
@@ -131,6 +132,9 @@ class AgentProgram {
     auto client = runtime::GuardianClient::open(keeping_.executor(), std::move(place));
     if (!client) return "no guardian: " + client.error();
     guardian_ = std::move(*client);
+    auto last_resort = guardian::LastResort::watch(run_directory_, settings_->postgresql.data_dir);
+    if (!last_resort) return "no guardian: " + last_resort.error().message();
+    back_up_guardian(std::move(*last_resort));
     auto postmaster = runtime::GuardedPostmaster::open(main_.get_executor(), run_directory_);
     if (!postmaster) return "no guardian: " + postmaster.error();
     postmaster_ = std::move(*postmaster);

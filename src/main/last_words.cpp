@@ -1,16 +1,25 @@
 #include "main/last_words.hpp"
 
-#include <poll.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdio>
 #include <thread>
 
 #include "consensus/admin.hpp"
+#include "system/realtime.hpp"
 
 namespace matriarch::main {
 namespace {
+
+constexpr int kBackUpPriority = 40;  // below the guardian's
+
+void back_up(const guardian::LastResort& last_resort, const char* program) {
+  (void)system::request_realtime(kBackUpPriority);
+  last_resort.back_up([program](guardian::LastResort::Outcome fenced) {
+    std::fprintf(stderr, "matriarch %s: the lease has ended and the guardian stands still; PostgreSQL %s\n", program,
+                 fenced.may_still_write() ? "has SIGKILL pending" : "was killed in its place");
+  });
+}
 
 // In place of an agent that died together with the guardian.
 void give_lease_back(const guardian::LastResort& last_resort, const std::string& socket) {
@@ -25,14 +34,16 @@ void give_lease_back(const guardian::LastResort& last_resort, const std::string&
 
 void watch_guardian(std::shared_ptr<const guardian::LastResort> last_resort, std::string store_socket) {
   std::thread([last_resort = std::move(last_resort), socket = std::move(store_socket)] {
-    pollfd ended{last_resort->fd(), POLLIN, 0};
-    while (::poll(&ended, 1, -1) < 0 && errno == EINTR) {
-    }
+    back_up(*last_resort, "store");
     const auto fenced = last_resort->act();
     last_resort->await_agent(guardian::LastResort::kFarewell);
     if (!fenced.may_still_write()) give_lease_back(*last_resort, socket);
     ::_exit(guardian::LastResort::kGuardianGone);
   }).detach();
+}
+
+void back_up_guardian(guardian::LastResort last_resort) {
+  std::thread([last_resort = std::move(last_resort)] { back_up(last_resort, "agent"); }).detach();
 }
 
 }  // namespace matriarch::main

@@ -1,4 +1,4 @@
-// A thread that does nothing but wait for the guardian's death and then act: it must not depend on any loop.
+// Threads that do nothing but watch the guardian, and act when it dies or stands still: they must not depend on any loop.
 #pragma once
 
 #include <memory>
@@ -8,7 +8,10 @@
 
 namespace matriarch::main {
 
-// Never ends the watch: the process ends with the guardian.
+// For the store. Never ends the watch: the process ends with the guardian.
 void watch_guardian(std::shared_ptr<const guardian::LastResort> last_resort, std::string store_socket);
+
+// For the agent, whose keeper acts on the guardian's death.
+void back_up_guardian(guardian::LastResort last_resort);
 
 }  // namespace matriarch::main

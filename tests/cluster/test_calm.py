@@ -6,6 +6,7 @@ import signal
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -77,6 +78,40 @@ def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, ki
         assert watch.client.gap_after(at) < 7
         assert kind is EtcdHerd or "guardian and agent have died" in leader.log.read_text()
         assert kind is EtcdHerd or "same device as pg_wal" in leader.log.read_text()
+
+
+@pytest.mark.parametrize("other", ["frozen agent", "killed agent", "frozen store", pytest.param(
+    "frozen store, and the agent's loop hangs", marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root to hold one thread"))])
+def test_a_guardian_that_stands_still_leaves_no_second_primary(build, other):
+    """Whichever of the three still runs keeps the end of the lease."""
+    with Herd(build, scope="calm", dynamic={"synchronous_mode": False}) as herd:
+        herd.start(90)
+        leader = herd.leader()
+        prepare(leader)
+        [agent], [store] = leader.agent(), leader.store()
+        frozen = [leader.guardian(), agent if other.endswith("agent") else store]
+        with Watch(herd) as watch:
+            with system.thread_held(agent) if other.endswith("hangs") else nullcontext():
+                system.send(frozen, signal.SIGSTOP)
+                if other == "killed agent":
+                    system.send([agent], signal.SIGKILL)
+                herd.wait_leader(60, other_than=leader, without=leader)
+                watch.client.wait_for_acks(100, 30)
+                assert not leader.postmaster_is_primary()
+            system.send(frozen, signal.SIGCONT)
+            watch.judge()
+
+
+def test_a_guardian_that_stands_still_alone_costs_no_primary(build):
+    with Herd(build, scope="calm") as herd:
+        herd.start(90)
+        leader = herd.leader()
+        prepare(leader)
+        with Uneventful(herd) as time_span:
+            system.send([leader.guardian()], signal.SIGSTOP)
+            time_span.last(5)
+            system.send([leader.guardian()], signal.SIGCONT)
+            time_span.last(1)
 
 
 def test_a_guardian_that_stood_still_starts_nothing_that_was_given_up(build):

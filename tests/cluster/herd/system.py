@@ -1,4 +1,5 @@
 """Processes, users and ports."""
+import ctypes
 import fcntl
 import os
 import pwd
@@ -8,6 +9,7 @@ import socket
 import subprocess
 import tempfile
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 POSTGRES_BIN = Path(os.environ.get("MATRIARCH_TEST_POSTGRES", "/usr/lib/postgresql/15/bin"))
@@ -171,6 +173,20 @@ def send(pids, which):
             os.kill(pid, which)
         except ProcessLookupError:
             pass
+
+
+@contextmanager
+def thread_held(thread):
+    """One thread stands still, as on a disk that hangs; a signal would stop the others too."""
+    seize, interrupt, detach, any_child = 0x4206, 0x4207, 17, 0x40000000
+    ptrace = ctypes.CDLL(None, use_errno=True).ptrace
+    if ptrace(seize, thread, None, None) != 0 or ptrace(interrupt, thread, None, None) != 0:
+        raise OSError(ctypes.get_errno(), f"cannot hold thread {thread}")
+    os.waitpid(thread, any_child)
+    try:
+        yield
+    finally:
+        ptrace(detach, thread, None, None)
 
 
 def freeze_family(pid):
