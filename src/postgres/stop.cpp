@@ -105,12 +105,32 @@ Deadline limit_from_now(const ports::StopRequest& request) {
   return request.limit ? deadline_in(*request.limit) : kNever;
 }
 
+// After its last checkpoint a server lives on until everything is archived. Before a restart nobody gains by that: it goes on with the
+// archive when it is back. The file under way gets some time, because a command that is cut off may leave half a file behind.
+asio::awaitable<void> leave_archiving_for_later(Site& site, ProcessId process) {
+  constexpr model::Milliseconds kBetweenLooks{500}, kForOneFile{5000};
+  bool is_shut_down = false;
+  while (!is_shut_down) {
+    const bool ended = co_await await_end(site, deadline_in(kBetweenLooks));
+    if (ended || site.closed) co_return;
+    const auto control = co_await read_control_data(site);
+    is_shut_down = control && site.board.now().control->cluster_state.starts_with("shut down");
+  }
+  if (site.postmaster.is(process)) dismiss_archiver(process.pid);
+  const bool ended = co_await await_end(site, deadline_in(kForOneFile));
+  if (ended) co_return;
+  site.warn("PostgreSQL has written its last checkpoint, but still waits for archive_command or a standby: ending it, so that the restart goes on");
+  (void)signal_postmaster(site, SIGQUIT);  // that it has ended is seen by the caller
+}
+
 // The signal, then harder ones as time passes. Nobody waits for ever for a process that SIGKILL cannot end.
-asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr<Site> site, ports::StopRequest request) {
+asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr<Site> site, StopOptions options) {
+  const ports::StopRequest& request = options.request;
   const ProcessId process = *site->postmaster.process;
   site->postmaster.end_expected = true;
   const auto sent = signal_postmaster(*site, signal_of(request.mode));
   if (!sent) co_return tl::unexpected(sent.error());
+  if (options.is_restart) co_await leave_archiving_for_later(*site, process);
   bool ended = co_await await_end(*site, limit_from_now(request));
   if (!ended && request.mode != ports::StopMode::kImmediate) {
     site->warn("PostgreSQL did not stop in time: stopping it at once");
@@ -199,7 +219,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   if (options.request.on_shutdown_checkpoint && mode != ports::StopMode::kImmediate) {
     asio::co_spawn(site->executor, follow_control_file(site, process, progress), asio::detached);
   }
-  const auto ended = co_await end_postmaster(site, options.request);
+  const auto ended = co_await end_postmaster(site, options);
   if (!ended) {
     if (site->is_running()) site->postmaster.end_expected = false;
     site->set_state(model::PostgresState::kStopFailed);

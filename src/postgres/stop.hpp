@@ -7,7 +7,7 @@ namespace matriarch::postgres {
 
 struct StopOptions {
   ports::StopRequest request;
-  bool is_restart = false;  // neither states nor callbacks of a stop
+  bool is_restart = false;  // neither states nor callbacks of a stop, and no wait for the archive; without a limit
 };
 // Returns once no postmaster is left; the positions are known after a clean shutdown only. An error: it still runs.
 asio::awaitable<ports::PostgresResult<ports::ShutdownPositions>> stop_server(std::shared_ptr<Site> site, StopOptions options);

@@ -138,6 +138,26 @@ def test_the_code_that_renews_the_lease_is_not_paged_out(build):
             assert sum("lo" in flags.split() for flags in code) > len(code) - 3 > 0  # but what is loaded later, to look up names
 
 
+@pytest.mark.parametrize("hangs", [False, True], ids=["slow", "hanging"])
+def test_a_restart_does_not_wait_for_the_archiver(build, hangs):
+    """Nor does it cost the archive a file, or cut off a command that ends soon."""
+    with Herd(build, size=1, scope="calm") as herd:
+        archive = system.owned_directory(herd.work / "archive")
+        delay = f"until [ -e {herd.work}/go ]; do sleep 0.2; done" if hangs else f"[ -e {herd.work}/go ] || sleep 2"
+        herd.dynamic["postgresql"] = {"parameters": {"archive_mode": "on", "archive_command": f"{delay}; cp %p {archive}/%f"}}
+        herd.start(90)
+        leader = herd.leader()
+        for _ in range(12):
+            leader.query("SELECT pg_logical_emit_message(false, 'test', ''), pg_switch_wal()")
+        done = herd.ctl("restart", herd.scope, "--force", timeout=60)
+        assert done.returncode == 0, done.stdout + done.stderr
+        assert len(files_in(archive)) < 12
+        said = leader.log.read_text()
+        assert ("so that the restart goes on" in said) == hangs and "not properly shut down" not in said
+        (herd.work / "go").touch()
+        system.wait_until(lambda: is_whole(archive, 12), 30, "the archive has every file")
+
+
 @pytest.mark.alone
 @pytest.mark.parametrize("how", ["switchover", "stop of the service"])
 def test_a_switchover_does_not_wait_for_the_archiver(build, how):

@@ -1,9 +1,11 @@
 #include "postgres/process/backends.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <array>
 
 #include "system/proc.hpp"
+#include "system/process.hpp"
 #include "system/process_tree.hpp"
 
 namespace matriarch::postgres {
@@ -41,6 +43,15 @@ bool has_client_backends(pid_t postmaster) {
     const auto arguments = system::process_arguments(child.pid);
     return !child.has_ended() && arguments && !arguments->empty() && is_client_backend(arguments->front());
   });
+}
+
+void dismiss_archiver(pid_t postmaster) {
+  system::ProcessTree tree(1024);
+  for (const system::ProcessStat& child : tree.children(postmaster)) {
+    const auto arguments = system::process_arguments(child.pid);
+    if (!arguments || arguments->empty() || is_client_backend(arguments->front()) || arguments->front().find(": archiver") == std::string::npos) continue;
+    if (const auto pidfd = system::open_pidfd_of(child)) (void)system::send_signal(*pidfd, SIGTERM);  // ESRCH: it is through
+  }
 }
 
 }  // namespace matriarch::postgres
