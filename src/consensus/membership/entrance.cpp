@@ -73,6 +73,11 @@ asio::awaitable<Entrance::Done> Entrance::pass() {
     if (const auto* propose = std::get_if<Propose>(&step)) done = co_await carry_out(*propose);
     if (const auto* join = std::get_if<Join>(&step)) done = co_await carry_out(*join);
     if (const auto* commit = std::get_if<Commit>(&step)) done = become_founder(commit->founding);
+    // Were it to wait, it would take the other's place as soon as that is stopped for a moment.
+    if (has_namesake_) {
+      co_return tl::unexpected(fmt::format("Can't start; there is already a node named '{}' running, or one with the address {}. Give this node a name "
+                                           "and addresses of its own", settings_.name, settings_.raft_advertise));
+    }
     if (!done) complaints_.say("founding", obstacle_ = done.error());
     if (home_.identity().standing != Standing::kMember) co_await sleep(kPause);
   }
@@ -166,6 +171,10 @@ asio::awaitable<Entrance::Done> Entrance::carry_out(Join join) {
                   .is_witness = settings_.is_witness};
   const Request ask_join(request);
   auto reply = co_await ask(join.through, ask_join);
+  if (reply.reason.starts_with(kNamesakeAnswers)) {  // after so long it is not this node's own past
+    namesake_since_ = namesake_since_.value_or(Clock::now());
+    has_namesake_ = Clock::now() - *namesake_since_ > kCertainlyGone + 2 * kAnswerTime;
+  }
   if (reply.verdict != Reply::Verdict::kDone) {
     co_return tl::unexpected(fmt::format("waiting to be let into cluster {:x} by {}: {}", join.cluster_id, join.through, reply.reason));
   }

@@ -55,6 +55,8 @@ class Entrance {
   std::vector<std::string> list_;
   std::string invited_through_;
   std::optional<Trouble> trouble_;
+  std::optional<std::chrono::steady_clock::time_point> namesake_since_;  // first told of
+  bool has_namesake_ = false;
   std::string obstacle_;
 };
 

@@ -1,6 +1,7 @@
 // What nodes ask of each other, over calls (raft/calls.hpp).
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -82,6 +83,10 @@ struct Reply {
   std::string outcome = {};                    // machine::encode(Outcome), of forwarded commands and reads; encode(LogEnd), of Report
   std::optional<Condition> condition = {};     // of Inquire
 };
+
+// How the refusal of a join begins when a member of that name or address has answered within kCertainlyGone.
+inline constexpr std::string_view kNamesakeAnswers = "a member that answers";
+inline constexpr std::chrono::seconds kCertainlyGone{4};  // without an answer
 
 std::string encode(const Request& request);
 std::string encode(const Reply& reply);

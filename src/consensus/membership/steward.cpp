@@ -20,7 +20,6 @@ namespace {
 constexpr auto kGoingBackIsPossible = std::chrono::hours(6);
 constexpr auto kRound = 500ms;         // between two looks at the members
 constexpr auto kAliveFor = 2s;         // after an answer
-constexpr auto kCertainlyGone = 4s;    // without an answer
 constexpr auto kInquiryTime = 1s;
 constexpr auto kChangeTime = 10s;      // a promotion waits for the member to catch up
 constexpr auto kTransferPause = 3s;    // leadership is not thrown to and fro
@@ -259,9 +258,9 @@ asio::awaitable<Reply> Steward::answer(AskJoin asked) {
       const auto previous = *before;
       if (!is_silent_for(previous.id, kCertainlyGone)) {
         co_return verdict(Reply::Verdict::kRefused,
-                          fmt::format("a living member (id {:x} at {}) has the name or address of this node; if it is "
+                          fmt::format("{} (id {:x} at {}) has the name or address of this node; if it is "
                                       "this node's past it will be taken out in a moment, otherwise give this node its own",
-                                      previous.id, previous.address));
+                                      heard_.contains(previous.id) ? kNamesakeAnswers : "a member", previous.id, previous.address));
       }
       auto taken_out = co_await take_out(previous.id);
       if (taken_out.verdict != Reply::Verdict::kDone) co_return taken_out;
