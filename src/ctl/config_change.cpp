@@ -1,8 +1,10 @@
 #include "ctl/config_change.hpp"
 
+#include <algorithm>
 #include <fmt/format.h>
 #include <vector>
 
+#include "model/guc_table.hpp"
 #include "model/json_text.hpp"
 #include "settings/complaint.hpp"
 #include "settings/yaml.hpp"
@@ -46,6 +48,11 @@ tl::expected<json::value, std::string> value_of(std::string_view written, bool i
   return is_text ? json::value(json::string(written)) : value;
 }
 
+// For these true is a command and 007 a name.
+bool takes_text(std::string_view setting) {
+  return std::ranges::any_of(model::known_gucs(), [&](const model::Guc& guc) { return guc.name == setting && guc.kind == model::GucKind::kString; });
+}
+
 bool is_nothing(const json::value& value) { return value.is_null() || (value.is_string() && value.get_string().empty()); }
 
 // Removes the key and, on the way back, every mapping that became empty.
@@ -83,6 +90,7 @@ tl::expected<void, std::string> set_value(json::object& document, std::string_vi
   const bool is_setting = path.size() == 3 && path[0] == "postgresql" && path[1].starts_with("parameters");
   auto value = value_of(written, is_setting);
   if (!value) return tl::unexpected(fmt::format("{}: {}", key, value.error()));
+  if (is_setting && (value->is_bool() || value->is_number()) && takes_text(path.back())) *value = json::string(trim(written));
   if (is_nothing(*value)) remove(document, path, 0);
   else insert(document, path, std::move(*value));
   return {};

@@ -40,6 +40,8 @@ TEST(SetValue, ReadsYaml) {
       {"{}", "postgresql.parameters.search_path=\"$user\", public", R"({"postgresql":{"parameters":{"search_path":"\"$user\", public"}}})"},
       {"{}", "postgresql.parameters.archive_command=cp %p /a #b", R"({"postgresql":{"parameters":{"archive_command":"cp %p /a #b"}}})"},
       {"{}", "postgresql.parameters.archive_command=# keep\ncp %p /a", R"({"postgresql":{"parameters":{"archive_command":"# keep\ncp %p /a"}}})"},
+      {"{}", "postgresql.parameters.archive_command=true", R"({"postgresql":{"parameters":{"archive_command":"true"}}})"},
+      {"{}", "postgresql.parameters.application_name=007", R"({"postgresql":{"parameters":{"application_name":"007"}}})"},
       {"{}", "postgresql.parameters.x=a: b", R"({"postgresql":{"parameters":{"x":"a: b"}}})"},
       {"{}", "postgresql.parameters.work_mem = 16MB", R"({"postgresql":{"parameters":{"work_mem":"16MB"}}})"},
       {"{}", "postgresql.parameters.x='a'", R"({"postgresql":{"parameters":{"x":"a"}}})"},
