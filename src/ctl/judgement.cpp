@@ -203,7 +203,11 @@ class Findings {
       const std::string why = member.live.cannot_compare.empty() || member.live.complaint.find("pg_hba") != std::string::npos ? "" : " (it cannot compare itself with the leader: " + member.live.cannot_compare + ")";
       add(Verdict::kWarn, "not_streaming", member.name, (member.live.replication_state.empty() ? "has no source of WAL" : "is " + member.live.replication_state) + why + complaint_of(member));
     } else if (!member.live.cannot_compare.empty()) {
-      add(Verdict::kWarn, "not_compared", member.name, "cannot compare itself with the leader, and has no vote in quorum mode until it has: " + member.live.cannot_compare);
+      add(Verdict::kWarn, "not_compared", member.name, fmt::format("cannot compare itself with the leader{}: {}", modes_.synchronous == SynchronousMode::kQuorum ? ", and has no vote until it has" : "",
+                                                                   member.live.cannot_compare));
+    }
+    if (const auto missing = model::text_at(member.stored.data, "lacks_slots"); !missing.empty()) {
+      add(Verdict::kWarn, "lacks_slots", member.name, fmt::format("has no copy of the logical slots [{}]: if it takes over, their consumers miss changes", missing));
     }
     const auto* leader = facts_.leader();
     if (leader && leader->live.timeline && member.live.timeline && *leader->live.timeline != *member.live.timeline) {
@@ -352,6 +356,11 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
     if (member.live.lacks_wal) steps.push_back(fmt::format("{} reinit {} {}        (its leader has removed the WAL that it needs)", program, name, member.name));
     else if (member.live.needs_copy) steps.push_back(fmt::format("{} reinit {} {}        (its data went another way, and pg_rewind cannot repair it)", program, name, member.name));
   }
+  const auto is_kept_out = [](const MemberFacts& member) { return member.live.complaint.find("no pg_hba.conf entry for replication") != std::string::npos; };
+  if (std::any_of(facts.members.begin(), facts.members.end(), is_kept_out)) {
+    steps.push_back(fmt::format("{} edit-config {}        (or the nodes' files and reload: postgresql.pg_hba needs a line for replication)", program, name));
+  }
+  if (has("lacks_slots")) steps.push_back(fmt::format("{} events {}        (the slots are copied by themselves; slot_copy_failed tells what keeps that up)", program, name));
   if (facts.store_refuses) {
     steps.push_back(fmt::format("mend the login or token for {} in the configuration, or its rights        (docs/stores.md says which are needed)", facts.store_kind));
   } else if (has("store_unreachable") && facts.store_kind != "embedded") {

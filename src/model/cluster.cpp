@@ -124,7 +124,7 @@ namespace {
 bool differ_only_in_positions(const Member& a, const Member& b) {
   return a.name == b.name && a.session == b.session && a.conn_url == b.conn_url && a.api_url == b.api_url && a.state == b.state && a.role == b.role &&
          a.version == b.version && a.tags == b.tags && a.timeline == b.timeline && a.checkpoint_after_promote_done == b.checkpoint_after_promote_done &&
-         a.paused == b.paused;
+         a.paused == b.paused && a.data.contains("lacks_slots") == b.data.contains("lacks_slots");
 }
 }  // namespace
 

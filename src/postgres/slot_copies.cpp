@@ -130,10 +130,8 @@ FileResult put_in_place(const std::string& data_directory, const std::vector<Slo
   return write_slots(data_directory, files);
 }
 
-}  // namespace
-
-asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::Source leader,
-                                            std::vector<std::string> names) {
+asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::Source leader,
+                                           std::vector<std::string> names) {
   const auto turn = co_await site->of_slots.turn.take(site->tool_deadline());
   if (!turn) co_return failure("the replication slots are being advanced");
   const auto connection = co_await connect_to(*site, leader);
@@ -171,6 +169,15 @@ asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::S
   const auto started = co_await start_server(site, std::move(start));
   if (!written) co_return failure("could not write the replication slots: " + written.error());
   co_return started;
+}
+
+}  // namespace
+
+asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::Source leader,
+                                            std::vector<std::string> names) {
+  auto copied = co_await fetch_and_restart(site, std::move(leader), std::move(names));
+  if (!copied) site->journal.event("slot_copy_failed", {{"reason", copied.error().what}});
+  co_return copied;
 }
 
 asio::awaitable<Outcome> copy_member_slots(Site& site, ports::Source source, std::uint64_t most_wal) {

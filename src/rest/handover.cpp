@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "model/json_text.hpp"
+
 namespace matriarch::rest {
 namespace {
 
@@ -25,6 +27,21 @@ std::optional<Answer> refuse_by_store(const HandoverOrder& order, const model::C
   return std::nullopt;
 }
 
+// A failover cannot wait for the copy; a switchover can.
+std::optional<Answer> refuse_without_slots(const HandoverOrder& order, const model::Cluster& cluster, const std::vector<ports::PeerAddress>& members) {
+  std::optional<Answer> refusal;
+  if (!order.is_switchover) return refusal;
+  for (const auto& [name, api_url] : members) {
+    const model::Member& member = *cluster.find(name);
+    if (member.tags.nofailover()) continue;
+    const std::string missing = model::text_at(member.data, "lacks_slots");
+    if (missing.empty()) return std::nullopt;
+    refusal = text(412, fmt::format("switchover is not possible: {} has no copy of the logical slots [{}] yet, so their consumers would miss changes. "
+                                    "Wait for the copy (its events tell why one failed); a failover goes ahead without it", name, missing));
+  }
+  return refusal;
+}
+
 }  // namespace
 
 tl::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
@@ -36,6 +53,7 @@ tl::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const Ha
                                               : name == order.candidate;
     if (fits && !member.api_url.empty()) members.push_back({name, member.api_url});
   }
+  if (auto refused = refuse_without_slots(order, cluster, members)) return unexpected(*refused);
   if (!members.empty() || !order.candidate.empty()) return members;
   return unexpected(text(412, fmt::format("{} is not possible: {}", order.action(),
                                           only_sync_standbys(dynamic) ? "can not find sync_standby"

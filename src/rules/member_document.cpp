@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <fmt/format.h>
 
 #include "model/version.hpp"
 #include "rules/facts.hpp"
@@ -119,6 +120,7 @@ boost::json::object member_document(const Situation& s) {
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
   document["matriarch_version"] = model::kVersion;
   if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
+  if (is_standby(s) && !node.slots_to_copy.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(node.slots_to_copy, ", "));
   return document;
 }
 

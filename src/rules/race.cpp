@@ -224,7 +224,7 @@ std::optional<std::string> somebody_has_my_slots(const Situation& s, const Conte
   if (!is_anywhere || s.seen.now >= s.memory.leaderless_since + kHeadStartWithSlots) return std::nullopt;
   return first_answer(s, contest, [&](const MemberName& name, const PeerStatus& answer) -> std::optional<std::string> {
     const model::Member* member = cluster(s).find(name);
-    if (!member || member->data.contains("copies_slots") || !is_as_far(s, contest, name, answer)) return std::nullopt;
+    if (!member || member->data.contains("copies_slots") || member->data.contains("lacks_slots") || !is_as_far(s, contest, name, answer)) return std::nullopt;
     return fmt::format("{} has the same WAL, and the permanent logical slots that are missing here", name);
   });
 }

@@ -105,7 +105,8 @@ std::vector<Standby> sync_candidates(const Situation& s) {
                         .priority = member.tags.sync_priority(), .nofailover = member.tags.nofailover()});
   }
   std::sort(standbys.begin(), standbys.end(), comes_first);
-  // Only who is synchronous can take over: rather one whose disk writes.
+  // Only who is synchronous can take over: rather one that has the logical slots, and above all one whose disk writes.
+  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !cluster(s).find(standby.name)->data.contains("lacks_slots"); });
   std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !cluster(s).find(standby.name)->data.contains("disk_trouble"); });
   std::stable_partition(standbys.begin(), standbys.end(), [](const Standby& standby) { return !standby.nofailover; });
   return standbys;

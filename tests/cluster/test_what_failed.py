@@ -7,6 +7,7 @@ import pytest
 from herd import system
 from herd.cluster import Herd
 from herd.etcd import EtcdHerd
+from herd.node import Node
 
 pytestmark = pytest.mark.long
 
@@ -67,3 +68,33 @@ def test_a_full_etcd_is_not_flooded_with_the_writes_that_it_refuses(build):
         assert leader.log.read_text().count("could not write /sync") < 10
         herd.etcd.post("/maintenance/alarm", alarm | {"action": "DEACTIVATE"})
         system.wait_until(lambda: herd.key("sync")["sync_standby"] not in (None, standby.name), 20, "the other standby takes its place")
+
+
+def test_no_switchover_to_a_standby_that_lacks_a_logical_slot(build):
+    dynamic = {"synchronous_mode": False, "postgresql": {"use_pg_rewind": True, "parameters": {"wal_level": "logical"}}}
+    with Herd(build, dynamic=dynamic) as herd:
+        herd.start(90)
+        leader, standby = herd.leader(), herd.candidate()
+        assert herd.ctl("pause", herd.scope, "--wait").returncode == 0  # no standby is restarted for its copy
+        herd.configure(slots="{changes: {type: logical, database: postgres, plugin: test_decoding}}")
+        system.wait_until(lambda: f"{standby.name} has no copy of the logical slots [changes]" in herd.ctl("status").stdout, 30, "status warns")
+        done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
+        assert done.returncode != 0 and "consumers would miss changes" in done.stdout + done.stderr
+        assert herd.leader() is leader
+        assert herd.ctl("resume", herd.scope, "--wait").returncode == 0
+        system.wait_until(lambda: herd.ctl("status").returncode == 0, 60, lambda: f"the slot is copied{herd.diagnosis}")
+        done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_a_copied_file_does_not_wait_for_its_place_in_the_embedded_store(build):
+    """It would take it when the node that it was copied from is stopped for a moment."""
+    with Herd(build) as herd:
+        herd.start(90)
+        original, copy = herd.candidate(), Node(herd, 4)
+        copy.extra = {"name": original.name}
+        herd.nodes.append(copy)
+        code, said = copy.run_to_its_end()
+        herd.nodes.remove(copy)
+        assert code != 0 and f"there is already a node named '{original.name}' running" in said
+        herd.wait_healthy(60)

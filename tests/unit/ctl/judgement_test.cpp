@@ -54,6 +54,7 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"RISK failsafe_active", [](Facts& f) { member(f, "pg-a").live.failsafe = true; }},
       {"WARN member_unreachable", [](Facts& f) { member(f, "pg-c").live = {.error = "timed out"}; }},
       {"WARN not_streaming", [](Facts& f) { member(f, "pg-c").live.replication_state = ""; }},
+      {"WARN lacks_slots", [](Facts& f) { member(f, "pg-c").stored.data["lacks_slots"] = "changes"; }},
       {"WARN not_compared", [](Facts& f) { member(f, "pg-c").live.cannot_compare = "password authentication failed"; }},
       {"WARN timeline_differs", [](Facts& f) { member(f, "pg-c").live.timeline = 7; }},
       {"WARN pending_restart", [](Facts& f) { member(f, "pg-c").live.pending_restart = true; }},

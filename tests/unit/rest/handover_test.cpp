@@ -52,6 +52,20 @@ TEST(Handover, IsCheckedBeforeItIsWritten) {
   EXPECT_EQ(asked({false, {}, MemberName("b")}, leaderless, kOff), "b");
 }
 
+TEST(Handover, ASwitchoverWaitsForLogicalSlots) {
+  using enum model::SynchronousMode;
+  const HandoverOrder to_b{true, MemberName("a"), MemberName("b")}, to_anybody{true, MemberName("a"), {}};
+  auto three = cluster({"a", "b", "c"});
+  three.members[MemberName("b")].data["lacks_slots"] = "changes";
+  const std::string refused = "412 switchover is not possible: b has no copy of the logical slots [changes]";
+  EXPECT_TRUE(asked(to_b, three, kOff).starts_with(refused));
+  EXPECT_TRUE(asked(to_anybody, three, kOn).starts_with(refused));
+  EXPECT_EQ(asked(to_anybody, three, kOff), "bc") << "in the race c goes first";
+  EXPECT_EQ(asked({false, {}, MemberName("b")}, three, kOn), "b");
+  three.members[MemberName("c")].tags.custom["nofailover"] = true;
+  EXPECT_TRUE(asked(to_anybody, three, kOff).starts_with(refused));
+}
+
 TEST(Handover, NeedsOneFitCandidate) {
   const HandoverOrder order{true, MemberName("a"), {}};
   std::map<MemberName, model::PeerStatus> answers;

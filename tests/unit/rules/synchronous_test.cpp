@@ -177,6 +177,8 @@ TEST(Priority, AStandbyWhoseDiskIsFullMakesWayForASoundOne) {
   EXPECT_TRUE(changes());
   scene.member("n3").data["disk_trouble"] = true;
   EXPECT_FALSE(changes());
+  scene.member("n2").data["lacks_slots"] = "changes";
+  EXPECT_TRUE(changes()) << "of two alike, the one with the logical slots";
 }
 
 // Nothing ends the connection of a standby whose machine is gone.
