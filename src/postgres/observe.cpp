@@ -88,25 +88,6 @@ std::optional<model::Upstream> upstream_of(const Site& site) {
   return upstream;
 }
 
-// Which timeline is being replayed, by the replication protocol: asked while nothing is received, at most once a second.
-asio::awaitable<void> learn_replica_timeline(Site& site, const Status& status, Deadline deadline) {
-  if (status.receiver.timeline.known()) {
-    site.board.change([&](model::PostgresNode& node) { node.replica_timeline = status.receiver.timeline; });
-    co_return;
-  }
-  const auto now = std::chrono::steady_clock::now();
-  if (site.observed.timeline_asked_at && now - *site.observed.timeline_asked_at < std::chrono::seconds(1)) co_return;
-  site.observed.timeline_asked_at = now;
-  Conninfo conninfo = local_replication_conninfo(*site.settings, site.postmaster.file);
-  auto connection = co_await Connection::open(std::move(conninfo), deadline);
-  if (!connection) co_return;  // pg_hba.conf may not let us: the control file answers then
-  std::string sql = "IDENTIFY_SYSTEM";
-  const auto rows = co_await (*connection)->query(std::move(sql), deadline);
-  if (!rows || rows->empty() || rows->front().size() < 2) co_return;
-  const model::Timeline timeline{to_number<std::uint32_t>(rows->front()[1].value_or("")).value_or(0)};
-  site.board.change([&](model::PostgresNode& node) { node.replica_timeline = timeline; });
-}
-
 // A receiver calls itself streaming from its birth, also one that is turned away and born again ten times a second.
 bool has_lasted(const Site& site, int receiver) {
   return receiver == site.observed.receiver_end.first && boot_now() - site.observed.receiver_seen_at >= model::Milliseconds(500);
@@ -174,10 +155,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   if (!status->in_recovery && !site->board.now().may_have_own_wal) asio::co_spawn(site->executor, note_running_primary(site), asio::detached);
   co_await learn_whether_names_are_in_force(site, std::move(names_before), deadline);
   if (was_in_recovery && !status->in_recovery) site->board.tell("left recovery");
-  if (status->in_recovery) {
-    co_await learn_upstream(*site, *status, deadline);
-    co_await learn_replica_timeline(*site, *status, deadline);
-  }
+  if (status->in_recovery) co_await learn_upstream(*site, *status, deadline);
   if (!site->of_configuration.refused.empty()) co_await learn_what_it_refuses(*site, deadline);  // it may be mended by hand
   if (status->in_recovery && receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
   else if (site->postmaster.process == process) forget_complaint(*site);

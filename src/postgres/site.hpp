@@ -82,7 +82,6 @@ struct Observed {
   std::optional<Status> status;                     // its last answer
   std::string archive_mode;                         // as it last told; empty: never asked
   UpstreamKnown upstream;
-  std::optional<Deadline> timeline_asked_at;        // IDENTIFY_SYSTEM
   std::map<int, Watching> sender_ends;              // pid of a WAL sender -> its end
   std::pair<int, Watching> receiver_end;
   model::Instant receiver_seen_at{};                // for the first time

@@ -1,5 +1,6 @@
 """A primary that led for a moment has sent its standby only the beginning of the new timeline's first WAL file."""
 import shutil
+import signal
 
 import pytest
 from herd import system
@@ -38,3 +39,24 @@ def test_the_standby_loses_nothing(build, restarts, rest):
         assert standby.query("SELECT count(*) FROM t") == [(ROWS,)]
         assert "PANIC" not in standby.log.read_text()
         herd.wait_healthy(60)
+
+
+def test_a_timeline_that_the_agent_has_not_seen_is_told_with_its_position(build):
+    """Else the others take that WAL for what the old timeline gave up, and count this standby's vote for one that lacks its commits."""
+    with Herd(build, scope="begun", dynamic={"synchronous_mode": False, "ttl": 20}) as herd:
+        herd.start(90)
+        leader, standby = herd.leader(), herd.replicas()[0]
+        rules = standby.data / "pg_hba.conf"  # no second connection can ask for it afterwards
+        rules.write_text("local replication all reject\nhost replication all all reject\n" + rules.read_text())
+        standby.query("SELECT pg_reload_conf()")
+        agents = [pid for node in herd.replicas() for pid in node.agent()]
+        system.send(agents, signal.SIGSTOP)
+        leader.stop()
+        leader.start()
+        system.wait_until(lambda: leader.get("/primary")[0] == 200 and leader.status()["timeline"] == 2, 30, "it leads again, on a new timeline")
+        leader.query("SELECT 1 AS id INTO t; SELECT 1")
+        system.wait_until(lambda: standby.query("SELECT to_regclass('t')") == [("t",)], 10, "the standby has followed by itself")
+        leader.kill_everything()
+        system.wait_until(lambda: not standby.query("SELECT FROM pg_stat_wal_receiver"), 10, "its receiver has ended")
+        system.send(agents, signal.SIGCONT)
+        assert system.wait_until(lambda: standby.status().get("timeline"), 10, "it tells a timeline") == 2

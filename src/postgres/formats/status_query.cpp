@@ -16,7 +16,7 @@ namespace {
 enum Column {
   kInRecovery, kTimeline, kFlushed, kReplayed, kReceived, kReplayPaused, kControlTimeline, kReceiverPid, kReceiverTimeline, kReceiverWritten,
   kReceiverLatestEnd, kReplayedAt, kReceiverState, kRestoreCommand, kArchiveMode, kSynchronousCommit, kSyncNames, kSlots, kWalSenders,
-  kStartedAt, kLoadedAt, kColumnCount,
+  kStartedAt, kLoadedAt, kWalTimeline, kColumnCount,
 };
 
 std::string bytes(std::string_view lsn) {
@@ -44,6 +44,12 @@ std::string wal_senders_query() {
       "FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a WHERE w.state = 'streaming') r)",
       bytes("w.write_lsn"), bytes("w.flush_lsn"), bytes("w.replay_lsn"));
 }
+
+// Of a standby whose receiver does not tell. In the same query as the positions, and after them: with a timeline that was asked for at another
+// moment, WAL of the next one looks like WAL that was given up, and a standby that lacks its commits gets this one's vote.
+constexpr const char* kTimelineOfNewestWalFile =
+    "CASE WHEN r.in_recovery AND (wr.latest_end_lsn IS NULL OR wr.status <> 'streaming') THEN (SELECT ('x' || pg_catalog.max(pg_catalog.substr(f, 1, 8) "
+    "COLLATE \"C\"))::bit(32)::int FROM pg_catalog.pg_ls_dir('pg_wal') f WHERE f ~ '^[0-9A-F]{24}$') END";
 
 std::uint64_t number_of(const boost::json::object& row, std::string_view key) {
   const auto* value = row.if_contains(key);
@@ -138,6 +144,7 @@ std::string status_query(const StatusQuery& query) {
   columns[kWalSenders] = wal_senders_query();
   columns[kStartedAt] = moment("pg_catalog.pg_postmaster_start_time()");
   columns[kLoadedAt] = "pg_catalog.pg_conf_load_time()";
+  columns[kWalTimeline] = kTimelineOfNewestWalFile;
   return fmt::format("SELECT {} FROM (SELECT pg_catalog.pg_is_in_recovery() AS in_recovery) r, pg_catalog.pg_stat_get_wal_receiver() wr",
                      fmt::join(columns, ", "));
 }
@@ -156,6 +163,7 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
       .replayed_at = text(kReplayedAt),
       .replay_paused = text(kReplayPaused) == "t",
       .control_timeline = timeline(kControlTimeline),
+      .wal_timeline = std::max(timeline(kReceiverTimeline), timeline(kWalTimeline)),
       .receiver = {.pid = static_cast<int>(number(kReceiverPid)),
                    .timeline = timeline(kReceiverTimeline),
                    .latest_end = {number(kReceiverLatestEnd)},
@@ -180,7 +188,8 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.lsn = status.in_recovery ? std::max(status.received, status.replayed) : status.flushed;
   node.latest_end = status.in_recovery ? status.receiver.latest_end : model::Lsn{};
   node.replayed_timestamp = status.in_recovery ? status.replayed_at : std::string{};
-  node.received_timeline = status.in_recovery ? status.receiver.timeline : model::Timeline{};
+  node.received_timeline = status.in_recovery && status.receiver.timeline.known() ? status.wal_timeline : model::Timeline{};
+  if (status.in_recovery) node.replica_timeline = status.wal_timeline;
   node.replication_state = model::ReplicationState::kNone;
   if (status.in_recovery && status.receiver.state == "streaming") {
     node.replication_state = model::ReplicationState::kStreaming;

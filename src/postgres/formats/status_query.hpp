@@ -27,6 +27,7 @@ struct Status {
   std::string replayed_at;           // of the last replayed commit; empty: none
   bool replay_paused = false;
   model::Timeline control_timeline;  // asked for a standby leader only
+  model::Timeline wal_timeline;      // in recovery: of the newest WAL that it has
   WalReceiver receiver;
   std::string restore_command, archive_mode, synchronous_commit, synchronous_standby_names;
   std::vector<SlotRow> slots;        // not temporary, but for those that the server synchronises
