@@ -24,7 +24,7 @@ bool has_it_all(const Situation& s, const model::MemberName& name) {
   });
 }
 
-// As a commit is confirmed. A voter that is down leaves the record as soon as there is a primary.
+// As a commit is confirmed. A voter that is down leaves the record as soon as there is a primary, unless nobody can take its place.
 bool awaits_receivers(const Situation& s) {
   if (!sync_active(s) || min_sync(s) == 0) return false;
   int receivers = 0, complete = 0, lacking_voters = 0;
@@ -37,7 +37,8 @@ bool awaits_receivers(const Situation& s) {
       ++lacking_voters;
     }
   }
-  return receivers > 0 && (complete == 0 || lacking_voters > cluster(s).sync.quorum);
+  if (receivers == 0) return !cluster(s).sync.voters.empty();
+  return complete == 0 || lacking_voters > cluster(s).sync.quorum;
 }
 
 // Each promotion begins a timeline, and a server that crashes again and again must not make one each time.

@@ -59,6 +59,15 @@ TEST(Unconfirmed, AVoterThatIsDownIsNotWaitedFor) {
   EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
+// As after an outage of the store, when the members' keys are not back yet. It stays on the record, and may lead next.
+TEST(Unconfirmed, TheLastVoterIsWaitedForThoughItIsAway) {
+  auto scene = a_former_primary_with_the_lock();
+  scene.member("n2").state = scene.member("n3").state = "stopped";
+  EXPECT_THAT(decided(scene), FiredRule("own-wal-only-here"));
+  scene.seen.postgres.state_since = scene.seen.now - 16s;
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
 TEST(Unconfirmed, WhoMayNotBePromotedStartsInPlace) {
   auto scene = in_strict_mode(a_crashed_leader());
   scene.memory.recovering = true;
