@@ -13,6 +13,7 @@
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/handed_conninfo.hpp"
 #include "postgres/postmaster.hpp"
+#include "postgres/single_user.hpp"
 #include "postgres/slot_copies.hpp"
 #include "postgres/source_server.hpp"
 #include "postgres/stop.hpp"
@@ -29,6 +30,13 @@ asio::awaitable<bool> can_rewind(Site& site) {
   const auto outcome = co_await run_tool(site, "pg_rewind", std::move(arguments), std::move(environment), site.tool_deadline());
   const auto& control = site.board.now().control;
   co_return outcome && outcome->success() && control && (control->wal_log_hints || control->data_checksums);
+}
+
+// Before 16 pg_rewind takes the timeline of the last checkpoint for the data's (getTimelineHistory). A standby that has replayed the beginning
+// of another is then "not in need of a rewind", and never starts again. Recovered alone, it gets a checkpoint on that timeline.
+bool hides_its_timeline(const Site& site) {
+  const auto& control = site.board.now().control;
+  return site.major_version() < 160000 && control && !control->was_primary() && control->min_recovery_timeline > control->checkpoint_timeline;
 }
 
 // pg_rewind can run restore_command itself, from the version on that lets us tell it where the configuration is.
@@ -160,6 +168,10 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
   co_await make_room_to_start(*site);
   co_await archive_leftovers(*site, *leader);
+  if (hides_its_timeline(*site)) {
+    const auto recovered = co_await recover_single_user(site);
+    if (!recovered) co_return failure("before the rewind: " + recovered.error().what);
+  }
   auto conninfo = source_conninfo(*site->settings, source, rewind_user(*site));
   (*conninfo)["target_session_attrs"] = "read-write";
   const auto has_begun = std::make_shared<bool>(false);

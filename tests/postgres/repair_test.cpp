@@ -138,6 +138,38 @@ TEST_F(Repair, ARewindThatFailedWhileItCopiedIsNeverServed) {
 // ---- a primary that died
 // ---------------------------------------------------------------------------------------------
 
+TEST_F(Repair, AStandbyOnATimelineThatEndedBeforeItsFirstCheckpointIsRewound) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2"),
+      third(loop, directory.path(), "node-3");
+  const auto lead = [&](Member& member, model::Timeline timeline, bool checkpoints) {
+    ASSERT_TRUE(loop.run(member.instance().start(model::PostgresRole::kReplica, std::nullopt, std::nullopt)));
+    const int checkpointer =
+        std::stoi(member.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"));
+    if (!checkpoints) ::kill(checkpointer, SIGSTOP);
+    ASSERT_TRUE(loop.run(member.instance().promote(timeline, 10s)));
+    if (checkpoints) member.sql("CHECKPOINT");
+  };
+  first.become_first();
+  first.sql("CREATE TABLE t (a int)");
+  second.clone_from(first);
+  third.clone_from(second);
+  second.stop();
+  first.sql("INSERT INTO t SELECT 1 FROM generate_series(1, 1000)");
+  first.stop();
+  lead(second, model::Timeline{2}, false);
+  second.sql("INSERT INTO t VALUES (2)");
+  wait_for_rows(third, "SELECT count(*) FROM t", "1");
+  kill(second);
+  lead(first, model::Timeline{3}, true);
+  first.sql("SELECT pg_create_physical_replication_slot('node_3', true)");
+
+  EXPECT_EQ(compared(third, first).verdict, Verdict::kNeedsRewind);
+  const auto rewound = loop.run(third.instance().rewind(first.as_source()));
+  ASSERT_TRUE(rewound) << why(rewound);
+  third.follow(first);
+  wait_for_rows(third, "SELECT sum(a) FROM t", "1000");
+}
+
 TEST_F(Repair, APrimaryThatDiedIsComparedAsItIs) {
   Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
   diverge(first, second);
