@@ -47,8 +47,9 @@ void Subscriber::note_copies() {
   for (const auto& node : scene_.nodes) {
     const SimInstance& server = scene_.instance_of(*node);
     if (server.is_primary()) continue;
-    if (server.disk().slots.contains(kSlot)) {
-      without_copy_.erase(node->id());
+    if (const auto slot = server.disk().slots.find(kSlot); slot != server.disk().slots.end()) {
+      // One that begins later is no copy: it was made when this node led for a moment.
+      if (slot->second.lsn <= known(server.disk().position)) without_copy_.erase(node->id());
       continue;
     }
     auto& since = without_copy_[node->id()];
