@@ -8,7 +8,6 @@
 #include "postgres/disk.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/postmaster.hpp"
-#include "postgres/rewind.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -19,6 +18,8 @@ struct Prepared {
   std::string error;
 };
 Prepared prepare_single_user(const std::string& data_directory) {
+  if (is_half_rewound(data_directory))
+    return {.error = "an earlier rewind did not end: the data stays until a new copy replaces it"};
   std::map<std::string, std::string> settings;
   if (const auto content = system::read_file(data_directory + "/postmaster.opts", 1 << 20)) {
     for (const auto& [name, value] : parse_postmaster_options(*content)) settings[name] = value;
@@ -37,8 +38,6 @@ Prepared prepare_single_user(const std::string& data_directory) {
 asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
   if (site->is_running()) co_return failure("PostgreSQL is running");
   co_await look_at_directory(*site);
-  const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
-  if (half_rewound) co_return failure("an earlier rewind did not end: the data stays until a new copy replaces it");
   co_await make_room_to_start(*site);
   auto prepare = [path = site->data_directory()] { return prepare_single_user(path); };
   const auto prepared = co_await on_file_thread(site->files, std::move(prepare));

@@ -23,6 +23,8 @@ TEST(Unconfirmed, ACrashedPrimaryStartsAsAStandbyWhileSomebodyCanReceive) {
   scene.memory.recovering = true;  // nobody took over
   EXPECT_THAT(decided(scene), FiredRule("start-read-only"));
   scene.member("n2").state = scene.member("n3").state = "stopped";
+  EXPECT_THAT(decided(scene), FiredRule("start-read-only")) << "a voter may come back, and lead";
+  scene.cluster.sync.voters.clear();
   EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
 }
 
