@@ -141,7 +141,7 @@ struct PostgresNode {
   Lsn latest_end;                        // standby: the upstream's end of WAL as its sender last reported it
   std::string replayed_timestamp;        // standby: of the last replayed commit, as postmaster_start_time; empty: none
   Timeline timeline;                     // primary: of the current WAL file
-  Timeline replica_timeline;             // standby: by IDENTIFY_SYSTEM, cached
+  Timeline replica_timeline;             // standby: of the newest WAL that it has
   Timeline received_timeline;            // of the WAL receiver while streaming
   ReplicationState replication_state = ReplicationState::kNone;
   Instant wal_came_at{};                 // standby: when it last streamed or got further, as seen by the status query; 0: not seen yet

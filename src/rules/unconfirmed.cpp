@@ -24,7 +24,8 @@ bool has_it_all(const Situation& s, const model::MemberName& name) {
   });
 }
 
-// As a commit is confirmed. A voter that is down leaves the record as soon as there is a primary, unless nobody can take its place.
+// As a commit is confirmed. A voter that is down leaves the record as soon as there is a primary, unless nobody can
+// take its place.
 bool awaits_receivers(const Situation& s) {
   if (!sync_active(s) || min_sync(s) == 0) return false;
   int receivers = 0, complete = 0, lacking_voters = 0;

@@ -80,10 +80,10 @@ def test_the_lease_is_given_back_when_the_agent_dies_with_the_guardian(build, ki
         assert kind is EtcdHerd or "same device as pg_wal" in leader.log.read_text()
 
 
-@pytest.mark.parametrize("other", ["frozen agent", "killed agent", "frozen store", pytest.param(
+@pytest.mark.parametrize("other", ["frozen agent", "killed agent", pytest.param(
     "frozen store, and the agent's loop hangs", marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root to hold one thread"))])
 def test_a_guardian_that_stands_still_leaves_no_second_primary(build, other):
-    """Whichever of the three still runs keeps the end of the lease."""
+    """Whichever of the three still runs keeps the end of the lease. An agent that works would renew it through the other nodes' stores."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": False}) as herd:
         herd.start(90)
         leader = herd.leader()
