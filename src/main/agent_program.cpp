@@ -1,4 +1,4 @@
-// The agent's process: three threads (loop, keeper, API) that share snapshots, queues and the page.
+// The agent's process: three threads (loop, keeper, API) that share snapshots, queues and the page. A fourth only reads the page (last_words.hpp).
 #include <malloc.h>
 #include <sys/stat.h>
 
