@@ -74,18 +74,20 @@ Plan end_maintenance(const Situation& s) {
 
 // Whoever says itself that the pause is over fences itself again.
 bool may_believe_in_pause(const Situation& s, const MemberName& name) {
-  const model::Member* member = cluster(s).find(name);
+  const model::Member* member = own_key_of(cluster(s), name);
   return !name.empty() && name != me(s) && !(member && !member->paused);
 }
 MemberName lost_in_pause(const Situation& s) {
   const auto& last = s.memory.last_locked_view;
-  const model::Member* leader = last ? last->leader_member() : nullptr;
+  if (!last || !last->leader) return {};
+  const MemberName& leader = last->leader->name;
+  const model::Member* key = own_key_of(*last, leader);
   // It may have heard of the pause and been cut off before it could say so.
-  const bool may_have_heard = leader && (leader->paused || model::modes_of(*last).paused);
-  if (!may_have_heard || !may_believe_in_pause(s, leader->name)) return {};
+  const bool may_have_heard = (key && key->paused) || model::modes_of(*last).paused;
+  if (!may_have_heard || !may_believe_in_pause(s, leader)) return {};
   // A key that was written by hand may name a standby: the primary on record is still the one.
-  const bool was_asked_for = last->failover && last->failover->candidate == leader->name;  // it may be a primary without having said so
-  return leader->role == "primary" || was_asked_for || s.seen.dynamic().paused_primary.empty() ? leader->name : MemberName();
+  const bool was_asked_for = last->failover && last->failover->candidate == leader;  // it may be a primary without having said so
+  return (key && key->role == "primary") || was_asked_for || s.seen.dynamic().paused_primary.empty() ? leader : MemberName();
 }
 
 Plan write_paused_primary(const Situation& s, const boost::json::value& name) {
@@ -97,7 +99,8 @@ Plan write_paused_primary(const Situation& s, const boost::json::value& name) {
   return {.actions = {model::WriteConfig{.document = std::move(document), .expected = cluster(s).config->revision}}};
 }
 bool primary_is_lost_in_pause(const Situation& s) {
-  return unlocked(s) && !lost_in_pause(s).empty() && s.seen.dynamic().paused_primary != lost_in_pause(s) && can_be_written(s);
+  const bool holds_no_lock = unlocked(s) || cluster(s).leader->revision.absent();  // or leads by consent alone
+  return holds_no_lock && !lost_in_pause(s).empty() && s.seen.dynamic().paused_primary != lost_in_pause(s) && can_be_written(s);
 }
 Plan remember_paused_primary(const Situation& s) { return write_paused_primary(s, boost::json::value(lost_in_pause(s).text)); }
 bool somebody_leads_again(const Situation& s) {
@@ -107,6 +110,11 @@ bool somebody_leads_again(const Situation& s) {
 Plan forget_paused_primary(const Situation& s) { return write_paused_primary(s, nullptr); }
 
 }  // namespace
+
+const model::Member* own_key_of(const model::Cluster& view, const MemberName& name) {
+  const model::Member* member = view.find(name);
+  return member && !member->revision.absent() ? member : nullptr;
+}
 
 MemberName primary_of_the_pause(const Situation& s) {
   if (const MemberName lost = lost_in_pause(s); !lost.empty()) return lost;

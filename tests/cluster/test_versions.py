@@ -14,7 +14,9 @@ SLOTS = {"reporting": {"type": "physical"}, "changes": {"type": "logical", "data
 
 @pytest.fixture(scope="module")
 def herd(build):
-    with Herd(build, dynamic={"slots": SLOTS, "postgresql": {"use_pg_rewind": True, "parameters": {"wal_level": "logical"}}}, scope="versions") as cluster:
+    # One test loses a primary that is far ahead, and may have published that.
+    dynamic = {"slots": SLOTS, "maximum_lag_on_failover": 2**30, "postgresql": {"use_pg_rewind": True, "parameters": {"wal_level": "logical"}}}
+    with Herd(build, dynamic=dynamic, scope="versions") as cluster:
         cluster.start(90)
         prepare(cluster.leader())
         yield cluster

@@ -35,6 +35,8 @@ constexpr Silence kExpected[] = {
     {"rewind-failed-lately", "data whose rewind fails is replaced at every simulated site"},
     {"repair-failed-lately", "after a failed repair the server is down, where start-failed-lately waits"},
     {"votes-for-another-version", "the key is won together with the version of /sync that was judged"},
+    {"no-longer-in-failsafe", "/failsafe is written by the holder of the lock alone, and who is not in it does not ask for the lock"},
+    {"successor-serves", "a new primary clears the request at once, and one that loses its lease before that fences itself"},
     {"lags-after-all", "/status is written by the holder of the lock alone, and who won it has seen its last position"},
 };
 

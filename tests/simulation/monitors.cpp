@@ -219,7 +219,7 @@ void Monitors::check_promotions() {
     const bool may_lead = leader_in_store_ == owner.name() || (leader_in_store_.empty() && owner.goes_on_by_consent());
     if (!may_lead && !owner.woke_lately() && !owner.was_paused_just_now() && !scene_.stage.store_is_in_doubt()) scene_.violation(fmt::format("S4 {} left recovery while the leader key is '{}'", owner.name(), leader_in_store_));
     const Ground ground = grounds_[branch.owner];
-    if (!ground.chosen_with) check_end_of_pause(owner);
+    check_end_of_pause(owner, ground.chosen_with.has_value());
     grounds_[branch.owner].chosen_with.reset();  // carried out: what it confirms from now on is a promise again
     if (ground.checks_timeline && !scene_.stage.promises_are_in_doubt) check_timeline(branch);
     if (!scene_.stage.promises_are_in_doubt) check_number(branches_seen_);
@@ -238,12 +238,16 @@ void Monitors::check_promotions() {
   }
 }
 
-// S13: a primary that has not heard of the end of a pause goes on, and no lease ends it.
-void Monitors::check_end_of_pause(const SimNode& promoted) {
-  if (scene_.modes.patronis.contains(promoted.id())) return;  // which asks nobody
-  if (scene_.configuration().pause || scene_.stage.store_is_in_doubt()) return;
+// S13: a primary that has not heard of the end of a pause goes on, and no lease ends it. An operator who asks for a failover says that it is
+// stopped: nobody waits for it afterwards either, or a primary that is gone for good would hold up every later failover.
+void Monitors::check_end_of_pause(const SimNode& promoted, bool was_chosen) {
+  const bool asks_nobody = scene_.modes.patronis.contains(promoted.id());
   for (const auto& other : scene_.nodes) {
-    if (other.get() == &promoted || !other->is_paused() || !scene_.instance_of(*other).may_write()) continue;
+    const auto& server = scene_.instance_of(*other);
+    if (other.get() == &promoted || !other->is_paused() || !server.may_write()) continue;
+    const int branch = server.disk().position.branch;
+    if (was_chosen) said_to_be_stopped_.insert(branch);
+    if (said_to_be_stopped_.contains(branch) || asks_nobody || scene_.configuration().pause || scene_.stage.store_is_in_doubt()) continue;
     scene_.violation(fmt::format("S13 {} was promoted after a pause of which {}, a running primary, has not heard the end", promoted.name(), other->name()));
   }
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "simulation/scene.hpp"
@@ -39,7 +40,7 @@ class Monitors {
   void check_promotions();
   void check_timeline(const Branch& branch);
   void check_number(int id);
-  void check_end_of_pause(const SimNode& promoted);
+  void check_end_of_pause(const SimNode& promoted, bool was_chosen);
 
   Scene& scene_;
   std::string leader_in_store_, failsafe_in_store_ = "none";
@@ -48,6 +49,7 @@ class Monitors {
   std::size_t commits_seen_ = 0;
   Instant last_commit_{};
   std::map<NodeId, Ground> grounds_;
+  std::set<int> said_to_be_stopped_;  // branches of primaries that ran on in a pause when an operator made another node lead
   std::map<NodeId, bool> raced_without_record_;  // synchronous mode was not in force yet when the node asked for the lock
   std::map<NodeId, std::pair<Instant, int>> looks_;  // the last moment of one, and how many there were in it
 };

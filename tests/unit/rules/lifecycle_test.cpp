@@ -588,6 +588,39 @@ TEST(Race, AfterAPauseNobodyLeadsBeforeItsPrimaryWasHeard) {
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 }
 
+// The pause ends while its primary still counts as the leader: by the members' consent, or because its lock outlasts its member key.
+TEST(Race, APauseIsNotForgottenWhileItsPrimaryOutlastsItsKey) {
+  for (const bool by_consent : {true, false}) {
+    auto scene = a_streaming_replica();
+    scene.member("n2").paused = true;
+    scene.memory.last_locked_view = std::make_shared<const Cluster>(scene.cluster);
+    scene.cluster.members.erase(MemberName("n2"));
+    if (by_consent) {
+      scene.cluster.leader.reset();
+      scene.seen.failsafe = FailsafeRecord{.last_update = scene.seen.now, .name = MemberName("n2"), .conn_url = "postgres://10.0.0.2:5432/postgres"};
+    }
+    auto later = a_leaderless_cluster();
+    later.cluster.members.erase(MemberName("n2"));
+    later.memory.last_locked_view = decided(scene).memory.last_locked_view;
+    EXPECT_THAT(decided(later), FiredRule("pause-may-go-on")) << by_consent;
+  }
+}
+
+TEST(Race, WhoGaveWayLeavesTheLockToASuccessorThatServes) {
+  auto scene = a_leaderless_cluster();
+  scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .revision = {70}};
+  scene.answers("n3", {.reachable = true, .in_recovery = false});
+  EXPECT_THAT(decided(scene), FiredRule("successor-serves"));
+}
+
+TEST(Promotion, WhoLeftTheFailsafeTopologyGivesTheLockBack) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.failsafe_mode = true;
+  scene.cluster.failsafe = std::map<MemberName, std::string>{{MemberName("n2"), "http://10.0.0.2:8008/patroni"}};
+  EXPECT_THAT(decided(scene), FiredRule("no-longer-in-failsafe"));
+  EXPECT_TRUE(has<ReleaseLease>(decided(scene)));
+}
+
 TEST(Follower, NotesThatItKeepsUp) {
   auto scene = a_streaming_replica();
   scene.memory.kept_up_to = {};

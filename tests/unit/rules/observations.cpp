@@ -41,7 +41,7 @@ Observation Scene::observation() const {
 
 Member& Scene::add_member(const std::string& name, const std::string& role, Lsn lsn) {
   const std::string host = "10.0.0." + name.substr(1);
-  Member member{.name = MemberName(name), .conn_url = fmt::format("postgres://{}:5432/postgres", host),
+  Member member{.name = MemberName(name), .revision = {40}, .conn_url = fmt::format("postgres://{}:5432/postgres", host),
                 .api_url = fmt::format("http://{}:8008/patroni", host), .state = "running", .role = role, .version = "4.1.4", .lsn = lsn, .timeline = {1}};
   return cluster.members.insert_or_assign(member.name, member).first->second;
 }
