@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "consensus/membership/identity.hpp"
 #include "consensus/node.hpp"
 #include "consensus/raft/bridge.h"
 #include "consensus/server/api.hpp"
@@ -129,7 +130,8 @@ asio::awaitable<void> Program::run() {
   }
   auto started = co_await node->start();
   if (!started) {
-    fail(started.error(), kCannotStart);
+    // Room comes back without a restart of the service, and until then the agent is there to tell of the full disk.
+    fail(started.error(), membership::waits_for_room(settings.member.data_dir) ? 1 : kCannotStart);
     co_return;
   }
   settings.log(LogLevel::kInfo, fmt::format("store node {} (id {:x}) of cluster {:x} is running", settings.member.name,

@@ -38,6 +38,8 @@ Lsn leader_position(const Facts& facts) {
 
 Lsn received_by(const MemberFacts& member) { return std::max(member.live.received, member.live.replayed); }
 
+std::string state_of(const MemberFacts& member) { return (member.live.state.ends_with(" failed") ? "PostgreSQL's " : "PostgreSQL is ") + member.live.state; }
+
 Gate gate(std::string name, bool ok, std::string says) { return {std::move(name), ok, std::move(says)}; }
 
 void add_sync_gate(const Facts& facts, const MemberFacts& member, Candidate& candidate) {
@@ -62,7 +64,7 @@ Candidate examine(const Facts& facts, const MemberFacts& member) {
   gates.push_back(gate("nofailover", !excluded, excluded ? "tagged nofailover" : "may be promoted"));
   add_sync_gate(facts, member, candidate);
   if (!member.live.there) return candidate;
-  gates.push_back(gate("running", member.live.has_positions, member.live.has_positions ? "PostgreSQL runs" : fmt::format("PostgreSQL is {}", member.live.state)));
+  gates.push_back(gate("running", member.live.has_positions, member.live.has_positions ? "PostgreSQL runs" : state_of(member)));
   if (member.live.watchdog_failed) gates.push_back(gate("watchdog", false, "its watchdog is required and not usable"));
   if (!member.live.disk_trouble.empty()) gates.push_back(gate("disk", false, "its disk: " + member.live.disk_trouble));
   if (member.live.replay_paused) gates.push_back(gate("replay", false, "replay is paused"));
@@ -77,11 +79,22 @@ Candidate examine(const Facts& facts, const MemberFacts& member) {
   return candidate;
 }
 
+// A member whose disk is in trouble only stands back for one that can do better (rules/disk.cpp).
+void let_troubled_disks_lead(std::vector<Candidate>& candidates) {
+  if (std::any_of(candidates.begin(), candidates.end(), [](const Candidate& candidate) { return candidate.eligible(); })) return;
+  for (auto& candidate : candidates) {
+    for (auto& one : candidate.gates) {
+      if (one.name == "disk") one = gate("disk", true, "nobody could do better; " + one.says);
+    }
+  }
+}
+
 std::vector<Candidate> examine_all(const Facts& facts) {
   std::vector<Candidate> candidates;
   for (const auto& member : facts.members) {
     if (!facts.leads(member)) candidates.push_back(examine(facts, member));
   }
+  let_troubled_disks_lead(candidates);
   std::stable_sort(candidates.begin(), candidates.end(), [](const Candidate& a, const Candidate& b) {
     if (a.eligible() != b.eligible()) return a.eligible();
     return a.loss_bytes.value_or(UINT64_MAX) < b.loss_bytes.value_or(UINT64_MAX);
@@ -92,7 +105,6 @@ std::vector<Candidate> examine_all(const Facts& facts) {
 constexpr std::uint64_t kNearlyFull = 90;  // percent
 constexpr double kSlowWriteMs = 500;
 
-std::string state_of(const MemberFacts& member) { return (member.live.state.ends_with(" failed") ? "PostgreSQL's " : "PostgreSQL is ") + member.live.state; }
 bool refuses_a_setting(const MemberFacts& member) { return member.live.state == "running" && member.live.complaint.starts_with("the next start"); }
 bool keeps_its_agent_out(const MemberFacts& member) { return member.live.complaint.starts_with("the agent is not let in") && member.live.complaint.find("too many clients") == std::string::npos; }
 std::string complaint_of(const MemberFacts& member) { return member.live.complaint.empty() ? "" : ": " + member.live.complaint; }

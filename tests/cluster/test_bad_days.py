@@ -2,6 +2,7 @@
 import errno
 import hashlib
 import os
+import signal
 import socket
 import subprocess
 from contextlib import ExitStack, contextmanager
@@ -263,6 +264,31 @@ def test_a_full_disk_for_the_store(herd):
         assert_refused(node.run_to_its_end(60), disk, "make room")
         assert not {path.name for path in disk.iterdir()} - {"filler", "lock"}  # an empty file
     assert not node.data.exists()
+
+
+@needs_mount
+def test_a_standby_whose_only_disk_fills_up_is_named_and_comes_back(build):
+    """Neither its PostgreSQL nor its store can run. Its agent tells of that through the stores of the others."""
+    with Herd(build, dynamic={"matriarch": {"health": {"ballast": 0}}}) as herd:
+        node = herd.nodes[2]
+        disk = node.directory / "disk"
+        with small_disk(disk, 400 * 1024):
+            node.data = disk / "data"
+            node.extra = {"embedded": {"data_dir": str(disk / "consensus")}}
+            herd.start(90)
+            if herd.leader() is node:
+                assert herd.ctl("switchover", "--force").returncode == 0
+                herd.wait_healthy()
+            fill(disk)
+            system.wait_until(lambda: "MiB left" in node.log.read_text(), 30, "its store does not start")
+            system.send([node.postmaster()], signal.SIGQUIT)
+            refusals = node.log.read_text().count("MiB left")
+            system.wait_until(lambda: node.log.read_text().count("MiB left") > refusals + 1, 30, "its store is tried again without PostgreSQL")
+            assert "n3 has trouble with its disk" in herd.ctl("status").stdout
+            (disk / "filler").unlink()
+            herd.wait_healthy()
+            system.wait_until(lambda: herd.ctl("status").returncode == 0, 30, "the store has all its voters")
+            node.destroy()
 
 
 @needs_mount

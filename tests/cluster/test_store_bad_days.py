@@ -25,13 +25,13 @@ def content(directory):
             for path in sorted(directory.rglob("*")) if path.is_file() and path.name != "lock"}
 
 
-def expect_refusal(store, *words, deadline_s=30):
-    """Starts it: it must end with code 78, having said all of the words, with its directory as it was."""
+def expect_refusal(store, *words, deadline_s=30, code=78):
+    """Starts it: it must end with that code, having said all of the words, with its directory as it was."""
     directory = store.directory / "consensus"
     before = content(directory)
     log_before = len(store.log.read_text()) if store.log.exists() else 0
     store.start()
-    assert store.process.wait(deadline_s) == 78
+    assert store.process.wait(deadline_s) == code
     said = store.log.read_text()[log_before:]
     for word in words:
         assert word in said, said
@@ -186,7 +186,7 @@ def test_a_disk_that_fills_up_costs_one_member_which_says_so(herd, small_disk):
             pass  # full, as meant
     assert victim.process.wait(30) == 1
     assert f"the disk of the consensus directory {directory} is full" in victim.tail(), victim.tail()
-    expect_refusal(victim, "MiB left", "make room")  # as a service manager would start it again
+    expect_refusal(victim, "MiB left", "make room", code=1)  # as the guardian would start it again, and again
     # The others went on; with room it comes back.
     leader = herd.wait_voters(2)
     herd.put(leader, "k", "v")

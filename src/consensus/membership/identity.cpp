@@ -132,6 +132,11 @@ std::uint64_t random_id() {
   return id;
 }
 
+bool waits_for_room(const std::string& directory) {
+  const auto room = system::free_space(directory);
+  return room && *room < kLeastFreeBytes && ::access((directory + "/identity.json").c_str(), F_OK) == 0;
+}
+
 tl::expected<Home, std::string> Home::open(std::string directory) {
   // Not what is missing above it: that may be a volume that is not mounted, and an empty store founds a cluster.
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {

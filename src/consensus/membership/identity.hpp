@@ -58,6 +58,8 @@ std::uint64_t random_id();
 //   DIR/raft/           Raft's own files; made whole under another name, then renamed
 // Room for Raft's prepared segments and a snapshot; a node does not start with less.
 inline constexpr std::uint64_t kLeastFreeBytes = 32u << 20;
+// The directory has been in use, and its disk has filled up since.
+bool waits_for_room(const std::string& directory);
 
 class Home {
  public:

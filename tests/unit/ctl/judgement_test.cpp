@@ -179,6 +179,16 @@ TEST(Judgement, MissesTheLastStandby) {
   EXPECT_EQ(verdict(facts), "RISK no_candidate");
 }
 
+TEST(Judgement, AFullDiskStandsBackOnlyForOneWithRoom) {
+  auto facts = healthy();
+  facts.cluster.config->document.erase("synchronous_mode");
+  member(facts, "pg-b").live.disk_trouble = "its ballast was released";
+  EXPECT_EQ(judge(facts, "matriarch").candidates.front().name, "pg-c");
+  EXPECT_FALSE(judge(facts, "matriarch").candidates.back().eligible());
+  member(facts, "pg-c").live.disk_trouble = "its ballast was released";
+  EXPECT_TRUE(judge(facts, "matriarch").candidates.front().eligible());
+}
+
 TEST(StatusReport, NamesTheVoterThatDoesNotAnswer) {
   auto facts = healthy();
   facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3, .silent_voters = {"pg-c (h:7400)"}};
