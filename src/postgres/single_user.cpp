@@ -17,7 +17,7 @@ struct Prepared {
   std::vector<std::string> options;  // "-c name=value", sorted by name
   std::string error;
 };
-Prepared prepare_single_user(const std::string& data_directory) {
+Prepared prepare_single_user(const std::string& data_directory, int major_version) {
   if (is_half_rewound(data_directory))
     return {.error = "an earlier rewind did not end: the data stays until a new copy replaces it"};
   std::map<std::string, std::string> settings;
@@ -26,6 +26,12 @@ Prepared prepare_single_user(const std::string& data_directory) {
   }
   settings["archive_mode"] = "on";
   settings["archive_command"] = "false";
+  // The checkpoint at its end would recycle what is archived or was streamed, and pg_rewind may have to read that.
+  if (major_version >= 130000) {
+    settings["wal_keep_size"] = "1TB";
+  } else {
+    settings["wal_keep_segments"] = "65536";
+  }
   if (auto removed = remove_signal_files(data_directory); !removed) return {.error = removed.error()};
   Prepared prepared;
   for (const auto& [name, value] : settings)
@@ -39,7 +45,9 @@ asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
   if (site->is_running()) co_return failure("PostgreSQL is running");
   co_await look_at_directory(*site);
   co_await make_room_to_start(*site);
-  auto prepare = [path = site->data_directory()] { return prepare_single_user(path); };
+  auto prepare = [path = site->data_directory(), version = site->major_version()] {
+    return prepare_single_user(path, version);
+  };
   const auto prepared = co_await on_file_thread(site->files, std::move(prepare));
   if (!prepared.error.empty()) co_return failure(prepared.error);
   site->board.change([](model::PostgresNode& node) { node.has_recovery_signal = false; });
