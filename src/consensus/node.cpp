@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
+#include <set>
 
 #include "consensus/membership/entrance.hpp"
 #include "consensus/membership/readmission.hpp"
@@ -89,6 +90,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<Proposer> proposer;
   std::unique_ptr<membership::Steward> steward;
   std::unique_ptr<membership::Readmission> readmission;
+  std::multiset<std::uint64_t> callers;  // whose streams of Raft to this node are open
   bool takes_part = false;  // in Raft: until then none of its messages pass
 };
 
@@ -180,17 +182,20 @@ void Node::Impl::accept(raft::Hello hello, raft::SecureStream stream) {
   if (!replica || !takes_part) return stream->close();
   const auto fd = raft::start_pump(std::move(stream), [weak = weak_from_this(), id = hello.caller.raft_id] {
     const auto alive = weak.lock();
-    if (alive && alive->replica) alive->replica->hung_up(id);
+    if (!alive) return;
+    if (const auto one = alive->callers.find(id); one != alive->callers.end()) alive->callers.erase(one);
+    if (alive->replica) alive->replica->hung_up(id);
   });
   if (!fd) return log(LogLevel::kWarning, fd.error());
+  callers.insert(hello.caller.raft_id);
   replica->accepted(hello.caller.raft_id, hello.caller.address, *fd);
 }
 
 asio::awaitable<void> Node::Impl::connect(std::uint64_t token, std::uint64_t id, std::string address) {
   int fd = -1;
   while (!takes_part) co_await leadership.wait_until(Clock::now() + 1s);
-  // A newcomer has no configuration yet and must answer the leader that brings it.
-  const bool is_stranger = !replica->members().empty() && !knows(id);
+  // Whoever calls is answered: a leader or a candidate may have joined after the last configuration that is known here.
+  const bool is_stranger = !replica->members().empty() && !knows(id) && !callers.contains(id);
   if (is_stranger || !link) {
     asio::steady_timer pause(executor, kStrangerPause);
     boost::system::error_code ignored;

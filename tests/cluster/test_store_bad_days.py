@@ -1,4 +1,5 @@
 """Bad days of the embedded store: each has a clear end, names the thing and what to do, and overwrites nothing."""
+import contextlib
 import hashlib
 import os
 import shutil
@@ -99,6 +100,27 @@ def test_a_wiped_node_comes_back_as_a_new_member(herd):
     after = {member["name"]: member["id"] for member in herd.status(leader)["members"]}
     assert after.keys() == before.keys() and after[wiped.name] != before[wiped.name]
     system.wait_until(lambda: herd.value_of(wiped, "k") == "v", 20, "the wiped node has the data again")
+
+
+def test_a_member_that_was_away_follows_a_leader_that_joined_meanwhile(build):
+    with StoreHerd(build, size=5) as herd:
+        herd.start()
+        away, newcomer = herd.stores[:2]
+        away.kill_everything()
+        newcomer.kill_everything()
+        shutil.rmtree(newcomer.directory / "consensus")
+        newcomer.start()
+
+        def leads():
+            with contextlib.suppress(OSError):  # until it votes
+                herd.post(newcomer, "/matriarch/store/transfer", {"member": newcomer.name})
+            return herd.status(newcomer).get("node", {}).get("state") == "leader"
+
+        system.wait_until(leads, 60, f"the newcomer leads{herd.tails()}")
+        herd.put(newcomer, "k", "v")
+        away.start()
+        herd.wait_voters(5)
+        assert herd.value_of(away, "k") == "v"
 
 
 def damage(path, offset=None):

@@ -146,18 +146,21 @@ asio::awaitable<bool> Readmission::catch_up() {
 // Asks everybody at once and stops listening as soon as it is settled.
 asio::awaitable<Admission> Readmission::hold_round(std::shared_ptr<Round> round) {
   round->asked.insert(settings_.raft_advertise);
-  const auto begin = [&](const std::string& address, std::uint64_t id) {
-    if (address.empty() || !round->asked.insert(address).second) return;
+  const auto begin = [&](const std::string& address, std::uint64_t id, std::set<std::string>& asked) {
+    if (address.empty() || !asked.insert(address).second) return;
+    round->asked.insert(address);
     ++round->open;
     asio::co_spawn(executor_, ask(round, address, id), asio::detached);
   };
   const auto members = replica_.members();
-  for (const auto& member : members) begin(member.address, member.id);
-  for (const auto& peer : settings_.peers) begin(peer, 0);
+  for (const auto& member : members) begin(member.address, member.id, round->asked);
+  for (const auto& peer : settings_.peers) begin(peer, 0, round->asked);
+  // A leader is asked whatever its id: it may have replaced the member that is known here at its address.
+  std::set<std::string> leaders{settings_.raft_advertise};
   const auto heard_out = Clock::now() + kPatienceWithTheRest;
   for (;;) {
     const auto said = round->said;
-    for (const auto& one : said) begin(one.leader_address, 0);
+    for (const auto& one : said) begin(one.leader_address, 0, leaders);
     const bool all_asked = round->open == 0;
     const auto admission = judge_return(members, own_id_, own_log(), said, all_asked);
     // The quickest to answer may be from the past too.
