@@ -72,10 +72,20 @@ Plan end_maintenance(const Situation& s) {
 
 // ---- the primary of a pause ----------------------------------------------------------------------------------------
 
-// Whoever says itself that the pause is over fences itself again.
+// What the member wrote itself, as opposed to what stands in for a leader that is known from its failsafe rounds alone.
+const model::Member* own_key_of(const model::Cluster& view, const MemberName& name) {
+  const model::Member* member = view.find(name);
+  return member && !member->revision.absent() ? member : nullptr;
+}
+
+// Whoever says itself that the pause is over fences itself again. A key from before the pause does not say so.
 bool may_believe_in_pause(const Situation& s, const MemberName& name) {
-  const model::Member* member = own_key_of(cluster(s), name);
-  return !name.empty() && name != me(s) && !(member && !member->paused);
+  if (name.empty() || name == me(s)) return false;
+  const model::Member* key = own_key_of(cluster(s), name);
+  if (!key || key->paused) return true;
+  const auto& last = s.memory.last_locked_view;
+  const model::Member* in_pause = last && model::modes_of(*last).paused ? last->find(name) : nullptr;
+  return in_pause && in_pause->revision == key->revision;
 }
 MemberName lost_in_pause(const Situation& s) {
   const auto& last = s.memory.last_locked_view;
@@ -103,22 +113,35 @@ bool primary_is_lost_in_pause(const Situation& s) {
   return holds_no_lock && !lost_in_pause(s).empty() && s.seen.dynamic().paused_primary != lost_in_pause(s) && can_be_written(s);
 }
 Plan remember_paused_primary(const Situation& s) { return write_paused_primary(s, boost::json::value(lost_in_pause(s).text)); }
+// Patroni does not know the entry, and would leave it for ever.
+bool patroni_leads_without_pause(const Situation& s) {
+  if (paused(s) || unlocked(s) || cluster(s).leader->revision.absent()) return false;
+  const model::Member* key = own_key_of(cluster(s), cluster(s).leader->name);
+  return key && !key->data.contains("matriarch_version") && key->role == "primary" && !may_believe_in_pause(s, key->name);
+}
 bool somebody_leads_again(const Situation& s) {
-  const bool leads = has_lock(s) && holds_lease(s) && (s.seen.postgres.is_primary || in_standby_cluster(s));
+  const bool leads = has_lock(s) ? holds_lease(s) && (s.seen.postgres.is_primary || in_standby_cluster(s)) : patroni_leads_without_pause(s);
   return leads && !s.seen.dynamic().paused_primary.empty() && can_be_written(s);
 }
 Plan forget_paused_primary(const Situation& s) { return write_paused_primary(s, nullptr); }
 
 }  // namespace
 
-const model::Member* own_key_of(const model::Cluster& view, const MemberName& name) {
-  const model::Member* member = view.find(name);
-  return member && !member->revision.absent() ? member : nullptr;
-}
-
 MemberName primary_of_the_pause(const Situation& s) {
   if (const MemberName lost = lost_in_pause(s); !lost.empty()) return lost;
   return may_believe_in_pause(s, s.seen.dynamic().paused_primary) ? s.seen.dynamic().paused_primary : MemberName();
+}
+
+// A leader can outlast its own key, by the members' consent or by a moment; and a short pause can end before it has said that it heard of it. If
+// it keeps its lock for long after that, it is in touch with the store.
+bool would_forget_a_pause(const Situation& s) {
+  const auto& last = s.memory.last_locked_view;
+  const MemberName& leader = cluster(s).leader->name;
+  if (!last || !last->is_led_by(leader) || primary_of_the_pause(s) != leader) return false;
+  const model::Member* key = own_key_of(cluster(s), leader);
+  if (!key) return !paused(s) || (model::modes_of(*last).paused && own_key_of(*last, leader));
+  const bool ended_lately = !paused(s) && (s.memory.was_paused || s.seen.now < s.memory.resumed_at + 2 * ttl(s));
+  return !key->paused && ended_lately;
 }
 
 bool is_in_maintenance(const Situation& s) { return s.seen.dynamic().maintenance.contains(me(s)); }

@@ -9,11 +9,11 @@ namespace matriarch::rules {
 
 // An operator works on this member: what he stopped stays stopped.
 bool is_in_maintenance(const Situation& s);
-// What the member wrote itself, as opposed to what stands in for a leader that is known from its failsafe rounds alone.
-const model::Member* own_key_of(const model::Cluster& view, const model::MemberName& name);
 // Who led in a pause and was lost before it is known to have heard of its end; empty: nobody. No lease ends a primary that believes in a pause:
 // it was cut off, or left without its agent. Also in the configuration, for agents that are restarted meanwhile.
 model::MemberName primary_of_the_pause(const Situation& s);
+// Of a view with a leader: the one that is remembered tells more of what that leader may believe.
+bool would_forget_a_pause(const Situation& s);
 std::vector<Rule> maintenance_duties();
 
 }  // namespace matriarch::rules

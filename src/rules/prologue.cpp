@@ -35,16 +35,10 @@ model::Takeover takeover(const Situation& s) {
           .noticed_at = s.memory.leaderless_since,
           .won_at = s.seen.now};
 }
-// A leader can outlast its own key, by the members' consent or by a moment. That a pause has ended meanwhile is no sign that it has heard of it.
-bool forgets_a_pause(const Situation& s) {
-  const auto& before = s.memory.last_locked_view;
-  const model::MemberName& leader = cluster(s).leader->name;
-  return before && before->is_led_by(leader) && !paused(s) && !own_key_of(cluster(s), leader) && primary_of_the_pause(s) == leader;
-}
 Plan remember_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
             if (has_lock(s) && memory.leaderless_since != Instant{}) memory.takeover = takeover(s);
-            if (!forgets_a_pause(s)) memory.last_locked_view = s.seen.store.cluster;
+            if (!would_forget_a_pause(s)) memory.last_locked_view = s.seen.store.cluster;
             memory.leaderless_since = Instant{};
             if (!has_lock(s)) memory.acquire_asked_at = Instant{};
           })};

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "rules/facts.hpp"
+#include "rules/older_copy.hpp"
 #include "rules/race.hpp"
 #include "rules/sync_names.hpp"
 #include "rules/tables.hpp"
@@ -208,6 +209,9 @@ Table promotion_table() {
               {"no-longer-in-failsafe", outside_failsafe, give_back_outside_failsafe, "This node is not in the failsafe topology: give the lock back (S14)."},
               {"timeline-fell-behind", timeline_is_behind, give_back_behind, "The cluster's timeline moved on: give the lock back (S11)."},
               {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
+              ask_for_heir_verdict(),
+              name_heir_verdict(),
+              leave_lock_to_heir_verdict(),
               share_own_wal_verdict(),
               {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was is on its way to the store."},
               {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,

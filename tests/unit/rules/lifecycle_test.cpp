@@ -582,7 +582,7 @@ TEST(Race, AfterAPauseNobodyLeadsBeforeItsPrimaryWasHeard) {
   scene.memory.resumed_at = scene.seen.now;
   EXPECT_FALSE(has<AcquireLease>(decided(scene)));
   // or it has published since that it knows, and went then.
-  scene.add_member("n2", "primary", Lsn{0x5000000});
+  scene.add_member("n2", "primary", Lsn{0x5000000}).revision = {41};
   scene.memory.resumed_at = {};
   scene.answers("n2", {.error = "connection refused"});
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
@@ -604,6 +604,57 @@ TEST(Race, APauseIsNotForgottenWhileItsPrimaryOutlastsItsKey) {
     later.memory.last_locked_view = decided(scene).memory.last_locked_view;
     EXPECT_THAT(decided(later), FiredRule("pause-may-go-on")) << by_consent;
   }
+}
+
+TEST(Race, AKeyFromBeforeAShortPauseDoesNotSayThatItIsOver) {
+  auto scene = a_streaming_replica();
+  Cluster in_pause = scene.cluster;
+  in_pause.config = ConfigKey{.document = {{"pause", true}}, .valid = true, .revision = {50}};
+  const auto remembered = scene.memory.last_locked_view = std::make_shared<const Cluster>(in_pause);
+  scene.memory.resumed_at = scene.seen.now;
+  auto later = a_leaderless_cluster();
+  later.add_member("n2", "primary", Lsn{0x5000000});
+  later.memory.last_locked_view = decided(scene).memory.last_locked_view;
+  EXPECT_THAT(decided(later), FiredRule("pause-may-go-on"));
+  // It writes its key, or keeps its lock.
+  auto written = scene;
+  written.member("n2").revision = {51};
+  EXPECT_NE(decided(written).memory.last_locked_view, remembered);
+  scene.memory.resumed_at -= 2 * scene.settings.dynamic.timing.ttl;
+  EXPECT_NE(decided(scene).memory.last_locked_view, remembered);
+}
+
+TEST(Follower, ForgetsThePrimaryOfAPauseOnBehalfOfPatroni) {
+  auto scene = a_streaming_replica();
+  scene.settings.dynamic.paused_primary = MemberName("n2");
+  scene.settings.dynamic.document = {{"matriarch", {{"paused_primary", "n2"}}}};
+  scene.cluster.config = ConfigKey{.document = scene.settings.dynamic.document, .valid = true, .revision = {50}};
+  EXPECT_TRUE(has<WriteConfig>(decided(scene)));
+  scene.member("n2").data["matriarch_version"] = "1";
+  EXPECT_FALSE(has<WriteConfig>(decided(scene)));
+}
+
+TEST(Promotion, AnOlderCopyOfTheLastPrimaryLeavesTheLockToAStandbyThatHasMore) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
+  scene.memory.sync_revision_won_on = {60};
+  scene.seen.postgres.received = {};
+  scene.seen.postgres.control = ControlData{.cluster_state = "in production", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
+  scene.seen.peers.clear();
+  EXPECT_THAT(decided(scene), FiredRule("ask-for-heir"));
+  for (const char* name : {"n2", "n3"}) scene.answers(name, a_standby_at(scene, scene.seen.postgres.lsn));
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+  scene.answers("n3", a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8}));
+  const auto decision = decided(scene);
+  ASSERT_THAT(decision, FiredRule("standby-has-what-was-lost"));
+  EXPECT_THAT(actions_of<WriteSync>(decision).front().voters, ::testing::ElementsAre(MemberName("n3")));
+  // Not where its own WAL may still be replayed.
+  auto replaying = scene;
+  replaying.seen.postgres.control->cluster_state = "in archive recovery";
+  EXPECT_THAT(decided(replaying), FiredRule("promote"));
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n3")}, .revision = {61}};
+  EXPECT_TRUE(has<ReleaseLease>(decided(scene)));
 }
 
 TEST(Race, WhoGaveWayLeavesTheLockToASuccessorThatServes) {

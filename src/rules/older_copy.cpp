@@ -1,0 +1,104 @@
+#include "rules/older_copy.hpp"
+
+#include <fmt/format.h>
+
+#include "rules/facts.hpp"
+#include "rules/race.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+// Such a server replays all its WAL before it answers. One that ended between promotion and checkpoint answers sooner,
+// and a standby that seems ahead of it may be behind. A base backup has a primary's pg_control too, but has streamed.
+bool position_is_the_end_of_own_wal(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  const bool began_as_primary =
+      node.control && node.control->was_primary() && node.control->checkpoint_timeline == standby_timeline(s);
+  return began_as_primary && node.received < node.replayed;
+}
+
+bool could_be_heir(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
+  const bool has_more = answer.in_recovery.value_or(false) && answer.timeline == standby_timeline(s) &&
+                        !model::reaches(s.seen.postgres.lsn, answer.lsn);
+  const bool may_lead = limitation_of(&answer).empty() && !is_outside_failsafe(s, name) &&
+                        !has_gone_back(s, name, answer.lsn) && name.text.find(',') == std::string::npos;
+  return answer.asked_at >= since_lately(s) && has_more && may_lead;
+}
+
+bool may_be_an_older_copy(const Situation& s) {
+  const bool led_last = sync_active(s) && cluster(s).sync.leader == me(s);
+  return led_last && !paused(s) && !was_asked_for(s) && position_is_the_end_of_own_wal(s);
+}
+
+// The answers of the race were forgotten with its end, and a lock of an earlier run is taken over without one.
+bool answers_are_missing(const Situation& s) {
+  if (!may_be_an_older_copy(s) || !cluster(s).sync.voters.empty()) return false;
+  const Names asked = contest(s).asked;
+  if (must_ask(s, asked, since_lately(s))) return true;
+  const bool has_patience = s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
+  return has_patience && !without_answer(s, asked, since_lately(s)).empty();
+}
+Plan ask_standbys(const Situation& s) {
+  Plan plan{.says = "asking how far the standbys are before promoting",
+            .keep_lease = true,
+            .wake_at = s.seen.now + kPatienceWithTheSilent};
+  if (must_ask(s, contest(s).asked, since_lately(s))) plan.needs.poll_peers = contest(s).asked;
+  return plan;
+}
+
+// The one that has the most; empty: nobody.
+model::MemberName heir(const Situation& s) {
+  if (!may_be_an_older_copy(s)) return {};
+  model::MemberName best;
+  model::Lsn furthest;
+  for (const auto& [name, answer] : s.seen.peers) {
+    if (answer.lsn <= furthest || !could_be_heir(s, name, answer)) continue;
+    best = name;
+    furthest = answer.lsn;
+  }
+  return best;
+}
+
+bool heir_is_not_on_record(const Situation& s) {
+  return cluster(s).sync.voters.empty() && !heir(s).empty();
+}
+Plan name_heir(const Situation& s) {
+  Plan plan{.says = fmt::format("{} has WAL that this node wrote and has no more: writing /sync", heir(s)),
+            .keep_lease = true};
+  if (under_way(s, model::WriteKind::kSync)) return plan;
+  plan.actions = {model::WriteSync{.leader = me(s), .voters = {heir(s)}, .expected = cluster(s).sync.revision}};
+  plan.warnings.push_back(fmt::format("the data here was brought back from an older copy: {} has more", heir(s)));
+  return plan;
+}
+
+// Whoever was on record before the race has been judged in it.
+bool heir_is_on_record(const Situation& s) {
+  const auto& sync = cluster(s).sync;
+  return sync.revision != s.memory.sync_revision_won_on && !heir(s).empty() && sync.is_voter(heir(s));
+}
+Plan leave_lock_to_heir(const Situation& s) {
+  const std::string why = fmt::format("{} has more WAL than this node", heir(s));
+  return {.actions = {model::ReleaseLease{.reason = why}},
+          .says = "released the leader lock: " + why,
+          .memory = remembering(s, [&](model::Memory& memory) { memory.acquire_asked_at = s.seen.now; })};
+}
+
+}  // namespace
+
+Rule ask_for_heir_verdict() {
+  return {"ask-for-heir", answers_are_missing, ask_standbys,
+          "This node led last, without a synchronous standby, and was started again: ask how far the others are."};
+}
+
+Rule name_heir_verdict() {
+  return {"standby-has-what-was-lost", heir_is_not_on_record, name_heir,
+          "This node led last, without a synchronous standby, and a standby has more of its timeline: put that one on "
+          "record (S10)."};
+}
+
+Rule leave_lock_to_heir_verdict() {
+  return {"heir-on-record", heir_is_on_record, leave_lock_to_heir,
+          "The standby that has more than this older copy may lead now: give the lock back (S10)."};
+}
+
+}  // namespace matriarch::rules

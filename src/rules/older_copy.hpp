@@ -1,0 +1,16 @@
+// The last primary comes back from an older copy, and had no synchronous standby on record.
+//
+// Then it alone may lead, and nothing in the store tells that commits are missing. A standby that has more of the same
+// timeline does. It has all that is here, too: so it is put on record as synchronous, and wins the next race.
+#pragma once
+
+#include "rules/rule.hpp"
+
+namespace matriarch::rules {
+
+// For the table of the promotion: only the holder of the lock writes /sync (docs/invariants.md S7).
+Rule ask_for_heir_verdict();
+Rule name_heir_verdict();
+Rule leave_lock_to_heir_verdict();
+
+}  // namespace matriarch::rules
