@@ -162,7 +162,8 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
                                                                     std::uint64_t wanted_id, std::string request,
                                                                     std::chrono::milliseconds timeout) {
     const auto deadline = std::chrono::steady_clock::now() + timeout;
-    if (!self->channels.contains(address)) {
+    const bool is_new = !self->channels.contains(address);
+    if (is_new) {
       auto dialled = std::make_shared<Awaited>(self->executor);
       const bool first = !self->dialling.contains(address);
       self->dialling[address].waiting.push_back(dialled);
@@ -174,7 +175,8 @@ struct Calls::Impl : std::enable_shared_from_this<Impl> {
     if (self->closed || found == self->channels.end()) co_return tl::unexpected(CallError{"closed"});
     const auto channel = found->second;
     if (wanted_id != 0 && channel->peer_id != wanted_id) {
-      channel->outbox->close();  // another node took the address: find out anew next time
+      // Another node took the address: find out anew next time. Calls for whoever is there may share a new channel.
+      if (!is_new) channel->outbox->close();
       co_return tl::unexpected(CallError{"another node is at " + address});
     }
     const auto id = channel->next_id++;
