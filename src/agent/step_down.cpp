@@ -138,12 +138,13 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
 // After its last checkpoint the server writes nothing any more, but it lives until everything is archived. Nobody has
 // to wait for that once a successor has all there is.
 asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last) {
-  constexpr Milliseconds kBetweenLooks{20};
+  constexpr Milliseconds kFirstPause{20}, kLongestPause{500};  // a successor that is down stays so for a while
   Alarm pause(executor_, world_.clock);
   bool has_successor = false;
-  while (!has_successor && !under_way->has_stopped) {
+  for (Milliseconds between = kFirstPause; !has_successor && !under_way->has_stopped;
+       between = std::min(between * 3 / 2, kLongestPause)) {
     has_successor = co_await a_successor_has(last);
-    if (!has_successor) co_await pause.sleep_until(world_.clock.now() + kBetweenLooks);
+    if (!has_successor) co_await pause.sleep_until(world_.clock.now() + between);
   }
   if (under_way->has_stopped) co_return;
   under_way->gives_back = true;

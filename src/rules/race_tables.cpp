@@ -127,7 +127,11 @@ Plan stand_back_for_peer(const Situation& s) {
 bool former_leader_is_surer(const Situation& s) {
   constexpr Milliseconds kHeadStart{10'000};
   const auto& node = s.seen.postgres;
-  if (!sync_active(s) || node.received >= node.replayed || request_is_in_force(s) || s.seen.now >= s.memory.leaderless_since + kHeadStart) return false;
+  const bool is_requested = request_is_in_force(s);
+  // Who gave way has published where its WAL ends, and leaves the lock to the others for a ttl.
+  if (is_requested && (!cluster(s).failover->is_switchover() || node.lsn >= cluster(s).status.optime)) return false;
+  const Milliseconds head_start = is_requested ? ttl(s) + kHeadStart : kHeadStart;
+  if (!sync_active(s) || node.received >= node.replayed || s.seen.now >= s.memory.leaderless_since + head_start) return false;
   const model::Member* former = cluster(s).find(cluster(s).sync.leader);
   if (!former || former->name == me(s) || former->tags.nofailover()) return false;
   const auto* answer = answer_of(s, former->name, since_leaderless(s));
