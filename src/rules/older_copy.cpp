@@ -32,7 +32,7 @@ bool may_be_an_older_copy(const Situation& s) {
 
 // The answers of the race were forgotten with its end, and a lock of an earlier run is taken over without one.
 bool answers_are_missing(const Situation& s) {
-  if (!may_be_an_older_copy(s) || !cluster(s).sync.voters.empty()) return false;
+  if (!may_be_an_older_copy(s)) return false;
   const Names asked = contest(s).asked;
   if (must_ask(s, asked, since_lately(s))) return true;
   const bool has_patience = s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
@@ -46,13 +46,15 @@ Plan ask_standbys(const Situation& s) {
   return plan;
 }
 
-// The one that has the most; empty: nobody.
+// The one that has the most, of the synchronous standbys if there are any; empty: nobody.
 model::MemberName heir(const Situation& s) {
   if (!may_be_an_older_copy(s)) return {};
+  const auto& sync = cluster(s).sync;
   model::MemberName best;
   model::Lsn furthest;
   for (const auto& [name, answer] : s.seen.peers) {
-    if (answer.lsn <= furthest || !could_be_heir(s, name, answer)) continue;
+    const bool is_in_line = sync.voters.empty() || sync.is_voter(name);
+    if (!is_in_line || answer.lsn <= furthest || !could_be_heir(s, name, answer)) continue;
     best = name;
     furthest = answer.lsn;
   }
@@ -71,10 +73,8 @@ Plan name_heir(const Situation& s) {
   return plan;
 }
 
-// Whoever was on record before the race has been judged in it.
 bool heir_is_on_record(const Situation& s) {
-  const auto& sync = cluster(s).sync;
-  return sync.revision != s.memory.sync_revision_won_on && !heir(s).empty() && sync.is_voter(heir(s));
+  return !cluster(s).sync.voters.empty() && !heir(s).empty();
 }
 Plan leave_lock_to_heir(const Situation& s) {
   const std::string why = fmt::format("{} has more WAL than this node", heir(s));
@@ -87,7 +87,7 @@ Plan leave_lock_to_heir(const Situation& s) {
 
 Rule ask_for_heir_verdict() {
   return {"ask-for-heir", answers_are_missing, ask_standbys,
-          "This node led last, without a synchronous standby, and was started again: ask how far the others are."};
+          "This node led last, and was started again: ask how far the others are."};
 }
 
 Rule name_heir_verdict() {

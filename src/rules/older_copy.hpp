@@ -1,7 +1,7 @@
-// The last primary comes back from an older copy, and had no synchronous standby on record.
+// The last primary comes back from an older copy, and has the lock.
 //
-// Then it alone may lead, and nothing in the store tells that commits are missing. A standby that has more of the same
-// timeline does. It has all that is here, too: so it is put on record as synchronous, and wins the next race.
+// Nothing in the store tells that commits are missing. A standby that has more of the same timeline does, and is left
+// the lock. It has all that is here, too: so where no standby is on record as synchronous, it is put there first.
 #pragma once
 
 #include "rules/rule.hpp"

@@ -638,7 +638,6 @@ TEST(Promotion, AnOlderCopyOfTheLastPrimaryLeavesTheLockToAStandbyThatHasMore) {
   auto scene = a_winner_before_promotion();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
   scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
-  scene.memory.sync_revision_won_on = {60};
   scene.seen.postgres.received = {};
   scene.seen.postgres.control = ControlData{.cluster_state = "in production", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
   scene.seen.peers.clear();
