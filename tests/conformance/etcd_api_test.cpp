@@ -135,9 +135,10 @@ TEST_F(EtcdApi, TheOthersAreFoundThroughTheMemberList) {
   auto settings = store::etcd::ClientSettings{.endpoints = {at(cluster.port(0))}};
   store::etcd::LeaseStore leases(loop_.executor(), settings, prefix_);
   const auto session = a_session(leases);
-  const auto before = leases.requests();
-  wait_until(
-      [&] { return leases.requests() > before || wait(leases.renew(session, kMe, false, kBudget)).has_value(); });
+  // The list is asked for in the background, after the first answer: one round trip is too little for it to arrive.
+  for (int renewals = 0; renewals < 20; ++renewals) {
+    ASSERT_THAT(wait(leases.renew(session, kMe, false, 10s)), Succeeded());
+  }
   cluster.kill(0);
   EXPECT_THAT(wait(leases.renew(session, kMe, false, 10s)), Succeeded());
 }
