@@ -77,10 +77,7 @@ bool heir_is_on_record(const Situation& s) {
   return !cluster(s).sync.voters.empty() && !heir(s).empty();
 }
 Plan leave_lock_to_heir(const Situation& s) {
-  const std::string why = fmt::format("{} has more WAL than this node", heir(s));
-  return {.actions = {model::ReleaseLease{.reason = why}},
-          .says = "released the leader lock: " + why,
-          .memory = remembering(s, [&](model::Memory& memory) { memory.acquire_asked_at = s.seen.now; })};
+  return give_back(s, fmt::format("{} has more WAL than this node", heir(s)));
 }
 
 }  // namespace

@@ -43,12 +43,6 @@ Plan read_again(const Situation& s) {
 
 // ---- still the right one? ------------------------------------------------------------------------------------------
 
-Plan give_back(const Situation& s, std::string why) {
-  Plan plan{.actions = {model::ReleaseLease{.reason = why}}, .says = "released the leader lock: " + why};
-  plan.memory = remembering(s, [&](Memory& memory) { memory.acquire_asked_at = s.seen.now; });
-  return plan;
-}
-
 Plan give_back_unguarded(const Situation& s) { return give_back(s, "the guardian does not watch the lease"); }
 
 // What this node already wrote as the winner names it as the leader.

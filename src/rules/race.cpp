@@ -382,6 +382,12 @@ Plan take_over_own_key(const Situation& s) {
   return plan;
 }
 
+Plan give_back(const Situation& s, std::string why) {
+  Plan plan{.actions = {model::ReleaseLease{.reason = why}}, .says = "released the leader lock: " + why};
+  plan.memory = remembering(s, [&](model::Memory& memory) { memory.acquire_asked_at = s.seen.now; });
+  return plan;
+}
+
 Plan stand_back(const Situation& s, std::string says, std::string note) {
   Plan plan{.says = std::move(says), .wake_at = s.seen.now + kAskAgainAfter};
   const bool answers_are_old = s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter;
