@@ -1,12 +1,16 @@
 #include "rules/older_copy.hpp"
 
 #include <fmt/format.h>
+#include <algorithm>
 
 #include "rules/facts.hpp"
 #include "rules/race.hpp"
 
 namespace matriarch::rules {
 namespace {
+
+// They may have lost power with it, and start a little later. Longer than that they are taken for lost.
+constexpr model::Milliseconds kPatienceWithVoters{15'000};
 
 // Such a server replays all its WAL before it answers. One that ended between promotion and checkpoint answers sooner,
 // and a standby that seems ahead of it may be behind. A base backup has a primary's pg_control too, but has streamed.
@@ -61,6 +65,36 @@ model::MemberName heir(const Situation& s) {
   return best;
 }
 
+// What was shut down, or has served under this agent, is not the snapshot of a server at work.
+bool may_be_a_snapshot(const Situation& s) {
+  const bool has_served = s.memory.rhythm.status_written_at != model::Instant{};
+  return may_be_an_older_copy(s) && !s.seen.postgres.control->was_cleanly_shut_down() && !has_served;
+}
+
+// At most `quorum` of them lack a confirmed commit.
+bool enough_voters_have_told(const Situation& s) {
+  const auto& sync = cluster(s).sync;
+  const auto has_told = [&](const model::MemberName& name) {
+    const auto* answer = answer_of(s, name, since_lately(s));
+    return answer != nullptr && answer->reachable && answer->lsn.known() && !has_gone_back(s, name, answer->lsn);
+  };
+  const auto told = std::count_if(sync.voters.begin(), sync.voters.end(), has_told);
+  return told > sync.quorum || told == std::ssize(sync.voters);
+}
+
+bool voters_are_silent(const Situation& s) {
+  const auto since = std::max(s.seen.postgres.state_since, s.memory.acquire_asked_at);
+  const bool has_patience = s.seen.now < since + kPatienceWithVoters;
+  return may_be_a_snapshot(s) && has_patience && !enough_voters_have_told(s) && heir(s).empty();
+}
+Plan await_voters(const Situation& s) {
+  Plan plan{.says = "waiting up to 15 s for the synchronous standbys to say how far they are before promoting",
+            .keep_lease = true,
+            .wake_at = s.seen.now + kAskAgainAfter};
+  if (s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter) plan.needs.poll_peers = contest(s).asked;
+  return plan;
+}
+
 bool heir_is_not_on_record(const Situation& s) {
   return cluster(s).sync.voters.empty() && !heir(s).empty();
 }
@@ -81,6 +115,12 @@ Plan leave_lock_to_heir(const Situation& s) {
 }
 
 }  // namespace
+
+Rule await_voters_verdict() {
+  return {"voters-are-silent", voters_are_silent, await_voters,
+          "This node led last and is back after a crash, perhaps from a snapshot: wait up to 15 s for the synchronous "
+          "standbys to say how far they are (S10)."};
+}
 
 Rule ask_for_heir_verdict() {
   return {"ask-for-heir", answers_are_missing, ask_standbys,

@@ -9,6 +9,7 @@
 namespace matriarch::rules {
 
 // For the table of the promotion: only the holder of the lock writes /sync (docs/invariants.md S7).
+Rule await_voters_verdict();
 Rule ask_for_heir_verdict();
 Rule name_heir_verdict();
 Rule leave_lock_to_heir_verdict();

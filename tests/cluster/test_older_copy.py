@@ -6,6 +6,35 @@ from herd import system
 from herd.cluster import Herd
 
 
+def snapshot_before_a_commit(old, standbys):
+    old.query("CREATE TABLE kept (id int); SELECT 1")
+    snapshot = old.directory / "snapshot"
+    system.send(old.agent(), signal.SIGSTOP)  # it publishes no further position
+    server = system.family(old.postmaster())
+    system.send(server, signal.SIGSTOP)
+    assert system.run(["cp", "-al", str(old.data), str(snapshot)]).returncode == 0
+    for name in ("pg_wal", "global"):  # the other files do not change without a checkpoint
+        assert system.run(["cp", "-a", "--remove-destination", str(old.data / name), str(snapshot)]).returncode == 0
+    system.send(server, signal.SIGCONT)
+    old.query("INSERT INTO kept VALUES (1) RETURNING id")
+    for node in standbys:
+        system.wait_until(lambda: node.query("SELECT id FROM kept") == [(1,)], 10, "the row has arrived")
+    return snapshot
+
+
+def put_back(old, snapshot):
+    old.kill_everything()
+    old.data.rename(old.directory / "lost")
+    snapshot.rename(old.data)
+
+
+def assert_the_commit_is_kept(herd, old):
+    herd.wait_healthy(90)
+    assert herd.leader() is not old
+    for node in herd.nodes:
+        system.wait_until(lambda: node.query("SELECT id FROM kept") == [(1,)], 10, f"{node.name} has the row")
+
+
 @pytest.mark.parametrize("mode", ["true", "quorum"])
 def test_a_standby_that_has_more_leads_though_it_was_not_synchronous(build, mode):
     with Herd(build, scope="older", dynamic={"synchronous_mode": False}) as herd:
@@ -15,24 +44,21 @@ def test_a_standby_that_has_more_leads_though_it_was_not_synchronous(build, mode
         old, standbys = herd.leader(), herd.replicas()
         assert herd.ctl("edit-config", "--force", "-s", f"synchronous_mode={mode}").returncode == 0
         system.wait_until(lambda: "Enabled synchronous replication" in old.log.read_text(), 10, "/sync names the primary")
-        old.query("CREATE TABLE kept (id int); SELECT 1")
-        snapshot = old.directory / "snapshot"
-        system.send(old.agent(), signal.SIGSTOP)  # it publishes no further position
-        server = system.family(old.postmaster())
-        system.send(server, signal.SIGSTOP)
-        assert system.run(["cp", "-al", str(old.data), str(snapshot)]).returncode == 0
-        for name in ("pg_wal", "global"):  # the other files do not change without a checkpoint
-            assert system.run(["cp", "-a", "--remove-destination", str(old.data / name), str(snapshot)]).returncode == 0
-        system.send(server, signal.SIGCONT)
-        old.query("INSERT INTO kept VALUES (1) RETURNING id")
-        for node in standbys:
-            system.wait_until(lambda: node.query("SELECT id FROM kept") == [(1,)], 10, "the row has arrived")
-        old.kill_everything()
-        old.data.rename(old.directory / "lost")
-        snapshot.rename(old.data)
+        put_back(old, snapshot_before_a_commit(old, standbys))
         system.wait_until(lambda: standbys[0].status().get("cluster_unlocked"), 30, "its lock has expired")
         old.start()
-        herd.wait_healthy(90)
-        assert herd.leader() is not old
-        for node in herd.nodes:
-            system.wait_until(lambda: node.query("SELECT id FROM kept") == [(1,)], 10, f"{node.name} has the row")
+        assert_the_commit_is_kept(herd, old)
+
+
+def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
+    with Herd(build, scope="older", dynamic={"synchronous_mode": True}) as herd:
+        herd.start(90)
+        old = herd.leader()
+        voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
+        snapshot = snapshot_before_a_commit(old, herd.replicas())
+        voter.kill_everything()
+        put_back(old, snapshot)
+        old.start()
+        system.wait_until(lambda: "to say how far they are" in old.log.read_text(), 40, "it waits for the voter")
+        voter.start()
+        assert_the_commit_is_kept(herd, old)

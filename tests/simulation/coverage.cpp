@@ -35,7 +35,6 @@ constexpr Silence kExpected[] = {
     {"rewind-failed-lately", "data whose rewind fails is replaced at every simulated site"},
     {"repair-failed-lately", "after a failed repair the server is down, where start-failed-lately waits"},
     {"votes-for-another-version", "the key is won together with the version of /sync that was judged"},
-    {"ask-for-heir", "the model forgets pg_control when the server starts"},
     {"standby-has-what-was-lost", "no primary without a synchronous standby comes back from an older copy"},
     {"heir-on-record", "no primary without a synchronous standby comes back from an older copy"},
     {"no-longer-in-failsafe", "/failsafe is written by the holder of the lock alone, and who is not in it does not ask for the lock"},

@@ -160,7 +160,7 @@ void SimPostgres::look() {
   node->has_recovery_signal = disk.is_standby;
   node->may_have_own_wal = disk.may_have_own_wal;
   node->upstream = disk.is_standby ? disk.upstream : std::nullopt;
-  if (!disk.initialized || (node->is_running && !was_running)) node->control.reset();
+  if (!disk.initialized || (was_running && !node->is_running)) node->control.reset();
   if (node->state != before) node->state_since = clock_.now();
   seen_ = std::move(node);
 }
@@ -332,6 +332,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::start(PostgresRole role, std:
   auto& disk = instance().disk();
   if (!disk.initialized || disk.rewinding) co_return failed("the data directory cannot be used", true);
   if (disk.damaged) wal_.report(fmt::format("n{} starts on data of two histories", node_ + 1));
+  if (role != PostgresRole::kPrimary) read_control();
   if (!disk.is_standby && role != PostgresRole::kPrimary) disk.may_have_own_wal = true;
   disk.is_standby = role == PostgresRole::kReplica || role == PostgresRole::kStandbyLeader;
   disk.upstream = upstream;

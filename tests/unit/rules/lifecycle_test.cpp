@@ -656,6 +656,33 @@ TEST(Promotion, AnOlderCopyOfTheLastPrimaryLeavesTheLockToAStandbyThatHasMore) {
   EXPECT_TRUE(has<ReleaseLease>(decided(scene)));
 }
 
+TEST(Promotion, TheLastPrimaryThatIsBackAfterACrashWaitsForItsVoters) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2"), MemberName("n3")}, .quorum = 1, .revision = {60}};
+  scene.memory.rhythm.status_written_at = {};
+  scene.seen.postgres.received = {};
+  scene.seen.postgres.state_since = scene.seen.now - Milliseconds(14'000);
+  scene.memory.acquire_asked_at = {};
+  scene.seen.postgres.control = ControlData{.cluster_state = "in production", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
+  scene.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
+  scene.answers("n3", {.reachable = false});
+  EXPECT_THAT(decided(scene), FiredRule("voters-are-silent"));
+  const auto waits_with = [&](auto change) {
+    auto changed = scene;
+    change(changed);
+    return ::testing::Value(decided(changed), FiredRule("voters-are-silent"));
+  };
+  EXPECT_TRUE(waits_with([](auto& other) { other.answers("n3", {.reachable = true}); })) << "its server is down";
+  EXPECT_FALSE(waits_with([](auto& other) { other.answers("n3", a_standby_at(other, other.seen.postgres.lsn)); }));
+  EXPECT_FALSE(waits_with([](auto& other) { other.cluster.sync.quorum = 0; })) << "each voter has every commit";
+  EXPECT_FALSE(waits_with([](auto& other) { other.cluster.sync.voters.clear(); }));
+  EXPECT_FALSE(waits_with([](auto& other) { other.seen.postgres.state_since = other.seen.now - Milliseconds(15'000); }));
+  EXPECT_FALSE(waits_with([](auto& other) { other.seen.postgres.control->cluster_state = "shut down"; }));
+  EXPECT_FALSE(waits_with([](auto& other) { other.memory.rhythm.status_written_at = other.seen.now; }));
+  EXPECT_FALSE(waits_with([](auto& other) { other.cluster.failover = FailoverKey{.candidate = MemberName("n1"), .revision = {70}}; }));
+}
+
 // It has all that was published of it, and may be an older copy all the same.
 TEST(Race, InASwitchoverWhoHasNotStreamedNeedsTheEndOfTheWal) {
   auto scene = a_leaderless_cluster();
