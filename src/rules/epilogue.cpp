@@ -80,9 +80,9 @@ std::map<std::string, Instant> retained_slots(const Situation& s) {
   for (const std::string& slot : cluster(s).status.retain_slots) retained.emplace(slot, s.seen.now);
   for (const auto& [name, member] : cluster(s).members) {
     const std::string slot = model::slot_name_of(name);
-    if (!member.tags.nostream() && !is_physical_permanent_slot(s, slot)) retained.insert_or_assign(slot, s.seen.now);
+    if (!member.tags.nostream()) retained.insert_or_assign(slot, s.seen.now);
   }
-  std::erase_if(retained, [&](const auto& entry) { return entry.second + lifetime < s.seen.now; });
+  std::erase_if(retained, [&](const auto& entry) { return entry.second + lifetime < s.seen.now || is_physical_permanent_slot(s, entry.first); });
   return retained;
 }
 

@@ -92,6 +92,7 @@ TEST(Status, PermanentPhysicalSlotsAreNotRetainedHoweverTheyAreWritten) {
        {"null", "0", "\"\"", "{}", "false", R"({"type": "physical"})", R"({"cluster_type": "primary"})"}) {
     auto scene = a_healthy_leader();
     scene.settings.dynamic.slots = {{"n2", boost::json::parse(written)}};
+    scene.cluster.status.retain_slots = {"n1", "n2", "n3"};  // from before it was permanent
     for (const char* name : {"n2", "n3"}) scene.seen.postgres.slots.push_back({.name = name, .restart_lsn = {100}});
     const auto writes = actions_of<WriteStatus>(decided(scene));
     ASSERT_EQ(writes.size(), 1u);
