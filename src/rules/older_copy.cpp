@@ -1,6 +1,7 @@
 #include "rules/older_copy.hpp"
 
 #include <fmt/format.h>
+
 #include <algorithm>
 
 #include "rules/facts.hpp"
@@ -10,7 +11,9 @@ namespace matriarch::rules {
 namespace {
 
 // They may have lost power with it, and start a little later. Longer than that they are taken for lost.
-constexpr model::Milliseconds kPatienceWithVoters{15'000};
+constexpr model::Milliseconds kPatienceWithStandbys{15'000};
+
+// ---- what is here --------------------------------------------------------------------------------------------------
 
 // Such a server replays all its WAL before it answers. One that ended between promotion and checkpoint answers sooner,
 // and a standby that seems ahead of it may be behind. A base backup has a primary's pg_control too, but has streamed.
@@ -21,33 +24,44 @@ bool position_is_the_end_of_own_wal(const Situation& s) {
   return began_as_primary && node.received < node.replayed;
 }
 
-bool could_be_heir(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
-  const bool has_more = answer.in_recovery.value_or(false) && answer.timeline == standby_timeline(s) &&
-                        !model::reaches(s.seen.postgres.lsn, answer.lsn);
-  const bool may_lead = limitation_of(&answer).empty() && !is_outside_failsafe(s, name) &&
-                        !has_gone_back(s, name, answer.lsn) && name.text.find(',') == std::string::npos;
-  return answer.asked_at >= since_lately(s) && has_more && may_lead;
+// Either that promotion came to nothing, or the data is from before it.
+bool misses_last_promotion(const Situation& s) {
+  return standby_timeline(s).known() && standby_timeline(s) < cluster(s).claimed_timeline;
 }
 
 bool may_be_an_older_copy(const Situation& s) {
   const bool led_last = sync_active(s) && cluster(s).sync.leader == me(s);
-  return led_last && !paused(s) && !was_asked_for(s) && position_is_the_end_of_own_wal(s);
+  if (!led_last || paused(s) || was_asked_for(s)) return false;
+  return position_is_the_end_of_own_wal(s) || misses_last_promotion(s);
 }
 
-// The answers of the race were forgotten with its end, and a lock of an earlier run is taken over without one.
-bool answers_are_missing(const Situation& s) {
-  if (!may_be_an_older_copy(s)) return false;
-  const Names asked = contest(s).asked;
-  if (must_ask(s, asked, since_lately(s))) return true;
-  const bool has_patience = s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
-  return has_patience && !without_answer(s, asked, since_lately(s)).empty();
+// Not so if it was shut down, has served under this agent, or has only just been written into /sync by it.
+bool may_be_a_snapshot(const Situation& s) {
+  if (!may_be_an_older_copy(s) || s.memory.rhythm.status_written_at != model::Instant{}) return false;
+  const bool has_raced = s.memory.acquire_asked_at != model::Instant{};
+  if (has_raced && s.memory.sync_revision_won_on != cluster(s).sync.revision) return false;
+  return misses_last_promotion(s) || !s.seen.postgres.control->was_cleanly_shut_down();
 }
-Plan ask_standbys(const Situation& s) {
-  Plan plan{.says = "asking how far the standbys are before promoting",
-            .keep_lease = true,
-            .wake_at = s.seen.now + kPatienceWithTheSilent};
-  if (must_ask(s, contest(s).asked, since_lately(s))) plan.needs.poll_peers = contest(s).asked;
-  return plan;
+
+// ---- who has more --------------------------------------------------------------------------------------------------
+
+bool has_more(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
+  const model::Lsn mine = s.seen.postgres.lsn;
+  if (answer.timeline == standby_timeline(s)) {
+    return position_is_the_end_of_own_wal(s) && !model::reaches(mine, answer.lsn);
+  }
+  // Who began that timeline itself was replaced by this node.
+  const model::Member* member = cluster(s).find(name);
+  const bool was_given_it = member != nullptr && !member->data.contains("own_wal");
+  return misses_last_promotion(s) && answer.timeline == cluster(s).claimed_timeline && was_given_it &&
+         answer.lsn >= mine;
+}
+
+bool could_be_heir(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
+  const bool may_lead = limitation_of(&answer).empty() && !is_outside_failsafe(s, name) &&
+                        !has_gone_back(s, name, answer.lsn) && name.text.find(',') == std::string::npos;
+  return answer.asked_at >= since_lately(s) && answer.in_recovery.value_or(false) && has_more(s, name, answer) &&
+         may_lead;
 }
 
 // The one that has the most, of the synchronous standbys if there are any; empty: nobody.
@@ -65,33 +79,47 @@ model::MemberName heir(const Situation& s) {
   return best;
 }
 
-// What was shut down, or has served under this agent, is not the snapshot of a server at work.
-bool may_be_a_snapshot(const Situation& s) {
-  const bool has_served = s.memory.rhythm.status_written_at != model::Instant{};
-  return may_be_an_older_copy(s) && !s.seen.postgres.control->was_cleanly_shut_down() && !has_served;
-}
-
-// At most `quorum` of them lack a confirmed commit.
-bool enough_voters_have_told(const Situation& s) {
+// At most `quorum` of the voters lack a confirmed commit. Without voters any standby may have confirmed the last ones;
+// but there a primary that comes back alone is the rule, and waits only if its timeline gives cause.
+bool enough_have_told(const Situation& s) {
   const auto& sync = cluster(s).sync;
   const auto has_told = [&](const model::MemberName& name) {
     const auto* answer = answer_of(s, name, since_lately(s));
     return answer != nullptr && answer->reachable && answer->lsn.known() && !has_gone_back(s, name, answer->lsn);
   };
-  const auto told = std::count_if(sync.voters.begin(), sync.voters.end(), has_told);
+  if (sync.voters.empty()) return !misses_last_promotion(s) || std::ranges::all_of(contest(s).asked, has_told);
+  const auto told = std::ranges::count_if(sync.voters, has_told);
   return told > sync.quorum || told == std::ssize(sync.voters);
 }
 
-bool voters_are_silent(const Situation& s) {
+// ---- rows ----------------------------------------------------------------------------------------------------------
+
+bool standbys_are_silent(const Situation& s) {
   const auto since = std::max(s.seen.postgres.state_since, s.memory.acquire_asked_at);
-  const bool has_patience = s.seen.now < since + kPatienceWithVoters;
-  return may_be_a_snapshot(s) && has_patience && !enough_voters_have_told(s) && heir(s).empty();
+  const bool has_patience = s.seen.now < since + kPatienceWithStandbys;
+  return may_be_a_snapshot(s) && has_patience && !enough_have_told(s) && heir(s).empty();
 }
-Plan await_voters(const Situation& s) {
-  Plan plan{.says = "waiting up to 15 s for the synchronous standbys to say how far they are before promoting",
+Plan await_standbys(const Situation& s) {
+  Plan plan{.says = "waiting up to 15 s for the standbys to say how far they are before promoting",
             .keep_lease = true,
             .wake_at = s.seen.now + kAskAgainAfter};
   if (s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter) plan.needs.poll_peers = contest(s).asked;
+  return plan;
+}
+
+// The answers of the race were forgotten with its end, and a lock of an earlier run is taken over without one.
+bool answers_are_missing(const Situation& s) {
+  if (!may_be_an_older_copy(s)) return false;
+  const Names asked = contest(s).asked;
+  if (must_ask(s, asked, since_lately(s))) return true;
+  const bool has_patience = s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
+  return has_patience && !without_answer(s, asked, since_lately(s)).empty();
+}
+Plan ask_standbys(const Situation& s) {
+  Plan plan{.says = "asking how far the standbys are before promoting",
+            .keep_lease = true,
+            .wake_at = s.seen.now + kPatienceWithTheSilent};
+  if (must_ask(s, contest(s).asked, since_lately(s))) plan.needs.poll_peers = contest(s).asked;
   return plan;
 }
 
@@ -116,9 +144,9 @@ Plan leave_lock_to_heir(const Situation& s) {
 
 }  // namespace
 
-Rule await_voters_verdict() {
-  return {"voters-are-silent", voters_are_silent, await_voters,
-          "This node led last and is back after a crash, perhaps from a snapshot: wait up to 15 s for the synchronous "
+Rule await_standbys_verdict() {
+  return {"standbys-are-silent", standbys_are_silent, await_standbys,
+          "This node led last and is back after a crash, perhaps from a snapshot: wait up to 15 s for the "
           "standbys to say how far they are (S10)."};
 }
 
@@ -129,7 +157,7 @@ Rule ask_for_heir_verdict() {
 
 Rule name_heir_verdict() {
   return {"standby-has-what-was-lost", heir_is_not_on_record, name_heir,
-          "This node led last, without a synchronous standby, and a standby has more of its timeline: put that one on "
+          "This node led last, without a synchronous standby, and a standby has more of its WAL: put that one on "
           "record (S10)."};
 }
 

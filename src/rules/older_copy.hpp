@@ -1,6 +1,6 @@
 // The last primary comes back from an older copy, and has the lock.
 //
-// Nothing in the store tells that commits are missing. A standby that has more of the same timeline does, and is left
+// Nothing in the store tells that commits are missing. A standby that has more of its WAL does, and is left
 // the lock. It has all that is here, too: so where no standby is on record as synchronous, it is put there first.
 #pragma once
 
@@ -9,7 +9,7 @@
 namespace matriarch::rules {
 
 // For the table of the promotion: only the holder of the lock writes /sync (docs/invariants.md S7).
-Rule await_voters_verdict();
+Rule await_standbys_verdict();
 Rule ask_for_heir_verdict();
 Rule name_heir_verdict();
 Rule leave_lock_to_heir_verdict();

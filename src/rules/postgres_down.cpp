@@ -225,7 +225,13 @@ Plan await_comparison(const Situation& s) {
   return {.says = "comparing timelines with the leader before starting", .wake_at = s.seen.now + loop_wait(s)};
 }
 
+// In a synchronous mode the lock holder may be waiting for this standby: for its position, or to send it WAL.
+bool may_be_waited_for(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  return sync_active(s) && !node.may_have_own_wal && node.control && !node.control->was_primary();
+}
 bool leader_is_not_ready(const Situation& s) {
+  if (may_be_waited_for(s)) return false;
   const auto leader = reference(s);
   return s.memory.rewind == RewindState::kCheck && !unlocked(s) && (!leader || !leader->is_primary) && !holds_lease(s) &&
          !in_standby_cluster(s);

@@ -203,7 +203,7 @@ Table promotion_table() {
               {"no-longer-in-failsafe", outside_failsafe, give_back_outside_failsafe, "This node is not in the failsafe topology: give the lock back (S14)."},
               {"timeline-fell-behind", timeline_is_behind, give_back_behind, "The cluster's timeline moved on: give the lock back (S11)."},
               {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
-              await_voters_verdict(),
+              await_standbys_verdict(),
               ask_for_heir_verdict(),
               name_heir_verdict(),
               leave_lock_to_heir_verdict(),

@@ -29,6 +29,7 @@ def put_back(old, snapshot):
 
 
 def assert_the_commit_is_kept(herd, old):
+    system.wait_until(lambda: any(node.get("/primary")[0] == 200 for node in herd.nodes), 60, "a primary")
     herd.wait_healthy(90)
     assert herd.leader() is not old
     for node in herd.nodes:
@@ -51,7 +52,7 @@ def test_a_standby_that_has_more_leads_though_it_was_not_synchronous(build, mode
 
 
 def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
-    with Herd(build, scope="older", dynamic={"synchronous_mode": True}) as herd:
+    with Herd(build, scope="older", dynamic={"synchronous_mode": True, "ttl": 6}) as herd:
         herd.start(90)
         old = herd.leader()
         voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
@@ -61,4 +62,5 @@ def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
         old.start()
         system.wait_until(lambda: "to say how far they are" in old.log.read_text(), 40, "it waits for the voter")
         voter.start()
+        system.wait_until(lambda: voter.get("/primary")[0] == 200, 60, "the voter leads")
         assert_the_commit_is_kept(herd, old)

@@ -667,11 +667,11 @@ TEST(Promotion, TheLastPrimaryThatIsBackAfterACrashWaitsForItsVoters) {
   scene.seen.postgres.control = ControlData{.cluster_state = "in production", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
   scene.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
   scene.answers("n3", {.reachable = false});
-  EXPECT_THAT(decided(scene), FiredRule("voters-are-silent"));
+  EXPECT_THAT(decided(scene), FiredRule("standbys-are-silent"));
   const auto waits_with = [&](auto change) {
     auto changed = scene;
     change(changed);
-    return ::testing::Value(decided(changed), FiredRule("voters-are-silent"));
+    return ::testing::Value(decided(changed), FiredRule("standbys-are-silent"));
   };
   EXPECT_TRUE(waits_with([](auto& other) { other.answers("n3", {.reachable = true}); })) << "its server is down";
   EXPECT_FALSE(waits_with([](auto& other) { other.answers("n3", a_standby_at(other, other.seen.postgres.lsn)); }));
@@ -681,6 +681,44 @@ TEST(Promotion, TheLastPrimaryThatIsBackAfterACrashWaitsForItsVoters) {
   EXPECT_FALSE(waits_with([](auto& other) { other.seen.postgres.control->cluster_state = "shut down"; }));
   EXPECT_FALSE(waits_with([](auto& other) { other.memory.rhythm.status_written_at = other.seen.now; }));
   EXPECT_FALSE(waits_with([](auto& other) { other.cluster.failover = FailoverKey{.candidate = MemberName("n1"), .revision = {70}}; }));
+}
+
+TEST(Promotion, ACopyFromBeforeThePromotionLeavesTheLockToAStandbyOnItsTimeline) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
+  scene.memory.sync_revision_won_on = scene.cluster.sync.revision;
+  scene.memory.rhythm.status_written_at = {};
+  scene.seen.postgres.state_since = scene.seen.now;
+  scene.cluster.claimed_timeline = {scene.seen.postgres.replica_timeline.value + 1};
+  scene.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
+  scene.answers("n3", {.reachable = false});
+  EXPECT_THAT(decided(scene), FiredRule("standbys-are-silent"));
+  auto just_elected = scene;
+  just_elected.memory.acquire_asked_at = scene.seen.now;
+  just_elected.memory.sync_revision_won_on = {59};
+  EXPECT_THAT(decided(just_elected), FiredRule("promote"));
+  auto later = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
+  later.timeline = scene.cluster.claimed_timeline;
+  scene.answers("n3", later);
+  EXPECT_THAT(decided(scene), FiredRule("standby-has-what-was-lost"));
+  scene.member("n3").data["own_wal"] = true;
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
+TEST(PostgresDown, AStandbyStartsForALockHolderThatMayWaitForIt) {
+  auto scene = a_streaming_replica();
+  scene.seen.postgres.is_running = false;
+  scene.seen.postgres.state = PostgresState::kStopped;
+  scene.seen.postgres.control = ControlData{.cluster_state = "in archive recovery", .wal_log_hints = true};
+  scene.memory.rewind = RewindState::kCheck;
+  scene.member("n2").role = "replica";
+  EXPECT_THAT(decided(scene), FiredRule("leader-not-a-primary-yet"));
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}};
+  EXPECT_THAT(decided(scene), FiredRule("start-standby"));
+  scene.seen.postgres.may_have_own_wal = true;
+  EXPECT_THAT(decided(scene), FiredRule("leader-not-a-primary-yet"));
 }
 
 // It has all that was published of it, and may be an older copy all the same.
