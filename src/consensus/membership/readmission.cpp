@@ -19,6 +19,7 @@ constexpr auto kPatienceWithTheRest = 200ms;  // once a majority has answered; a
 constexpr auto kLeaveTime = 10s;              // a change of members, which waits for another one
 constexpr auto kCatchUpTime = 5s;
 constexpr auto kBetweenRounds = 100ms;
+constexpr auto kBetweenLaterRounds = 1s;
 
 std::string told(const LogEnd& own, const LogEnd& known) {
   if (known == kReplaced) return "its node has joined again since, as another member";
@@ -110,7 +111,8 @@ asio::awaitable<Readmission::Outcome> Readmission::pass() {
     const bool has_others = round->asked.size() > 1;
     if (!has_gone_back() && (admission == Admission::kGranted || !has_others)) {
       take_part_();
-      co_return Outcome::kMember;
+      if (!has_others || is_led(round->said)) co_return Outcome::kMember;
+      co_return co_await hear_a_leader();
     }
     if (admission == Admission::kGoneBack && !has_gone_back()) note_that_it_went_back(farthest(round->said));
     if (has_gone_back() && is_led(round->said)) {
@@ -125,6 +127,21 @@ asio::awaitable<Readmission::Outcome> Readmission::pass() {
     }
     co_await heard_.wait_until(Clock::now() + kBetweenRounds);
   }
+}
+
+// Those who let it in saw no leader. One may have been cut off for a moment only, and lead on in the same term.
+asio::awaitable<Readmission::Outcome> Readmission::hear_a_leader() {
+  while (!replica_.leads()) {
+    const auto next = Clock::now() + kBetweenLaterRounds;
+    while (Clock::now() < next) co_await heard_.wait_until(next);
+    auto round = std::make_shared<Round>();
+    const auto admission = co_await hold_round(round);
+    if (!is_led(round->said)) continue;
+    if (admission != Admission::kGoneBack) break;
+    log_(LogLevel::kWarning, "a leader knows this member better: " + told(own_log(), farthest(round->said)));
+    co_return Outcome::kStartAgain;
+  }
+  co_return Outcome::kMember;
 }
 
 // Nobody leads, for want of this member's vote. A new leader finds out how far each log goes, so that this one is made

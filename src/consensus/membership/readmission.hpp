@@ -65,6 +65,7 @@ class Readmission {
   boost::asio::awaitable<Admission> hold_round(std::shared_ptr<Round> round);
   boost::asio::awaitable<void> ask(std::shared_ptr<Round> round, std::string address, std::uint64_t id);
   boost::asio::awaitable<bool> leave(std::vector<Testimony> said);
+  boost::asio::awaitable<Outcome> hear_a_leader();
   boost::asio::awaitable<bool> catch_up();
   void note_that_it_went_back(const LogEnd& known);
   LogEnd own_log() const;
