@@ -1,6 +1,7 @@
 #include "net/renewed_tls.hpp"
 
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <sys/stat.h>
@@ -108,18 +109,27 @@ std::string RenewedTls::trouble() const {
   return " (our certificate " + file + " has ended on " + text + ")";
 }
 
-std::optional<Validity> validity_of(const std::string& path) {
+std::vector<Validity> validities_in(const std::string& path) {
+  std::vector<Validity> found;
   const std::unique_ptr<BIO, decltype(&::BIO_free)> file(::BIO_new_file(path.c_str(), "r"), ::BIO_free);
-  if (!file) return std::nullopt;
-  const std::unique_ptr<X509, decltype(&::X509_free)> certificate(
-      ::PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr), ::X509_free);
-  std::tm begin{}, end{};
-  if (!certificate || ::ASN1_TIME_to_tm(::X509_get0_notBefore(certificate.get()), &begin) != 1 ||
-      ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate.get()), &end) != 1) {
-    return std::nullopt;
-  }
   const auto moment = [](std::tm& time) { return std::chrono::sys_seconds{std::chrono::seconds{::timegm(&time)}}; };
-  return Validity{.begins = moment(begin), .ends = moment(end)};
+  while (file) {
+    const std::unique_ptr<X509, decltype(&::X509_free)> certificate(
+        ::PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr), ::X509_free);
+    std::tm begin{}, end{};
+    if (!certificate || ::ASN1_TIME_to_tm(::X509_get0_notBefore(certificate.get()), &begin) != 1 ||
+        ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate.get()), &end) != 1) {
+      break;
+    }
+    found.push_back({.begins = moment(begin), .ends = moment(end)});
+  }
+  ::ERR_clear_error();  // the end of the file is one, and would be taken for that of this thread's next connection
+  return found;
+}
+
+std::optional<Validity> validity_of(const std::string& path) {
+  const auto found = validities_in(path);
+  return found.empty() ? std::nullopt : std::optional(found.front());
 }
 
 }  // namespace matriarch::net

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "net/tls.hpp"
 
@@ -37,7 +38,9 @@ class RenewedTls {
 struct Validity {
   std::chrono::sys_seconds begins, ends;
 };
-// Of the first certificate of a PEM file; nothing when it cannot be read.
+// Of the certificates of a PEM file, as far as it can be read.
+std::vector<Validity> validities_in(const std::string& path);
+// Of the first of them.
 std::optional<Validity> validity_of(const std::string& path);
 
 }  // namespace matriarch::net

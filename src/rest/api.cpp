@@ -185,7 +185,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     counters_.certificate_end = listeners_.certificate_end();
     counters_.store_certificate_end.reset();
     for (const auto& certificate : certificates_of(*settings_)) {
-      if (certificate.use == "store") counters_.store_certificate_end = certificate.ends;
+      auto& end = certificate.use == "store" ? counters_.store_certificate_end : counters_.certificate_end;
+      end = std::min(end.value_or(certificate.ends), certificate.ends);
     }
   }
 

@@ -18,13 +18,19 @@ bool Certificate::is_due(model::WallTime now) const {
 
 std::vector<Certificate> certificates_of(const model::Settings& settings) {
   std::vector<Certificate> certificates;
-  const auto add = [&](const char* use, const std::string& file) {
-    const auto validity = file.empty() ? std::nullopt : net::validity_of(file);
-    if (validity)
-      certificates.push_back({.use = use, .file = file, .begins = validity->begins, .ends = validity->ends});
+  // A chain ends with its first link. Of several authorities one may be on its way out.
+  const auto add = [&](const char* use, const std::string& file, bool is_chain) {
+    const auto found = net::validities_in(file);
+    if (found.empty()) return;
+    const auto [first, last] = std::ranges::minmax(found, {}, &net::Validity::ends);
+    const auto& validity = is_chain ? first : last;
+    certificates.push_back({.use = use, .file = file, .begins = validity.begins, .ends = validity.ends});
   };
-  add("api", settings.restapi.tls.certfile);
-  add("store", settings.store_tls().certfile);
+  add("api", settings.restapi.tls.certfile, true);
+  add("api", settings.restapi.tls.cafile, false);
+  if (settings.ctl.certfile != settings.restapi.tls.certfile) add("api", settings.ctl.certfile, true);
+  add("store", settings.store_tls().certfile, true);
+  add("store", settings.store_tls().cafile, false);
   return certificates;
 }
 

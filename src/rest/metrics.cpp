@@ -153,10 +153,10 @@ void add_own(const Reading& reading, const NodeStatus& status, const ApiCounters
   for (const auto& [code, count] : counters.answers) page.sample(fmt::format("{}", count), fmt::format("code=\"{}\"", code));
   const auto left = [&](model::WallTime end) { return std::chrono::duration<double>(end - reading.wall_now).count(); };
   if (counters.certificate_end) {
-    page.add("matriarch_api_certificate_seconds_left", "gauge", "Time until the API's certificate ends.", left(*counters.certificate_end));
+    page.add("matriarch_api_certificate_seconds_left", "gauge", "Time until the API's certificate, or its authority, ends.", left(*counters.certificate_end));
   }
   if (counters.store_certificate_end) {
-    page.add("matriarch_store_certificate_seconds_left", "gauge", "Time until the certificate ends that this node shows to the store.", left(*counters.store_certificate_end));
+    page.add("matriarch_store_certificate_seconds_left", "gauge", "Time until this node's certificate for the store, or its authority, ends.", left(*counters.store_certificate_end));
   }
   if (counters.store_disk) {
     page.describe("matriarch_store_fsync_seconds", "gauge", "Time that the disk of the consensus directory took for a write, of the last 1000 at most.");

@@ -1,8 +1,13 @@
 #include <gtest/gtest.h>
 
+#include <fstream>
+
+#include "rest/certificates.hpp"
 #include "rest/cluster_document.hpp"
 #include "rest/node_document.hpp"
+#include "unit/net/certificates.hpp"
 #include "unit/rest/situation.hpp"
+#include "unit/system/a_directory.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -12,6 +17,21 @@ std::string patroni(const Situation& situation) {
   auto document = node_document(reading, status_of(reading));
   document.erase("matriarch");
   return model::write_json(document, model::JsonSpacing::kSpaced);
+}
+
+TEST(Certificates, AChainEndsWithItsFirstLinkAndAuthoritiesWithTheLast) {
+  const system::ADirectory directory;
+  net::AnAuthority authority(directory.path(), "ca");
+  const std::string valid = authority.issue("a", "DNS:a").certfile, ended = authority.issue("b", "DNS:b", "", true).certfile;
+  std::ofstream(valid, std::ios::app) << std::ifstream(ended).rdbuf();
+  const auto is_due = [](const model::TlsFiles& files) {
+    model::Settings settings;
+    settings.restapi.tls = files;
+    return certificates_of(settings).at(0).is_due(std::chrono::time_point_cast<model::WallTime::duration>(std::chrono::system_clock::now()));
+  };
+  EXPECT_TRUE(is_due({.certfile = valid}));
+  EXPECT_FALSE(is_due({.cafile = valid}));
+  EXPECT_TRUE(is_due({.cafile = ended}));
 }
 
 TEST(NodeDocument, OfAPrimary) {
