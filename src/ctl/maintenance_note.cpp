@@ -37,6 +37,9 @@ boost::json::object AnnouncedMaintenance::note(Context& context, const Arguments
   if (duration && limit.count() == 0) arguments.fail("Invalid value for '--for': it must be longer than nothing.");
   if (duration) note["until"] = model::format_timestamp(std::chrono::floor<std::chrono::seconds>(context.wall_now()) + std::chrono::ceil<std::chrono::seconds>(limit));
   if (reason) note["reason"] = *reason;
+  boost::system::error_code error;
+  (void)boost::json::parse(boost::json::serialize(boost::json::string(reason.value_or(""))), error);
+  if (error) arguments.fail("Invalid value for '--reason': it is not UTF-8.");
   return note;
 }
 

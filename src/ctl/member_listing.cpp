@@ -168,9 +168,9 @@ std::string lines_below(const model::Cluster& cluster) {
   std::string text;
   if (model::modes_of(cluster).paused) text += " Maintenance mode: on\n";
   if (!cluster.failover || !cluster.failover->scheduled_at) return text;
-  text += fmt::format(" Switchover scheduled at: {}\n", cluster.failover->schedule);
-  if (!cluster.failover->leader.empty()) text += fmt::format("{:>24}: {}\n", "from", cluster.failover->leader);
-  if (!cluster.failover->candidate.empty()) text += fmt::format("{:>24}: {}\n", "to", cluster.failover->candidate);
+  text += fmt::format(" Switchover scheduled at: {}\n", model::on_one_line(cluster.failover->schedule));
+  if (!cluster.failover->leader.empty()) text += fmt::format("{:>24}: {}\n", "from", model::on_one_line(cluster.failover->leader.text));
+  if (!cluster.failover->candidate.empty()) text += fmt::format("{:>24}: {}\n", "to", model::on_one_line(cluster.failover->candidate.text));
   return text;
 }
 

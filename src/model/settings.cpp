@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "model/timestamp.hpp"
+#include "model/visible_text.hpp"
 
 namespace matriarch::model {
 namespace {
@@ -25,7 +26,7 @@ std::string to_text(const MaintenanceNote& note) {
   if (!note.by.empty()) text += " by " + note.by;
   if (note.until) text += " until " + format_timestamp(*note.until);
   if (!note.reason.empty()) text += ": " + note.reason;
-  return text;
+  return on_one_line(text);
 }
 
 namespace {

@@ -12,6 +12,7 @@
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
+#include "model/visible_text.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -50,14 +51,14 @@ std::string why_text(const std::string& name, const json::object& decisions, con
   if (!current || !current->is_object()) return fmt::format("{}  has not decided anything yet\n", name);
   const auto& verdict = current->get_object();
   std::string text = fmt::format("{}  {}  (table {}, for {})\n", name, cell_at(verdict, "rule"), cell_at(verdict, "table"), age_text(cell_at(verdict, "since"), now));
-  text += fmt::format("  says     {}\n", cell_at(verdict, "says"));
+  text += fmt::format("  says     {}\n", model::on_one_line(cell_at(verdict, "says")));
   text += fmt::format("  because  {}\n", inputs_text(own));
   const auto* recent = decisions.if_contains("recent");
   if (!recent || !recent->is_array()) return text;
   bool first = true;
   for (const auto& row : recent->get_array()) {
     if (!row.is_object()) continue;
-    text += fmt::format("  {:<8} {}  {:<28} {}\n", first ? "before" : "", cell_at(row.get_object(), "at").substr(0, 23), cell_at(row.get_object(), "rule"), cell_at(row.get_object(), "says"));
+    text += fmt::format("  {:<8} {}  {:<28} {}\n", first ? "before" : "", cell_at(row.get_object(), "at").substr(0, 23), cell_at(row.get_object(), "rule"), model::on_one_line(cell_at(row.get_object(), "says")));
     first = false;
   }
   return text;

@@ -498,6 +498,12 @@ TEST_F(Commands, APauseIsGivenAnotherEndAndReason) {
   EXPECT_THAT(desk.calls[0], AllOf(HasSubstr(R"("pause":true,"matriarch":{"pause":{"by":"ann@)"), HasSubstr(R"("until":")"), HasSubstr(R"("reason":"new disks")")));
 }
 
+TEST_F(Commands, AReasonIsTextOfOneLine) {
+  EXPECT_EQ(desk.run({"pause", "--reason", "M\xFCller"}), 2);
+  EXPECT_THAT(desk.err, HasSubstr("'--reason': it is not UTF-8"));
+  EXPECT_THAT(to_text(model::MaintenanceNote{.reason = "x\ndb2: in maintenance"}), ::testing::Not(HasSubstr("\n")));
+}
+
 TEST_F(Commands, WaitsUntilEveryMemberKnowsOfThePause) {
   int reads = 0;
   desk.shelf.on_read = [&] {
