@@ -116,6 +116,7 @@ Date date_in_numbers(std::string_view word) {
     const auto [first, month, last] = *parts;
     const bool year_first = first > 31;
     if (separator != '.' && !year_first) return tl::unexpected(std::string("is the day or the month first? Write it as YYYY-MM-DD"));
+    if ((year_first ? first : last) < 100) return tl::unexpected(std::string("write the year with four digits"));
     const auto date = month < 1 || month > 12 ? std::nullopt : date_of(year_first ? first : last, static_cast<unsigned>(month), year_first ? last : first);
     if (!date) return tl::unexpected(std::string("no such date"));
     return date;
@@ -284,6 +285,9 @@ Parsed parse_schedule(std::string_view text, model::WallTime now) {
   if (text.empty() || text == "now") return std::nullopt;
   if (text.size() > kLongest) return tl::unexpected(std::string("it is too long"));
   if (const auto time = relative_or_epoch(text, now)) return *time;
+  if (text.starts_with('+') && text.find(':') == std::string_view::npos) {
+    return tl::unexpected(std::string("write a time from now as in +45s, +10m, +1h30m or +2d"));
+  }
   text = without_local_zone(text);
   if (const auto iso = model::parse_written_time(text)) {
     if (iso->offset) return *iso;

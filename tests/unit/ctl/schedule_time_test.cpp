@@ -65,6 +65,8 @@ TEST_F(ScheduleTime, RefusesTheRest) {
     EXPECT_EQ(read(text), "error") << text;
   }
   EXPECT_EQ(read(std::string(100'000, '1')), "error");
+  EXPECT_EQ(parse_schedule("28.12.26 03:00", now_).error(), "write the year with four digits");
+  EXPECT_NE(parse_schedule("+10 min", now_).error().find("+10m"), std::string::npos);
 }
 
 TEST_F(ScheduleTime, IsEchoed) {
