@@ -6,6 +6,7 @@
 
 #include "model/guc_table.hpp"
 #include "model/json_text.hpp"
+#include "model/letter_case.hpp"
 #include "settings/complaint.hpp"
 #include "settings/yaml.hpp"
 
@@ -50,10 +51,8 @@ tl::expected<json::value, std::string> value_of(std::string_view written, bool i
 
 // For these true is a command and 007 a name.
 bool takes_text(std::string_view setting) {
-  return std::ranges::any_of(model::known_gucs(), [&](const model::Guc& guc) { return guc.name == setting && guc.kind == model::GucKind::kString; });
+  return std::ranges::any_of(model::known_gucs(), [&](const model::Guc& guc) { return model::equal_without_case(guc.name, setting) && guc.kind == model::GucKind::kString; });
 }
-
-bool is_nothing(const json::value& value) { return value.is_null() || (value.is_string() && value.get_string().empty()); }
 
 // Removes the key and, on the way back, every mapping that became empty.
 void remove(json::object& document, const std::vector<std::string>& path, std::size_t depth) {
@@ -77,6 +76,18 @@ void insert(json::object& document, const std::vector<std::string>& path, json::
   (*level)[path.back()] = std::move(value);
 }
 
+// To PostgreSQL TimeZone and timezone are one setting, of which the later in the document would count.
+void remove_other_spellings(json::object& document, std::vector<std::string> path) {
+  const auto* section = document.if_contains(path[0]);
+  const auto* settings = section != nullptr && section->is_object() ? section->get_object().if_contains(path[1]) : nullptr;
+  if (settings == nullptr || !settings->is_object()) return;
+  const std::string name = path.back();
+  for (const json::object before = settings->get_object(); const auto& setting : before) {
+    path.back() = setting.key();
+    if (path.back() != name && model::equal_without_case(path.back(), name)) remove(document, path, 0);
+  }
+}
+
 }  // namespace
 
 tl::expected<void, std::string> set_value(json::object& document, std::string_view assignment) {
@@ -91,7 +102,9 @@ tl::expected<void, std::string> set_value(json::object& document, std::string_vi
   auto value = value_of(written, is_setting);
   if (!value) return tl::unexpected(fmt::format("{}: {}", key, value.error()));
   if (is_setting && (value->is_bool() || value->is_number()) && takes_text(path.back())) *value = json::string(trim(written));
-  if (is_nothing(*value)) remove(document, path, 0);
+  if (is_setting) remove_other_spellings(document, path);
+  const bool is_empty = value->is_string() && value->get_string().empty();
+  if (value->is_null() || (is_empty && !(is_setting && is_quoted(trim(written))))) remove(document, path, 0);
   else insert(document, path, std::move(*value));
   return {};
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "model/json_merge.hpp"
+#include "model/permanent_slot.hpp"
 #include "model/timestamp.hpp"
 #include "settings/locked_commands.hpp"
 #include "settings/postgresql_section.hpp"
@@ -256,6 +257,11 @@ Complaints without_effect(const json::object& document, const Accepted& accepted
     found.push_back(std::move(complaint));
   }
   check_settings_for_postgresql(mapping_at(document, "postgresql"), "postgresql", found);
+  for (const auto& [name, definition] : accepted.settings.slots) {
+    if (model::read_permanent_slot(definition)) continue;
+    const std::string path = fmt::format("slots.{}", std::string_view(name));
+    found.push_back({.path = path, .value = shown_value(path, definition), .wrong = "describes no slot", .right = "expected type: physical, or type: logical with database and plugin"});
+  }
   const json::object ours{{"matriarch", mapping_at(document, "matriarch")}};
   check_keys(ours, {.keys = dynamic_keys(), .strict = true}, found);
   return found;

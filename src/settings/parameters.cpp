@@ -121,11 +121,20 @@ void overlay_local(Parameters& parameters, const json::object& values, const std
 }
 
 void check_for_postgresql(const json::object& values, const std::string& path, Complaints& complaints) {
+  std::map<std::string, std::pair<std::string, std::string>> spellings;  // the first of each setting, with its value
   for (const auto& [name, value] : values) {
     if (value.is_structured() || value.is_null()) continue;
-    const auto refused = model::why_refused(name, model::comparison_text(value));
-    if (!refused) continue;
     const std::string full = fmt::format("{}.{}", path, std::string_view(name));
+    const std::string text = model::comparison_text(value);
+    const auto [first, is_new] = spellings.try_emplace(lower_case(name), name, text);
+    if (!is_new && first->second.second != text) {
+      complaints.push_back({.severity = Severity::kWarning,
+                            .path = full,
+                            .wrong = fmt::format("is the same setting as {}, with another value", first->second.first),
+                            .right = "remove one of the two"});
+    }
+    const auto refused = model::why_refused(name, text);
+    if (!refused) continue;
     complaints.push_back({.severity = Severity::kWarning,
                           .path = full,
                           .value = refused->is_unknown ? std::string() : shown_value(full, value),

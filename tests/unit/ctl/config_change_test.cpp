@@ -44,6 +44,9 @@ TEST(SetValue, ReadsYaml) {
       {"{}", "postgresql.parameters.application_name=007", R"({"postgresql":{"parameters":{"application_name":"007"}}})"},
       {"{}", "postgresql.parameters.x=a: b", R"({"postgresql":{"parameters":{"x":"a: b"}}})"},
       {"{}", "postgresql.parameters.work_mem = 16MB", R"({"postgresql":{"parameters":{"work_mem":"16MB"}}})"},
+      {"{}", "postgresql.parameters.log_line_prefix=''", R"({"postgresql":{"parameters":{"log_line_prefix":""}}})"},
+      {R"({"postgresql":{"parameters":{"timezone":"a"}}})", "postgresql.parameters.TimeZone=b", R"({"postgresql":{"parameters":{"TimeZone":"b"}}})"},
+      {R"({"postgresql":{"parameters":{"timezone":"a"}}})", "postgresql.parameters.TimeZone=", "{}"},
       {"{}", "postgresql.parameters.x='a'", R"({"postgresql":{"parameters":{"x":"a"}}})"},
   };
   for (const auto& row : rows) {

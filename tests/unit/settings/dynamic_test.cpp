@@ -190,6 +190,14 @@ TEST(Dynamic, AChangeMustNotBringASettingThatNoPostgresTakes) {
   EXPECT_THAT(check("{random_page_cost: -1}"), HasSubstr("is out of range"));
   EXPECT_THAT(check("{\"a b\": 1}"), HasSubstr("is no name of a setting"));
   EXPECT_EQ(check("{work_mem: 16mb, jit: off}", "{work_mem: 16mb}"), "") << "an old mistake is no obstacle";
+  EXPECT_THAT(check("{TimeZone: UTC, timezone: CET}", "{TimeZone: UTC}"), HasSubstr("timezone is the same setting as TimeZone"));
+}
+
+TEST(Dynamic, AChangeMustNotBringASlotThatCannotBeMade) {
+  const auto check = [](const char* after) { return all_text(refuse_change({}, object_of(after), TimingLimits::kPatroni)); };
+  EXPECT_THAT(check("{slots: {a: {type: logical}}}"), HasSubstr("with database and plugin"));
+  EXPECT_THAT(check("{slots: {a: {type: phisical}}}"), HasSubstr("describes no slot"));
+  EXPECT_EQ(check("{slots: {a: null, b: {type: physical}, c: {database: d, plugin: p}}}"), "");
 }
 
 // Whatever the store holds, reading it gives settings or complaints, and settings keep what they promise.
