@@ -10,6 +10,7 @@
 #include "settings/parameters.hpp"
 #include "settings/postgresql_section.hpp"
 #include "settings/reader.hpp"
+#include "settings/saved_text.hpp"
 #include "settings/sections.hpp"
 #include "settings/store_section.hpp"
 #include "settings/support.hpp"
@@ -170,6 +171,7 @@ class Maker {
     for (const auto& [key, text] : {std::pair("scope", settings.scope), std::pair("name", settings.name.text)}) {
       const bool has_control = std::any_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; });
       if (has_control) complain({.path = key, .value = shown_value(key, boost::json::string(text)), .wrong = "has a line end, a tab or another control character in it"});
+      if (const auto why = why_not_meant_so(text)) complain({.severity = Severity::kWarning, .path = key, .value = text, .wrong = *why});
     }
     if (const auto why = model::why_never_synchronous(settings.name)) {
       complain({.severity = Severity::kWarning, .path = "name", .value = settings.name.text, .wrong = *why + ", so that this member never becomes a synchronous standby", .right = "take a name of ASCII letters, digits, - and _"});

@@ -48,6 +48,11 @@ std::vector<std::string> words(std::string_view text) {
   return result;
 }
 
+std::string in_capitals(std::string path) {
+  for (char& c : path) c = c == '.' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
+  return path;
+}
+
 // PATRONI_ and this is the variable of a key: log.dir is LOG_DIR. The users of PostgreSQL and its programs have sections of their own.
 std::string variable_of(std::string path) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kElsewhere{{{"postgresql.authentication.", ""},
@@ -57,8 +62,7 @@ std::string variable_of(std::string path) {
   for (const auto& [section, instead] : kElsewhere) {
     if (path.starts_with(section)) path.replace(0, section.size(), instead);
   }
-  for (char& c : path) c = c == '.' ? '_' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-  return path;
+  return in_capitals(std::move(path));
 }
 
 // Names that go to another key than the pattern says: old ones, documented but misspelt ones.
@@ -193,6 +197,21 @@ void set_at(json::object& tree, std::string_view path, json::value value) {
   set_at(below.get_object(), path.substr(dot + 1), std::move(value));
 }
 
+// What was probably meant by a variable that nothing reads; nothing: it may be for somebody's script.
+std::optional<std::string> hint_for(std::string_view prefix, const std::string& name) {
+  std::vector<std::string> names;
+  for (const Variable& known : known_variables()) names.push_back(known.name.substr(known.name.find('_') + 1));
+  if (std::find(names.begin(), names.end(), name) != names.end()) return std::nullopt;
+  for (const Key& key : local_keys()) {
+    const std::string path(key.name()), spelt_out = in_capitals(path);
+    if (name != spelt_out && "MATRIARCH_" + name != spelt_out) continue;
+    if (key.more.variable == Reading::kNone) return fmt::format("{} can only be set in the file", path);
+    return fmt::format("did you mean {}{}?", prefix, variable_of(path));
+  }
+  const auto near = nearest(name, names);
+  return near ? std::optional(fmt::format("did you mean {}{}?", prefix, *near)) : std::nullopt;
+}
+
 class Collector {
  public:
   Collector(const Environment& environment, FromEnvironment& result) : environment_(environment), result_(result) {}
@@ -212,12 +231,15 @@ class Collector {
   // What is left with our prefix and looks like a setting, but is none.
   void warn_about_unknown_keys() {
     for (const auto& [variable, text] : environment_) {
-      if (!variable.starts_with("PATRONI_") || known_.contains(variable) || variable == "PATRONI_CONFIGURATION") continue;
-      const std::string_view rest = std::string_view(variable).substr(8);
+      const std::string prefix = variable.substr(0, variable.find('_') + 1), rest = variable.substr(prefix.size());
+      if ((prefix != "PATRONI_" && prefix != "MATRIARCH_") || known_.contains(variable)) continue;
+      const auto hint = hint_for(prefix, rest);
       const std::size_t underscore = rest.find('_');
-      if (underscore == std::string_view::npos || !is_suffix(rest.substr(underscore + 1))) continue;
+      const bool has_pattern = prefix == "PATRONI_" && underscore != std::string::npos && is_suffix(rest.substr(underscore + 1));
+      if (!hint && !has_pattern) continue;
       result_.complaints.push_back({.severity = Severity::kWarning,
                                     .wrong = "names no key of the configuration and is ignored",
+                                    .right = hint.value_or(""),
                                     .where = fmt::format("environment variable {}", variable)});
     }
   }

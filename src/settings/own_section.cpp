@@ -20,7 +20,7 @@ model::ApiUser read_api_user(Reader user) {
   const std::string role = user.word("role", "viewer", {"viewer", "operator", "admin"});
   const std::string hash = user.password("password");
   if (!hash.starts_with("$scrypt$") || std::count(hash.begin(), hash.end(), '$') != 4)
-    user.wrong("password", "is no hash", "expected what `matriarch hash-password` prints");
+    user.wrong("password", "is no hash", "expected what `matriarch hash-password` prints, in quotes");
   if (role == "admin") return {ApiRole::kAdmin, hash};
   return {role == "operator" ? ApiRole::kOperator : ApiRole::kViewer, hash};
 }

@@ -6,6 +6,7 @@
 #include "model/json_merge.hpp"
 #include "settings/address.hpp"
 #include "settings/path.hpp"
+#include "settings/saved_text.hpp"
 #include "settings/values.hpp"
 
 namespace matriarch::settings {
@@ -84,7 +85,11 @@ std::string Reader::required_text(std::string_view key) {
   return value;
 }
 
-std::string Reader::path(std::string_view key, std::string_view fallback) { return whole_path(text(key, fallback)); }
+std::string Reader::path(std::string_view key, std::string_view fallback) {
+  const std::string written = text(key, fallback);
+  if (auto why = has(key) ? why_not_meant_so(written) : std::nullopt) warn(key, std::move(*why));
+  return whole_path(written);
+}
 
 std::string Reader::password(std::string_view key) {
   std::string password = text(key);
@@ -208,7 +213,8 @@ std::string Reader::word(std::string_view key, std::string_view fallback, const 
 std::optional<model::HostPort> Reader::address(std::string_view key, std::uint16_t default_port) {
   const json::value* value = find(key);
   if (value == nullptr) return std::nullopt;
-  const auto parsed = value->is_structured() ? std::nullopt : parse_host_port(model::comparison_text(*value), default_port);
+  const bool is_url = value->is_string() && value->get_string().find("://") != json::string::npos;
+  const auto parsed = value->is_structured() || is_url ? std::nullopt : parse_host_port(model::comparison_text(*value), default_port);
   if (!parsed) {
     const bool is_number = value->is_number() && default_port == 0;
     wrong(key, default_port == 0 ? "is not an address with a port" : "is not an address",

@@ -121,6 +121,15 @@ std::optional<std::string> cause_in_value(std::string_view line) {
   return std::nullopt;
 }
 
+// "name:db1"
+std::optional<std::string> cause_after_key(std::string_view line) {
+  const auto first = line.find_first_not_of(' ');
+  const auto end = line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_", first);
+  if (end == first || end == std::string_view::npos || line[end] != ':') return std::nullopt;
+  if (end + 1 == line.size() || line[end + 1] == ' ' || line[end + 1] == '\t') return std::nullopt;
+  return "lacks a blank after its colon";
+}
+
 }  // namespace
 
 tl::expected<std::string, TextMistake> read_saved_text(std::string_view bytes) {
@@ -153,13 +162,24 @@ std::optional<OddBlank> find_odd_blank(std::string_view text, std::size_t from) 
   return first;
 }
 
+std::optional<std::string> why_not_meant_so(std::string_view text) {
+  for (const std::string_view quote : {"\"", "'", "\u201c", "\u201e", "\u2018"}) {
+    if (text.starts_with(quote)) return "begins with a quotation mark, which is taken as a part of it";
+  }
+  if (text.starts_with('$') || text.find("${") != std::string_view::npos) {
+    return "is taken as it is written: variables in it are not replaced";
+  }
+  if (const auto odd = find_odd_blank(text)) return fmt::format("has {} in it", odd->name);
+  return std::nullopt;
+}
+
 std::optional<std::string> likely_cause(std::string_view text, int line) {
   // The parser stops where the mistake shows, which may be a line or two after it.
   std::vector<int> nearest;
   for (const int distance : {0, -1, 1, -2}) {
     if (line + distance > 0) nearest.push_back(line + distance);
   }
-  for (const auto& look : {cause_in_structure, cause_in_value}) {
+  for (const auto& look : {cause_in_structure, cause_in_value, cause_after_key}) {
     for (const int number : nearest) {
       if (const auto cause = look(line_at(text, number))) return fmt::format("line {} {}", number, *cause);
     }

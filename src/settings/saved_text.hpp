@@ -24,6 +24,9 @@ struct OddBlank {
 };
 std::optional<OddBlank> find_odd_blank(std::string_view text, std::size_t from = 0);
 
+// A name or a path with something in it that a shell or an editor was to take away: quotes, a variable, an odd blank.
+std::optional<std::string> why_not_meant_so(std::string_view text);
+
 // What may have led a YAML parser astray near this line: a tab or an odd blank where structure is meant, a value that
 // wants quotes.
 std::optional<std::string> likely_cause(std::string_view text, int line);

@@ -8,6 +8,7 @@
 #include "settings/key.hpp"
 #include "settings/options.hpp"
 #include "settings/reader.hpp"
+#include "settings/support.hpp"
 #include "settings/values.hpp"
 
 namespace matriarch::settings {
@@ -135,6 +136,19 @@ void warn_of_contradiction(Reader& reader, const char* tag, const char* priority
                                                       model::comparison_text(*flag), priority, model::comparison_text(*number))});
 }
 
+// Any name is a tag of the site's own, so that "no_failover" would protect nothing and say nothing.
+void warn_of_near_tags(Reader& reader) {
+  const std::vector<std::string> known{"nofailover", "nosync", "noloadbalance", "clonefrom", "nostream", "failover_priority", "sync_priority", "replicatefrom"};
+  for (const auto& [name, value] : reader.object()) {
+    std::string plain = lower_case(name);
+    std::erase_if(plain, [](char c) { return c == '-' || c == '_'; });
+    const auto near = nearest(plain, known);
+    constexpr std::size_t kShort = 8;  // "upstream" is no misspelt "nostream"
+    if (!near || *near == std::string_view(name) || (near->size() <= kShort && *near != plain)) continue;
+    reader.warn(name, "is taken for a tag of your own and has no effect", fmt::format("did you mean {}?", *near));
+  }
+}
+
 model::Options read_initdb(Reader& reader) {
   const json::value* value = reader.find("initdb");
   if (value == nullptr) return {};
@@ -206,6 +220,7 @@ model::Tags read_tags(const json::object& local, Complaints& complaints) {
   for (const char* priority : {"failover_priority", "sync_priority"}) {
     if (reader.has(priority) && !parse_int(*reader.find(priority))) reader.warn(priority, "is not an integer and counts as 1");
   }
+  warn_of_near_tags(reader);
   warn_of_contradiction(reader, "nofailover", "failover_priority");
   warn_of_contradiction(reader, "nosync", "sync_priority");
   return tags;

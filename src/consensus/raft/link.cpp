@@ -159,7 +159,7 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     const auto host = from.substr(0, from.rfind(':'));
     complaints.say(host + who,
                    fmt::format("refused a connection from {}{}: it did not prove that it belongs to this cluster ({}). "
-                               "Is its embedded.secret (or certificate) the same as here?",
+                               "Are its scope and its embedded.secret (or certificate) the same as here?",
                                host, who.empty() ? "" : ", which calls itself " + who, error.message() + why_refused(stream)));
   }
 

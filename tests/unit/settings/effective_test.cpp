@@ -512,6 +512,25 @@ TEST(Effective, ANameThatPostgresqlAltersIsTold) {
   EXPECT_THAT(told(a_node("name: \"a\\nb\"")), HasSubstr("error: name a\\nb has a line end"));
 }
 
+TEST(Effective, WhatIsHardlyMeantSoIsTold) {
+  const std::vector<std::pair<const char*, const char*>> rows{
+      {"name: 'db 1, south'", "has a comma"},
+      {"scope: '\"demo\"'", "begins with a quotation mark"},
+      {"scope: \u201cdemo\u201d", "begins with a quotation mark"},
+      {"scope: demo\u00a0", "has a no-break space"},
+      {"name: ${HOSTNAME}", "variables in it are not replaced"},
+      {"postgresql: {data_dir: $PGDATA}", "variables in it are not replaced"},
+      {"restapi: {connect_address: 'http://10.0.0.1:8008'}", "expected HOST:PORT"},
+      {"tags: {no_failover: true}", "did you mean nofailover?"},
+      {"tags: {noSync: true}", "did you mean nosync?"},
+      {"tags: {failover-priority: 2}", "did you mean failover_priority?"},
+      {"tags: {nofailvoer: true}", "did you mean nofailover?"},
+      {"matriarch: {users: {ann: {role: viewer, password: $scrypt$ln=15,r=8,p=1$a$b}}}", "in quotes"},
+  };
+  for (const auto& [file, said] : rows) EXPECT_THAT(told(a_node(file)), HasSubstr(said)) << file;
+  EXPECT_EQ(told(a_node("tags: {upstream: a, zone: b, priority: 1, sync_priority: 2, failover_priority: 2, nobackup: true}")), "");
+}
+
 TEST(Effective, ComplaintsSayWhereTheKeyStands) {
   Loaded loaded{.raw = a_node("log: {level: x}"), .origins = {{"log.level", "n.yml:7"}, {"log", "n.yml:6"}}};
   EXPECT_THAT(all_text(make_settings(loaded).complaints), HasSubstr("error: n.yml:7: log.level x is not known"));

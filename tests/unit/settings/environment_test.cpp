@@ -91,6 +91,15 @@ TEST(Environment, SectionsThatDoNotExistAreNotMade) {
   EXPECT_THAT(all_text(read.complaints), HasSubstr("PATRONI_FOO_HOST: names no key"));
 }
 
+TEST(Environment, AGuessedVariableGetsAHint) {
+  const auto told = [](const char* name) { return all_text(read_environment({{name, "x"}}, {}).complaints); };
+  EXPECT_THAT(told("PATRONI_RESTAPI_AUTHENTICATION_PASSWORD"), HasSubstr("did you mean PATRONI_RESTAPI_PASSWORD?"));
+  EXPECT_THAT(told("PATRONI_POSTGRESQL_DATADIR"), HasSubstr("did you mean PATRONI_POSTGRESQL_DATA_DIR?"));
+  EXPECT_THAT(told("MATRIARCH_EMBEDDED_PEER"), HasSubstr("did you mean MATRIARCH_EMBEDDED_PEERS?"));
+  EXPECT_THAT(told("MATRIARCH_LOCK_COMMANDS"), HasSubstr("matriarch.lock_commands can only be set in the file"));
+  for (const char* name : {"PATRONI_ETCD3_USERNAME", "PATRONI_CONFIGURATION", "PATRONI_PORT_5432_TCP", "MATRIARCH_TEST_POSTGRES", "PGDATA"}) EXPECT_EQ(told(name), "");
+}
+
 TEST(Environment, RecognisedVariablesAreConsumed) {
   const auto read = read_environment({{"PATRONI_SUPERUSER_PASSWORD", "x"}, {"MATRIARCH_NAME", "n"}, {"PATRONI_MINE", "y"}, {"PATRONI_LOG_FILE_SIZE", "bad"}}, {});
   EXPECT_THAT(read.consumed, UnorderedElementsAre("PATRONI_SUPERUSER_PASSWORD", "MATRIARCH_NAME", "PATRONI_LOG_FILE_SIZE"));

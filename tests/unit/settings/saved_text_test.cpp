@@ -51,6 +51,7 @@ TEST(SavedText, TheLikelyCauseStandsBesideTheParsersWords) {
   EXPECT_THAT(error_of("a:\n  b: 1\n\tc: 2\n"), HasSubstr("line 3 has a tab at its beginning"));
   EXPECT_THAT(error_of("a: {user: x, password: %y}\n"), HasSubstr("begins with %: put it in quotes"));
   EXPECT_THAT(error_of("```yaml\na: 1\n```\n"), HasSubstr("line 1 is a mark of Markdown"));
+  EXPECT_THAT(error_of("scope: x\nname:db1\nlog: {}\n"), HasSubstr("line 2 lacks a blank after its colon"));
   EXPECT_THAT(error_of("a: @x\n"), HasSubstr("begins with @: put it in quotes"));
   EXPECT_THAT(error_of("a: *x\n"), HasSubstr("begins with *: put it in quotes"));
 }
