@@ -138,7 +138,9 @@ asio::awaitable<FinishedTask> Tasks::perform(TaskRequest request) {
       world_.guardian.publish_writable(true);
       co_return judged(request, co_await world_.postgres.start(PostgresRole::kPrimary, std::nullopt, request.timeout));
     case TaskKind::kFollow: co_return co_await follow(std::move(request));
-    case TaskKind::kRestart: co_return judged(request, co_await world_.postgres.restart(request.timeout));
+    case TaskKind::kRestart:
+      if (request.role == PostgresRole::kReplica && world_.postgres.node()->is_primary) co_return co_await follow(std::move(request));
+      co_return judged(request, co_await world_.postgres.restart(request.timeout));
     case TaskKind::kPromote: co_return co_await promote(std::move(request));
     case TaskKind::kCrashRecovery: co_return judged(request, co_await world_.postgres.crash_recovery());
     case TaskKind::kRewind: co_return co_await rewind(std::move(request));

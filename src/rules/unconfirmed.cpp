@@ -4,6 +4,7 @@
 
 #include "rules/facts.hpp"
 #include "rules/race.hpp"
+#include "rules/standbys.hpp"
 #include "rules/sync_names.hpp"
 
 namespace matriarch::rules {
@@ -69,6 +70,12 @@ Plan await_receiver(const Situation& s) {
 
 bool own_wal_must_be_shared(const Situation& s) {
   return awaits_receivers(s) && !my_tags(s).nofailover() && !was_promoted_again_and_again(s);
+}
+
+bool restart_would_show_unconfirmed(const Situation& s) {
+  if (!holds_lease(s) || !s.seen.postgres.is_primary || paused(s) || !own_wal_must_be_shared(s)) return false;
+  const auto is_away = [&](const model::MemberName& name) { return !streams_from_here(s, name); };
+  return std::ranges::count_if(voters_now(s), is_away) > cluster(s).sync.quorum;
 }
 
 Rule share_own_wal_verdict() {

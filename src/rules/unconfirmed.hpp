@@ -12,6 +12,9 @@ namespace matriarch::rules {
 // Of a lock holder whose server is down: it starts as a standby.
 bool own_wal_must_be_shared(const Situation& s);
 
+// Of a running primary: a standby that could take over is not connected, and would not get the last WAL from the stop.
+bool restart_would_show_unconfirmed(const Situation& s);
+
 // For the table of the promotion.
 Rule share_own_wal_verdict();
 

@@ -8,6 +8,7 @@
 #include "rules/schedule.hpp"
 #include "rules/slots.hpp"
 #include "rules/tables.hpp"
+#include "rules/unconfirmed.hpp"
 #include "rules/upstream.hpp"
 
 namespace matriarch::rules {
@@ -85,7 +86,7 @@ Plan refuse_restart(const Situation& s) {
 // In pause a stopped server is started by this: as what it was, but for a primary while another node leads.
 PostgresRole role_after_restart(const Situation& s) {
   const auto role = s.seen.postgres.role;
-  if (may_write(s)) return PostgresRole::kPrimary;
+  if (may_write(s)) return restart_would_show_unconfirmed(s) ? PostgresRole::kReplica : PostgresRole::kPrimary;
   if (s.seen.postgres.is_running) return role;
   return role == PostgresRole::kPrimary && (unlocked(s) || has_lock(s)) ? role : PostgresRole::kReplica;
 }

@@ -373,6 +373,24 @@ def test_in_strict_mode_a_crashed_primary_is_a_standby_until_its_wal_has_arrived
         system.wait_until(lambda: all(node.query("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
 
 
+def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_connected(build):
+    with Herd(build, scope="calm", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True}) as herd:
+        herd.start(90)
+        leader, standbys = herd.leader(), herd.replicas()
+        leader.query("CREATE TABLE t(i int); SELECT 1")
+        postmasters = [node.postmaster() for node in standbys]
+        system.send(postmasters, signal.SIGSTOP)
+        system.send([pid for node in standbys for pid in node.find("walreceiver")], signal.SIGTERM)
+        system.wait_until(lambda: "No active replication connections" in leader.tail(), 20, leader.tail)
+        leader.query("SET synchronous_commit = local; INSERT INTO t VALUES (1) RETURNING i")
+        assert herd.ctl("restart", "calm", leader.name, "--force").returncode == 0
+        system.wait_until(lambda: "[own-wal-only-here]" in leader.tail(), 12, lambda: f"it waits for a standby\n{leader.tail()}")
+        assert leader.can_only_be_read()
+        system.send(postmasters, signal.SIGCONT)
+        system.wait_until(lambda: leader.get("/primary")[0] == 200, 20, lambda: f"it leads again{herd.diagnosis}")
+        system.wait_until(lambda: all(node.query("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
+
+
 @pytest.mark.parametrize("synchronous", [False, pytest.param(True, marks=pytest.mark.long)])
 def test_a_primary_that_dies_in_its_recovery_is_not_waited_for(build, synchronous):
     """As if it were starting, for primary_start_timeout. Its recovery is held up by a file that has to be read first."""
