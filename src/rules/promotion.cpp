@@ -104,7 +104,7 @@ struct SyncPlan {
 // without losing what is confirmed from now on, unless the strict mode makes commits wait for the old set.
 SyncPlan sync_plan(const Situation& s) {
   const std::set<MemberName> others = others_of(cluster(s).sync, me(s));
-  if (votes_are_counted(s)) {
+  if (votes_are_counted(s) && !voters_lack_own_wal(s)) {
     const int confirmations = confirmations_with_votes(s);
     return {.voters = others, .quorum = cluster(s).sync.quorum, .names = sync_names(others, others.empty() ? min_sync(s) : confirmations, true)};
   }

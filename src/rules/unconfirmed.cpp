@@ -12,6 +12,8 @@ namespace {
 
 // A standby that must be rewound or copied needs a primary first.
 constexpr model::Milliseconds kPatienceWithReceivers{15'000};
+// Without strict mode commits would not wait for them any longer either.
+constexpr model::Milliseconds kPatienceWithVoters{1'000};
 constexpr model::Milliseconds kBetweenLooksAtSenders{50};
 
 bool could_receive(const Situation& s, const model::Member& member) {
@@ -54,6 +56,10 @@ bool was_promoted_again_and_again(const Situation& s) {
 
 bool own_wal_is_only_here(const Situation& s) {
   const auto& node = s.seen.postgres;
+  if (voters_lack_own_wal(s)) {
+    return !was_asked_for(s) &&
+           s.seen.now < std::max(node.state_since, s.memory.acquire_asked_at) + kPatienceWithVoters;
+  }
   const bool led_last = node.may_have_own_wal && cluster(s).sync.leader == me(s);
   const bool has_patience = s.seen.now < node.state_since + kPatienceWithReceivers;
   return led_last && has_patience && !paused(s) && !was_asked_for(s) && awaits_receivers(s);
@@ -72,6 +78,13 @@ bool own_wal_must_be_shared(const Situation& s) {
   return awaits_receivers(s) && !my_tags(s).nofailover() && !was_promoted_again_and_again(s);
 }
 
+bool voters_lack_own_wal(const Situation& s) {
+  if (!votes_are_counted(s) || min_sync(s) > 0 || !s.seen.postgres.may_have_own_wal) return false;
+  const auto& sync = cluster(s).sync;
+  const auto lacks_it = [&](const model::MemberName& name) { return name != me(s) && !has_it_all(s, name); };
+  return std::ranges::count_if(voters_now(s), lacks_it) + (lacks_it(sync.leader) ? 1 : 0) > sync.quorum;
+}
+
 bool restart_would_show_unconfirmed(const Situation& s) {
   if (!holds_lease(s) || !s.seen.postgres.is_primary || paused(s) || !own_wal_must_be_shared(s)) return false;
   const auto is_away = [&](const model::MemberName& name) { return !streams_from_here(s, name); };
@@ -80,8 +93,8 @@ bool restart_would_show_unconfirmed(const Situation& s) {
 
 Rule share_own_wal_verdict() {
   return {"own-wal-only-here", own_wal_is_only_here, await_receiver,
-          "Strict mode, and this node led last: wait up to 15 s for the standbys to receive its WAL, so that no "
-          "primary shows a commit that a failover would take back."};
+          "This node was a primary: wait for the standbys to receive its WAL, so that no primary shows a commit that a "
+          "failover would take back. In strict mode up to 15 s, with a quorum otherwise 1 s."};
 }
 
 }  // namespace matriarch::rules

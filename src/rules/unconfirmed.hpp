@@ -12,6 +12,10 @@ namespace matriarch::rules {
 // Of a lock holder whose server is down: it starts as a standby.
 bool own_wal_must_be_shared(const Situation& s);
 
+// Of a former primary that is to be promoted with a quorum, without strict mode: its voters could elect one that lacks
+// what it is about to show.
+bool voters_lack_own_wal(const Situation& s);
+
 // Of a running primary: a standby that could take over is not connected, and would not get the last WAL from the stop.
 bool restart_would_show_unconfirmed(const Situation& s);
 

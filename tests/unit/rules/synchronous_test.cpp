@@ -358,6 +358,21 @@ TEST(Quorum, APromotionKeepsTheVotersAndTheirNumber) {
   EXPECT_EQ(task_in(decided(scene))->sync_names_before_start.text, "ANY 1 (n2,n3)");
 }
 
+TEST(Quorum, AFormerPrimaryKeepsOnlyVotersThatGetItsWal) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = names({"n2", "n3"}), .quorum = 1, .revision = {60}};
+  scene.seen.postgres.may_have_own_wal = true;
+  scene.memory.acquire_asked_at = scene.seen.postgres.state_since = scene.seen.now;
+  EXPECT_THAT(decided(scene), FiredRule("own-wal-only-here"));
+  auto received = scene;
+  received.seen.postgres.wal_senders = {{.application_name = MemberName("n2"), .flush = scene.seen.postgres.lsn}};
+  ASSERT_TRUE(task_in(decided(received)));
+  EXPECT_EQ(task_in(decided(received))->sync_names_before_start.text, "ANY 1 (n2,n3)");
+  scene.memory.acquire_asked_at = scene.seen.postgres.state_since = scene.seen.now - Milliseconds(1'000);
+  EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
+}
+
 TEST(Quorum, VotesCountedOnAnotherVersionAreWorthNothing) {
   auto scene = a_winner_before_promotion();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
