@@ -18,7 +18,7 @@ bool Certificate::is_due(model::WallTime now) const {
 
 std::vector<Certificate> certificates_of(const model::Settings& settings) {
   std::vector<Certificate> certificates;
-  // A chain ends with its first link. Of several authorities one may be on its way out.
+  // A chain is good until one of its certificates ends. Of several authorities an old one may end unmissed.
   const auto add = [&](const char* use, const std::string& file, bool is_chain) {
     const auto found = net::validities_in(file);
     if (found.empty()) return;

@@ -2,7 +2,8 @@
 //
 // What waited for a standby is hidden by shared memory alone. After a crash it is there for every reader, and would
 // vanish again with the next failover. So the server comes up as a standby, sends its WAL, and is promoted then. Who
-// reads from it meanwhile has the promise of any standby: none.
+// reads from it meanwhile has the promise of any standby: none. An operator's restart takes the same way while a voter
+// is away. Without strict mode only a quorum needs care, because its voters outlast a promotion.
 #pragma once
 
 #include "rules/rule.hpp"
