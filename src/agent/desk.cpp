@@ -29,9 +29,16 @@ Reply failure_reply(const ports::StoreError& error) {
   return {.status = raced ? 409 : 503, .text = error.what};
 }
 
+// retry_timeout is cut to fit the lease, and may be less than a busy disk takes for one write. An operator would rather wait than be told
+// "maybe": a read and a write get a third of his patience each.
+model::Milliseconds time_for_store(const Request& request, const model::Settings& settings) {
+  return std::max(settings.dynamic.timing.retry_timeout, request.patience.value_or(model::Milliseconds{}) / 3);
+}
+
 }  // namespace
 
 void Desk::receive(Request request, Answer answer) {
+  const model::Milliseconds timeout = time_for_store(request, *settings_);
   switch (request.kind) {
     case Request::Kind::kRestart: return make_wish(OperatorWish::Kind::kRestart, request, std::move(answer));
     case Request::Kind::kScheduleRestart: return make_wish(OperatorWish::Kind::kScheduleRestart, request, std::move(answer));
@@ -42,12 +49,12 @@ void Desk::receive(Request request, Answer answer) {
       return answer({.status = 202, .text = "reload scheduled"});
     case Request::Kind::kFailsafe: return receive_failsafe(request.body, answer);
     case Request::Kind::kWriteFailover:
-      asio::co_spawn(executor_, write_failover(std::move(request.body), request.expected, std::move(answer)), EndsTheAgent{});
+      asio::co_spawn(executor_, write_failover(std::move(request.body), request.expected, timeout, std::move(answer)), EndsTheAgent{});
       return;
     case Request::Kind::kPatchConfig:
     case Request::Kind::kPutConfig: {
       const bool patch = request.kind == Request::Kind::kPatchConfig;
-      asio::co_spawn(executor_, write_config(std::move(request.body), patch, std::move(answer)), EndsTheAgent{});
+      asio::co_spawn(executor_, write_config(std::move(request.body), patch, timeout, std::move(answer)), EndsTheAgent{});
       return;
     }
   }
@@ -118,16 +125,16 @@ void Desk::receive_failsafe(const boost::json::object& document, const Answer& a
   notify_("failsafe round accepted");
 }
 
-asio::awaitable<void> Desk::write_failover(boost::json::object document, std::optional<model::Revision> expected, Answer answer) {
-  auto written = co_await world_.store.write_failover(std::move(document), expected, settings_->dynamic.timing.retry_timeout);
+asio::awaitable<void> Desk::write_failover(boost::json::object document, std::optional<model::Revision> expected, model::Milliseconds timeout, Answer answer) {
+  auto written = co_await world_.store.write_failover(std::move(document), expected, timeout);
   answer(written ? Reply{} : failure_reply(written.error()));
   notify_("failover request written");
 }
 
-asio::awaitable<void> Desk::write_config(boost::json::object body, bool patch, Answer answer) {
+asio::awaitable<void> Desk::write_config(boost::json::object body, bool patch, model::Milliseconds timeout, Answer answer) {
   std::optional<model::Revision> expected;
   if (patch) {
-    auto view = co_await world_.store.read(settings_->dynamic.timing.retry_timeout);
+    auto view = co_await world_.store.read(timeout);
     if (!view) co_return answer(failure_reply(view.error()));
     const auto& config = (*view)->config;
     if (!config || !config->valid) co_return answer({.status = 503, .text = "the configuration in the store is missing or invalid"});
@@ -138,7 +145,7 @@ asio::awaitable<void> Desk::write_config(boost::json::object body, bool patch, A
     if (!changed) co_return answer({.status = 200, .document = body});
   }
   boost::json::object document = body;
-  auto written = co_await world_.store.write_config(std::move(document), expected, settings_->dynamic.timing.retry_timeout);
+  auto written = co_await world_.store.write_config(std::move(document), expected, timeout);
   Reply reply = written ? Reply{.status = 200, .document = body} : failure_reply(written.error());
   if (!written && !patch) reply.status = 502;
   answer(std::move(reply));

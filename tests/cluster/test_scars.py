@@ -5,10 +5,10 @@ import signal
 import socket
 import threading
 import time
-import urllib.request
 
 import psycopg2
 import pytest
+import requests
 from herd import system
 from herd.cluster import Herd
 from herd.watch import Uneventful, Watch
@@ -41,8 +41,8 @@ def has_configuration(node, keys):
 
 def configure(herd, **keys):
     leader = herd.leader()
-    request = urllib.request.Request(f"http://{leader.host}:{leader.rest_port}/config", json.dumps(keys).encode(), method="PATCH")
-    assert urllib.request.urlopen(request, timeout=5).status == 200
+    answer = requests.patch(f"http://{leader.host}:{leader.rest_port}/config", json=keys, timeout=15)
+    assert answer.status_code == 200, answer.text + herd.diagnosis
     system.wait_until(lambda: all(has_configuration(node, keys) for node in herd.nodes), 20, "every node has the configuration")
 
 
@@ -101,6 +101,16 @@ def test_leader_exits_without_release(herd):
     print(f"{watch.client.gap_after(at) * 1000:.0f} ms without a commit, with a lease of 30 s")
     assert watch.client.gap_after(at) < 15
     configure(herd, ttl=None)
+
+
+def test_a_change_waits_for_a_store_that_is_slow(herd):
+    """For three times retry_timeout nothing can be written, as when the disks are busy."""
+    configure(herd, ttl=30)
+    stores = [pid for node in herd.nodes for pid in node.store()]
+    system.send(stores, signal.SIGSTOP)
+    threading.Timer(1.5, system.send, [stores, signal.SIGCONT]).start()
+    configure(herd, ttl=None)
+    herd.wait_healthy()
 
 
 def test_leaderless_by_bytes(herd):
