@@ -2,7 +2,6 @@
 
 #include <array>
 #include <exception>
-#include <limits>
 #include <vector>
 
 #include <boost/system/system_error.hpp>
@@ -174,13 +173,14 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   }
   auto conninfo = source_conninfo(*site->settings, source, rewind_user(*site));
   (*conninfo)["target_session_attrs"] = "read-write";
+  MemberSlots slots = co_await read_member_slots(*site, source);
   const auto has_begun = std::make_shared<bool>(false);
   const auto outcome = co_await rewind_under_mark(*site, *conninfo, has_begun);
   co_await look_at_directory(*site);
   const auto control = co_await read_control_data(*site);
   if (outcome && outcome->success()) {
-    constexpr std::uint64_t kAll = std::numeric_limits<std::int64_t>::max();  // pg_rewind has brought their WAL
-    const auto copied = co_await copy_member_slots(*site, source, kAll);
+    if (!slots) slots = co_await read_member_slots(*site, source);
+    const auto copied = co_await place_member_slots(*site, std::move(slots));
     if (!copied) site->warn(fmt::format("the replication slots of {} could not be copied, a member that is away may find no WAL here later: {}", source.name, copied.error().what));
     co_return Outcome();
   }

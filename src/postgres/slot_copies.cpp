@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <boost/algorithm/hex.hpp>
+#include <limits>
 
 #include "model/names.hpp"
 #include "postgres/files/data_directory.hpp"
@@ -18,15 +19,6 @@
 
 namespace matriarch::postgres {
 namespace {
-
-struct SlotFile {
-  std::string name, state;  // the bytes of pg_replslot/NAME/state
-  model::Lsn confirmed;     // what its consumer has
-  model::Lsn restart;       // where decoding for it begins
-  // Which transactions were under way there: pg_logical/snapshots/... Without it decoding has to wait for their ends,
-  // and leaves out, without a word, what is committed until then. Empty: there was none.
-  std::string snapshot_name, snapshot;
-};
 
 asio::awaitable<model::Result<std::unique_ptr<Connection>, std::string>> connect_to(Site& site,
                                                                                     const ports::Source& leader) {
@@ -77,6 +69,15 @@ asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_logical
   if (leader.server_version() >= 170000) condition += " AND NOT failover";
   std::vector<std::string> parameters{fmt::format("{}", fmt::join(names, ","))};
   co_return co_await fetch_slot_files(leader, std::move(condition), std::move(parameters), deadline);
+}
+
+asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_physical(const Site& site, Connection& source,
+                                                                                  std::uint64_t most_wal) {
+  std::string condition =
+      "slot_type = 'physical' AND NOT temporary AND slot_name <> $1 AND pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() "
+      "THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn) <= $2::numeric";
+  std::vector<std::string> parameters{model::slot_name_of(site.settings->name), std::to_string(most_wal)};
+  co_return co_await fetch_slot_files(source, std::move(condition), std::move(parameters), site.tool_deadline());
 }
 
 // A slot ahead of this standby's WAL would skip what another primary writes in place of the WAL between.
@@ -183,17 +184,26 @@ asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::S
 asio::awaitable<Outcome> copy_member_slots(Site& site, ports::Source source, std::uint64_t most_wal) {
   const auto connection = co_await connect_to(site, source);
   if (!connection) co_return failure(connection.error());
-  std::string condition =
-      "slot_type = 'physical' AND NOT temporary AND slot_name <> $1 AND pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() "
-      "THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn) <= $2::numeric";
-  std::vector<std::string> parameters{model::slot_name_of(site.settings->name), std::to_string(most_wal)};
-  auto files =
-      co_await fetch_slot_files(**connection, std::move(condition), std::move(parameters), site.tool_deadline());
+  auto files = co_await fetch_physical(site, **connection, most_wal);
   if (!files) co_return failure(files.error());
   if (files->empty()) co_return Outcome();
   const auto fetched = co_await fetch_older_wal(site, **connection, first_needed(*files));
   if (!fetched) co_return fetched;
   auto place = [files = std::move(*files), path = site.data_directory()] { return put_in_place(path, files); };
+  const auto placed = co_await on_file_thread(site.files, std::move(place));
+  if (!placed) co_return failure(placed.error());
+  co_return Outcome();
+}
+
+asio::awaitable<MemberSlots> read_member_slots(Site& site, ports::Source source) {
+  const auto connection = co_await connect_to(site, source);
+  if (!connection) co_return tl::unexpected(connection.error());
+  co_return co_await fetch_physical(site, **connection, std::numeric_limits<std::int64_t>::max());
+}
+
+asio::awaitable<Outcome> place_member_slots(Site& site, MemberSlots slots) {
+  if (!slots) co_return failure(slots.error());
+  auto place = [files = std::move(*slots), path = site.data_directory()] { return write_slots(path, files); };
   const auto placed = co_await on_file_thread(site.files, std::move(place));
   if (!placed) co_return failure(placed.error());
   co_return Outcome();

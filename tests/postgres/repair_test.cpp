@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <fstream>
 
 #include <fmt/format.h>
 
@@ -84,6 +85,28 @@ class Repair : public ::testing::Test {
     ASSERT_TRUE(started) << why(started);
   }
 };
+
+TEST_F(Repair, TheSlotOfAnAbsentMemberOutlastsARewindWhoseSourceIsLostAtItsEnd) {
+  const std::string tool = directory.path() + "/rewind-then-stop";
+  Member first(loop, directory.path(), "node-1",
+               [&](model::Settings& settings) { settings.postgresql.bin_name["pg_rewind"] = tool; });
+  Member second(loop, directory.path(), "node-2");
+  std::ofstream(tool) << fmt::format(
+      "#!/bin/sh\n{0}/pg_rewind \"$@\" || exit\n[ \"$1\" = --help ] || {0}/pg_ctl -D {1} -m immediate stop\n",
+      bin_dir(), second.data());
+  std::filesystem::permissions(tool, std::filesystem::perms::owner_all);
+  diverge(first, second);
+  const std::string position = "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'absent'";
+  second.sql("SELECT pg_create_physical_replication_slot('absent', true)");
+  const std::string kept_from = second.sql(position);
+  ASSERT_TRUE(loop.run(first.instance().crash_recovery()));
+  const auto rewound = loop.run(first.instance().rewind(second.as_source()));
+  ASSERT_TRUE(rewound) << why(rewound);
+  loop.until([&] { return !second.node().is_running; });
+  const auto started = loop.run(first.instance().start(model::PostgresRole::kReplica, std::nullopt, std::nullopt));
+  ASSERT_TRUE(started) << why(started);
+  EXPECT_EQ(first.sql(position), kept_from);
+}
 
 // ---- pg_rewind that fails
 // ----------------------------------------------------------------------------------------------
