@@ -1,10 +1,16 @@
 """Who gets into the store: its keys name commands that run as the user of PostgreSQL."""
+import http.server
 import json
 import os
+import re
 import subprocess
+import threading
 
 import pytest
+import requests
 from herd import patroni, system
+from herd.authority import Authority
+from herd.cluster import Herd
 from herd.etcd import in_base64
 from herd.witness import StoreHerd
 
@@ -103,3 +109,50 @@ def test_a_patroni_of_another_user_needs_the_login(herd):
     assert allowed.returncode == 0 and "pg9" in allowed.stdout, allowed.stdout + allowed.stderr
     refused = ask_with_patroni(herd, herd.work / "patroni")
     assert refused.returncode != 0 and "pg9" not in refused.stdout
+
+
+class Listener(http.server.BaseHTTPRequestHandler):
+    """What a forged member key may point at: it notes who asks, and whether with a password."""
+
+    def do_GET(self):
+        self.server.heard.append((self.command, "Authorization" in self.headers))
+        self.send_error(404)
+
+    do_POST = do_GET
+
+
+def test_a_forged_member_gets_no_password_by_being_looked_at(build):
+    login = ("node", "of the section")
+    with Herd(build, size=1, scope="forged") as herd, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Listener) as forged:
+        forged.heard = []
+        threading.Thread(target=forged.serve_forever, daemon=True).start()
+        node = herd.nodes[0]
+        node.extra = {"restapi": {"authentication": dict(zip(("username", "password"), login))}}
+        herd.start(90)
+        api = f"http://{node.host}:{node.rest_port}"
+        member = {"api_url": f"http://127.0.0.1:{forged.server_port}/patroni", "state": "running", "role": "replica"}
+        key = {"key": in_base64("/service/forged/members/x"), "value": in_base64(json.dumps(member))}
+        requests.post(f"http://127.0.0.1:{node.store_port}/v3/kv/put", json=key, timeout=5).raise_for_status()
+        system.wait_until(lambda: len(json.loads(node.get("/cluster")[1])["members"]) == 2, 10, "the agent knows the member")
+        looks = {"the agent": lambda: requests.post(f"{api}/failover", json={"candidate": "x"}, auth=login, timeout=15),
+                 "status": lambda: herd.ctl("status"), "events": lambda: herd.ctl("events"), "version": lambda: herd.ctl("version", herd.scope)}
+        for who, look in looks.items():
+            forged.heard.clear()
+            look()
+            assert set(forged.heard) == {("GET", False)}, who
+        herd.ctl("reload", herd.scope, "x", "--force")
+        assert ("POST", True) in forged.heard
+        forged.shutdown()
+
+
+def test_the_end_of_the_stores_certificate_is_a_metric(build):
+    with Herd(build, size=1, scope="ending") as herd:
+        node, authority = herd.nodes[0], Authority(herd.work)
+        node.extra = {"embedded": {"secret": None, "certfile": authority.issue("n1"), "cafile": authority.file}}
+        herd.start(90)
+
+        def days_left():
+            return float(re.search(r"^matriarch_store_certificate_seconds_left\S* (\S+)", node.get("/metrics")[1], re.MULTILINE)[1]) / 86400
+        assert days_left() == pytest.approx(2, abs=0.01)
+        authority.issue("n1", expired=True)
+        assert days_left() == pytest.approx(-1, abs=0.01)
