@@ -195,7 +195,8 @@ asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
 // by a reload.
 asio::awaitable<FinishedTask> Tasks::follow(TaskRequest request) {
   if (world_.postgres.node()->is_running) {
-    ports::StopRequest stop{.mode = ports::StopMode::kFast};
+    const bool archives_again = request.kind == TaskKind::kRestart || !world_.postgres.node()->is_primary;
+    ports::StopRequest stop{.mode = ports::StopMode::kFast, .leaves_archiving = archives_again};
     auto stopped = co_await world_.postgres.stop(std::move(stop));
     if (!stopped) co_return failed(request, stopped.error().what);
   }

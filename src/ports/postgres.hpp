@@ -40,6 +40,7 @@ struct StopRequest {
   // Also the WAL file with the shutdown checkpoint, which PostgreSQL itself archives only once it is full: who follows by the archive
   // alone would leave this timeline before its end, and this server could not follow in turn.
   bool archives_last_wal = false;
+  bool leaves_archiving = false;  // to the server that is started next: archive_command may hang
   // Called once when the control file says "shut down" though the postmaster may still be archiving.
   std::function<void(ShutdownPositions)> on_shutdown_checkpoint;
   std::function<void()> on_no_clients;       // no client backend is left

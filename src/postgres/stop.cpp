@@ -130,7 +130,7 @@ asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr
   site->postmaster.end_expected = true;
   const auto sent = signal_postmaster(*site, signal_of(request.mode));
   if (!sent) co_return tl::unexpected(sent.error());
-  if (options.is_restart) co_await leave_archiving_for_later(*site, process);
+  if (options.is_restart || request.leaves_archiving) co_await leave_archiving_for_later(*site, process);
   bool ended = co_await await_end(*site, limit_from_now(request));
   if (!ended && request.mode != ports::StopMode::kImmediate) {
     site->warn("PostgreSQL did not stop in time: stopping it at once");

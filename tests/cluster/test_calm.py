@@ -374,7 +374,9 @@ def test_in_strict_mode_a_crashed_primary_is_a_standby_until_its_wal_has_arrived
 
 
 def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_connected(build):
+    """But not for its archive, which was lost with the standbys."""
     with Herd(build, scope="calm", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True}) as herd:
+        herd.dynamic["postgresql"]["parameters"] = {"archive_mode": "on", "archive_command": f"while [ -e {herd.work}/lost ]; do sleep 0.2; done"}
         herd.start(90)
         leader, standbys = herd.leader(), herd.replicas()
         leader.query("CREATE TABLE t(i int); SELECT 1")
@@ -383,7 +385,8 @@ def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_conn
         system.send([pid for node in standbys for pid in node.find("walreceiver")], signal.SIGTERM)
         system.wait_until(lambda: "No active replication connections" in leader.tail(), 20, leader.tail)
         leader.query("SET synchronous_commit = local; INSERT INTO t VALUES (1) RETURNING i")
-        assert herd.ctl("restart", "calm", leader.name, "--force").returncode == 0
+        (herd.work / "lost").touch()
+        assert herd.ctl("restart", "calm", leader.name, "--force", timeout=40).returncode == 0
         system.wait_until(lambda: "[own-wal-only-here]" in leader.tail(), 12, lambda: f"it waits for a standby\n{leader.tail()}")
         assert leader.can_only_be_read()
         system.send(postmasters, signal.SIGCONT)
