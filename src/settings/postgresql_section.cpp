@@ -143,7 +143,9 @@ void read_addresses(Reader& reader, bool required, model::PostgresSettings& sett
   }
   settings.connect_address = {.host = local_host(settings.listen_addresses), .port = settings.port};
   if (const auto address = reader.address("connect_address", settings.port)) settings.connect_address = *address;
-  settings.proxy_address = reader.address("proxy_address", 5432);
+  const auto* proxy = reader.find("proxy_address");  // only published: no reason not to start
+  if (proxy && proxy->is_string() && proxy->get_string().find("://") != boost::json::string::npos) reader.warn("proxy_address", "is a URL, and is left out", "expected HOST:PORT");
+  else settings.proxy_address = reader.address("proxy_address", 5432);
 }
 
 void read_local(Reader& reader, bool required, model::PostgresSettings& settings) {

@@ -70,6 +70,14 @@ def test_the_hash_is_scrypt(build):
     assert hashlib.scrypt(PASSWORD.encode(), salt=base64.b64decode(salt), n=1 << 14, r=8, p=5, dklen=33) == base64.b64decode(key)
 
 
+def test_a_patch_replaces_another_spelling_of_its_parameter(node):
+    for name, zone in (("TimeZone", "UTC"), ("timezone", "Europe/Berlin")):
+        answer = send(node, SECTION_USER, "PATCH", "/config", {"postgresql": {"parameters": {name: zone}}})
+        assert answer.status_code == 200, answer.text
+        assert [key for key in answer.json()["postgresql"]["parameters"] if key.lower() == "timezone"] == [name]
+        system.wait_until(lambda: node.query("SHOW timezone") == [(zone,)] and name in node.get("/config")[1], 10, f"the zone is {zone}")
+
+
 def test_an_operator_pauses_by_the_command_line_and_is_on_record(node):
     environment = os.environ | {"PATRONI_CTL_USERNAME": "the.operator", "PATRONI_CTL_PASSWORD": PASSWORD + "operator"}
     for words in (("pause", "--for", "1h", "--reason", "disks"), ("resume",)):

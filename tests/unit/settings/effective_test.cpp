@@ -67,6 +67,8 @@ TEST(Effective, EveryMissingKeyIsNamedAtOnce) {
 TEST(Effective, ReservedAndImpossibleNames) {
   EXPECT_THAT(told(a_node("name: __patroni_strict_sync_replica_placeholder__")),
               HasSubstr("Node 'name' can't be set to '__patroni_strict_sync_replica_placeholder__'"));
+  EXPECT_THAT(told(a_node("postgresql: {proxy_address: 'postgres://h:6432'}")), HasSubstr("is a URL, and is left out"));
+  EXPECT_EQ(settled(a_node("postgresql: {proxy_address: 'postgres://h:6432'}")).postgresql.proxy_address, std::nullopt);
   EXPECT_THAT(told(a_node("scope: a/b")), HasSubstr("scope a/b contains a /"));
   EXPECT_THAT(told(a_node("scope: ''")), HasSubstr("scope is an empty string"));
   EXPECT_EQ(settled(a_node("namespace: /site/")).key_prefix(), "/site/demo/");
