@@ -126,26 +126,33 @@ Lsn mark_of(const Situation& s) {
   const auto& rhythm = s.memory.rhythm;
   return rhythm.status_term == s.seen.lease.term ? rhythm.status_optime : s.seen.postgres.lsn;
 }
-bool former_leader_is_unmarked(const Situation& s) {
-  return former_leader_stays(s) && !(published_in_this_term(s) && model::published_position(cluster(s), cluster(s).sync.leader) == mark_of(s));
-}
-Plan mark_former_leader(const Situation& s) {
+bool is_marked(const Situation& s, const MemberName& name) { return published_in_this_term(s) && model::published_position(cluster(s), name) == mark_of(s); }
+Plan write_mark(const Situation& s, const MemberName& name, std::string says) {
   const Lsn mark = mark_of(s);
   model::StatusKey status = cluster(s).status;
   for (auto& [slot, position] : status.slots) position = std::min(position, mark);  // what lies beyond is given up
-  status.slots[model::slot_name_of(cluster(s).sync.leader)] = status.optime = mark;
+  status.slots[model::slot_name_of(name)] = status.optime = mark;
   return {.actions = {model::WriteStatus{std::move(status)}},
-          .says = "writing how far the leader of before was",
+          .says = std::move(says),
           .keep_lease = true,
           .memory = remembering(s, [&](Memory& memory) { note_status(s, mark, memory); })};
 }
+bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(s) && !is_marked(s, cluster(s).sync.leader); }
+Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sync.leader, "writing how far the leader of before was"); }
+
+// Without a record a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
+bool own_lag_is_unmarked(const Situation& s) {
+  return sync_requested(s) && !cluster(s).sync.active() && has_gone_back(s, me(s), s.seen.postgres.lsn) && !is_marked(s, me(s));
+}
+Plan mark_own_position(const Situation& s) { return write_mark(s, me(s), "writing how far this node is"); }
+
 constexpr Milliseconds kMarkAgainAfter{100};
 bool mark_is_on_its_way(const Situation& s) {
   const bool was_tried_just_now = s.memory.rhythm.status_term == s.seen.lease.term && s.seen.now < s.memory.rhythm.status_written_at + kMarkAgainAfter;
-  return former_leader_is_unmarked(s) && (under_way(s, WriteKind::kStatus) || was_tried_just_now);
+  return (former_leader_is_unmarked(s) || own_lag_is_unmarked(s)) && (under_way(s, WriteKind::kStatus) || was_tried_just_now);
 }
 Plan await_mark(const Situation& s) {
-  return {.says = "writing how far the leader of before was", .keep_lease = true, .wake_at = s.memory.rhythm.status_written_at + kMarkAgainAfter};
+  return {.says = "writing /status before promoting", .keep_lease = true, .wake_at = s.memory.rhythm.status_written_at + kMarkAgainAfter};
 }
 
 bool sync_write_is_under_way(const Situation& s) { return sync_requested(s) && under_way(s, WriteKind::kSync); }
@@ -208,9 +215,11 @@ Table promotion_table() {
               name_heir_verdict(),
               leave_lock_to_heir_verdict(),
               share_own_wal_verdict(),
-              {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was is on its way to the store."},
+              {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was, or this node is, is on its way to the store."},
               {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,
                "The leader of before stays in the synchronous set: publish that it had all that is here, so that an older copy of it never leads (S10)."},
+              {"mark-own-position", own_lag_is_unmarked, mark_own_position,
+               "This node begins the synchronous record, and lags as far as is allowed without one: publish its position, or it would count as an older copy."},
               {"sync-on-its-way", sync_write_is_under_way, await_sync_write, "The new synchronous record is on its way to the store."},
               {"write-sync-first", sync_must_be_written, write_sync, "The new primary leads the synchronous set before its first commit (S7')."},
               {"lease-too-short", lease_is_short, await_renewal, "Too little of the lease is left to promote within it (S4')."},

@@ -469,6 +469,24 @@ TEST(Promotion, OnlyARequestThatIsInForceExcusesALag) {
   EXPECT_THAT(decided(scene), Not(FiredRule("lags-after-all")));
 }
 
+TEST(Promotion, WhoBeginsTheSynchronousRecordWithALagIsNoOlderCopy) {
+  for (const bool has_slots : {true, false}) {
+    auto scene = a_winner_before_promotion();
+    scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+    scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 4096};
+    if (has_slots) scene.cluster.status.slots["n1"] = scene.cluster.status.optime;
+    const auto decision = decided(scene);
+    EXPECT_THAT(decision, FiredRule("mark-own-position"));
+    const auto writes = actions_of<WriteStatus>(decision);
+    ASSERT_EQ(writes.size(), 1u);
+    scene.memory = decision.memory;
+    scene.cluster.status = writes.front().status;
+    EXPECT_THAT(decided(scene), FiredRule("write-sync-first"));
+    scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
+    EXPECT_THAT(decided(scene), FiredRule("promote"));
+  }
+}
+
 // The leader's position runs ahead of what it confirmed. Whoever streamed as a voter has that; whoever was set back to a backup has not.
 TEST(Race, AVoterNeedsNoBytesUnlessItWasSetBack) {
   auto scene = a_leaderless_cluster();
