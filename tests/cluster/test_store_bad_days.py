@@ -103,13 +103,22 @@ def test_a_wiped_node_comes_back_as_a_new_member(herd):
 
 
 def test_a_member_that_was_away_follows_a_leader_that_joined_meanwhile(build):
-    with StoreHerd(build, size=5) as herd:
+    with StoreHerd(build, size=5, spares=1) as herd:
         herd.start()
         away, newcomer = herd.stores[:2]
         away.kill_everything()
         newcomer.kill_everything()
         shutil.rmtree(newcomer.directory / "consensus")
+
+        def members(leader):
+            return {member["name"]: member for member in herd.status(leader)["members"]}
+
+        leader = herd.wait_voters(3)
+        system.wait_until(lambda: not members(leader)[away.name]["alive"], 30, "the leader misses the member that is away")
+        herd.post(leader, "/matriarch/store/remove", {"member": newcomer.name})
+        system.wait_until(lambda: members(leader)[away.name]["role"] != "voter", 30, f"the number of voters is odd again{herd.tails()}")
         newcomer.start()
+        herd.spares[0].start()  # so two are needed for one to get a vote
 
         def leads():
             with contextlib.suppress(OSError):  # until it votes
@@ -119,8 +128,12 @@ def test_a_member_that_was_away_follows_a_leader_that_joined_meanwhile(build):
         system.wait_until(leads, 60, f"the newcomer leads{herd.tails()}")
         herd.put(newcomer, "k", "v")
         away.start()
-        herd.wait_voters(5)
-        assert herd.value_of(away, "k") == "v"
+
+        def serves():
+            with contextlib.suppress(OSError):  # until it has a leader
+                return herd.value_of(away, "k") == "v"
+
+        system.wait_until(serves, 30, f"the member that was away serves{herd.tails()}")
 
 
 def damage(path, offset=None):
