@@ -89,7 +89,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"reads-count-as-changes", "pg_rewind fails before it changes a file, and the data directory is removed", 166, {.postgres = {.reads_count_as_changes = true}}},
       {"mixes-moments", "a standby is compared by its position of now and its timeline of a moment ago", 24, {.postgres = {.mixes_moments = true}}},
       {"dead-block-the-living", "a dead postmaster that nobody reaped keeps PostgreSQL from starting", 2, {.postgres = {.dead_block_the_living = true}}},
-      {"starts-uncompared", "a former primary starts as a standby before it was compared with the leader", 944, without({"comparison-before-start", "compare-before-following"})},
+      {"starts-uncompared", "a former primary starts as a standby before it was compared with the leader", 4585, without({"comparison-before-start", "compare-before-following"})},
       {"timeline-not-claimed", "a promotion does not tell the others which timeline it begins", 65, {.client = {.claims_nothing = true}}},
       {"slots-never-copied", "no standby gets the permanent logical slots of the primary", 6, without({"copy-slots"})},
       {"absent-slots-renewed", "the slot of an absent standby is made anew to be rid of its xmin", 4, {.slots = {.renews_absent = true}}},
