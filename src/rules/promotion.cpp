@@ -141,8 +141,11 @@ bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(
 Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sync.leader, "writing how far the leader of before was"); }
 
 // Without a record a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
+// So too if only this agent's memory speaks for it, which a restart takes away.
 bool own_lag_is_unmarked(const Situation& s) {
-  return sync_requested(s) && !cluster(s).sync.active() && has_gone_back(s, me(s), s.seen.postgres.lsn) && !is_marked(s, me(s));
+  if (!sync_requested(s) || cluster(s).sync.active() || is_marked(s, me(s))) return false;
+  const Lsn mine = s.seen.postgres.lsn, published = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime);
+  return has_gone_back(s, me(s), mine) || !model::reaches(mine, published);
 }
 Plan mark_own_position(const Situation& s) { return write_mark(s, me(s), "writing how far this node is"); }
 

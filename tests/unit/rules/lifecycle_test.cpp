@@ -470,10 +470,11 @@ TEST(Promotion, OnlyARequestThatIsInForceExcusesALag) {
 }
 
 TEST(Promotion, WhoBeginsTheSynchronousRecordWithALagIsNoOlderCopy) {
-  for (const bool has_slots : {true, false}) {
+  for (const auto& [has_slots, has_kept_up] : {std::pair{true, false}, {false, false}, {false, true}}) {
     auto scene = a_winner_before_promotion();
     scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
     scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 4096};
+    if (has_kept_up) scene.memory.kept_up_to = scene.seen.postgres.lsn;
     if (has_slots) scene.cluster.status.slots["n1"] = scene.cluster.status.optime;
     const auto decision = decided(scene);
     EXPECT_THAT(decision, FiredRule("mark-own-position"));
@@ -483,6 +484,7 @@ TEST(Promotion, WhoBeginsTheSynchronousRecordWithALagIsNoOlderCopy) {
     scene.cluster.status = writes.front().status;
     EXPECT_THAT(decided(scene), FiredRule("write-sync-first"));
     scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
+    scene.memory.kept_up_to = {};  // as after a restart of the agent
     EXPECT_THAT(decided(scene), FiredRule("promote"));
   }
 }
