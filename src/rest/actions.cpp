@@ -37,7 +37,10 @@ void replace_other_spellings(boost::json::object& patch, const boost::json::obje
     const auto* before = present->get_object().if_contains(key);
     if (!key.starts_with("parameters") || !parameters.is_object() || !before || !before->is_object()) continue;
     for (const boost::json::object patched = parameters.get_object(); const auto& old : before->get_object()) {
-      const auto is_the_same = [&](const auto& given) { return !given.value().is_null() && model::equal_without_case(given.key(), old.key()); };
+      const auto is_the_same = [&](const auto& given) {
+        const bool removes_its_own = given.value().is_null() && before->get_object().contains(given.key());
+        return !removes_its_own && model::equal_without_case(given.key(), old.key());
+      };
       if (std::any_of(patched.begin(), patched.end(), is_the_same)) parameters.get_object().emplace(old.key(), nullptr);
     }
   }

@@ -76,6 +76,8 @@ def test_a_patch_replaces_another_spelling_of_its_parameter(node):
         assert answer.status_code == 200, answer.text
         assert [key for key in answer.json()["postgresql"]["parameters"] if key.lower() == "timezone"] == [name]
         system.wait_until(lambda: node.query("SHOW timezone") == [(zone,)] and name in node.get("/config")[1], 10, f"the zone is {zone}")
+    answer = send(node, SECTION_USER, "PATCH", "/config", {"postgresql": {"parameters": {"TimeZone": None}}})
+    assert answer.status_code == 200 and "timezone" not in answer.text.lower(), answer.text
 
 
 def test_an_operator_pauses_by_the_command_line_and_is_on_record(node):
