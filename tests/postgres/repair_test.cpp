@@ -92,7 +92,7 @@ TEST_F(Repair, TheSlotOfAnAbsentMemberOutlastsARewindWhoseSourceIsLostAtItsEnd) 
                [&](model::Settings& settings) { settings.postgresql.bin_name["pg_rewind"] = tool; });
   Member second(loop, directory.path(), "node-2");
   std::ofstream(tool) << fmt::format(
-      "#!/bin/sh\n{0}/pg_rewind \"$@\" || exit\n[ \"$1\" = --help ] || {0}/pg_ctl -D {1} -m immediate stop\n",
+      "#!/bin/sh\n{0}/pg_rewind \"$@\" || exit\n[ \"$1\" = --help ] || {0}/pg_ctl -D {1} -m fast stop\n",
       bin_dir(), second.data());
   std::filesystem::permissions(tool, std::filesystem::perms::owner_all);
   diverge(first, second);
@@ -103,8 +103,10 @@ TEST_F(Repair, TheSlotOfAnAbsentMemberOutlastsARewindWhoseSourceIsLostAtItsEnd) 
   const auto rewound = loop.run(first.instance().rewind(second.as_source()));
   ASSERT_TRUE(rewound) << why(rewound);
   loop.until([&] { return !second.node().is_running; });
-  const auto started = loop.run(first.instance().start(model::PostgresRole::kReplica, std::nullopt, std::nullopt));
+  // Rewound data opens only with all WAL that its source had begun to write, and pg_rewind copies what was on disk.
+  const auto started = loop.run(second.instance().start(model::PostgresRole::kPrimary, std::nullopt, std::nullopt));
   ASSERT_TRUE(started) << why(started);
+  first.follow(second);
   EXPECT_EQ(first.sql(position), kept_from);
 }
 
