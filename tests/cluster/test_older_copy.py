@@ -1,4 +1,4 @@
-"""The last primary comes back from a snapshot that no published position gives away."""
+"""The last primary comes back from a snapshot that no published position gives away, or the store does."""
 import signal
 
 import pytest
@@ -64,3 +64,25 @@ def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
         voter.start()
         system.wait_until(lambda: voter.get("/primary")[0] == 200, 60, "the voter leads")
         assert_the_commit_is_kept(herd, old)
+
+
+def test_a_store_from_before_a_failover_does_not_undo_it(build):
+    with Herd(build, scope="older", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True, "ttl": 10}) as herd:
+        herd.start(90)
+        old = herd.leader()
+        voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
+        third = next(node for node in herd.replicas() if node is not voter)
+        file = str(third.directory / "store.snapshot")
+        assert herd.ctl("store", "snapshot", file, node=third).returncode == 0
+        old.stop()
+        system.wait_until(lambda: voter.get("/primary")[0] == 200 and third.get("/sync")[0] == 200, 60, "the failover")
+        voter.query("CREATE TABLE kept AS SELECT 1 AS id; SELECT 1")
+        system.send(voter.agent(), signal.SIGSTOP)  # its store is needed for the majority
+        restored = herd.ctl("store", "restore", "--force", file, node=third)
+        assert restored.returncode == 0, restored.stderr
+        voter.kill_everything()
+        old.start()
+        system.wait_until(lambda: any(node.get("/primary")[0] == 200 for node in (old, third)), 60, "a primary")
+        voter.start()
+        assert_the_commit_is_kept(herd, old)
+        assert "the store has gone back" in old.log.read_text()

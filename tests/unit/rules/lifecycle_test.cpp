@@ -726,6 +726,32 @@ TEST(Promotion, ACopyFromBeforeThePromotionLeavesTheLockToAStandbyOnItsTimeline)
   EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
+TEST(Promotion, AStandbyOnATimelineThatTheStoreHasForgottenIsTheHeir) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}, .revision = {60}};
+  scene.cluster.claimed_timeline = scene.seen.postgres.replica_timeline;
+  scene.seen.postgres.received = {};
+  scene.seen.postgres.control = ControlData{.cluster_state = "shut down", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
+  scene.answers("n2", {.reachable = false});
+  auto later = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
+  later.timeline = {scene.cluster.claimed_timeline.value + 1};
+  scene.answers("n3", later);
+  const auto decision = decided(scene);
+  ASSERT_THAT(decision, FiredRule("standby-has-what-was-lost"));
+  EXPECT_THAT(actions_of<WriteSync>(decision).front().voters, ::testing::ElementsAre(MemberName("n3")));
+  const auto is_heir_with = [&](auto change) {
+    auto changed = scene;
+    change(changed);
+    return ::testing::Value(decided(changed), FiredRule("standby-has-what-was-lost"));
+  };
+  EXPECT_FALSE(is_heir_with([&](auto& other) { other.cluster.claimed_timeline = later.timeline; })) << "the store knows it, and its voters";
+  EXPECT_FALSE(is_heir_with([](auto& other) { other.member("n3").data["own_wal"] = true; })) << "it was promoted by hand";
+  EXPECT_FALSE(is_heir_with([](auto& other) { other.seen.peers[MemberName("n3")].lsn.value -= 16; })) << "it has less";
+  scene.cluster.sync.voters = {MemberName("n3")};
+  EXPECT_TRUE(has<ReleaseLease>(decided(scene)));
+}
+
 TEST(PostgresDown, AStandbyStartsForALockHolderThatMayWaitForIt) {
   auto scene = a_streaming_replica();
   scene.seen.postgres.is_running = false;
