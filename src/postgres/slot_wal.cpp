@@ -18,7 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::uint64_t kChunk = 4u << 20;
+constexpr std::uint64_t kChunk = 4u << 20, kLargestSegment = 1u << 30;
 constexpr model::Milliseconds kChunkTakes{30'000};
 constexpr std::size_t kTimelineDigits = 8, kNameLength = 24;
 
@@ -39,20 +39,24 @@ std::string oldest_place(const std::string& data_directory) {
 
 struct WalFile {
   std::string name;
-  std::uint64_t size = 0;
+  std::uint64_t size = 0;  // 0: removed since it was listed
 };
+// Not asked of the server: a standby refuses pg_walfile_name().
+bool reaches(const WalFile& file, model::Lsn position) {
+  if (file.size == 0 || file.size > kLargestSegment) return false;
+  return file.name.substr(kTimelineDigits) >= wal_file_name({}, position, file.size).substr(kTimelineDigits);
+}
 asio::awaitable<QueryResult<std::vector<WalFile>>> list_older(Connection& leader, model::Lsn from, std::string before) {
   std::string sql =
       "SELECT name, (pg_catalog.pg_stat_file('pg_wal/' || name, true)).size FROM pg_catalog.pg_ls_dir('pg_wal', true, "
-      "false) AS name WHERE name ~ '^[0-9A-F]{24}$' AND substr(name, 9) >= substr(pg_catalog.pg_walfile_name($1), 9) "
-      "AND substr(name, 9) < $2 ORDER BY name";
-  // The byte behind: of a position at the beginning of a file PostgreSQL names the file before.
-  std::vector<std::string> parameters{fmt::format("{}", model::Lsn{from.value + 1}), std::move(before)};
+      "false) AS name WHERE name ~ '^[0-9A-F]{24}$' AND substr(name, 9) < $1 ORDER BY name";
+  std::vector<std::string> parameters{std::move(before)};
   const auto rows = co_await leader.query(std::move(sql), std::move(parameters), deadline_in(kChunkTakes));
   if (!rows) co_return tl::unexpected(rows.error());
   std::vector<WalFile> files;
   for (const auto& row : *rows) {
-    files.push_back({.name = row[0].value_or(""), .size = to_number<std::uint64_t>(row[1].value_or("")).value_or(0)});
+    WalFile file{.name = row[0].value_or(""), .size = to_number<std::uint64_t>(row[1].value_or("")).value_or(0)};
+    if (reaches(file, from)) files.push_back(std::move(file));
   }
   co_return files;
 }
