@@ -19,6 +19,15 @@ namespace {
 
 using Progress = std::function<void(std::string)>;
 constexpr model::Milliseconds kBetweenAttempts(5000);
+constexpr model::Milliseconds kSourceAnswersWithin(30'000);
+
+// Before each attempt: old data may have to go before the copy begins, and the source may have changed since the last.
+asio::awaitable<Outcome> may_replace_data(Site& site, const ports::Source& source) {
+  if (site.directory.state != model::DataDirectory::kPresent || source.conn_url.empty()) co_return Outcome();
+  const auto ready = co_await check_source_of_copy(site, source, deadline_in(kSourceAnswersWithin));
+  if (!ready) co_return failure(fmt::format("the data here stays, because {} is not ready to be copied: {}", source.name, ready.error().what));
+  co_return Outcome();
+}
 
 // ---- pg_basebackup -------------------------------------------------------------------------------------------------
 
@@ -72,7 +81,9 @@ asio::awaitable<Outcome> discard(Site& site, CopyPlan plan) {
 }
 
 // One attempt: copy beside the old data, then exchange. A cancelled copy is removed by the next attempt, or at the end.
-asio::awaitable<Outcome> copy_once(Site& site, Conninfo conninfo, Progress progress) {
+asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conninfo conninfo, Progress progress) {
+  const auto allowed = co_await may_replace_data(site, source);
+  if (!allowed) co_return allowed;
   auto prepare = [path = site.data_directory()] { return prepare_copy(path); };
   const auto plan = co_await on_file_thread(site.files, std::move(prepare));
   if (!plan) co_return failure(plan.error());
@@ -106,7 +117,7 @@ asio::awaitable<Outcome> copy_once(Site& site, Conninfo conninfo, Progress progr
 asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& source, Progress progress) {
   const auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   if (!conninfo) co_return failure(fmt::format("the connection URL of {} cannot be read: {}", source.name, source.conn_url));
-  auto outcome = co_await copy_once(site, *conninfo, progress);
+  auto outcome = co_await copy_once(site, source, *conninfo, progress);
   if (outcome) co_return outcome;
   site.warn(fmt::format("copy from {} failed, trying once more: {}", source.name, outcome.error().what));
   const bool is_full = outcome.error().what.find("No space left on device") != std::string::npos;
@@ -118,7 +129,7 @@ asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& so
   } else {
     co_await sleep_for(kBetweenAttempts);
   }
-  co_return co_await copy_once(site, *conninfo, progress);
+  co_return co_await copy_once(site, source, *conninfo, progress);
 }
 
 // ---- the user's methods --------------------------------------------------------------------------------------------
@@ -159,7 +170,12 @@ asio::awaitable<Outcome> run_method(Site& site, const model::ReplicaMethod& meth
 }
 
 // The method fills the one place it knows. Old data waits under another name, or, where it cannot be renamed, goes first.
-asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod& method, std::optional<Conninfo> conninfo) {
+asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod& method, const ports::Source& source) {
+  if (!source.remote) {  // another site may be known by its archive alone
+    const auto allowed = co_await may_replace_data(site, source);
+    if (!allowed) co_return allowed;
+  }
+  auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   const std::string data = site.directory.real_path, aside = data + ".old";
   const bool has_data = site.directory.state == model::DataDirectory::kPresent && !method.keep_data;
   bool is_aside = false;
@@ -207,13 +223,8 @@ asio::awaitable<Outcome> clone_from(std::shared_ptr<Site> site, const ports::Sou
   Outcome outcome = impossible("no replica method can work without a leader");
   for (const auto& method : methods_for(*site, source)) {
     co_await look_at_directory(*site);
-    if (method.name == "basebackup") {
-      outcome = co_await clone_by_basebackup(*site, source, progress);
-    } else {
-      std::optional<Conninfo> conninfo;
-      if (!source.conn_url.empty()) conninfo = source_conninfo(*site->settings, source, site->postgresql().replication);
-      outcome = co_await clone_by_method(*site, method, std::move(conninfo));
-    }
+    if (method.name == "basebackup") outcome = co_await clone_by_basebackup(*site, source, progress);
+    else outcome = co_await clone_by_method(*site, method, source);
     if (outcome) co_return outcome;
     site->log(ports::Level::kError, fmt::format("Error creating replica using method {}: {}", method.name, outcome.error().what));
   }

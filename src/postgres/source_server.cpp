@@ -65,6 +65,19 @@ asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& si
   co_return model::Result<void, std::string>();
 }
 
+asio::awaitable<Outcome> check_source_of_copy(Site& site, const ports::Source& source, Deadline deadline) {
+  auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
+  if (!conninfo) co_return failure("its connection URL cannot be read: " + source.conn_url);
+  (*conninfo)["replication"] = "1";
+  if (source.is_leader && !source.remote && !site.settings->dynamic.standby_cluster) {
+    (*conninfo)["target_session_attrs"] = "read-write";
+    (*conninfo)["options"] = "-c default_transaction_read_only=off";  // then only recovery makes it read-only
+  }
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (!connection) co_return failure(connection.error().what);
+  co_return Outcome();
+}
+
 asio::awaitable<model::Result<void, std::string>> checkpoint_at(Site& site, const ports::Source& source,
                                                                 Deadline deadline) {
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().superuser);

@@ -92,8 +92,8 @@ TEST_F(Repair, TheSlotOfAnAbsentMemberOutlastsARewindWhoseSourceIsLostAtItsEnd) 
                [&](model::Settings& settings) { settings.postgresql.bin_name["pg_rewind"] = tool; });
   Member second(loop, directory.path(), "node-2");
   std::ofstream(tool) << fmt::format(
-      "#!/bin/sh\n{0}/pg_rewind \"$@\" || exit\n[ \"$1\" = --help ] || {0}/pg_ctl -D {1} -m fast stop\n",
-      bin_dir(), second.data());
+      "#!/bin/sh\n{0}/pg_rewind \"$@\" || exit\n[ \"$1\" = --help ] || {0}/pg_ctl -D {1} -m fast stop\n", bin_dir(),
+      second.data());
   std::filesystem::permissions(tool, std::filesystem::perms::owner_all);
   diverge(first, second);
   const std::string position = "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'absent'";
@@ -108,6 +108,75 @@ TEST_F(Repair, TheSlotOfAnAbsentMemberOutlastsARewindWhoseSourceIsLostAtItsEnd) 
   ASSERT_TRUE(started) << why(started);
   first.follow(second);
   EXPECT_EQ(first.sql(position), kept_from);
+}
+
+// ---- a new copy
+// --------------------------------------------------------------------------------------------------------
+
+// Until it is promoted it may be an older copy, which is to learn from this data that it is.
+TEST_F(Repair, ALeaderThatIsNoPrimaryReplacesNoData) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  first.sql("CREATE TABLE t AS SELECT 1 AS a");
+  first.stop();
+  const ino_t before = inode(first.data() + "/PG_VERSION");
+  const auto refused = loop.run(first.instance().clone({second.as_source()}, {}));
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(why(refused), HasSubstr("the data here stays"));
+  EXPECT_EQ(inode(first.data() + "/PG_VERSION"), before);
+
+  auto tagged_clonefrom = second.as_source();
+  tagged_clonefrom.is_leader = false;
+  const auto from_standby = loop.run(first.instance().clone({tagged_clonefrom}, {}));
+  EXPECT_TRUE(from_standby) << why(from_standby);
+  first.change_settings([](model::Settings& settings) { settings.dynamic.standby_cluster.emplace(); });
+  const auto from_standby_leader = loop.run(first.instance().clone({second.as_source()}, {}));
+  EXPECT_TRUE(from_standby_leader) << why(from_standby_leader);
+}
+
+TEST_F(Repair, APrimaryWhoseSessionsBeginReadOnlyIsCopied) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  second.stop();
+  first.sql("ALTER SYSTEM SET default_transaction_read_only = on");
+  first.sql("SELECT pg_reload_conf()");
+  wait_for_rows(first, "SHOW transaction_read_only", "on");
+  const auto copied = loop.run(second.instance().clone({first.as_source()}, {}));
+  EXPECT_TRUE(copied) << why(copied);
+}
+
+TEST_F(Repair, DataThatMustMakeRoomStaysWhileItsSourceIsAway) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  second.stop();
+  first.stop();
+  const std::string wal = directory.path() + "/wal";
+  std::filesystem::rename(second.data() + "/pg_wal", wal);
+  std::filesystem::create_directory_symlink(wal, second.data() + "/pg_wal");
+  const ino_t before = inode(second.data() + "/PG_VERSION");
+  ASSERT_FALSE(loop.run(second.instance().clone({first.as_source()}, {})));
+  EXPECT_EQ(inode(second.data() + "/PG_VERSION"), before);
+}
+
+TEST_F(Repair, ACopyOfAStandbyHasTheWalThatOthersNeed) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2"),
+      third(loop, directory.path(), "node-3");
+  first.become_first();
+  second.clone_from(first);
+  const std::string position = "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'absent'";
+  second.sql("SELECT pg_create_physical_replication_slot('absent', true)");
+  const std::string kept_from = second.sql(position);
+  const std::string file = first.sql(fmt::format("SELECT pg_walfile_name('{}'::pg_lsn + 1)", kept_from));
+  first.sql("CREATE TABLE t (a int)");
+  for (int i = 0; i < 3; ++i) first.sql("INSERT INTO t VALUES (1); SELECT pg_switch_wal()");
+  first.sql("CHECKPOINT");
+  catch_up(second, first);
+  third.clone_from(second);
+  EXPECT_EQ(third.sql(position), kept_from);
+  EXPECT_NE(inode(third.data() + "/pg_wal/" + file), 0u) << file;
 }
 
 // ---- pg_rewind that fails

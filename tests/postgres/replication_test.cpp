@@ -607,12 +607,12 @@ TEST_F(Replication, OldDataStaysUntilItsReplacementIsComplete) {
   second.clone_from(first);
   second.stop();
   write_file(second.data() + "/mark", "old");
-  auto nowhere = first.as_source();
-  nowhere.conn_url = "postgres://127.0.0.1:1/postgres";
-  const auto failed = loop.run(second.instance().clone({nowhere}, {}));
+  second.change_settings([](model::Settings& s) { s.postgresql.basebackup = {"--slot=missing"}; });
+  const auto failed = loop.run(second.instance().clone({first.as_source()}, {}));
   ASSERT_FALSE(failed);
   EXPECT_THAT(failed.error().what, HasSubstr("pg_basebackup"));
   EXPECT_EQ(read_text(second.data() + "/mark"), "old");
+  second.change_settings([](model::Settings& s) { s.postgresql.basebackup.clear(); });
   std::vector<std::string> reports;
   const auto cloned = loop.run(second.instance().clone({first.as_source()}, [&](std::string text) { reports.push_back(std::move(text)); }));
   ASSERT_TRUE(cloned) << why(cloned);
