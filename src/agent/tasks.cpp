@@ -171,6 +171,8 @@ asio::awaitable<FinishedTask> Tasks::bootstrap(TaskRequest request) {
 }
 
 asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
+  auto sources = sources_for(request);  // before the stop: one that was chosen as the leader has to be a primary, also if it leads no more
+  if (sources.empty() && request.source.empty()) sources.emplace_back();  // left to a method that needs nobody
   if (world_.postgres.node()->is_running) {
     ports::StopRequest stop{.mode = ports::StopMode::kImmediate, .limit = settings_->dynamic.timing.retry_timeout};
     auto stopped = co_await world_.postgres.stop(std::move(stop));
@@ -181,8 +183,6 @@ asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
     if (running_) running_->progress = std::move(text);
     notify_("progress");
   };
-  auto sources = sources_for(request);
-  if (sources.empty() && request.source.empty()) sources.emplace_back();  // left to a method that needs nobody
   auto cloned = co_await world_.postgres.clone(std::move(sources), std::move(progress));
   if (!cloned) co_return failed(request, cloned.error().what);
   world_.journal.log(ports::Level::kInfo, request.source.empty() ? "bootstrapped (without leader)"

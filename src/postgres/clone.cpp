@@ -21,11 +21,15 @@ using Progress = std::function<void(std::string)>;
 constexpr model::Milliseconds kBetweenAttempts(5000);
 constexpr model::Milliseconds kSourceAnswersWithin(30'000);
 
-// Before each attempt: old data may have to go before the copy begins, and the source may have changed since the last.
+// Before each attempt, for old data may have to go before the copy begins. A failure: the source does not answer. `impossible`: it is a leader
+// that is not promoted yet. That may be an older copy, which waits to hear from the data here that it is.
 asio::awaitable<Outcome> may_replace_data(Site& site, const ports::Source& source) {
   if (site.directory.state != model::DataDirectory::kPresent || source.conn_url.empty()) co_return Outcome();
-  const auto ready = co_await check_source_of_copy(site, source, deadline_in(kSourceAnswersWithin));
-  if (!ready) co_return failure(fmt::format("the data here stays, because {} is not ready to be copied: {}", source.name, ready.error().what));
+  const auto recovers = co_await is_in_recovery(site, source, deadline_in(kSourceAnswersWithin));
+  if (!recovers) co_return failure(fmt::format("the data here stays, because {} does not answer: {}", source.name, recovers.error()));
+  if (*recovers && source.is_leader && !source.remote && !site.settings->dynamic.standby_cluster) {
+    co_return impossible(fmt::format("the data here stays until the leader {} is promoted", source.name));
+  }
   co_return Outcome();
 }
 
@@ -81,9 +85,7 @@ asio::awaitable<Outcome> discard(Site& site, CopyPlan plan) {
 }
 
 // One attempt: copy beside the old data, then exchange. A cancelled copy is removed by the next attempt, or at the end.
-asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conninfo conninfo, Progress progress) {
-  const auto allowed = co_await may_replace_data(site, source);
-  if (!allowed) co_return allowed;
+asio::awaitable<Outcome> copy_once(Site& site, Conninfo conninfo, Progress progress) {
   auto prepare = [path = site.data_directory()] { return prepare_copy(path); };
   const auto plan = co_await on_file_thread(site.files, std::move(prepare));
   if (!plan) co_return failure(plan.error());
@@ -114,22 +116,30 @@ asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conn
   co_return Outcome();
 }
 
+// pg_basebackup passes on what its server says, too, and libpq writes that as "ERROR:  text" in every language.
+bool found_no_room_here(std::string_view error) {
+  const auto at = error.find("No space left on device");
+  return at != std::string_view::npos && error.substr(0, at).find(":  ") == std::string_view::npos;
+}
+
 asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& source, Progress progress) {
   const auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   if (!conninfo) co_return failure(fmt::format("the connection URL of {} cannot be read: {}", source.name, source.conn_url));
-  auto outcome = co_await copy_once(site, source, *conninfo, progress);
-  if (outcome) co_return outcome;
+  auto outcome = co_await may_replace_data(site, source);
+  if (outcome) outcome = co_await copy_once(site, *conninfo, progress);
+  if (outcome || outcome.error().impossible) co_return outcome;
   site.warn(fmt::format("copy from {} failed, trying once more: {}", source.name, outcome.error().what));
-  const bool is_full = outcome.error().what.find("No space left on device") != std::string::npos;
-  if (is_full && site.directory.state == model::DataDirectory::kPresent) {
+  const bool is_in_the_way = found_no_room_here(outcome.error().what) && site.directory.state == model::DataDirectory::kPresent;
+  if (!is_in_the_way) co_await sleep_for(kBetweenAttempts);
+  outcome = co_await may_replace_data(site, source);
+  if (!outcome) co_return outcome;
+  if (is_in_the_way) {
     site.warn("there is no room for the copy beside the old data: removing the old data first");
     auto remove = [path = site.data_directory()] { return remove_data(path); };
     const auto removed = co_await on_file_thread(site.files, std::move(remove));
     if (!removed) co_return failure(removed.error());
-  } else {
-    co_await sleep_for(kBetweenAttempts);
   }
-  co_return co_await copy_once(site, source, *conninfo, progress);
+  co_return co_await copy_once(site, *conninfo, progress);
 }
 
 // ---- the user's methods --------------------------------------------------------------------------------------------
@@ -171,9 +181,9 @@ asio::awaitable<Outcome> run_method(Site& site, const model::ReplicaMethod& meth
 
 // The method fills the one place it knows. Old data waits under another name, or, where it cannot be renamed, goes first.
 asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod& method, const ports::Source& source) {
-  if (!source.remote) {  // another site may be known by its archive alone
+  if (!source.remote) {
     const auto allowed = co_await may_replace_data(site, source);
-    if (!allowed) co_return allowed;
+    if (!allowed && allowed.error().impossible) co_return allowed;  // silence is no obstacle: the method may need no source
   }
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   const std::string data = site.directory.real_path, aside = data + ".old";

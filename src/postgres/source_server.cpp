@@ -65,17 +65,19 @@ asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& si
   co_return model::Result<void, std::string>();
 }
 
-asio::awaitable<Outcome> check_source_of_copy(Site& site, const ports::Source& source, Deadline deadline) {
+asio::awaitable<model::Result<bool, std::string>> is_in_recovery(Site& site, const ports::Source& source,
+                                                                 Deadline deadline) {
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
-  if (!conninfo) co_return failure("its connection URL cannot be read: " + source.conn_url);
+  if (!conninfo) co_return tl::unexpected("its connection URL cannot be read: " + source.conn_url);
   (*conninfo)["replication"] = "1";
-  if (source.is_leader && !source.remote && !site.settings->dynamic.standby_cluster) {
-    (*conninfo)["target_session_attrs"] = "read-write";
-    (*conninfo)["options"] = "-c default_transaction_read_only=off";  // then only recovery makes it read-only
-  }
+  (*conninfo)["dbname"] = "replication";                            // what a password file is searched for
+  (*conninfo)["options"] = "-c default_transaction_read_only=off";  // then only recovery makes it read-only
   const auto connection = co_await Connection::open(*conninfo, deadline);
-  if (!connection) co_return failure(connection.error().what);
-  co_return Outcome();
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string show = "SHOW transaction_read_only";
+  const auto rows = co_await (*connection)->query(std::move(show), deadline);
+  if (!rows || rows->size() != 1) co_return tl::unexpected(rows ? std::string("no answer") : rows.error().what);
+  co_return rows->front().front() == "on";
 }
 
 asio::awaitable<model::Result<void, std::string>> checkpoint_at(Site& site, const ports::Source& source,

@@ -30,9 +30,9 @@ asio::awaitable<Outcome> take_over_history(Site& site, const ports::Source& lead
 asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& site, const ports::Source& leader,
                                                                         Deadline deadline);
 
-// Whether it is there to be copied. A leader that is not promoted yet is not: it may be an older copy, and the data
-// that its copy would replace the last to have what it lacks.
-asio::awaitable<Outcome> check_source_of_copy(Site& site, const ports::Source& source, Deadline deadline);
+// Asked as pg_basebackup would connect: the other users may have no access there.
+asio::awaitable<model::Result<bool, std::string>> is_in_recovery(Site& site, const ports::Source& source,
+                                                                 Deadline deadline);
 
 // A remote member publishes no "checkpoint_after_promote": its control file gets the present timeline by a checkpoint.
 asio::awaitable<model::Result<void, std::string>> checkpoint_at(Site& site, const ports::Source& source,

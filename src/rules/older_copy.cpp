@@ -45,21 +45,16 @@ bool may_be_a_snapshot(const Situation& s) {
 
 // ---- who has more --------------------------------------------------------------------------------------------------
 
-// Every promotion claims its timeline first. A later one shows that the store has gone back, and /sync with it.
-bool is_unknown_to_the_store(const Situation& s, model::Timeline timeline) {
-  return standby_timeline(s).known() && timeline > std::max(standby_timeline(s), cluster(s).claimed_timeline);
-}
-
 bool has_more(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
   const model::Lsn mine = s.seen.postgres.lsn;
   if (answer.timeline == standby_timeline(s)) {
     return position_is_the_end_of_own_wal(s) && !model::reaches(mine, answer.lsn);
   }
-  // Who began that timeline itself was replaced by this node, or promoted by hand.
+  // Who began that timeline itself was replaced by this node.
   const model::Member* member = cluster(s).find(name);
   const bool was_given_it = member != nullptr && !member->data.contains("own_wal");
-  const bool is_of_last_promotion = misses_last_promotion(s) && answer.timeline == cluster(s).claimed_timeline;
-  return (is_of_last_promotion || is_unknown_to_the_store(s, answer.timeline)) && was_given_it && answer.lsn >= mine;
+  return misses_last_promotion(s) && answer.timeline == cluster(s).claimed_timeline && was_given_it &&
+         answer.lsn >= mine;
 }
 
 bool could_be_heir(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
@@ -76,7 +71,7 @@ model::MemberName heir(const Situation& s) {
   model::MemberName best;
   model::Lsn furthest;
   for (const auto& [name, answer] : s.seen.peers) {
-    const bool is_in_line = sync.voters.empty() || sync.is_voter(name) || is_unknown_to_the_store(s, answer.timeline);
+    const bool is_in_line = sync.voters.empty() || sync.is_voter(name);
     if (!is_in_line || answer.lsn <= furthest || !could_be_heir(s, name, answer)) continue;
     best = name;
     furthest = answer.lsn;
@@ -129,21 +124,19 @@ Plan ask_standbys(const Situation& s) {
 }
 
 bool heir_is_not_on_record(const Situation& s) {
-  return !heir(s).empty() && !cluster(s).sync.is_voter(heir(s));
+  return cluster(s).sync.voters.empty() && !heir(s).empty();
 }
 Plan name_heir(const Situation& s) {
-  Plan plan{.says = fmt::format("{} has WAL that this node lacks: writing /sync", heir(s)), .keep_lease = true};
+  Plan plan{.says = fmt::format("{} has WAL that this node wrote and has no more: writing /sync", heir(s)),
+            .keep_lease = true};
   if (under_way(s, model::WriteKind::kSync)) return plan;
   plan.actions = {model::WriteSync{.leader = me(s), .voters = {heir(s)}, .expected = cluster(s).sync.revision}};
-  const char* cause = is_unknown_to_the_store(s, s.seen.peers.at(heir(s)).timeline)
-                          ? "the store has gone back to before a failover"
-                          : "the data here was brought back from an older copy";
-  plan.warnings.push_back(fmt::format("{}: {} has more", cause, heir(s)));
+  plan.warnings.push_back(fmt::format("the data here was brought back from an older copy: {} has more", heir(s)));
   return plan;
 }
 
 bool heir_is_on_record(const Situation& s) {
-  return !heir(s).empty() && cluster(s).sync.is_voter(heir(s));
+  return !cluster(s).sync.voters.empty() && !heir(s).empty();
 }
 Plan leave_lock_to_heir(const Situation& s) {
   return give_back(s, fmt::format("{} has more WAL than this node", heir(s)));
@@ -164,8 +157,8 @@ Rule ask_for_heir_verdict() {
 
 Rule name_heir_verdict() {
   return {"standby-has-what-was-lost", heir_is_not_on_record, name_heir,
-          "This node led last by the record. A standby has more of its WAL while none is synchronous, or is on a "
-          "timeline that the store has forgotten: put that one on record (S10)."};
+          "This node led last, without a synchronous standby, and a standby has more of its WAL: put that one on "
+          "record (S10)."};
 }
 
 Rule leave_lock_to_heir_verdict() {

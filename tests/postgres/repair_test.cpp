@@ -123,9 +123,15 @@ TEST_F(Repair, ALeaderThatIsNoPrimaryReplacesNoData) {
   const ino_t before = inode(first.data() + "/PG_VERSION");
   const auto refused = loop.run(first.instance().clone({second.as_source()}, {}));
   ASSERT_FALSE(refused);
-  EXPECT_THAT(why(refused), HasSubstr("the data here stays"));
+  EXPECT_THAT(why(refused), HasSubstr("until the leader node-2 is promoted"));
+  EXPECT_FALSE(first.journal.has("trying once more")) << "stopped, this server could tell the leader nothing";
+  first.change_settings([](model::Settings& settings) {
+    settings.postgresql.create_replica_methods = {{.name = "own", .command = "/bin/true"}};
+  });
+  EXPECT_THAT(why(loop.run(first.instance().clone({second.as_source()}, {}))), HasSubstr("is promoted"));
   EXPECT_EQ(inode(first.data() + "/PG_VERSION"), before);
 
+  first.change_settings([](model::Settings& settings) { settings.postgresql.create_replica_methods.clear(); });
   auto tagged_clonefrom = second.as_source();
   tagged_clonefrom.is_leader = false;
   const auto from_standby = loop.run(first.instance().clone({tagged_clonefrom}, {}));
@@ -145,6 +151,50 @@ TEST_F(Repair, APrimaryWhoseSessionsBeginReadOnlyIsCopied) {
   wait_for_rows(first, "SHOW transaction_read_only", "on");
   const auto copied = loop.run(second.instance().clone({first.as_source()}, {}));
   EXPECT_TRUE(copied) << why(copied);
+}
+
+TEST_F(Repair, ACopyIsMadeWithThePasswordOfAFile) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  second.stop();
+  const std::string passwords = directory.path() + "/passwords";
+  write_file(passwords, "*:*:replication:replicator:rep\\:pass\n");
+  second.change_settings([](model::Settings& settings) { settings.postgresql.replication.password = {}; });
+  ::setenv("PGPASSFILE", passwords.c_str(), 1);
+  const auto copied = loop.run(second.instance().clone({first.as_source()}, {}));
+  ::unsetenv("PGPASSFILE");
+  EXPECT_TRUE(copied) << why(copied);
+}
+
+TEST_F(Repair, AMethodOfTheSiteNeedsNoAnswerFromTheLeader) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  second.stop();
+  first.stop();
+  const std::string command = fmt::format("cp -a {} {}", first.data(), second.data());
+  second.change_settings([&](model::Settings& settings) {
+    settings.postgresql.create_replica_methods = {{.name = "own", .command = command, .no_params = true}};
+  });
+  const auto copied = loop.run(second.instance().clone({first.as_source()}, {}));
+  EXPECT_TRUE(copied) << why(copied);
+}
+
+TEST_F(Repair, AFullDiskOfTheSourceIsNoReasonToRemoveDataHere) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  second.stop();
+  const std::string tool = directory.path() + "/copy-from-a-full-disk";
+  write_file(tool,
+             "#!/bin/sh\necho 'pg_basebackup: error: could not send replication command: ERROR:  could not create "
+             "directory: No space left on device' >&2\nexit 1\n",
+             0700);
+  second.change_settings([&](model::Settings& settings) { settings.postgresql.bin_name["pg_basebackup"] = tool; });
+  const ino_t before = inode(second.data() + "/PG_VERSION");
+  EXPECT_THAT(why(loop.run(second.instance().clone({first.as_source()}, {}))), HasSubstr("No space left"));
+  EXPECT_EQ(inode(second.data() + "/PG_VERSION"), before);
 }
 
 TEST_F(Repair, DataThatMustMakeRoomStaysWhileItsSourceIsAway) {
