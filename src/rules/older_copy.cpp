@@ -92,6 +92,26 @@ bool enough_have_told(const Situation& s) {
   return told > sync.quorum || told == std::ssize(sync.voters);
 }
 
+// ---- a store that has gone back
+// --------------------------------------------------------------------------------------
+
+// A failover that the store has forgotten, or a promotion by hand: only a voter can tell, for a failover promotes one.
+// The member that is on such a timeline with no less WAL, while a voter has not shown that it stayed; empty: nobody.
+model::MemberName witness_of_a_failover(const Situation& s) {
+  if (!may_be_an_older_copy(s) || !standby_timeline(s).known()) return {};
+  const model::Timeline newest_known = std::max(standby_timeline(s), cluster(s).claimed_timeline);
+  const auto has_stayed = [&](const model::MemberName& name) {
+    const auto* answer = answer_of(s, name, since_lately(s));
+    return answer != nullptr && answer->reachable && answer->timeline.known() && answer->timeline <= newest_known;
+  };
+  if (std::ranges::all_of(cluster(s).sync.voters, has_stayed)) return {};
+  for (const auto& [name, answer] : s.seen.peers) {
+    const bool is_beyond = answer.timeline > newest_known && answer.lsn >= s.seen.postgres.lsn;
+    if (answer.reachable && answer.asked_at >= since_lately(s) && is_beyond) return name;
+  }
+  return {};
+}
+
 // ---- rows ----------------------------------------------------------------------------------------------------------
 
 bool standbys_are_silent(const Situation& s) {
@@ -142,7 +162,35 @@ Plan leave_lock_to_heir(const Situation& s) {
   return give_back(s, fmt::format("{} has more WAL than this node", heir(s)));
 }
 
+bool store_may_have_gone_back(const Situation& s) {
+  return !witness_of_a_failover(s).empty();
+}
+Plan stand_back_for_voters(const Situation& s) {
+  Plan plan = stand_back(s, "not leading because the store may have gone back to before a failover");
+  plan.warnings.push_back(fmt::format(
+      "{0} is on a timeline that the store does not know, and may have confirmed commits that this node lacks. Start "
+      "{1}; or fail over to {0}; or, if that timeline began with a promotion by hand, to {2}",
+      witness_of_a_failover(s), fmt::join(cluster(s).sync.voters, ", "), me(s)));
+  return plan;
+}
+Plan leave_lock_to_voters(const Situation& s) {
+  return give_back(s, "the store may have gone back to before a failover");
+}
+
 }  // namespace
+
+Rule forgotten_failover_verdict() {
+  return {"failover-may-be-forgotten", store_may_have_gone_back, stand_back_for_voters,
+          "This node led last by the record, but a member has as much WAL on a timeline that was never claimed, and a "
+          "voter has not shown that it stayed: the store may have gone back (S10).",
+          "following"};
+}
+
+Rule forgotten_failover_under_lock_verdict() {
+  return {"failover-forgotten-after-all", store_may_have_gone_back, leave_lock_to_voters,
+          "A member has as much WAL on a timeline that was never claimed, and a voter has not shown that it stayed: "
+          "give the lock back (S10)."};
+}
 
 Rule await_standbys_verdict() {
   return {"standbys-are-silent", standbys_are_silent, await_standbys,

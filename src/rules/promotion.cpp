@@ -215,6 +215,7 @@ Table promotion_table() {
               {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
               await_standbys_verdict(),
               ask_for_heir_verdict(),
+              forgotten_failover_under_lock_verdict(),
               name_heir_verdict(),
               leave_lock_to_heir_verdict(),
               share_own_wal_verdict(),

@@ -3,6 +3,7 @@
 
 #include "rules/facts.hpp"
 #include "rules/maintenance.hpp"
+#include "rules/older_copy.hpp"
 #include "rules/race.hpp"
 #include "rules/tables.hpp"
 
@@ -278,6 +279,7 @@ Table race_table() {
                "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},
               {"await-members", answers_are_outstanding, await_answers, "An answer that could change the outcome is still awaited, briefly."},
               {"votes-missing", votes_are_missing, stand_back_for_votes, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
+              forgotten_failover_verdict(),
               {"take-lock", always, take_lock, "Nobody is ahead: take the lock. With equals the first to write it leads."},
           },
   };

@@ -66,7 +66,8 @@ def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
         assert_the_commit_is_kept(herd, old)
 
 
-def test_a_store_from_before_a_failover_does_not_undo_it(build):
+@pytest.mark.parametrize("by_hand", [False, True])
+def test_a_store_from_before_a_failover_does_not_undo_it(build, by_hand):
     with Herd(build, scope="older", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True, "ttl": 10}) as herd:
         herd.start(90)
         old = herd.leader()
@@ -80,9 +81,13 @@ def test_a_store_from_before_a_failover_does_not_undo_it(build):
         system.send(voter.agent(), signal.SIGSTOP)  # its store is needed for the majority
         restored = herd.ctl("store", "restore", "--force", file, node=third)
         assert restored.returncode == 0, restored.stderr
+        system.wait_until(lambda: any(m["name"] == third.name and m.get("timeline") == 2 for m in third.members()), 30, "its key")
         voter.kill_everything()
         old.start()
-        system.wait_until(lambda: any(node.get("/primary")[0] == 200 for node in (old, third)), 60, "a primary")
+        system.wait_until(lambda: "the store may have gone back" in old.log.read_text(), 60, "it does not lead")
+        told = herd.ctl("why-no-leader", node=third).stdout
+        assert "the store may have gone back" in told, told
+        if by_hand:
+            assert herd.ctl("failover", "--candidate", third.name, "--force", node=third).returncode == 0
         voter.start()
         assert_the_commit_is_kept(herd, old)
-        assert "the store has gone back" in old.log.read_text()

@@ -37,6 +37,8 @@ constexpr Silence kExpected[] = {
     {"votes-for-another-version", "the key is won together with the version of /sync that was judged"},
     {"standby-has-what-was-lost", "no primary without a synchronous standby comes back from an older copy"},
     {"heir-on-record", "no primary without a synchronous standby comes back from an older copy"},
+    {"failover-may-be-forgotten", "no simulated store goes back to before a failover"},
+    {"failover-forgotten-after-all", "no simulated store goes back to before a failover"},
     {"no-longer-in-failsafe", "/failsafe is written by the holder of the lock alone, and who is not in it does not ask for the lock"},
     {"successor-serves", "a new primary clears the request at once, and one that loses its lease before that fences itself"},
     {"lags-after-all", "/status is written by the holder of the lock alone, and who won it has seen its last position"},

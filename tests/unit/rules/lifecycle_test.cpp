@@ -726,30 +726,33 @@ TEST(Promotion, ACopyFromBeforeThePromotionLeavesTheLockToAStandbyOnItsTimeline)
   EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
-TEST(Promotion, AStandbyOnATimelineThatTheStoreHasForgottenIsTheHeir) {
-  auto scene = a_winner_before_promotion();
-  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
-  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}, .revision = {60}};
-  scene.cluster.claimed_timeline = scene.seen.postgres.replica_timeline;
-  scene.seen.postgres.received = {};
-  scene.seen.postgres.control = ControlData{.cluster_state = "shut down", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
-  scene.answers("n2", {.reachable = false});
-  auto later = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
-  later.timeline = {scene.cluster.claimed_timeline.value + 1};
-  scene.answers("n3", later);
-  const auto decision = decided(scene);
-  ASSERT_THAT(decision, FiredRule("standby-has-what-was-lost"));
-  EXPECT_THAT(actions_of<WriteSync>(decision).front().voters, ::testing::ElementsAre(MemberName("n3")));
-  const auto is_heir_with = [&](auto change) {
-    auto changed = scene;
-    change(changed);
-    return ::testing::Value(decided(changed), FiredRule("standby-has-what-was-lost"));
-  };
-  EXPECT_FALSE(is_heir_with([&](auto& other) { other.cluster.claimed_timeline = later.timeline; })) << "the store knows it, and its voters";
-  EXPECT_FALSE(is_heir_with([](auto& other) { other.member("n3").data["own_wal"] = true; })) << "it was promoted by hand";
-  EXPECT_FALSE(is_heir_with([](auto& other) { other.seen.peers[MemberName("n3")].lsn.value -= 16; })) << "it has less";
-  scene.cluster.sync.voters = {MemberName("n3")};
-  EXPECT_TRUE(has<ReleaseLease>(decided(scene)));
+TEST(Promotion, TheLeaderOnRecordWaitsForItsVotersWhereAFailoverMayBeForgotten) {
+  for (auto [scene, rule] : {std::pair(a_leaderless_cluster(), "failover-may-be-forgotten"), std::pair(a_winner_before_promotion(), "failover-forgotten-after-all")}) {
+    scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+    scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}, .revision = {60}};
+    scene.cluster.claimed_timeline = scene.seen.postgres.replica_timeline;
+    scene.seen.postgres.received = {};
+    scene.seen.postgres.control = ControlData{.cluster_state = "shut down", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
+    scene.answers("n2", {.reachable = false});
+    auto later = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
+    later.timeline = {scene.cluster.claimed_timeline.value + 1};
+    scene.answers("n3", later);
+    const auto decision = decided(scene);
+    EXPECT_THAT(decision, FiredRule(rule));
+    EXPECT_FALSE(has<AcquireLease>(decision) || has<WriteSync>(decision));
+    const auto leads_with = [&, &scene = scene](auto change) {
+      auto changed = scene;
+      change(changed);
+      const auto other = decided(changed);
+      return ::testing::Value(other, FiredRule("take-lock")) || ::testing::Value(other, FiredRule("promote")) || ::testing::Value(other, FiredRule("write-sync-first"));
+    };
+    EXPECT_TRUE(leads_with([](auto& other) { other.answers("n2", a_standby_at(other, other.seen.postgres.lsn)); })) << "the voter stayed: n3 strays";
+    EXPECT_TRUE(leads_with([&](auto& other) { other.cluster.claimed_timeline = later.timeline; })) << "the store knows that timeline";
+    EXPECT_TRUE(leads_with([](auto& other) { other.seen.peers[MemberName("n3")].lsn.value -= 16; })) << "n3 has less";
+    EXPECT_TRUE(leads_with([](auto& other) { other.cluster.sync.voters.clear(); })) << "there was nobody to fail over to";
+    EXPECT_FALSE(leads_with([&](auto& other) { other.answers("n2", later); })) << "the voter went on";
+    EXPECT_FALSE(leads_with([](auto& other) { other.answers("n2", {.reachable = true}); })) << "the voter's server is down";
+  }
 }
 
 TEST(PostgresDown, AStandbyStartsForALockHolderThatMayWaitForIt) {
