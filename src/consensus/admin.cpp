@@ -224,13 +224,29 @@ Result<std::size_t> snapshot(const Target& target, const std::string& file) {
 
 namespace {
 
-Result<std::string> read_snapshot(const std::string& file) {
-  auto bytes = system::read_file(file, kMaxSnapshot);
+Result<machine::Machine> read_snapshot(const std::string& file) {
+  const auto bytes = system::read_file(file, kMaxSnapshot);
   if (!bytes) return tl::unexpected(bytes.error().message());
-  if (const auto sound = machine::Machine::from_snapshot(*bytes); !sound) {
-    return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, sound.error()));
+  auto sound = machine::Machine::from_snapshot(*bytes);
+  if (!sound) return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, sound.error()));
+  return sound;
+}
+
+Result<void> take_over_spared(machine::Machine& past, const machine::Machine& present, const Spared& spared) {
+  const auto all = past.range({.keys = {.key = std::string(1, '\0'), .end = std::string(1, '\0')}});
+  if (!all) return tl::unexpected(std::string("its keys cannot be listed"));
+  for (const auto& identity : all->kvs) {
+    const auto now = present.find(identity->key);
+    if (!identity->key.ends_with(fmt::format("/{}", spared.identity)) || !now || now->value != identity->value) continue;
+    machine::Transaction changes;
+    for (const auto name : spared.names) {
+      const std::string key = identity->key.substr(0, identity->key.size() - spared.identity.size()).append(name);
+      if (const auto kept = present.find(key)) changes.success.push_back({machine::PutRequest{.key = key, .value = kept->value}});
+      else changes.success.push_back({machine::DeleteRequest{.keys = {.key = key}}});
+    }
+    if (!past.apply({.body = std::move(changes)}).outcome.answer) return tl::unexpected("there is no room for what stays beside " + identity->key);
   }
-  return std::move(*bytes);
+  return {};
 }
 
 // The directory of a member that nobody uses, locked.
@@ -258,14 +274,19 @@ Result<membership::Home> open_for_recovery(const MemberSettings& settings) {
 }  // namespace
 
 Result<void> check_snapshot(const std::string& file) {
-  if (auto bytes = read_snapshot(file); !bytes) return tl::unexpected(bytes.error());
+  if (const auto read = read_snapshot(file); !read) return tl::unexpected(read.error());
   return {};
 }
 
-Result<void> restore(const Target& target, const std::string& file) {
-  auto bytes = read_snapshot(file);
-  if (!bytes) return tl::unexpected(bytes.error());
-  auto answered = ask(target, "restore", std::move(*bytes));
+Result<void> restore(const Target& target, const std::string& file, const Spared& spared) {
+  auto past = read_snapshot(file);
+  if (!past) return tl::unexpected(past.error());
+  const auto present = ask(target, "snapshot", "{}").and_then([](const std::string& bytes) { return machine::Machine::from_snapshot(bytes); });
+  if (!present) return tl::unexpected(present.error());
+  if (const auto taken = take_over_spared(*past, *present, spared); !taken) {
+    return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, taken.error()));
+  }
+  auto answered = ask(target, "restore", past->snapshot());
   if (!answered) return tl::unexpected(answered.error());
   return {};
 }

@@ -6,7 +6,9 @@
 #include <boost/json/value.hpp>
 #include <chrono>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
@@ -48,8 +50,13 @@ Result<void> transfer(const Target& target, const std::string& member);
 Result<std::size_t> snapshot(const Target& target, const std::string& file);
 // Whether the file is a snapshot that can be restored.
 Result<void> check_snapshot(const std::string& file);
-// Replaces all keys of the running cluster by those of the file that live without a lease.
-Result<void> restore(const Target& target, const std::string& file);
+// Below each prefix where PREFIX/identity has the same value in the store and in the file, these names stay as they are, present or absent.
+struct Spared {
+  std::string_view identity = {};
+  std::span<const std::string_view> names = {};
+};
+// Replaces all other keys of the running cluster by those of the file that live without a lease.
+Result<void> restore(const Target& target, const std::string& file, const Spared& spared = {});
 
 // Whether it could be recovered now: a member's directory that nobody uses. Changes nothing.
 Result<void> check_recovery(const MemberSettings& settings);

@@ -7,6 +7,7 @@
 #include "consensus/admin.hpp"
 #include "main/configuration.hpp"
 #include "main/store_access.hpp"
+#include "store/layout/records.hpp"
 
 namespace matriarch::main {
 namespace {
@@ -74,7 +75,8 @@ ctl::StoreOperations store_operations(const model::Settings& settings) {
   };
   store.check_snapshot = admin::check_snapshot;
   store.restore = [kept](const std::string& file) {
-    return with_store<void>(kept, [&](const auto& target) { return admin::restore(target, file); });
+    const admin::Spared spared{.identity = store::layout::kInitialize, .names = store::layout::kRecordsOfTheData};
+    return with_store<void>(kept, [&](const auto& target) { return admin::restore(target, file, spared); });
   };
   store.check_recovery = [kept] { return admin::check_recovery(member_of(*kept)); };
   store.recover = [kept] { return admin::recover(member_of(*kept)); };

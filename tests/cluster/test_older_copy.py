@@ -1,5 +1,6 @@
 """The last primary comes back from a snapshot that no published position gives away, or the store does."""
 import signal
+import urllib.request
 
 import pytest
 from herd import system
@@ -66,21 +67,48 @@ def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
         assert_the_commit_is_kept(herd, old)
 
 
+STRICT = {"synchronous_mode": True, "synchronous_mode_strict": True, "ttl": 10}
+
+
+def store_snapshot_before_a_failover(herd):
+    old = herd.leader()
+    voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
+    third = next(node for node in herd.replicas() if node is not voter)
+    file = third.directory / "store.snapshot"
+    assert herd.ctl("store", "snapshot", str(file), node=third).returncode == 0
+    old.stop()
+    system.wait_until(lambda: voter.get("/primary")[0] == 200 and third.get("/sync")[0] == 200, 60, "the failover")
+    return file, old, voter, third
+
+
+def test_store_restore_brings_back_the_configuration_and_undoes_no_failover(build):
+    with Herd(build, scope="older", dynamic=STRICT) as herd:
+        herd.start(90)
+        file, old, voter, third = store_snapshot_before_a_failover(herd)
+        old.start()
+        herd.wait_healthy(90)
+        assert herd.ctl("edit-config", "--force", "-p", "work_mem=7MB").returncode == 0
+        system.wait_until(lambda: voter.query("SHOW work_mem") == [("7MB",)], 30, "the new configuration")
+        [(sender,)] = voter.query(f"SELECT pid FROM pg_stat_replication WHERE application_name = '{old.name}'")
+        system.send([sender], signal.SIGSTOP)
+        voter.query("CREATE TABLE kept AS SELECT 1 AS id; SELECT 1")
+        restored = herd.ctl("store", "restore", "--force", str(file), node=third)
+        assert restored.returncode == 0, restored.stderr
+        system.wait_until(lambda: "7MB -> (none)" in voter.log.read_text(), 30, "the primary has the old configuration")
+        herd.wait_leader(60)
+        system.send([sender], signal.SIGCONT)
+        assert_the_commit_is_kept(herd, old)
+
+
 @pytest.mark.parametrize("by_hand", [False, True])
 def test_a_store_from_before_a_failover_does_not_undo_it(build, by_hand):
-    with Herd(build, scope="older", dynamic={"synchronous_mode": True, "synchronous_mode_strict": True, "ttl": 10}) as herd:
+    with Herd(build, scope="older", dynamic=STRICT) as herd:
         herd.start(90)
-        old = herd.leader()
-        voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
-        third = next(node for node in herd.replicas() if node is not voter)
-        file = str(third.directory / "store.snapshot")
-        assert herd.ctl("store", "snapshot", file, node=third).returncode == 0
-        old.stop()
-        system.wait_until(lambda: voter.get("/primary")[0] == 200 and third.get("/sync")[0] == 200, 60, "the failover")
+        file, old, voter, third = store_snapshot_before_a_failover(herd)
         voter.query("CREATE TABLE kept AS SELECT 1 AS id; SELECT 1")
         system.send(voter.agent(), signal.SIGSTOP)  # its store is needed for the majority
-        restored = herd.ctl("store", "restore", "--force", file, node=third)
-        assert restored.returncode == 0, restored.stderr
+        # All keys, as a restored directory has them: the command would spare /sync.
+        urllib.request.urlopen(f"http://127.0.0.1:{third.store_port}/matriarch/store/restore", file.read_bytes(), timeout=10).close()
         system.wait_until(lambda: any(m["name"] == third.name and m.get("timeline") == 2 for m in third.members()), 30, "its key")
         voter.kill_everything()
         old.start()

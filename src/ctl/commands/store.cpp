@@ -134,21 +134,21 @@ int run_store_snapshot(Context& context, const StoreStep& step, Words words) {
 int run_store_restore(Context& context, const StoreStep& step, Words words) {
   bool force = false;
   Tally tally(context, action_of(step));
-  Arguments arguments(step_name(context, step), std::string(step.argument), "Replace all keys of the running store by those of a snapshot");
+  Arguments arguments(step_name(context, step), std::string(step.argument), "Replace the keys of the running store by those of a snapshot");
   tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation");
   const auto file = parse_step(arguments, step, std::move(words));
   return tally.carry_out(arguments, context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     answer_of(store.check_snapshot(file));
     ask_first(context, force,
-              fmt::format("Every key of the store is replaced by what {} holds: configuration, history and synchronous state are as they\n"
-                          "were when it was written; whatever changed since is lost. If the synchronous standby has changed since, a failover\n"
-                          "right after this may choose one that lacks commits: stop PostgreSQL on the other nodes before, or be sure it has not.\n"
-                          "All leases end: a running primary stops, and the nodes elect one anew.\n", file),
+              fmt::format("The keys of the store are replaced by what {} holds: the configuration is as it was when that was written;\n"
+                          "whatever changed since is lost. A cluster that the store still knows keeps its synchronous state, positions and history.\n"
+                          "Any other gets those of the file: if it had a failover or another synchronous standby since, a node that lacks commits may lead.\n"
+                          "All leases end: a running primary takes the lock anew, or stops.\n", file),
               "Replace the content of the store?");
     answer_of(store.restore(file));
     tally.details["file"] = file;
-    fmt::print(context.out(), "The store holds what {} held\n", file);
+    fmt::print(context.out(), "The store holds what {} held\nA cluster that it still knew has kept its synchronous state, positions and history\n", file);
     return 0;
   });
 }
@@ -185,7 +185,7 @@ constexpr std::array kSteps{
     StoreStep{"add", "ADDRESS", "Let a node in whose own list of peers leads nowhere", run_store_add},
     StoreStep{"remove", "MEMBER", "Take a member out, with its vote", run_store_remove},
     StoreStep{"snapshot", "FILE", "Write all keys to a file", run_store_snapshot},
-    StoreStep{"restore", "FILE", "Replace all keys by those of a file", run_store_restore},
+    StoreStep{"restore", "FILE", "Replace the keys by those of a file", run_store_restore},
     StoreStep{"recover", "", "The quorum is lost for good: go on with this node alone", run_store_recover},
     StoreStep{"force-new-cluster", "", "The same as recover", run_store_recover},
 };
