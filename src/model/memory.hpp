@@ -88,6 +88,8 @@ struct Memory {
   std::optional<Takeover> takeover;                 // of the present term, until the promotion has ended
   Instant acquire_asked_at{};                       // when the lease was last asked for; 0: not since there was a leader
   Revision acquire_asked_on;                        // the view it was asked on
+  MemberName failover_witness;                      // it answered from a timeline that the store does not know...
+  Revision failover_witnessed_on;                   // ...while /sync had this version
   Revision sync_revision_won_on;                    // version of /sync that the won race was judged by
   Instant abstain_until{};                          // after a failed pre_promote or repeated failed promotions
   bool pre_promote_failed = false;

@@ -129,6 +129,7 @@ asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& so
   if (outcome) outcome = co_await copy_once(site, *conninfo, progress);
   if (outcome || outcome.error().impossible) co_return outcome;
   site.warn(fmt::format("copy from {} failed, trying once more: {}", source.name, outcome.error().what));
+  co_await look_at_directory(site);
   const bool is_in_the_way = found_no_room_here(outcome.error().what) && site.directory.state == model::DataDirectory::kPresent;
   if (!is_in_the_way) co_await sleep_for(kBetweenAttempts);
   outcome = co_await may_replace_data(site, source);

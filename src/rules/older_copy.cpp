@@ -29,10 +29,12 @@ bool misses_last_promotion(const Situation& s) {
   return standby_timeline(s).known() && standby_timeline(s) < cluster(s).claimed_timeline;
 }
 
+bool leads_by_the_record_alone(const Situation& s) {
+  return sync_active(s) && cluster(s).sync.leader == me(s) && !paused(s) && !was_asked_for(s);
+}
+
 bool may_be_an_older_copy(const Situation& s) {
-  const bool led_last = sync_active(s) && cluster(s).sync.leader == me(s);
-  if (!led_last || paused(s) || was_asked_for(s)) return false;
-  return position_is_the_end_of_own_wal(s) || misses_last_promotion(s);
+  return leads_by_the_record_alone(s) && (position_is_the_end_of_own_wal(s) || misses_last_promotion(s));
 }
 
 // Not so if it was shut down, has served under this agent, or has only just been written into /sync by it.
@@ -98,7 +100,9 @@ bool enough_have_told(const Situation& s) {
 // A failover that the store has forgotten, or a promotion by hand: only a voter can tell, for a failover promotes one.
 // The member that is on such a timeline with no less WAL, while a voter has not shown that it stayed; empty: nobody.
 model::MemberName witness_of_a_failover(const Situation& s) {
-  if (!may_be_an_older_copy(s) || !standby_timeline(s).known()) return {};
+  const bool was_the_primary =
+      may_be_an_older_copy(s) || (leads_by_the_record_alone(s) && s.seen.postgres.may_have_own_wal);
+  if (!was_the_primary || !standby_timeline(s).known()) return {};
   const model::Timeline newest_known = std::max(standby_timeline(s), cluster(s).claimed_timeline);
   const auto has_stayed = [&](const model::MemberName& name) {
     const auto* answer = answer_of(s, name, since_lately(s));
@@ -109,7 +113,8 @@ model::MemberName witness_of_a_failover(const Situation& s) {
     const bool is_beyond = answer.timeline > newest_known && answer.lsn >= s.seen.postgres.lsn;
     if (answer.reachable && answer.asked_at >= since_lately(s) && is_beyond) return name;
   }
-  return {};
+  // Its silence takes nothing back.
+  return s.memory.failover_witnessed_on == cluster(s).sync.revision ? s.memory.failover_witness : model::MemberName();
 }
 
 // ---- rows ----------------------------------------------------------------------------------------------------------
@@ -167,10 +172,15 @@ bool store_may_have_gone_back(const Situation& s) {
 }
 Plan stand_back_for_voters(const Situation& s) {
   Plan plan = stand_back(s, "not leading because the store may have gone back to before a failover");
-  plan.warnings.push_back(fmt::format(
-      "{0} is on a timeline that the store does not know, and may have confirmed commits that this node lacks. Start "
-      "{1}; or fail over to {0}; or, if that timeline began with a promotion by hand, to {2}",
-      witness_of_a_failover(s), fmt::join(cluster(s).sync.voters, ", "), me(s)));
+  plan.warnings.push_back(
+      fmt::format("{0} is on a timeline that the store does not know, and may have confirmed commits that this node "
+                  "lacks. Fail over "
+                  "to the member that has the most of that timeline; if it began with a promotion by hand, to {1}",
+                  witness_of_a_failover(s), me(s)));
+  plan.memory = remembering(s, [&](model::Memory& memory) {
+    memory.failover_witness = witness_of_a_failover(s);
+    memory.failover_witnessed_on = cluster(s).sync.revision;
+  });
   return plan;
 }
 Plan leave_lock_to_voters(const Situation& s) {

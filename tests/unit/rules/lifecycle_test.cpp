@@ -752,6 +752,15 @@ TEST(Promotion, TheLeaderOnRecordWaitsForItsVotersWhereAFailoverMayBeForgotten) 
     EXPECT_TRUE(leads_with([](auto& other) { other.cluster.sync.voters.clear(); })) << "there was nobody to fail over to";
     EXPECT_FALSE(leads_with([&](auto& other) { other.answers("n2", later); })) << "the voter went on";
     EXPECT_FALSE(leads_with([](auto& other) { other.answers("n2", {.reachable = true}); })) << "the voter's server is down";
+    EXPECT_FALSE(leads_with([](auto& other) {
+      other.seen.postgres.control->cluster_state = "shut down in recovery";
+      other.seen.postgres.may_have_own_wal = true;
+    })) << "its service was restarted while it waited";
+    if (has<ReleaseLease>(decision)) continue;
+    scene.memory = decision.memory;
+    scene.answers("n3", {.reachable = false});
+    EXPECT_THAT(decided(scene), FiredRule(rule)) << "n3 is silent now";
+    EXPECT_TRUE(leads_with([](auto& other) { other.cluster.sync.revision = {61}; })) << "that was of another record";
   }
 }
 
