@@ -94,7 +94,8 @@ _matriarch() {
       case $step in
         "") options="status add remove snapshot restore recover force-new-cluster" ;;
         status|add) options="--json" ;;
-        remove|snapshot|restore|recover|force-new-cluster) options="--force --json" ;;
+        restore) options="--all-keys --force --json" ;;
+        remove|snapshot|recover|force-new-cluster) options="--force --json" ;;
       esac ;;
   esac
   COMPREPLY=($(compgen -W "$options --help" -- "$word"))

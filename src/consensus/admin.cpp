@@ -232,19 +232,29 @@ Result<machine::Machine> read_snapshot(const std::string& file) {
   return sound;
 }
 
-Result<void> take_over_spared(machine::Machine& past, const machine::Machine& present, const Spared& spared) {
-  const auto all = past.range({.keys = {.key = std::string(1, '\0'), .end = std::string(1, '\0')}});
-  if (!all) return tl::unexpected(std::string("its keys cannot be listed"));
-  for (const auto& identity : all->kvs) {
-    const auto now = present.find(identity->key);
-    if (!identity->key.ends_with(fmt::format("/{}", spared.identity)) || !now || now->value != identity->value) continue;
-    machine::Transaction changes;
-    for (const auto name : spared.names) {
-      const std::string key = identity->key.substr(0, identity->key.size() - spared.identity.size()).append(name);
-      if (const auto kept = present.find(key)) changes.success.push_back({machine::PutRequest{.key = key, .value = kept->value}});
-      else changes.success.push_back({machine::DeleteRequest{.keys = {.key = key}}});
-    }
-    if (!past.apply({.body = std::move(changes)}).outcome.answer) return tl::unexpected("there is no room for what stays beside " + identity->key);
+Keys permanent_keys(const machine::Machine& state) {
+  const std::string all(1, '\0');  // from the first key, without an end
+  const auto found = state.range({.keys = {.key = all, .end = all}}).value();
+  Keys keys;
+  for (const auto& stored : found.kvs) {
+    if (stored->lease == 0) keys.emplace(stored->key, stored->value);
+  }
+  return keys;
+}
+
+Result<void> choose_keys(const Target& target, machine::Machine& of_file, const ChooseKeys& choose) {
+  const auto present = ask(target, "snapshot", "{}").and_then([](const std::string& bytes) { return machine::Machine::from_snapshot(bytes); });
+  if (!present) return tl::unexpected(present.error());
+  const Keys before = permanent_keys(of_file), chosen = choose(before, permanent_keys(*present));
+  const auto is_done = [&](machine::Operation operation) {
+    return of_file.apply({.body = machine::Transaction{.compare = {}, .success = {std::move(operation)}, .failure = {}}}).outcome.answer.has_value();
+  };
+  for (const auto& [key, value] : before) {
+    if (!chosen.contains(key) && !is_done({machine::DeleteRequest{.keys = {.key = key}}})) return tl::unexpected(key + " cannot be left out");
+  }
+  for (const auto& [key, value] : chosen) {
+    const bool is_there = before.contains(key) && before.at(key) == value;
+    if (!is_there && !is_done({machine::PutRequest{.key = key, .value = value}})) return tl::unexpected("there is no room to keep " + key);
   }
   return {};
 }
@@ -278,15 +288,13 @@ Result<void> check_snapshot(const std::string& file) {
   return {};
 }
 
-Result<void> restore(const Target& target, const std::string& file, const Spared& spared) {
-  auto past = read_snapshot(file);
-  if (!past) return tl::unexpected(past.error());
-  const auto present = ask(target, "snapshot", "{}").and_then([](const std::string& bytes) { return machine::Machine::from_snapshot(bytes); });
-  if (!present) return tl::unexpected(present.error());
-  if (const auto taken = take_over_spared(*past, *present, spared); !taken) {
-    return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, taken.error()));
+Result<void> restore(const Target& target, const std::string& file, const ChooseKeys& choose) {
+  auto state = read_snapshot(file);
+  if (!state) return tl::unexpected(state.error());
+  if (const auto chosen = choose ? choose_keys(target, *state, choose) : Result<void>(); !chosen) {
+    return tl::unexpected(fmt::format("{} cannot be restored: {}. Nothing was changed.", file, chosen.error()));
   }
-  auto answered = ask(target, "restore", past->snapshot());
+  auto answered = ask(target, "restore", state->snapshot());
   if (!answered) return tl::unexpected(answered.error());
   return {};
 }

@@ -5,10 +5,10 @@
 
 #include <boost/json/value.hpp>
 #include <chrono>
+#include <functional>
+#include <map>
 #include <optional>
-#include <span>
 #include <string>
-#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
@@ -50,13 +50,11 @@ Result<void> transfer(const Target& target, const std::string& member);
 Result<std::size_t> snapshot(const Target& target, const std::string& file);
 // Whether the file is a snapshot that can be restored.
 Result<void> check_snapshot(const std::string& file);
-// Below each prefix where PREFIX/identity has the same value in the store and in the file, these names stay as they are, present or absent.
-struct Spared {
-  std::string_view identity = {};
-  std::span<const std::string_view> names = {};
-};
-// Replaces all other keys of the running cluster by those of the file that live without a lease.
-Result<void> restore(const Target& target, const std::string& file, const Spared& spared = {});
+// Values by key, of those that live without a lease.
+using Keys = std::map<std::string, std::string>;
+using ChooseKeys = std::function<Keys(const Keys& of_file, const Keys& present)>;
+// Replaces all keys of the running cluster by those of the file, or by those that `choose` makes of both.
+Result<void> restore(const Target& target, const std::string& file, const ChooseKeys& choose = {});
 
 // Whether it could be recovered now: a member's directory that nobody uses. Changes nothing.
 Result<void> check_recovery(const MemberSettings& settings);

@@ -21,7 +21,7 @@ struct StoreOperations {
   std::function<StoreAnswer<void>(const std::string& member)> remove;
   std::function<StoreAnswer<std::size_t>(const std::string& file)> snapshot;  // its size in bytes
   std::function<StoreAnswer<void>(const std::string& file)> check_snapshot;
-  std::function<StoreAnswer<void>(const std::string& file)> restore;
+  std::function<StoreAnswer<void>(const std::string& file, bool all_keys)> restore;
   std::function<StoreAnswer<void>()> check_recovery;  // could it be done now?
   std::function<StoreAnswer<void>()> recover;
 };

@@ -7,7 +7,7 @@
 #include "consensus/admin.hpp"
 #include "main/configuration.hpp"
 #include "main/store_access.hpp"
-#include "store/layout/records.hpp"
+#include "store/layout/restore.hpp"
 
 namespace matriarch::main {
 namespace {
@@ -74,9 +74,9 @@ ctl::StoreOperations store_operations(const model::Settings& settings) {
     return with_store<std::size_t>(kept, [&](const auto& target) { return admin::snapshot(target, file); });
   };
   store.check_snapshot = admin::check_snapshot;
-  store.restore = [kept](const std::string& file) {
-    const admin::Spared spared{.identity = store::layout::kInitialize, .names = store::layout::kRecordsOfTheData};
-    return with_store<void>(kept, [&](const auto& target) { return admin::restore(target, file, spared); });
+  store.restore = [kept](const std::string& file, bool all_keys) {
+    const auto choose = all_keys ? admin::ChooseKeys() : store::layout::keys_after_restore;
+    return with_store<void>(kept, [&](const auto& target) { return admin::restore(target, file, choose); });
   };
   store.check_recovery = [kept] { return admin::check_recovery(member_of(*kept)); };
   store.recover = [kept] { return admin::recover(member_of(*kept)); };

@@ -1,6 +1,5 @@
 """The last primary comes back from a snapshot that no published position gives away, or the store does."""
 import signal
-import urllib.request
 
 import pytest
 from herd import system
@@ -10,7 +9,7 @@ from herd.cluster import Herd
 def snapshot_before_a_commit(old, standbys):
     old.query("CREATE TABLE kept (id int); SELECT 1")
     snapshot = old.directory / "snapshot"
-    system.send(old.agent(), signal.SIGSTOP)  # it publishes no further position
+    system.send(old.agent(), signal.SIGSTOP)  # it publishes no further position, and renews no lease: the ttl must outlast the copy
     server = system.family(old.postmaster())
     system.send(server, signal.SIGSTOP)
     assert system.run(["cp", "-al", str(old.data), str(snapshot)]).returncode == 0
@@ -39,7 +38,7 @@ def assert_the_commit_is_kept(herd, old):
 
 @pytest.mark.parametrize("mode", ["true", "quorum"])
 def test_a_standby_that_has_more_leads_though_it_was_not_synchronous(build, mode):
-    with Herd(build, scope="older", dynamic={"synchronous_mode": False}) as herd:
+    with Herd(build, scope="older", dynamic={"synchronous_mode": False, "ttl": 10}) as herd:
         for node in herd.nodes:
             node.extra = {"tags": {"nosync": True}}
         herd.start(90)
@@ -53,7 +52,7 @@ def test_a_standby_that_has_more_leads_though_it_was_not_synchronous(build, mode
 
 
 def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
-    with Herd(build, scope="older", dynamic={"synchronous_mode": True, "ttl": 6}) as herd:
+    with Herd(build, scope="older", dynamic={"synchronous_mode": True, "ttl": 10}) as herd:
         herd.start(90)
         old = herd.leader()
         voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
@@ -107,9 +106,8 @@ def test_a_store_from_before_a_failover_does_not_undo_it(build, by_hand):
         file, old, voter, third = store_snapshot_before_a_failover(herd)
         voter.query("CREATE TABLE kept AS SELECT 1 AS id; SELECT 1")
         system.send(voter.agent(), signal.SIGSTOP)  # its store is needed for the majority
-        # All keys, as a restored directory has them: the command would spare /sync.
-        urllib.request.urlopen(f"http://127.0.0.1:{third.store_port}/matriarch/store/restore", file.read_bytes(), timeout=10).close()
-        system.wait_until(lambda: any(m["name"] == third.name and m.get("timeline") == 2 for m in third.members()), 30, "its key")
+        assert herd.ctl("store", "restore", "--all-keys", "--force", str(file), node=third).returncode == 0
+        system.wait_until(lambda: [m["name"] for m in third.members()] == [third.name], 30, "it has written its key again")
         voter.kill_everything()
         old.start()
         system.wait_until(lambda: "the store may have gone back" in old.log.read_text(), 60, "it does not lead")

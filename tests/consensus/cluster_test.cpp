@@ -471,23 +471,22 @@ TEST(StoreCluster, LeadershipFollowsTheHolderOfTheLease) {
   }
 }
 
-TEST(StoreCluster, ARestoreSparesWhatBelongsToTheSameIdentity) {
+TEST(StoreCluster, ARestoreHoldsTheKeysThatWereChosen) {
   StoreCluster cluster(3);
   cluster.start_all();
   const auto leader = cluster.await_leader();
   const auto put = [&](const std::string& key, const std::string& value) { ASSERT_EQ(Client(cluster.port(leader)).put(key, value).status, 200u); };
   const auto get = [&](const std::string& key) { return Client::value_of(Client(cluster.port(leader)).get(key)); };
-  for (const std::string name : {"/id", "/config", "/sync"}) {
-    for (const std::string prefix : {"/same", "/other"}) put(prefix + name, "old");
-  }
+  for (const char* key : {"back", "stays", "goes"}) put(key, "old");
   const auto file = cluster.directory(0) + ".snapshot";
   ASSERT_TRUE(admin::snapshot(local(cluster, leader), file));
-  for (const char* key : {"/same/config", "/same/sync", "/same/status", "/other/id", "/other/sync", "/other/status"}) put(key, "new");
-  constexpr std::string_view kNames[] = {"sync", "status", "history"};
-  ASSERT_TRUE(admin::restore(local(cluster, leader), file, {.identity = "id", .names = kNames}));
-  for (const char* key : {"/same/config", "/other/id", "/other/sync"}) EXPECT_EQ(get(key), "old") << key;
-  for (const char* key : {"/same/sync", "/same/status"}) EXPECT_EQ(get(key), "new") << key;
-  for (const char* key : {"/same/history", "/other/status"}) EXPECT_EQ(get(key), get("/never")) << key;
+  for (const char* key : {"back", "stays", "added", "dropped"}) put(key, "new");
+  ASSERT_TRUE(admin::restore(local(cluster, leader), file, [](const admin::Keys& of_file, const admin::Keys& present) {
+    return admin::Keys{{"back", of_file.at("back")}, {"stays", present.at("stays")}, {"added", present.at("added")}};
+  }));
+  EXPECT_EQ(get("back"), "old");
+  for (const char* key : {"stays", "added"}) EXPECT_EQ(get(key), "new") << key;
+  for (const char* key : {"goes", "dropped"}) EXPECT_EQ(get(key), get("never")) << key;
 }
 
 TEST(StoreCluster, SnapshotRestoreAndRecovery) {

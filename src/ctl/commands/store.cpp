@@ -132,23 +132,25 @@ int run_store_snapshot(Context& context, const StoreStep& step, Words words) {
 }
 
 int run_store_restore(Context& context, const StoreStep& step, Words words) {
-  bool force = false;
+  bool force = false, all_keys = false;
   Tally tally(context, action_of(step));
   Arguments arguments(step_name(context, step), std::string(step.argument), "Replace the keys of the running store by those of a snapshot");
-  tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation");
+  tally.add_json_to(arguments)
+      .flag("--all-keys", all_keys, "Also set back the synchronous state, positions and history: for data that went back too")
+      .flag("--force", force, "Do not ask for confirmation");
   const auto file = parse_step(arguments, step, std::move(words));
   return tally.carry_out(arguments, context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     answer_of(store.check_snapshot(file));
+    const std::string what_stays = all_keys ? "" : "The synchronous state, positions and history stay where the store's are newer.\n";
     ask_first(context, force,
-              fmt::format("The keys of the store are replaced by what {} holds: the configuration is as it was when that was written;\n"
-                          "whatever changed since is lost. A cluster that the store still knows keeps its synchronous state, positions and history.\n"
-                          "Any other gets those of the file: if it had a failover or another synchronous standby since, a node that lacks commits may lead.\n"
-                          "All leases end: a running primary takes the lock anew, or stops.\n", file),
+              fmt::format("The keys of the store are replaced by what {} holds; whatever changed since is lost.\n{}"
+                          "A synchronous state from before a failover, or before a change of the synchronous standby, may let a node lead that\n"
+                          "lacks commits. All leases end: a running primary takes the lock anew, or stops.\n", file, what_stays),
               "Replace the content of the store?");
-    answer_of(store.restore(file));
+    answer_of(store.restore(file, all_keys));
     tally.details["file"] = file;
-    fmt::print(context.out(), "The store holds what {} held\nA cluster that it still knew has kept its synchronous state, positions and history\n", file);
+    fmt::print(context.out(), "The store holds what {} held\n{}", file, what_stays);
     return 0;
   });
 }

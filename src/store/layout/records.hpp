@@ -35,8 +35,6 @@ inline constexpr std::string_view kFailsafe = "failsafe";
 inline constexpr std::string_view kTimeline = "matriarch/timeline";  // ours: Patroni passes over it
 // All but the members'. What is missing here is not read where others keep much below the same prefix.
 inline constexpr std::array kSingleRecords{kInitialize, kConfig, kLeader, kStatus, kLegacyOptime, kFailover, kHistory, kSync, kFailsafe, kTimeline};
-// These say who has which WAL, and who may lead therefore. They must never be older than the data.
-inline constexpr std::array kRecordsOfTheData{kStatus, kLegacyOptime, kFailover, kHistory, kSync, kFailsafe, kTimeline};
 
 inline std::string member_record(const model::MemberName& name) { return std::string(kMembers) + name.text; }
 

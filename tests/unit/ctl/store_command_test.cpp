@@ -24,7 +24,7 @@ class StoreCommand : public testing::Test {
     desk.embedded.render_status = [](const json::value&) { return std::string("for people\n"); };
     desk.embedded.add = note("add");
     desk.embedded.remove = note("remove");
-    desk.embedded.restore = note("restore");
+    desk.embedded.restore = [this](const std::string& file, bool all_keys) { return note(all_keys ? "restore all" : "restore")(file); };
     desk.embedded.check_snapshot = [this](const std::string&) -> StoreAnswer<void> { return trouble ? tl::unexpected(*trouble) : StoreAnswer<void>(); };
     desk.embedded.snapshot = [this](const std::string& file) -> StoreAnswer<std::size_t> {
       done.push_back("snapshot " + file);
@@ -128,7 +128,10 @@ TEST_F(StoreCommand, RestoreLooksAtTheFileThenSaysWhatIsLost) {
   EXPECT_THAT(desk.out, HasSubstr("whatever changed since is lost"));
   EXPECT_THAT(done, IsEmpty());
   EXPECT_EQ(desk.run({"store", "restore", "f"}, "y\n"), 0);
-  EXPECT_THAT(done, ElementsAre("restore f"));
+  EXPECT_THAT(desk.out, HasSubstr("history stay"));
+  EXPECT_EQ(desk.run({"store", "restore", "--all-keys", "f"}, "y\n"), 0);
+  EXPECT_THAT(desk.out, Not(HasSubstr("history stay")));
+  EXPECT_THAT(done, ElementsAre("restore f", "restore all f"));
 }
 
 TEST_F(StoreCommand, RecoveryUnderBothNamesSaysWhatIsLost) {
