@@ -58,10 +58,23 @@ void take_role_from_files(Site& site) {
   else site.board.set_role(node.is_running ? model::PostgresRole::kPrimary : model::PostgresRole::kDemoted);
 }
 
+// Only here, where no task can be at work in the directory.
+asio::awaitable<void> finish_removal(Site& site) {
+  auto look = [path = site.directory.real_path] { return is_half_removed(path); };
+  const bool half_removed = co_await on_file_thread(site.files, std::move(look));
+  if (!half_removed) co_return;
+  site.warn(fmt::format("the removal of {} was interrupted: removing the rest", site.data_directory()));
+  auto remove = [path = site.directory.real_path] { return remove_data(path); };
+  const auto removed = co_await on_file_thread(site.files, std::move(remove));
+  if (!removed) site.warn(removed.error());
+  co_await look_at_directory(site);
+}
+
 }  // namespace
 
 asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
   co_await look_at_directory(*site);
+  co_await finish_removal(*site);
   if (site->directory.state == model::DataDirectory::kInaccessible) {
     co_return failure(fmt::format("data directory is not accessible: {}: {}", site->data_directory(), site->directory.error));
   }

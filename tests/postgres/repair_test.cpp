@@ -211,6 +211,38 @@ TEST_F(Repair, DataThatMustMakeRoomStaysWhileItsSourceIsAway) {
   EXPECT_EQ(inode(second.data() + "/PG_VERSION"), before);
 }
 
+TEST_F(Repair, ARemovalThatWasInterruptedIsFinishedByTheNextAgent) {
+  Member first(loop, directory.path(), "node-1");
+  first.become_first();
+  first.stop();
+  const std::string control = first.data() + "/global/pg_control", held = first.data() + "/base";
+  std::filesystem::copy(control, directory.path() + "/pg_control");
+  ::chmod(held.c_str(), 0500);
+  ASSERT_FALSE(remove_data(first.data()));
+  ::chmod(held.c_str(), 0700);
+  const auto found_by_the_next_agent = [&] {
+    first.restart_agent();
+    EXPECT_TRUE(loop.run(first.instance().attach()));
+    return first.node().data_directory;
+  };
+
+  std::filesystem::create_directory(first.data() + "/global");
+  std::filesystem::copy(directory.path() + "/pg_control", control);
+  EXPECT_EQ(found_by_the_next_agent(), model::DataDirectory::kPresent) << "somebody has put data there since";
+  std::filesystem::remove(control);
+  EXPECT_EQ(found_by_the_next_agent(), model::DataDirectory::kEmpty);
+}
+
+TEST_F(Repair, DataThatLostItsControlFileOtherwiseStays) {
+  Member first(loop, directory.path(), "node-1");
+  first.become_first();
+  first.stop();
+  std::filesystem::remove(first.data() + "/global/pg_control");
+  first.restart_agent();
+  EXPECT_TRUE(loop.run(first.instance().attach()));
+  EXPECT_EQ(first.node().data_directory, model::DataDirectory::kPresent);
+}
+
 TEST_F(Repair, ACopyOfAStandbyHasTheWalThatOthersNeed) {
   Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2"),
       third(loop, directory.path(), "node-3");
@@ -219,7 +251,7 @@ TEST_F(Repair, ACopyOfAStandbyHasTheWalThatOthersNeed) {
   const std::string position = "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'absent'";
   second.sql("SELECT pg_create_physical_replication_slot('absent', true)");
   const std::string kept_from = second.sql(position);
-  const std::string file = first.sql(fmt::format("SELECT pg_walfile_name('{}'::pg_lsn + 1)", kept_from));
+  const std::string file = first.sql(fmt::format("SELECT pg_walfile_name('{}')", kept_from));
   first.sql("CREATE TABLE t (a int)");
   for (int i = 0; i < 3; ++i) first.sql("INSERT INTO t VALUES (1); SELECT pg_switch_wal()");
   first.sql("CHECKPOINT");

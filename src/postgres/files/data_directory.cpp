@@ -23,6 +23,9 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kOwnWalFile = "/matriarch.own_wal";
+constexpr const char* kControlFile = "/global/pg_control";
+// The control file takes this name when a removal begins, and goes last: a rename works on a full disk, too.
+constexpr const char* kRemovalFile = "/matriarch.removing";
 
 tl::unexpected<std::string> failed(std::string_view what, const std::string& path, const std::error_code& error) {
   return tl::unexpected(fmt::format("could not {} {}: {}", what, path, error.message()));
@@ -60,10 +63,11 @@ std::vector<fs::path> links_of(const std::string& data_directory) {
 FileResult remove_content(const std::string& directory) {
   std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end; entry.increment(error)) {
+    if (entry->path() == directory + kRemovalFile) continue;
     if (auto removed = system::remove_tree(entry->path().string()); !removed) return tl::unexpected(removed.error().message());
   }
   if (error) return failed("read", directory, error);
-  return {};
+  return remove_file(directory + kRemovalFile);
 }
 
 FileResult move_aside(const std::string& path, const std::string& suffix) {
@@ -123,14 +127,22 @@ FileResult remove_data(const std::string& data_directory) {
   std::error_code error;
   if (fs::is_symlink(path, error)) return remove_file(path);
   if (!fs::exists(path, error)) return {};
+  // What has no control file, or cannot lose it, is removed all the same; only the end of an interrupted removal is then the operator's.
+  (void)system::rename_durably(path + kControlFile, path + kRemovalFile);
   for (const auto& link : links_of(path)) {
     const auto target = fs::canonical(link, error);
     // A tablespace that cannot be removed must not keep the rest: pg_basebackup will name it.
     if (!error) (void)system::remove_tree(target.string());
   }
-  if (is_mount_point(path) || ::access(fs::path(path).parent_path().c_str(), W_OK | X_OK) != 0) return remove_content(path);
+  if (auto removed = fs::is_directory(path, error) ? remove_content(path) : FileResult(); !removed) return removed;
+  if (is_mount_point(path) || ::access(fs::path(path).parent_path().c_str(), W_OK | X_OK) != 0) return {};
   if (auto removed = system::remove_tree(path); !removed) return tl::unexpected(removed.error().message());
   return {};
+}
+
+bool is_half_removed(const std::string& data_directory) {
+  std::error_code error;
+  return system::exists(data_directory + kRemovalFile) && !fs::exists(data_directory + kControlFile, error) && !error;
 }
 
 FileResult rename_data(const std::string& data_directory, const std::string& suffix) {
