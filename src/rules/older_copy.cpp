@@ -94,8 +94,7 @@ bool enough_have_told(const Situation& s) {
   return told > sync.quorum || told == std::ssize(sync.voters);
 }
 
-// ---- a store that has gone back
-// --------------------------------------------------------------------------------------
+// ---- a store that has gone back -------------------------------------------------------------------------------------
 
 // A failover that the store has forgotten, or a promotion by hand: only a voter can tell, for a failover promotes one.
 // The member that is on such a timeline with no less WAL, while a voter has not shown that it stayed; empty: nobody.

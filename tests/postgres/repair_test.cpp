@@ -110,8 +110,7 @@ TEST_F(Repair, TheSlotOfAnAbsentMemberOutlastsARewindWhoseSourceIsLostAtItsEnd) 
   EXPECT_EQ(first.sql(position), kept_from);
 }
 
-// ---- a new copy
-// --------------------------------------------------------------------------------------------------------
+// ---- a new copy -----------------------------------------------------------------------------------------------------
 
 // Until it is promoted it may be an older copy, which is to learn from this data that it is.
 TEST_F(Repair, ALeaderThatIsNoPrimaryReplacesNoData) {
