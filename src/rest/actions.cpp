@@ -143,22 +143,27 @@ asio::awaitable<Answer> Actions::hand_over(net::HttpRequest request, bool asked_
     if (refused) co_return *refused;
   }
   const auto before = reading.snapshot->seen.store.cluster;
+  const auto earlier = events_after(0);
   Request posted{.kind = Request::Kind::kWriteFailover, .body = order->key()};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
   if (reply.status != 200) co_return text(503, "failed to write failover key into DCS");
   if (order->schedule) co_return text(202, "Switchover scheduled");
-  co_return co_await await_outcome(*order, before);
+  co_return co_await await_outcome(*order, before, earlier.empty() ? 0 : earlier.back().id);
+}
+
+std::vector<model::RecordedEvent> Actions::events_after(std::uint64_t id) const {
+  return events_after_ ? events_after_(id) : std::vector<model::RecordedEvent>();
 }
 
 // The view in which the request was written is not judged: only one in which the key has changed since.
-asio::awaitable<Answer> Actions::await_outcome(HandoverOrder order, std::shared_ptr<const model::Cluster> before) {
+asio::awaitable<Answer> Actions::await_outcome(HandoverOrder order, std::shared_ptr<const model::Cluster> before, std::uint64_t last_event) {
   const auto limit = patience(readings_.now().dynamic());
   const auto deadline = readings_.now().now + limit;
   while (true) {
     const Reading reading = readings_.now();
     const auto* cluster = reading.cluster();
     if (cluster && cluster->failover_revision != before->failover_revision) {
-      if (auto end = outcome(order, *before, *cluster)) co_return *end;
+      if (auto end = outcome(order, *before, *cluster, events_after(last_event))) co_return *end;
     }
     if (reading.now >= deadline) co_return outcome_unknown(order, limit);
     co_await published_.wait(std::chrono::ceil<model::Milliseconds>(deadline - reading.now));

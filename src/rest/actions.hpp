@@ -15,6 +15,7 @@
 #include "rest/cross_thread_bell.hpp"
 #include "rest/bodies.hpp"
 #include "rest/courier.hpp"
+#include "rest/event_stream.hpp"
 #include "rest/readings.hpp"
 #include "rest/routes.hpp"
 
@@ -26,9 +27,11 @@ using RefuseConfig = std::function<std::optional<std::string>(const model::Setti
 
 class Actions {
  public:
-  // `published` rings for each new snapshot. `refuse_config` may be empty: then everything may be stored.
-  Actions(Readings& readings, Courier& courier, ports::Peers& peers, CrossThreadBell& published, ports::Journal& journal, RefuseConfig refuse_config)
-      : readings_(readings), courier_(courier), peers_(peers), published_(published), journal_(journal), refuse_config_(std::move(refuse_config)) {}
+  // `published` rings for each new snapshot. `events_after` may be empty; so may `refuse_config`: then everything may be stored.
+  Actions(Readings& readings, Courier& courier, ports::Peers& peers, CrossThreadBell& published, ports::Journal& journal, EventsAfter events_after,
+          RefuseConfig refuse_config)
+      : readings_(readings), courier_(courier), peers_(peers), published_(published), journal_(journal), events_after_(std::move(events_after)),
+        refuse_config_(std::move(refuse_config)) {}
 
   // `route` is one of the unsafe ones; access was granted.
   boost::asio::awaitable<Answer> answer(Route route, net::HttpRequest request);
@@ -38,7 +41,8 @@ class Actions {
   boost::asio::awaitable<Answer> unschedule_restart();
   boost::asio::awaitable<Answer> hand_over(net::HttpRequest request, bool asked_as_switchover);
   boost::asio::awaitable<std::optional<Answer>> find_no_candidate(HandoverOrder order, Reading reading);
-  boost::asio::awaitable<Answer> await_outcome(HandoverOrder order, std::shared_ptr<const model::Cluster> before);
+  boost::asio::awaitable<Answer> await_outcome(HandoverOrder order, std::shared_ptr<const model::Cluster> before, std::uint64_t last_event);
+  std::vector<model::RecordedEvent> events_after(std::uint64_t id) const;
   boost::asio::awaitable<Answer> delete_switchover();
   boost::asio::awaitable<Answer> reinitialize(net::HttpRequest request);
   boost::asio::awaitable<Answer> reload();
@@ -52,6 +56,7 @@ class Actions {
   ports::Peers& peers_;
   CrossThreadBell& published_;
   ports::Journal& journal_;
+  EventsAfter events_after_;
   RefuseConfig refuse_config_;
 };
 

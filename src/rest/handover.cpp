@@ -42,6 +42,14 @@ std::optional<Answer> refuse_without_slots(const HandoverOrder& order, const mod
   return refusal;
 }
 
+// Clients look for the first two words.
+Answer failed(const HandoverOrder& order, const std::vector<model::RecordedEvent>& events) {
+  const auto refusal = std::find_if(events.rbegin(), events.rend(), [](const auto& event) { return event.kind == "request_refused"; });
+  if (refusal == events.rend()) return text(503, fmt::format("{} failed", title(order)));
+  const auto reasons = boost::json::value_to<std::vector<std::string>>(refusal->details.at("reasons"));
+  return text(503, fmt::format("{} failed: {}", title(order), fmt::join(reasons, "; ")));
+}
+
 }  // namespace
 
 tl::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
@@ -72,13 +80,14 @@ model::Milliseconds patience(const model::DynamicSettings& dynamic) {
   return 2 * std::max(model::Milliseconds{10'000}, dynamic.timing.loop_wait);
 }
 
-std::optional<Answer> outcome(const HandoverOrder& order, const model::Cluster& before, const model::Cluster& now) {
+std::optional<Answer> outcome(const HandoverOrder& order, const model::Cluster& before, const model::Cluster& now,
+                              const std::vector<model::RecordedEvent>& events) {
   const auto leader_of = [](const model::Cluster& cluster) { return cluster.leader ? cluster.leader->name : model::MemberName{}; };
   const auto leader = leader_of(now);
   const bool changed = !leader.empty() && leader != leader_of(before);
   if (!changed) {
     if (now.failover || leader.empty()) return std::nullopt;
-    return text(503, fmt::format("{} failed", title(order)));
+    return failed(order, events);
   }
   if (order.candidate.empty() || order.candidate == leader) {
     return text(200, fmt::format("Successfully {} over to \"{}\"", order.is_switchover ? "switched" : "failed", leader));

@@ -7,6 +7,7 @@
 
 #include "model/cluster.hpp"
 #include "model/peer.hpp"
+#include "model/recorded_event.hpp"
 #include "model/settings.hpp"
 #include "ports/peers.hpp"
 #include "rest/answer.hpp"
@@ -24,8 +25,9 @@ std::optional<Answer> refuse_without_candidate(const HandoverOrder& order, const
 model::Milliseconds patience(const model::DynamicSettings& dynamic);
 
 // The end, as far as it can be seen in `now`. `before` is the cluster in which the request was written; `now` must already
-// show the written request or what became of it.
-std::optional<Answer> outcome(const HandoverOrder& order, const model::Cluster& before, const model::Cluster& now);
+// show the written request or what became of it. `events` are this node's since then: a leader that drops the request records why.
+std::optional<Answer> outcome(const HandoverOrder& order, const model::Cluster& before, const model::Cluster& now,
+                              const std::vector<model::RecordedEvent>& events);
 Answer outcome_unknown(const HandoverOrder& order, model::Milliseconds waited);
 
 }  // namespace matriarch::rest

@@ -348,6 +348,21 @@ TEST_F(ApiTest, ASwitchoverIsAnsweredByTheEventThatEndsIt) {
   EXPECT_THAT(peers_.asked, testing::ElementsAre("pg-b"));
 }
 
+TEST_F(ApiTest, ARefusedSwitchoverTellsTheReasonsOfThisRequestAlone) {
+  situation_.as_replica();
+  situation_.cluster.leader = model::LeaderKey{model::MemberName("pg-c")};
+  start();
+  std::vector<model::RecordedEvent> recorded{{1, {}, "request_refused", object(R"({"reasons":["pg-b lags","nobody else"]})")}, {2, {}, "sync", {}}};
+  on_request_ = [&](ports::Request, std::function<void(ports::Reply)> reply) {
+    for (auto& event : std::exchange(recorded, {})) events_.push_back(std::move(event));
+    situation_.cluster.failover_revision = model::Revision{situation_.cluster.failover_revision.value + 1};
+    reply({});
+    publish();
+  };
+  EXPECT_EQ(ask("POST", "/switchover", R"({"leader":"pg-c"})").body, "Switchover failed: pg-b lags; nobody else");
+  EXPECT_EQ(ask("POST", "/switchover", R"({"leader":"pg-c"})").body, "Switchover failed");
+}
+
 TEST_F(ApiTest, ASwitchoverThatIsRejectedOrForgottenIsSaidToBe) {
   situation_.as_replica();
   situation_.cluster.leader = model::LeaderKey{model::MemberName("pg-c")};

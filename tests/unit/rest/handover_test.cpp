@@ -80,7 +80,7 @@ TEST(Handover, NeedsOneFitCandidate) {
 }
 
 std::string judged(const HandoverOrder& order, const model::Cluster& before, const model::Cluster& now) {
-  const auto end = outcome(order, before, now);
+  const auto end = outcome(order, before, now, {});
   return end ? std::to_string(end->status) + " " + end->body : "waits";
 }
 
