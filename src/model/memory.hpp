@@ -118,6 +118,8 @@ struct Memory {
   Timeline last_timeline;                           // last known own timeline as a standby
   std::uint64_t request_term = 0;                   // lease term in which /failover is a request to this leader
   Instant leads_since{};                            // when that term began
+  Revision request_seen_on;                         // version of the last /failover that this leader saw...
+  Instant request_seen_at{};                        // ...and when it first did
   Instant leaving_sync_since{};                     // when this standby began to ask for its release; 0: it does not
   Instant left_sync_at{};                           // when that was granted
   Rhythm rhythm;

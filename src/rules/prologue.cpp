@@ -52,6 +52,14 @@ Plan note_missing_leader(const Situation& s) {
           })};
 }
 
+bool request_is_new(const Situation& s) { return has_lock(s) && cluster(s).failover && cluster(s).failover->revision != s.memory.request_seen_on; }
+Plan note_request(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            memory.request_seen_on = cluster(s).failover->revision;
+            memory.request_seen_at = s.seen.now;
+          })};
+}
+
 // ---- the task that ended -------------------------------------------------------------------------------------------
 
 bool ended(const Situation& s, std::initializer_list<TaskKind> kinds) {
@@ -284,6 +292,7 @@ Table prologue_table() {
       {"leader-known", leader_is_known, remember_leader, "There is a leader: remember this view of the members."},
       {"leader-missing", leader_is_newly_missing, note_missing_leader,
        "The leader has just gone: remember since when; answers of peers count only from here."},
+      {"request-new", request_is_new, note_request, "An operator has just asked for another leader: no candidate is refused for an answer from before."},
       {"promotion-succeeded", promotion_succeeded, note_promotion, "The promotion ended well: a new timeline begins."},
       {"promotion-failed", promotion_failed, note_failed_promotion,
        "The promotion failed: count it; after several the lease is given to somebody who can."},

@@ -317,9 +317,11 @@ int changes_too_many(const Situation& s) {
 
 namespace {
 
-// It says where the member stood before the position was published that it is held against. After a switchover whole WAL files lie between the two.
+// It says how the member stood before the operator asked, who may have mended it in between; or before the position was published that it is
+// held against. After a switchover whole WAL files lie between the two.
 bool is_overtaken(const Situation& s, const PeerStatus& answer) {
   constexpr Milliseconds kJustNow{100};
+  if (answer.asked_at < s.memory.request_seen_at) return true;
   return answer.asked_at < s.memory.rhythm.status_written_at && s.seen.now > answer.asked_at + kJustNow;
 }
 

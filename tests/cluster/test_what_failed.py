@@ -1,5 +1,6 @@
 """What has failed is named, and not done again to the next member or without a pause."""
 import re
+import signal
 import time
 import urllib.request
 
@@ -83,6 +84,23 @@ def test_no_switchover_to_a_standby_that_lacks_a_logical_slot(build):
         assert herd.leader() is leader
         assert herd.ctl("resume", herd.scope, "--wait").returncode == 0
         system.wait_until(lambda: herd.ctl("status").returncode == 0, 60, lambda: f"the slot is copied{herd.diagnosis}")
+        done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_a_switchover_to_a_standby_that_is_far_behind_says_so(build):
+    with Herd(build, dynamic={"synchronous_mode": False}) as herd:
+        herd.start(90)
+        leader, standby = herd.leader(), herd.candidate()
+        receiver = standby.find("walreceiver")
+        system.send(receiver, signal.SIGSTOP)
+        leader.query("CREATE TABLE ahead AS SELECT generate_series(1, 100000); SELECT 1")
+        system.wait_until(lambda: standby.get("/replica?lag=1MB")[0] == 503, 30, "the leader has published its position")
+        assert standby.is_streaming() and not herd.is_healthy()
+        done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
+        assert done.returncode == 1 and f"Switchover failed: Member {standby.name} exceeds maximum replication lag" in done.stdout
+        system.send(receiver, signal.SIGCONT)
+        assert herd.wait_healthy() is leader
         done = herd.ctl("switchover", herd.scope, "--candidate", standby.name, "--force")
         assert done.returncode == 0, done.stdout + done.stderr
 

@@ -838,10 +838,26 @@ TEST(Leader, AnAnswerThatIsOvertakenRefusesNothing) {
   scene.cluster.status.optime = Lsn{0x9000000};
   scene.answers("n2", a_standby_at(scene, Lsn{0x8000000}));
   scene.seen.peers.at(MemberName("n2")).asked_at = scene.seen.now - 1s;
+  scene.memory.request_seen_on = scene.cluster.failover->revision;
   scene.memory.rhythm.status_written_at = scene.seen.now - 500ms;
   EXPECT_EQ(decided(scene).needs.poll_peers.count(MemberName("n2")), 1u);
   scene.seen.peers.at(MemberName("n2")).asked_at = scene.seen.now - 50ms;
   EXPECT_THAT(decided(scene), FiredRule("request-impossible"));
+}
+
+TEST(Leader, ARequestIsNotRefusedForAnAnswerFromBeforeIt) {
+  for (const bool is_reachable : {true, false}) {
+    auto scene = a_healthy_leader();
+    scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .candidate = MemberName("n2"), .revision = {70}};
+    scene.cluster.status.optime = Lsn{0x9000000};
+    scene.answers("n2", a_standby_at(scene, Lsn{0x8000000}));
+    auto& answer = scene.seen.peers.at(MemberName("n2"));
+    answer.reachable = is_reachable;
+    answer.asked_at = scene.seen.now - 50ms;
+    EXPECT_THAT(decided(scene), FiredRule("request-asks-members"));
+    answer.asked_at = scene.seen.now;
+    EXPECT_THAT(decided(scene), FiredRule("request-impossible"));
+  }
 }
 
 // Once the key was gone somebody else may have led: only the race may create it again (S10, S11).
