@@ -88,7 +88,10 @@ bool voters_lack_own_wal(const Situation& s) {
 bool restart_would_show_unconfirmed(const Situation& s) {
   if (!holds_lease(s) || !s.seen.postgres.is_primary || paused(s) || !own_wal_must_be_shared(s)) return false;
   const auto is_away = [&](const model::MemberName& name) { return !streams_from_here(s, name); };
-  return std::ranges::count_if(voters_now(s), is_away) > cluster(s).sync.quorum;
+  // The record is empty while one voter is exchanged for another, and stays so if that one stops streaming too.
+  const auto is_gone = [&](const auto& member) { return is_away(member.first); };
+  const bool is_alone = std::ranges::all_of(cluster(s).members, is_gone);
+  return is_alone || std::ranges::count_if(voters_now(s), is_away) > cluster(s).sync.quorum;
 }
 
 Rule share_own_wal_verdict() {

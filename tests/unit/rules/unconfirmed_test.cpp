@@ -28,6 +28,18 @@ TEST(Unconfirmed, ACrashedPrimaryStartsAsAStandbyWhileSomebodyCanReceive) {
   EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
 }
 
+TEST(Unconfirmed, ARestartWithoutAnyStandbyEndsAsAStandbyWhoeverIsOnRecord) {
+  auto scene = in_strict_mode(a_healthy_leader());
+  scene.seen.wishes = {{.kind = OperatorWish::Kind::kRestart, .id = 1}};
+  const auto role = [&] { return task_in(decided(scene)).value_or(TaskRequest{}).role; };
+  scene.seen.postgres.wal_senders.clear();
+  EXPECT_EQ(role(), PostgresRole::kReplica);
+  scene.cluster.sync.voters.clear();
+  EXPECT_EQ(role(), PostgresRole::kReplica);
+  scene.member("n2").state = scene.member("n3").state = "stopped";
+  EXPECT_EQ(role(), PostgresRole::kPrimary) << "nobody could receive, or lead";
+}
+
 TEST(Unconfirmed, ItIsPromotedWhenTheVoterHasItsWal) {
   auto scene = a_former_primary_with_the_lock();
   auto& node = scene.seen.postgres;
