@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "postgres/configure.hpp"
+#include "postgres/files/side_directory.hpp"
 #include "postgres/start.hpp"
 #include "system/file.hpp"
 
@@ -59,14 +60,11 @@ void take_role_from_files(Site& site) {
 }
 
 // Only here, where no task can be at work in the directory.
-asio::awaitable<void> finish_removal(Site& site) {
-  auto look = [path = site.directory.real_path] { return is_half_removed(path); };
-  const bool half_removed = co_await on_file_thread(site.files, std::move(look));
-  if (!half_removed) co_return;
-  site.warn(fmt::format("the removal of {} was interrupted: removing the rest", site.data_directory()));
-  auto remove = [path = site.directory.real_path] { return remove_data(path); };
-  const auto removed = co_await on_file_thread(site.files, std::move(remove));
-  if (!removed) site.warn(removed.error());
+asio::awaitable<void> settle_directory(Site& site) {
+  auto settle = [path = site.directory.real_path] { return settle_interrupted_work(path); };
+  const auto settled = co_await on_file_thread(site.files, std::move(settle));
+  if (settled && settled->empty()) co_return;
+  site.warn(settled ? *settled : settled.error());
   co_await look_at_directory(site);
 }
 
@@ -74,7 +72,7 @@ asio::awaitable<void> finish_removal(Site& site) {
 
 asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
   co_await look_at_directory(*site);
-  co_await finish_removal(*site);
+  co_await settle_directory(*site);
   if (site->directory.state == model::DataDirectory::kInaccessible) {
     co_return failure(fmt::format("data directory is not accessible: {}: {}", site->data_directory(), site->directory.error));
   }

@@ -187,11 +187,11 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
     if (!allowed && allowed.error().impossible) co_return allowed;  // silence is no obstacle: the method may need no source
   }
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
-  const std::string data = site.directory.real_path, aside = data + ".old";
+  const std::string data = site.directory.real_path;
   const bool has_data = site.directory.state == model::DataDirectory::kPresent && !method.keep_data;
   bool is_aside = false;
   if (has_data) {
-    auto put = [data, aside] { return put_aside(data, aside); };
+    auto put = [data] { return put_aside(data); };
     is_aside = (co_await on_file_thread(site.files, std::move(put))).has_value();
     auto remove = [data] { return remove_data(data); };
     const auto removed = co_await on_file_thread(site.files, std::move(remove));
@@ -207,11 +207,11 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
   co_await asio::this_coro::throw_if_cancelled(false);
   const bool failed = cancelled || !outcome;
   const bool keeps = method.keep_data;
-  auto settle = [data, aside, is_aside, failed, keeps]() -> FileResult {
-    if (failed && is_aside) return put_back(data, aside);
+  auto settle = [data, is_aside, failed, keeps]() -> FileResult {
+    if (failed && is_aside) return put_back(data);
     if (failed) return keeps ? FileResult() : remove_data(data);
     if (!is_aside) return {};
-    return remove_data(aside);
+    return discard_aside(data);
   };
   const auto settled = co_await on_file_thread(site.files, std::move(settle));
   if (!settled) site.warn(settled.error());

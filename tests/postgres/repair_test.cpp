@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "postgres/files/data_directory.hpp"
+#include "postgres/files/side_directory.hpp"
 #include "postgres/herd.hpp"
 #include "system/proc.hpp"
 
@@ -230,6 +230,48 @@ TEST_F(Repair, ARemovalThatWasInterruptedIsFinishedByTheNextAgent) {
   EXPECT_EQ(found_by_the_next_agent(), model::DataDirectory::kPresent) << "somebody has put data there since";
   std::filesystem::remove(control);
   EXPECT_EQ(found_by_the_next_agent(), model::DataDirectory::kEmpty);
+}
+
+TEST_F(Repair, AReplicaMethodLeavesTheOperatorsOwnCopyAlone) {
+  Member first(loop, directory.path(), "node-1", [](model::Settings& settings) {
+    settings.postgresql.create_replica_methods = {{.name = "own", .command = "false", .no_leader = true}};
+  });
+  first.become_first();
+  first.stop();
+  std::filesystem::create_directory(first.data() + ".old");
+  write_file(first.data() + ".old/PG_VERSION", "13");
+  EXPECT_THAT(why(loop.run(first.instance().clone({ports::Source{}}, {}))), HasSubstr("replica method own"));
+  EXPECT_EQ(read_text(first.data() + ".old/PG_VERSION"), "13");
+}
+
+TEST_F(Repair, OldDataStaysAndIsNamedAfterAKillDuringAReplicaMethod) {
+  Member first(loop, directory.path(), "node-1");
+  first.become_first();
+  first.stop();
+  ASSERT_TRUE(put_aside(first.data()));
+  std::filesystem::create_directories(first.data() + "/base");
+  const std::string aside = first.data() + ".matriarch-old";
+  EXPECT_THAT(settle_interrupted_work(first.data()).value_or(""), HasSubstr(aside + " holds the data from before"));
+  EXPECT_TRUE(std::filesystem::exists(first.data() + "/base"));
+  EXPECT_TRUE(std::filesystem::exists(aside + kControlFile));
+}
+
+TEST_F(Repair, ACopyInPlaceThatWasHalfMovedUpIsMovedOn) {
+  Member first(loop, directory.path(), "node-1");
+  first.become_first();
+  first.stop();
+  const std::string copy = first.data() + "/.clone";
+  std::filesystem::rename(first.data(), directory.path() + "/copy");
+  std::filesystem::create_directory(first.data());
+  std::filesystem::rename(directory.path() + "/copy", copy);
+  first.restart_agent();
+  ASSERT_TRUE(loop.run(first.instance().attach()));
+  EXPECT_EQ(first.node().data_directory, model::DataDirectory::kEmpty) << "it may lack its last WAL";
+  std::filesystem::rename(copy + "/base", first.data() + "/base");
+  first.restart_agent();
+  ASSERT_TRUE(loop.run(first.instance().attach()));
+  EXPECT_TRUE(first.node().control);
+  EXPECT_FALSE(std::filesystem::exists(copy));
 }
 
 TEST_F(Repair, DataThatLostItsControlFileOtherwiseStays) {

@@ -23,7 +23,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kOwnWalFile = "/matriarch.own_wal";
-constexpr const char* kControlFile = "/global/pg_control";
 // The control file takes this name when a removal begins, and goes last: a rename works on a full disk, too.
 constexpr const char* kRemovalFile = "/matriarch.removing";
 

@@ -16,6 +16,8 @@ namespace matriarch::postgres {
 
 using FileResult = model::Result<void, std::string>;
 
+inline constexpr const char* kControlFile = "/global/pg_control";
+
 struct DirectoryLook {
   model::DataDirectory state = model::DataDirectory::kEmpty;
   std::string error;                  // why it is inaccessible

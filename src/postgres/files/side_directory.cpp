@@ -25,6 +25,10 @@ std::string real_path(const std::string& path) {
   return error ? path : real;
 }
 
+// What has this name is removed without asking, so it is none that people give to a copy of their own, as they do "data.old".
+std::string aside_of(const std::string& real) { return real + ".matriarch-old"; }
+constexpr const char* kCopyInPlace = "/.clone";
+
 std::string parent_of(const std::string& path) {
   const auto parent = fs::path(path).parent_path().string();
   return parent.empty() ? "/" : parent;
@@ -45,6 +49,8 @@ std::string reason_for_in_place(const std::string& real) {
   if (has_tablespaces_or_linked_wal(real)) return "it has tablespaces or WAL elsewhere";
   return {};
 }
+
+bool has_control_file(const std::string& directory) { return system::exists(directory + kControlFile); }
 
 // Where pg_wal leads, or led before an unfinished copy: that is remembered beside the copy.
 constexpr const char *kWal = "/pg_wal", *kFormerWal = "/.pg_wal";
@@ -89,7 +95,7 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
   const std::string real = real_path(data_directory);
   CopyPlan plan{.target = real + ".clone", .beside = true, .why_in_place = reason_for_in_place(real)};
   if (!plan.why_in_place.empty()) {
-    plan.target = real + "/.clone";
+    plan.target = real + kCopyInPlace;
     plan.beside = false;
     plan.wal_directory = linked_wal(real);
     // With what an interrupted copy left in tablespaces and WAL elsewhere: its own links lead there.
@@ -121,7 +127,7 @@ FileResult swap_in(const CopyPlan& plan, const std::string& data_directory) {
   }
   if (::renameat2(AT_FDCWD, plan.target.c_str(), AT_FDCWD, real.c_str(), RENAME_EXCHANGE) != 0) {
     // The file system cannot exchange: for a moment there is no data directory.
-    const std::string old = real + ".old";
+    const std::string old = aside_of(real);
     if (auto removed = system::remove_tree(old); !removed) return tl::unexpected(removed.error().message());
     if (::rename(real.c_str(), old.c_str()) != 0) return failed("rename", real);
     if (::rename(plan.target.c_str(), real.c_str()) != 0) {
@@ -135,17 +141,40 @@ FileResult swap_in(const CopyPlan& plan, const std::string& data_directory) {
   return discard_copy(plan);
 }
 
-FileResult put_aside(const std::string& data_directory, const std::string& aside) {
+FileResult put_aside(const std::string& data_directory) {
+  const std::string aside = aside_of(data_directory);
   if (has_tablespaces_or_linked_wal(data_directory)) return tl::unexpected(data_directory + " has tablespaces or WAL elsewhere");
   if (auto removed = system::remove_tree(aside); !removed) return tl::unexpected(removed.error().message());
   if (auto renamed = system::rename_durably(data_directory, aside); !renamed) return tl::unexpected(renamed.error().message());
   return {};
 }
 
-FileResult put_back(const std::string& data_directory, const std::string& aside) {
+FileResult put_back(const std::string& data_directory) {
   if (auto removed = remove_data(data_directory); !removed) return removed;
-  if (auto renamed = system::rename_durably(aside, data_directory); !renamed) return tl::unexpected(renamed.error().message());
+  if (auto renamed = system::rename_durably(aside_of(data_directory), data_directory); !renamed) return tl::unexpected(renamed.error().message());
   return {};
+}
+
+FileResult discard_aside(const std::string& data_directory) { return remove_data(aside_of(data_directory)); }
+
+model::Result<std::string, std::string> settle_interrupted_work(const std::string& data_directory) {
+  const auto removal = [](const std::string& path) {
+    return remove_data(path).map([&] { return fmt::format("the removal of {} was interrupted: removed the rest", path); });
+  };
+  if (is_half_removed(data_directory)) return removal(data_directory);
+  const std::string aside = aside_of(data_directory), copy = data_directory + kCopyInPlace;
+  const bool is_half_moved = has_control_file(copy) && !system::exists(data_directory + "/global") && look_at(data_directory).state == model::DataDirectory::kPresent;
+  if (is_half_moved) {
+    const auto moved = swap_in({.target = copy}, data_directory).and_then([&] { return close_to_others(data_directory); });
+    return moved.map([&] { return fmt::format("the move of the finished copy into {} was interrupted: moved the rest", data_directory); });
+  }
+  if (is_half_removed(aside)) return removal(aside);
+  // Not put back: a method may go on writing from another host, and nothing tells how long ago this was.
+  if (has_control_file(aside)) {
+    return fmt::format("{} holds the data from before a replacement that was interrupted: move it back while the service is stopped, or remove it. "
+                       "The next reinit by a replica method of your own removes it", aside);
+  }
+  return std::string();
 }
 
 }  // namespace matriarch::postgres

@@ -24,7 +24,11 @@ FileResult discard_copy(const CopyPlan& plan);
 
 // Old data under another name while a method that knows only the one place fills it; back on failure. Refused when tablespaces
 // or WAL lie elsewhere: the method fills the same places, and removing either directory would remove what the other uses.
-FileResult put_aside(const std::string& data_directory, const std::string& aside);
-FileResult put_back(const std::string& data_directory, const std::string& aside);
+FileResult put_aside(const std::string& data_directory);
+FileResult put_back(const std::string& data_directory);
+FileResult discard_aside(const std::string& data_directory);
+
+// Ends a removal or replacement that a kill cut short. Only while nothing else works in the directory. Says what it did or left; empty: nothing.
+model::Result<std::string, std::string> settle_interrupted_work(const std::string& data_directory);
 
 }  // namespace matriarch::postgres
