@@ -53,7 +53,11 @@ struct StopProgress {
   ports::StopRequest request;
   bool told_checkpoint = false;
   bool told_no_clients = false;
+  bool is_over = false;
 };
+
+// Before anybody takes over what on_stop gives up, as an address. No longer, for no client is served meanwhile.
+constexpr model::Milliseconds kHeadStartOfOnStop{500};
 
 // The end of a stop, however it comes: nobody is called back after it.
 class EndOfNews {
@@ -61,7 +65,7 @@ class EndOfNews {
   explicit EndOfNews(std::shared_ptr<StopProgress> progress) : progress_(std::move(progress)) {}
   EndOfNews(const EndOfNews&) = delete;
   EndOfNews& operator=(const EndOfNews&) = delete;
-  ~EndOfNews() { progress_->told_checkpoint = progress_->told_no_clients = true; }
+  ~EndOfNews() { progress_->told_checkpoint = progress_->told_no_clients = progress_->is_over = true; }
 
  private:
   std::shared_ptr<StopProgress> progress_;
@@ -80,8 +84,9 @@ asio::awaitable<void> look_for_shutdown_checkpoint(std::shared_ptr<Site> site, s
     node.is_primary = false;  // it takes and writes nothing any more
     if (node.is_running) node.complaint = "the stop waits until archive_command and the standbys have all its WAL";
   });
-  run_callback(*site, "on_stop");  // before anybody takes over what goes with it, as an address
-  progress->request.on_shutdown_checkpoint(*positions);
+  run_callback(*site, "on_stop");
+  co_await site->callbacks.scripts.give_head_start(kHeadStartOfOnStop);
+  if (!progress->is_over) progress->request.on_shutdown_checkpoint(*positions);
 }
 
 // Follows pg_control while the postmaster lives: with archiving it lives on after its last checkpoint.
@@ -152,10 +157,10 @@ asio::awaitable<bool> commits_hang(Site& site) {
   co_return !waiting || !waiting->empty();
 }
 
-void finish(Site& site, const StopOptions& options, const StopProgress& progress) {
+void finish(Site& site, const StopOptions& options, StopProgress& progress) {
   if (options.is_restart) return;
   site.set_state(model::PostgresState::kStopped);
-  if (progress.told_checkpoint) site.board.change([](model::PostgresNode& node) { node.complaint.clear(); });
+  if (std::exchange(progress.told_checkpoint, true)) site.board.change([](model::PostgresNode& node) { node.complaint.clear(); });
   else run_callback(site, "on_stop");
 }
 
@@ -231,6 +236,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   if (mode == ports::StopMode::kImmediate && site->board.now().disk_stalls) co_return result;  // the lease must not wait for it
   const auto control = co_await read_control_data(*site);
   if (control) result = (co_await shutdown_positions(*site)).value_or(result);
+  if (options.request.on_shutdown_checkpoint) co_await site->callbacks.scripts.give_head_start(kHeadStartOfOnStop);
   if (options.request.archives_last_wal) co_await archive_to_the_end(*site);
   co_return result;
 }

@@ -355,7 +355,7 @@ void add_shared_postgresql(Keys& keys, bool is_dynamic) {
     {"postgresql.create_replica_methods", "list of names", R, "how a standby is made, in this order: basebackup, or sections below postgresql with a command", {}, {.default_text = "[basebackup]"}},
     {"postgresql.create_replica_method", "list of names", R, "old name of create_replica_methods"},
     {"postgresql.callbacks.on_start", "command", R, "run when PostgreSQL has started", {}, {.support = kDiffers, .note = kCallbacks}},
-    {"postgresql.callbacks.on_stop", "command", R, "run when it has stopped", {}, {.support = kDiffers, .note = kCallbacks}},
+    {"postgresql.callbacks.on_stop", "command", R, "run when it has stopped; a switchover waits up to 0.5 s for it", {}, {.support = kDiffers, .note = kCallbacks}},
     {"postgresql.callbacks.on_restart", "command", R, "run when it was restarted", {}, {.support = kDiffers, .note = kCallbacks}},
     {"postgresql.callbacks.on_reload", "command", R, "run when it has read its configuration again", {}, {.support = kDiffers, .note = kCallbacks}},
     {"postgresql.callbacks.on_role_change", "command", R, "run when this member was promoted or demoted", {}, {.support = kDiffers, .note = kCallbacks}},

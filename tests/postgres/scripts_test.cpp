@@ -51,6 +51,19 @@ TEST_F(Scripts, CallbacksAndHooksRunInOrder) {
   EXPECT_EQ(calls("pre_promote"), "\n");
 }
 
+TEST_F(Scripts, AHandOverWaitsAMomentForOnStopButNotForItsEnd) {
+  const std::string hook = script("hook", fmt::format("while [ ! -e {}/go ]; do sleep 0.1; done; touch $0.ended", directory.path()));
+  Member first(loop, directory.path(), "node-1", [&](model::Settings& s) { s.postgresql.callbacks["on_stop"] = hook; });
+  first.become_first();
+  const auto began = std::chrono::steady_clock::now();
+  const auto expect_head_start = [&](const ports::ShutdownPositions&) { EXPECT_GE(std::chrono::steady_clock::now() - began, 500ms); };
+  const auto stopped = loop.run(first.instance().stop({.mode = ports::StopMode::kFast, .on_shutdown_checkpoint = expect_head_start}));
+  ASSERT_TRUE(stopped);
+  expect_head_start(*stopped);
+  write_file(directory.path() + "/go", "");
+  loop.until([&] { return std::filesystem::exists(hook + ".ended"); });
+}
+
 TEST_F(Scripts, AFailedPrePromoteIsAnError) {
   Member first(loop, directory.path(), "node-1", [&](model::Settings& s) { s.postgresql.pre_promote = script("pre_promote", "exit 3"); });
   const auto outcome = loop.run(first.instance().pre_promote());

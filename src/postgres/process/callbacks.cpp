@@ -21,12 +21,16 @@ constexpr std::size_t kMaxWaiting = 16;
 }  // namespace
 
 struct Callbacks::Line {
+  Line(asio::any_io_executor on, FileThreads& file_threads, ports::Journal& log) : executor(std::move(on)), threads(file_threads), journal(log) {}
+
   asio::any_io_executor executor;
   FileThreads& threads;
   ports::Journal& journal;
   std::deque<Call> waiting;
   bool running = false;
   bool closed = false;
+  Deadline last_queued{};
+  Event drained;
 
   static asio::awaitable<void> work(std::shared_ptr<Line> line) {
     while (!line->waiting.empty() && !line->closed) {
@@ -39,11 +43,12 @@ struct Callbacks::Line {
       else if (!outcome->success()) line->journal.log(ports::Level::kWarning, fmt::format("callback {} {}", call.event, outcome->describe()));
     }
     line->running = false;
+    line->drained.notify_all();
   }
 };
 
 Callbacks::Callbacks(asio::any_io_executor executor, FileThreads& threads, ports::Journal& journal)
-    : events_(std::make_shared<Line>(Line{executor, threads, journal, {}})), reloads_(std::make_shared<Line>(Line{executor, threads, journal, {}})) {}
+    : events_(std::make_shared<Line>(executor, threads, journal)), reloads_(std::make_shared<Line>(executor, threads, journal)) {}
 
 Callbacks::~Callbacks() {
   events_->closed = true;
@@ -55,8 +60,14 @@ void Callbacks::run(std::string event, std::vector<std::string> argv, model::Mil
   std::erase_if(line->waiting, [&](const Call& call) { return call.event == event; });
   if (line->waiting.size() >= kMaxWaiting) line->waiting.pop_front();
   line->waiting.push_back({std::move(event), std::move(argv), limit});
+  line->last_queued = std::chrono::steady_clock::now();
   if (std::exchange(line->running, true)) return;
   asio::co_spawn(line->executor, Line::work(line), asio::detached);
+}
+
+asio::awaitable<void> Callbacks::give_head_start(model::Milliseconds most) {
+  const auto line = events_;
+  if (line->running) co_await line->drained.wait_beyond(line->drained.count(), line->last_queued + most);
 }
 
 }  // namespace matriarch::postgres

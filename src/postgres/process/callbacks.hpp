@@ -18,6 +18,8 @@ class Callbacks {
   ~Callbacks();
   // Queued; a waiting call of the same event is replaced, because only the latest matters.
   void run(std::string event, std::vector<std::string> argv, model::Milliseconds limit);
+  // Until all but on_reload have ended, and no longer than `most` after the last was queued.
+  asio::awaitable<void> give_head_start(model::Milliseconds most);
 
  private:
   struct Line;
