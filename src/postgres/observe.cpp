@@ -139,6 +139,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   // The first answer tells the version; what it was asked with may have been the oldest.
   const bool was_in_recovery = site->observed.status && site->observed.status->in_recovery;
   std::string names_before = site->observed.status ? site->board.now().sync_names.text : std::string();
+  const auto replication_before = site->board.now().replication_state;
   site->observed.status = *status;
   site->observed.archive_mode = status->archive_mode;
   site->board.change([&](model::PostgresNode& node) {
@@ -161,6 +162,8 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   else if (site->postmaster.process == process) forget_complaint(*site);
   auto upstream = status->in_recovery ? upstream_of(*site) : std::nullopt;
   site->board.change([&](model::PostgresNode& node) { node.upstream = std::move(upstream); });
+  // A health check may be the first to see it, and then nobody looks for it any more.
+  if (site->board.now().replication_state != replication_before) site->board.tell("replication changed");
   co_return Outcome();
 }
 
