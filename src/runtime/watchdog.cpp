@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "system/clock.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::runtime {
 
@@ -60,7 +61,8 @@ bool Watchdog::activate() {
   if (is_unsafe_) return settings_.mode != model::WatchdogMode::kRequired;
   if (device_ && !is_idle_) return true;
   if (slack_is_negative()) {
-    if (!std::exchange(said_unsupported_, true)) {
+    const bool is_missed = settings_.mode == model::WatchdogMode::kRequired || system::exists(settings_.device);
+    if (is_missed && !std::exchange(said_unsupported_, true)) {
       warn_(fmt::format("Watchdog not supported because leader TTL {} s is less than 2x loop_wait {} s, or too short for safety_margin: the device would have to bite "
                         "after {} s, sooner than the next loop. watchdog.safety_margin: -1 takes half of the ttl",
                         std::chrono::duration<double>(timing_.ttl).count(), std::chrono::duration<double>(timing_.loop_wait).count(), std::max<std::int64_t>(std::min(configured_timeout(), wanted_timeout()).count(), 0)));

@@ -68,6 +68,19 @@ TEST_F(WatchdogTest, ADeviceWithoutATimeoutIsRefusedWhereOneIsRequired) {
   EXPECT_FALSE(watchdog_.is_active());
 }
 
+TEST_F(WatchdogTest, ALeaseThatIsTooShortIsNamedOnlyWhereADeviceIsOrIsRequired) {
+  const auto is_named = [&](model::WatchdogMode mode) {
+    warnings_.clear();
+    apply("default", mode, 25s);
+    EXPECT_EQ(watchdog_.activate(), mode != model::WatchdogMode::kRequired);
+    return warnings_.starts_with("Watchdog not supported");
+  };
+  EXPECT_TRUE(is_named(model::WatchdogMode::kAutomatic));
+  std::filesystem::remove(device_);
+  EXPECT_TRUE(is_named(model::WatchdogMode::kRequired));
+  EXPECT_FALSE(is_named(model::WatchdogMode::kAutomatic));
+}
+
 TEST(WatchdogDevice, TheKernelTellsWhichOneCannotBeDisarmed) {
   const system::ADirectory directory;
   const std::string list = directory / "class";
