@@ -284,7 +284,7 @@ def test_a_standby_whose_only_disk_fills_up_is_named_and_comes_back(build):
             system.send([node.postmaster()], signal.SIGQUIT)
             refusals = node.log.read_text().count("MiB left")
             system.wait_until(lambda: node.log.read_text().count("MiB left") > refusals + 1, 30, "its store is tried again without PostgreSQL")
-            assert "n3 has trouble with its disk" in herd.ctl("status").stdout
+            system.wait_until(lambda: "n3 has trouble with its disk" in herd.ctl("status").stdout, 30, lambda: herd.ctl("status").stdout)
             (disk / "filler").unlink()
             herd.wait_healthy()
             system.wait_until(lambda: herd.ctl("status").returncode == 0, 30, "the store has all its voters")

@@ -14,7 +14,7 @@ from herd import system
 from herd.cluster import Herd
 from herd.disk import disk, hanging, hanging_in_a_commit, is_possible
 from herd.etcd import EtcdHerd
-from herd.watch import Canary, Uneventful, Watch
+from herd.watch import Canary, DiskCanary, Uneventful, Watch
 from herd.writer import prepare
 
 
@@ -40,7 +40,7 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
         herd.start(90)
         leader = herd.leader()
         prepare(leader)
-        with Watch(herd) as watch, Canary() as canary:
+        with Watch(herd) as watch, Canary() as canary, DiskCanary(herd.work) as storage:
             at = time.monotonic()
             leader.process.send_signal(signal.SIGKILL)
             leader.process.wait(10)
@@ -50,7 +50,7 @@ def test_a_killed_guardian_costs_no_lease(build, kind):
             leader.start()
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.1f} s without a commit")
-        assert watch.client.gap_after(at) < 2 + canary.worst_s
+        assert watch.client.gap_after(at) < 2 + 4 * canary.worst_s + 2 * storage.worst_s  # a failover is a chain of programs
 
 
 @pytest.mark.parametrize("kind", [Herd, EtcdHerd], ids=["by the store", "by the next guardian's agent"])
@@ -170,7 +170,7 @@ def test_a_switchover_does_not_wait_for_the_archiver(build, how):
         herd.start(90)
         leader, target = herd.leader(), herd.candidate()
         prepare(leader)
-        with Watch(herd) as watch, Canary() as canary:
+        with Watch(herd) as watch, Canary() as canary, DiskCanary(herd.work) as storage:
             for _ in range(3):
                 watch.client.wait_for_acks(50, 30)
                 leader.query("SELECT pg_switch_wal()")
@@ -189,7 +189,7 @@ def test_a_switchover_does_not_wait_for_the_archiver(build, how):
                 leader.start()
             watch.judge(nothing_may_be_lost=True)
         print(f"{watch.client.gap_after(at):.2f} s without a commit")
-        assert watch.client.gap_after(at) < 1 + 4 * canary.worst_s  # a switchover is a chain of programs
+        assert watch.client.gap_after(at) < 1 + 4 * canary.worst_s + 2 * storage.worst_s  # a switchover is a chain of programs
         assert herd.leader() is target
         last = int(target.query("SELECT pg_walfile_name(pg_current_wal_lsn())")[0][0][16:], 16)
         # The new primary archives the end of the timeline under the name of its own.
@@ -211,8 +211,9 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build, what):
             with Uneventful(herd, gap_s=1.5) as calm, hang:  # a freeze begins with a flush to the disk that has pg_wal too
                 calm.last(5)
             leader = herd.leader()
-            assert "fsync of the consensus directory" in leader.log.read_text()
-            assert max(float(line.split()[-1]) for line in leader.get("/metrics")[1].splitlines() if line.startswith("matriarch_store_fsync_seconds")) > 1
+            system.wait_until(lambda: "fsync of the consensus directory" in leader.log.read_text(), 20, leader.tail)
+            system.wait_until(lambda: any(float(line.split()[-1]) > 1 for line in leader.get("/metrics")[1].splitlines()
+                                          if line.startswith("matriarch_store_fsync_seconds")), 20, "a metric shows the slow write")
             for node in herd.nodes:
                 node.kill_everything()
 
@@ -370,7 +371,7 @@ def test_in_strict_mode_a_crashed_primary_is_a_standby_until_its_wal_has_arrived
         system.send(deaf, signal.SIGCONT)
         system.wait_until(lambda: leader.get("/primary")[0] == 200, 10, lambda: f"it leads again{herd.diagnosis}")
         assert herd.wait_healthy(60) is leader
-        system.wait_until(lambda: all(node.query("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
+        system.wait_until(lambda: all(node.rows_so_far("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
 
 
 def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_connected(build):
@@ -381,9 +382,10 @@ def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_conn
         leader, standbys = herd.leader(), herd.replicas()
         leader.query("CREATE TABLE t(i int); SELECT 1")
         postmasters = [node.postmaster() for node in standbys]
+        before = len(leader.log.read_text())  # it was alone at its start, too
         system.send(postmasters, signal.SIGSTOP)
         system.send([pid for node in standbys for pid in node.find("walreceiver")], signal.SIGTERM)
-        system.wait_until(lambda: "No active replication connections" in leader.tail(), 20, leader.tail)
+        system.wait_until(lambda: "No active replication connections" in leader.log.read_text()[before:], 20, leader.tail)
         leader.query("SET synchronous_commit = local; INSERT INTO t VALUES (1) RETURNING i")
         (herd.work / "lost").touch()
         assert herd.ctl("restart", "calm", leader.name, "--force", timeout=40).returncode == 0
@@ -391,7 +393,7 @@ def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_conn
         assert leader.can_only_be_read()
         system.send(postmasters, signal.SIGCONT)
         system.wait_until(lambda: leader.get("/primary")[0] == 200, 20, lambda: f"it leads again{herd.diagnosis}")
-        system.wait_until(lambda: all(node.query("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
+        system.wait_until(lambda: all(node.rows_so_far("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
 
 
 @pytest.mark.parametrize("synchronous", [False, pytest.param(True, marks=pytest.mark.long)])

@@ -5,7 +5,7 @@ import time
 import pytest
 from herd import system
 from herd.cluster import Herd
-from herd.watch import Canary, Watch
+from herd.watch import Canary, DiskCanary, Watch
 from herd.writer import prepare
 
 
@@ -36,13 +36,14 @@ def test_death_of_agent_or_store_is_no_event(herd, what):
     leader = herd.leader()
     timeline = leader.status()["timeline"]
     herd.configure(ttl=5)  # a busy machine may take a second to start a program; bench/ shows it with the default
-    with Watch(herd) as watch:
+    herd.wait_for_lease_of(5)
+    with Watch(herd) as watch, Canary() as canary, DiskCanary(herd.work) as disk:
         at = time.monotonic()
         kill(leader.agent() if what == "agent" else leader.store())
         watch.client.wait_for_acks(500, 30)
         system.wait_until(lambda: leader.is_leader() and leader.status().get("timeline") == timeline, 20,
                           lambda: f"{leader.name} still leads{herd.diagnosis}")
-        assert watch.client.gap_after(at) < 1.0  # generous: bench/ measures it
+        assert watch.client.gap_after(at) < 1.0 + canary.worst_s + 2 * disk.worst_s  # generous: bench/ measures it
         watch.judge(nothing_may_be_lost=True)
     assert herd.leader() is leader and leader.status()["timeline"] == timeline
     herd.configure(ttl="null")

@@ -62,6 +62,8 @@ def test_cut_of_a_replica_is_no_event(herd):
     leader = herd.leader()
     timeline = leader.status()["timeline"]
     replica = next(node for node in herd.replicas() if node is not (herd.candidate() if herd.dynamic["synchronous_mode"] else None))
+    herd.configure(ttl=5)  # its store may still lead Raft, and an election on a busy disk may outlast the default
+    herd.wait_for_lease_of(5)
     with Watch(herd, beside=[replica]) as watch:
         replica.place.cut()
         try:
@@ -72,6 +74,7 @@ def test_cut_of_a_replica_is_no_event(herd):
             replica.place.mend()
         watch.judge()
     assert herd.leader() is leader and leader.status()["timeline"] == timeline
+    herd.configure(ttl="null")
 
 
 def test_a_message_that_never_ends_does_not_keep_the_slot(herd):

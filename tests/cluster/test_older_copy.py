@@ -18,7 +18,7 @@ def snapshot_before_a_commit(old, standbys):
     system.send(server, signal.SIGCONT)
     old.query("INSERT INTO kept VALUES (1) RETURNING id")
     for node in standbys:
-        system.wait_until(lambda: node.query("SELECT id FROM kept") == [(1,)], 10, "the row has arrived")
+        system.wait_until(lambda: node.rows_so_far("SELECT id FROM kept") == [(1,)], 10, "the row has arrived")
     return snapshot
 
 
@@ -33,7 +33,7 @@ def assert_the_commit_is_kept(herd, old):
     herd.wait_healthy(90)
     assert herd.leader() is not old
     for node in herd.nodes:
-        system.wait_until(lambda: node.query("SELECT id FROM kept") == [(1,)], 10, f"{node.name} has the row")
+        system.wait_until(lambda: node.rows_so_far("SELECT id FROM kept") == [(1,)], 10, f"{node.name} has the row")
 
 
 @pytest.mark.parametrize("mode", ["true", "quorum"])

@@ -14,7 +14,7 @@ from herd import system
 from herd.cluster import Herd
 from herd.pgbench import Pgbench
 from herd.routers import Client, Haproxy, Pgbouncer, Pgpool, VipManager, writes_to_an_old_primary
-from herd.watch import Canary
+from herd.watch import Canary, DiskCanary
 from herd.writer import Writer, lost_writes, prepare
 
 MEMBERS = {"scope": "shop", "members": [{"name": name, "host": f"10.0.0.{i}", "port": 5432, "api_url": f"http://10.0.0.{i}:8008/patroni"}
@@ -115,7 +115,7 @@ class Clients:
 def test_clients_find_the_new_primary(herd, router, fault):
     leader = herd.wait_healthy(90)
     timeline = leader.status()["timeline"]
-    with Canary() as canary, ROUTERS[router](herd) as way, Direct(herd) as direct, Clients(way) as clients, Pgbench(way) as bench:
+    with Canary() as canary, DiskCanary(herd.work) as disk, ROUTERS[router](herd) as way, Direct(herd) as direct, Clients(way) as clients, Pgbench(way) as bench:
         bench.wait_for_commits(20)
         clients.wait_for_acks(50)
         at, make_good = FAULTS[fault](herd, leader, way)
@@ -133,7 +133,7 @@ def test_clients_find_the_new_primary(herd, router, fault):
           f"{bench.longest_gap_s():.1f} s | {len(bench.failed)} | {len(bench.refused)} |")
     assert writes_to_an_old_primary(clients.all, direct.writers) == []
     assert lost_writes(clients.all, herd.leader()) == []
-    assert found - served < FOUND_WITHIN_S[router] + canary.worst_s
+    assert found - served < FOUND_WITHIN_S[router] + canary.worst_s + 2 * disk.worst_s
 
 
 @needs_root

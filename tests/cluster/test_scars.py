@@ -3,6 +3,7 @@ import json
 import os
 import signal
 import socket
+import subprocess
 import threading
 import time
 
@@ -93,6 +94,7 @@ def test_locked_catalog(herd):
 def test_leader_exits_without_release(herd):
     """Agent and server die together: that is known, and a long lease is not waited for."""
     configure(herd, ttl=30)
+    herd.wait_for_lease_of(30)
     leader = herd.leader()
     with Watch(herd) as watch:
         at = time.monotonic()
@@ -106,6 +108,7 @@ def test_leader_exits_without_release(herd):
 def test_a_change_waits_for_a_store_that_is_slow(herd):
     """For three times retry_timeout nothing can be written, as when the disks are busy."""
     configure(herd, ttl=30)
+    herd.wait_for_lease_of(30)
     stores = [pid for node in herd.nodes for pid in node.store()]
     system.send(stores, signal.SIGSTOP)
     threading.Timer(1.5, system.send, [stores, signal.SIGCONT]).start()
@@ -211,7 +214,7 @@ def test_api_starved(herd):
 def test_callback_order(herd):
     """A virtual address that goes with on_stop and comes with on_role_change is never on two nodes; each is called once."""
     for node in herd.nodes:
-        (node.directory / "callbacks").unlink(missing_ok=True)
+        subprocess.run([*system.unprivileged(), "truncate", "--size=0", node.directory / "callbacks"], check=True)
     wanted = []
     for _ in range(3):
         leader, target = herd.leader(), herd.candidate()

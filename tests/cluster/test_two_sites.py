@@ -145,9 +145,9 @@ def wait_same_rows(sites):
     def rows(node):
         return node.query("SELECT count(*), sum(hashtext(t::text)::bigint) FROM acknowledged t")
 
-    wanted = rows(sites.leader())
-    system.wait_until(lambda: all(rows(node) == wanted for node in sites.nodes), 30,
-                      lambda: f"{wanted} everywhere, not {[rows(node) for node in sites.nodes]}")
+    # The primary is asked anew each time: the last commit of a writer that was stopped may still be under way.
+    system.wait_until(lambda: len({rows(node)[0] for node in sites.nodes}) == 1, 30,
+                      lambda: f"the same everywhere, not {[rows(node) for node in sites.nodes]}")
 
 
 def test_a_standby_cluster_says_what_it_is(sites):

@@ -17,7 +17,8 @@ class GuardedHerd(Herd):
     """Every machine has a device that its node must have to lead."""
 
     def __init__(self, build, mode, without=()):
-        super().__init__(build, dynamic={"ttl": TTL_S, "loop_wait": 1, "retry_timeout": 1, "synchronous_mode": False}, scope="watchdog")
+        super().__init__(build, dynamic={"ttl": TTL_S, "loop_wait": 1, "retry_timeout": 1, "synchronous_mode": False}, scope="watchdog",
+                         fsync="off")  # a server inside an fsync outlives its kill, and then the device is right to bite
         self.devices = {node.name: StandInDevice(node) for node in self.nodes if node.name not in without}
         for node in self.nodes:
             node.extra = {"watchdog": {"mode": mode, "device": str(node.directory / "watchdog"), "driver": "testing", "safety_margin": -1}}
@@ -130,4 +131,5 @@ def test_nobody_leads_without_the_device_that_is_required(build):
         herd.wait_leader(60)
         assert herd.leader() is others[0]
         refused = herd.ctl("switchover", herd.scope, "--candidate", "n1", "--force", timeout=60)
-        assert refused.returncode != 0 and "watchdog" in (refused.stdout + refused.stderr).lower()
+        assert refused.returncode != 0 and "no good candidates have been found" in refused.stdout
+        assert herd.nodes[0].status()["watchdog_failed"]

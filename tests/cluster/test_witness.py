@@ -14,7 +14,8 @@ def proportional_set_size_kb(pid):
 
 @pytest.fixture(scope="module")
 def herd(build):
-    with WitnessedHerd(build, dynamic={"synchronous_mode": True}, scope="witnessed") as herd:
+    # Who is lost may lead Raft, and an election on a busy disk may outlast the default ttl.
+    with WitnessedHerd(build, dynamic={"synchronous_mode": True, "ttl": 5}, scope="witnessed") as herd:
         herd.start(90)
         prepare(herd.leader())
         yield herd

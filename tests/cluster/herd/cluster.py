@@ -100,8 +100,12 @@ class Herd:
         if leader is None:
             return False
         others = [node for node in self.nodes if node is not leader and node.is_in_sight]
-        timeline = leader.status().get("timeline")
-        return all(node.is_streaming() and node.status().get("timeline") == timeline for node in others) and self.sync_is_complete(leader)
+        status = leader.status()
+        return all(node.keeps_up_with(status) for node in others) and self.are_listed(others, leader) and self.sync_is_complete(leader)
+
+    def are_listed(self, replicas, leader):
+        """Commands and the leader go by the members' keys, which follow a moment later."""
+        return sum(member.get("state") == "streaming" for member in leader.members()) >= len(replicas)
 
     def sync_is_complete(self, leader):
         if not self.dynamic.get("synchronous_mode") or len([n for n in self.nodes if n.process]) < 2:
@@ -111,7 +115,7 @@ class Herd:
 
     def wait_healthy(self, deadline_s=60):
         try:
-            system.wait_until(self.is_healthy, deadline_s, "one leader and every replica streaming on its timeline")
+            system.wait_until(self.is_healthy, deadline_s, "one leader and every replica streaming close behind it")
         except TimeoutError as error:
             raise TimeoutError(f"{error}{self.diagnosis}") from None
         return self.leader()
@@ -131,6 +135,11 @@ class Herd:
         """Changes the dynamic configuration, as an operator does."""
         done = self.ctl("edit-config", self.scope, *[word for name, value in settings.items() for word in ("--set", f"{name}={value}")], "--force")
         assert done.returncode == 0, done.stdout + done.stderr
+
+    def wait_for_lease_of(self, ttl_s):
+        """A new ttl holds only when the leader has exchanged its lease."""
+        leader = self.leader()
+        system.wait_until(lambda: json.loads(leader.get("/matriarch/status", timeout=20)[1])["lease"]["ttl_seconds"] == ttl_s, 20, f"a lease of {ttl_s} s")
 
     def topology(self):
         return self.ctl("topology").stdout

@@ -9,6 +9,7 @@ import urllib.error
 import urllib.request
 
 import psycopg2
+import psycopg2.errors
 import yaml
 
 from . import system
@@ -16,6 +17,12 @@ from . import system
 # What a writer pinned to a replica leaves in its log, many times a second.
 REFUSED_WRITE = re.compile(r"cannot execute INSERT in a read-only transaction|STATEMENT:  INSERT INTO acknowledged")
 PASSWORDS = {"superuser": "s3cret-super", "replication": "s3cret-repl", "rewind": "s3cret-rewind"}
+NEAR_BYTES = 512 * 1024  # half of the default maximum_lag_on_failover
+
+
+def position(status):
+    """How much WAL it has, by its answer to /patroni."""
+    return max(status.get("xlog", {}).get(name) or 0 for name in ("location", "received_location", "replayed_location"))
 
 
 class Node:
@@ -202,6 +209,12 @@ class Node:
         status = self.status()
         return status.get("state") == "running" and status.get("replication_state") == "streaming"
 
+    def keeps_up_with(self, leader_status):
+        """It streams, and is near enough to take over: one that has just connected may be whole WAL files behind."""
+        status = self.status()
+        return (self.is_streaming() and status.get("timeline") == leader_status.get("timeline")
+                and position(leader_status) - position(status) <= NEAR_BYTES)
+
     def dsn(self):
         return (f"host={self.host} port={self.postgres_port} user=postgres password={PASSWORDS['superuser']} dbname=postgres "
                 "connect_timeout=1")
@@ -219,6 +232,13 @@ class Node:
                 return cursor.fetchall()
         finally:
             connection.close()
+
+    def rows_so_far(self, sql):
+        """None while a standby has not replayed the table."""
+        try:
+            return self.query(sql)
+        except psycopg2.errors.UndefinedTable:
+            return None
 
     def tail(self, lines=40):
         """The end of its log, without the many writes that a replica refused."""

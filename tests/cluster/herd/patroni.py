@@ -106,6 +106,10 @@ class Site(Herd):
         self.python_environment = os.environ | {"PYTHONPATH": str(self.patroni / "usr/lib/python3/dist-packages"), "PYTHONDONTWRITEBYTECODE": "1"}
         self.nodes = [SiteNode(self, index + 1, program) for index, program in enumerate(runs)]
 
+    def are_listed(self, replicas, leader):
+        """Patroni 3.0 lists nobody as streaming."""
+        return self.version.startswith("3.0") or super().are_listed(replicas, leader)
+
     def tool(self, program, *arguments):
         """Runs `patronictl` or `matriarch`, as the user of the services; returns what it printed."""
         program = {"patronictl": ["/usr/bin/python3", str(self.patroni / "usr/bin/patronictl")], "matriarch": [str(self.programs / "matriarch")]}[program]

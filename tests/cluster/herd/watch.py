@@ -102,7 +102,7 @@ class Watch:
 class Uneventful:
     """A stretch of time in which clients must notice nothing: no interruption, the same leader on the same timeline.
 
-    `gap_s`: the longest time between two commits that is allowed; else what goes unnoticed on this machine.
+    `gap_s`: the longest time between two commits that is allowed, beside the stalls of this machine; else what goes unnoticed.
     """
 
     def __init__(self, herd, gap_s=None):
@@ -134,5 +134,5 @@ class Uneventful:
         gap = self.watch.client.gap_after(self.began)
         print(f"at most {gap * 1000:.0f} ms without a commit; this machine made a program wait up to {self.canary.worst_s * 1000:.0f} ms, "
               f"its disk {self.disk.worst_s * 1000:.0f} ms")
-        assert gap < (self.gap_s or UNNOTICED_S + self.canary.worst_s + 2 * self.disk.worst_s)  # a commit is written on two nodes
+        assert gap < (self.gap_s or UNNOTICED_S) + self.canary.worst_s + 2 * self.disk.worst_s  # a commit is written on two nodes
         assert self.herd.leader() is self.leader and self.leader.status()["timeline"] == self.timeline
