@@ -128,8 +128,8 @@ def test_nobody_leads_without_the_device_that_is_required(build):
         for node in others:
             node.kill_everything()
         others[0].start()  # the store has its majority again; this one may lead, n1 may not
-        herd.wait_leader(60)
-        assert herd.leader() is others[0]
+        system.wait_until(lambda: others[0].get("/primary")[0] == 200, 60, lambda: f"{others[0].name} is the primary{herd.diagnosis}")
+        assert herd.wait_healthy(90) is others[0]
         refused = herd.ctl("switchover", herd.scope, "--candidate", "n1", "--force", timeout=60)
         assert refused.returncode != 0 and "no good candidates have been found" in refused.stdout
         assert herd.nodes[0].status()["watchdog_failed"]
