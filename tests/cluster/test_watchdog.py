@@ -127,6 +127,7 @@ def test_nobody_leads_without_the_device_that_is_required(build):
         prepare(herd.leader())
         for node in others:
             node.kill_everything()
+        system.wait_until(lambda: not herd.armed(), 10, "the device of the dead leader has run out")  # or it would reset the next life
         others[0].start()  # the store has its majority again; this one may lead, n1 may not
         system.wait_until(lambda: others[0].get("/primary")[0] == 200, 60, lambda: f"{others[0].name} is the primary{herd.diagnosis}")
         assert herd.wait_healthy(90) is others[0]

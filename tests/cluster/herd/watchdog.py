@@ -34,9 +34,9 @@ class StandInDevice(threading.Thread):
                     self.bites_at = None
                 time.sleep(0.02)
             if self.bites_at and time.monotonic() > self.bites_at:
-                self.bites_at, self.last = None, b""
                 if self.node.process is not None:
                     self.bites.append(self.node.kill_everything())
+                self.bites_at, self.last = None, b""
 
     @property
     def is_armed(self):
