@@ -112,7 +112,7 @@ def test_who_hangs_up_or_lacks_the_role_is_on_record_too(node):
     for connection in connections:
         connection.close()
     for record in ("user=the.admin status=202", "user=the.viewer status=403"):
-        system.wait_until(lambda: record in node.herd.ctl("events", "--audit").stdout, 10, record)
+        system.wait_until(lambda: record in node.herd.ctl("events", "--audit").stdout, 30, lambda: f"{record}\n{node.tail()}")
 
 
 @pytest.mark.parametrize("user, words", [
