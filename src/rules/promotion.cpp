@@ -95,6 +95,16 @@ int confirmations_with_votes(const Situation& s) {
   return std::max(waited_for, min_sync(s));
 }
 
+// A commit that waited for two voters may have reached only this one, which shows it from its promotion on. The other would take it back.
+std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberName> voters) {
+  if (sync_is_ours(s) || votes_are_counted(s)) return voters;
+  std::erase_if(voters, [&](const MemberName& name) {
+    const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
+    return name != cluster(s).sync.leader && (!answer || !answer->reachable || answer->lsn < s.seen.postgres.lsn);
+  });
+  return voters;
+}
+
 struct SyncPlan {
   std::set<MemberName> voters;
   int quorum = 0;
@@ -109,7 +119,8 @@ SyncPlan sync_plan(const Situation& s) {
     return {.voters = others, .quorum = cluster(s).sync.quorum, .names = sync_names(others, others.empty() ? min_sync(s) : confirmations, true)};
   }
   if (min_sync(s) == 0) return {};
-  return {.voters = others, .names = sync_names(others, others.empty() ? min_sync(s) : static_cast<int>(others.size()), quorum_requested(s))};
+  const std::set<MemberName> kept = without_those_behind(s, others);
+  return {.voters = kept, .names = sync_names(kept, kept.empty() ? min_sync(s) : static_cast<int>(kept.size()), quorum_requested(s))};
 }
 
 bool sync_must_be_written(const Situation& s);

@@ -40,6 +40,23 @@ TEST(Unconfirmed, ARestartWithoutAnyStandbyEndsAsAStandbyWhoeverIsOnRecord) {
   EXPECT_EQ(role(), PostgresRole::kPrimary) << "nobody could receive, or lead";
 }
 
+TEST(Unconfirmed, AVoterThatLacksWhatTheNewPrimaryShowsLeavesTheRecord) {
+  auto scene = in_strict_mode(a_winner_before_promotion());
+  const MemberName former("n3");
+  const MemberName other("n2");
+  scene.cluster.sync = {.leader = former, .voters = {MemberName("n1"), other}, .revision = {60}};
+  const Lsn mine = scene.seen.postgres.lsn;
+  scene.cluster.status.slots["n3"] = scene.memory.rhythm.status_optime = scene.cluster.status.optime = mine;
+  scene.memory.rhythm.status_term = scene.seen.lease.term;
+  const auto voters = [&] { return actions_of<WriteSync>(decided(scene)).at(0).voters; };
+  scene.seen.peers.clear();
+  EXPECT_THAT(voters(), ::testing::ElementsAre(former));
+  scene.answers("n2", a_standby_at(scene, Lsn{mine.value - 8}));
+  EXPECT_THAT(voters(), ::testing::ElementsAre(former));
+  scene.answers("n2", a_standby_at(scene, mine));
+  EXPECT_THAT(voters(), ::testing::ElementsAre(other, former));
+}
+
 TEST(Unconfirmed, ItIsPromotedWhenTheVoterHasItsWal) {
   auto scene = a_former_primary_with_the_lock();
   auto& node = scene.seen.postgres;
