@@ -10,6 +10,8 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/durations.hpp"
 #include "ctl/routing/lookout.hpp"
+#include "ctl/routing/quoting.hpp"
+#include "ctl/routing/run_tool.hpp"
 #include "ctl/routing/written_file.hpp"
 #include "model/quantity.hpp"
 #include "system/file.hpp"
@@ -30,8 +32,9 @@ struct ProgramRow {
 
 constexpr std::array kPrograms{
     ProgramRow{"haproxy", Program::kHaproxy, 5000, "--from --follow --forget-after --port --lag --ca-file --cert-file"},
-    ProgramRow{"pgbouncer", Program::kPgbouncer, 6432, "--from --follow --forget-after --port --lag --database"},
-    ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy"},
+    ProgramRow{"pgbouncer", Program::kPgbouncer, 6432,
+               "--from --follow --forget-after --port --lag --database --ca-file"},
+    ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy --ca-file"},
     ProgramRow{"vip-manager", Program::kVipManager, 0, "--address --interface"},
     ProgramRow{"prometheus-alerts", Program::kAlerts, 0, "--from --follow --forget-after"},
     ProgramRow{"grafana", Program::kGrafana, 0, ""},
@@ -59,7 +62,7 @@ void declare(Arguments& arguments, Wishes& wishes) {
               "FILE")
       .option("--port", wishes.port, "Where clients connect; HAProxy takes the next port, too, for reading", "PORT")
       .option("--lag", wishes.lag, "How far a standby may be behind that clients read from (default 10MB)", "SIZE")
-      .option("--ca-file", wishes.ca_file, "haproxy: the authority of the members' REST APIs", "FILE")
+      .option("--ca-file", wishes.ca_file, "The authority of the members' certificates", "FILE")
       .option("--cert-file", wishes.cert_file, "haproxy: certificate and key for members that ask for one", "FILE")
       .option("--database", wishes.databases, "pgbouncer: this database, and for reading NAME_ro; may be repeated",
               "NAME")
@@ -133,7 +136,7 @@ void check_text(const Arguments& arguments, const char* option, const std::strin
 
 model::HostPort haproxy_of(const Arguments& arguments, const std::string& text) {
   const auto colon = text.rfind(':');
-  if (colon == std::string::npos || colon == 0) {
+  if (colon == std::string::npos || colon == 0 || text[colon - 1] == ':') {
     arguments.fail(fmt::format("Invalid value for '--haproxy': '{}' is not HOST:PORT.", text));
   }
   std::string host = text.substr(0, colon);
@@ -222,7 +225,8 @@ Render render_for(const Context& context, const Arguments& arguments, const Wish
   return [=](Lookout& lookout) {
     const auto targets = lookout.targets(wishes.databases.empty() ? std::nullopt : std::optional(lag));
     if (!targets) throw Failure{"no member says that it is the primary: see `matriarch why-no-leader`"};
-    return pgbouncer_file(lookout.cluster().scope, *targets, {.port = port, .databases = wishes.databases});
+    return pgbouncer_file(lookout.cluster().scope, *targets,
+                          {.port = port, .databases = wishes.databases, .ca_file = wishes.ca_file.value_or("")});
   };
 }
 
@@ -232,7 +236,7 @@ std::string fixed_text(Context& context, const Arguments& arguments, const Wishe
     const auto haproxy = haproxy_of(arguments, wishes.haproxy.value_or("127.0.0.1:5000"));
     const auto port = wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port;
     context.load();
-    return pgpool_file(context.cluster_name(name), haproxy, port);
+    return pgpool_file(context.cluster_name(name), haproxy, port, wishes.ca_file.value_or(""));
   }
   const auto vip = row.program == Program::kVipManager ? std::optional(vip_of(arguments, wishes)) : std::nullopt;
   context.load();
@@ -253,6 +257,16 @@ void deliver(Context& context, const Wishes& wishes, const std::string& text, mo
   fmt::print(context.out(), "{} {}\n", *wishes.output, is_new ? "is written" : "needs no change");
 }
 
+// PgBouncer has no health checks. A statement that was on its way to a lost host would keep its place in the pool
+// until TCP gives up, after 15 minutes.
+void end_connections_to(Context& context, const model::HostPort& lost) {
+  const std::string address = host_and_port(lost);
+  fmt::print(context.out(), "the former primary does not answer: ending this host's connections to {}\n", address);
+  context.out().flush();
+  if (const auto wrong = run_tool({"ss", "--kill", "--tcp", "--numeric", "--no-header", "dst", address}))
+    throw Failure{fmt::format("connections to {} stay open: {}; install iproute2", address, *wrong)};
+}
+
 // Until somebody ends it. What is wrong is said once; the last good file stays.
 [[noreturn]] void follow(Context& context, const Wishes& wishes, Lookout& lookout, const Render& render) {
   WrittenFile file(*wishes.output, wishes.reload.value_or(""), 0644);
@@ -262,6 +276,7 @@ void deliver(Context& context, const Wishes& wishes, const std::string& text, mo
     try {
       lookout.refresh();
       if (file.update(render(lookout))) fmt::print(context.out(), "{} is written\n", *wishes.output);
+      if (const auto lost = lookout.take_lost_primary()) end_connections_to(context, *lost);
     } catch (const Failure& failure) {
       wrong = failure.text;
     }
@@ -282,6 +297,7 @@ void check_texts(const Arguments& arguments, const Wishes& wishes) {
   }
   if (wishes.ca_file) check_text(arguments, "--ca-file", *wishes.ca_file);
   if (wishes.cert_file) check_text(arguments, "--cert-file", *wishes.cert_file);
+  if (wishes.haproxy) check_text(arguments, "--haproxy", *wishes.haproxy);
   if (wishes.interface) check_text(arguments, "--interface", *wishes.interface);
 }
 
@@ -297,8 +313,10 @@ int run_generate(Context& context, Words words) {
   check_texts(arguments, wishes);
   const bool names_members = row.takes.find("--from") != std::string_view::npos;
   if (!names_members) {
-    const mode_t mode = row.program == Program::kVipManager ? 0600 : 0644;  // the token of Consul
-    deliver(context, wishes, fixed_text(context, arguments, wishes, row), mode);
+    const std::string text = fixed_text(context, arguments, wishes, row);
+    const bool has_token =
+        row.program == Program::kVipManager && context.settings().store_kind() == model::StoreKind::kConsul;
+    deliver(context, wishes, text, has_token ? 0600 : 0644);
     return 0;
   }
   const auto forget_after = duration_of(arguments, "--forget-after", wishes.forget_after, 10min);

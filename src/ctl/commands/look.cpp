@@ -189,7 +189,8 @@ int run_dsn(Context& context, Words words) {
   const bool wants_standby = *filter == RoleFilter::kReplica;
   if (finds_by_itself) {
     dsn += wants_standby ? " target_session_attrs=prefer-standby" : *filter == RoleFilter::kAny ? "" : " target_session_attrs=read-write";
-    dsn += " connect_timeout=2 tcp_user_timeout=5000";  // a host that is gone, or a cut network, answers nothing
+    // A host that is gone answers nothing. Unlike tcp_user_timeout, keep-alives spare a server that merely does not read.
+    dsn += " connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3";
   }
   if (!as_json) {
     fmt::print(context.out(), "{}\n", dsn);

@@ -27,13 +27,15 @@ struct PgbouncerWishes {
   std::uint16_t port = 6432;
   // Each also as NAME_ro, for reading; none: every database, on the primary. REQUIRES: is_pgbouncer_name().
   std::vector<std::string> databases;
+  std::string ca_file;  // of the servers' certificates; none: TLS where it is offered, not verified
 };
 // PgBouncer takes letters, digits and _.- in the name of a database; the quotes that its manual allows are an error.
 bool is_pgbouncer_name(std::string_view name);
 std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& targets, const PgbouncerWishes& wishes);
 
-// `haproxy`: the port of the primary there; the next one is for reading.
-std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port);
+// `haproxy`: the port of the primary there; the next one is for reading. `ca_file`: as for PgBouncer.
+std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port,
+                        const std::string& ca_file);
 
 // For the vip-manager of one node: that of `settings`.
 struct VipWishes {

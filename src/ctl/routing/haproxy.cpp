@@ -14,7 +14,8 @@ namespace {
 
 // A new primary is found within 0.2 s, one that refuses is left after three answers, a silent one after three timeouts
 // of 0.5 s: one lost packet cuts nobody off. The checks of a process that was reloaded end with it (HAProxy's
-// management guide, "Stopping and restarting"); TCP then tells its last clients that a host is gone.
+// management guide, "Stopping and restarting"); keep-alives then tell its last clients that a host is gone.
+// No tcp-ut: Linux applies it also to a healthy server that does not read, as when a COPY waits for a lock.
 constexpr std::string_view kCommonPart = R"(global
   log stderr format short daemon notice
   user haproxy
@@ -40,7 +41,7 @@ defaults
   srvtcpka-intvl 3s
   srvtcpka-cnt 3
   default-server inter 500ms fastinter 100ms downinter 200ms fall 3 rise 1
-  default-server on-marked-down shutdown-sessions tcp-ut 10s init-addr last,libc,none
+  default-server on-marked-down shutdown-sessions init-addr last,libc,none
 )";
 
 // A word of HAProxy's configuration that means nothing but itself.
@@ -73,12 +74,20 @@ std::string server_lines(const RoutedCluster& cluster, const HaproxyWishes& wish
   for (const auto& member : cluster.members) {
     lines += fmt::format("  server {} {} check port {}", server_name(member.name, names),
                          host_and_port(member.postgres), member.api.port);
-    if (member.api.host != member.postgres.host) lines += fmt::format(" addr {}", member.api.host);
+    if (member.api.host != member.postgres.host) lines += " addr " + bracketed(member.api.host);
     if (member.api_has_tls) lines += tls_of_checks(wishes);
     if (member.api_has_tls && !wishes.cert_file.empty()) lines += " crt " + haproxy_word(wishes.cert_file);
     lines += '\n';
   }
   return lines;
+}
+
+// `*` is IPv4 alone, and a host without IPv6 cannot bind `::`.
+std::string bind_address(const RoutedCluster& cluster, int port) {
+  const bool has_ipv6 = std::any_of(cluster.members.begin(), cluster.members.end(), [](const RoutedMember& member) {
+    return member.postgres.host.find(':') != std::string::npos;
+  });
+  return has_ipv6 ? fmt::format("[::]:{} v4v6", port) : fmt::format("*:{}", port);
 }
 
 std::string check_of(std::string_view path) {
@@ -93,14 +102,15 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
       "# PostgreSQL cluster {0}, by `matriarch generate haproxy`.\n"
       "# Port {1}: the primary. Port {2}: standbys that are at most {3} behind; while there is none, the "
       "primary.\n{4}\n"
-      "listen primary\n  bind *:{1}\n"
+      "listen primary\n  bind {8}\n"
       "  # HAProxy would wait a second before it tried again, which is longer than clients need to come back.\n"
       "  retries 0\n{5}{6}\n"
-      "frontend reading\n  bind *:{2}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
+      "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
       "  default_backend standbys\n\n"
       "backend standbys\n  balance leastconn\n{7}{6}",
       model::on_one_line(cluster.scope), wishes.port, wishes.port + 1, wishes.lag, kCommonPart, check_of("/primary"),
-      servers, check_of("/replica?lag=" + wishes.lag));
+      servers, check_of("/replica?lag=" + wishes.lag), bind_address(cluster, wishes.port),
+      bind_address(cluster, wishes.port + 1));
 }
 
 }  // namespace matriarch::ctl

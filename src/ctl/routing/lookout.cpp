@@ -62,7 +62,12 @@ std::optional<PgbouncerTargets> Lookout::targets(const std::optional<std::string
   for (std::size_t i = 0; i < known_.members.size(); ++i) {
     if (says_yes(writing[i])) found.primary = known_.members[i].postgres;
     if (lag && says_yes(reading[i])) found.standbys.push_back(known_.members[i].postgres);
+    // A host that refuses is there, and resets its connections itself.
+    const bool is_silent = !writing[i] && writing[i].error().failure != net::NetFailure::kRefused;
+    if (is_silent && known_.members[i].postgres == primary_) lost_primary_ = primary_;
   }
+  primary_ = found.primary;
+  if (lost_primary_ == primary_) lost_primary_.reset();
   return found;
 }
 

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 
 #include "ctl/context.hpp"
 #include "ctl/routing/files.hpp"
@@ -21,6 +22,8 @@ class Lookout {
   // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
   // primary, or more than one does.
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
+  // Once: the primary before that of the last targets(), if it was silent when it was replaced.
+  std::optional<model::HostPort> take_lost_primary() { return std::exchange(lost_primary_, std::nullopt); }
 
  private:
   // Each member's answers, in the order of the members.
@@ -33,6 +36,7 @@ class Lookout {
   model::Milliseconds forget_after_;
   std::map<std::string, Moment> last_seen_;
   Moment next_refresh_;
+  std::optional<model::HostPort> primary_, lost_primary_;
 };
 
 }  // namespace matriarch::ctl

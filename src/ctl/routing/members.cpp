@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "ctl/routing/quoting.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/visible_text.hpp"
@@ -20,7 +21,7 @@ constexpr std::uint16_t kApiPort = 8008;
 // A name, an IPv4 or an IPv6 address: nothing that means something else to any program that reads the file.
 bool is_host(std::string_view text) {
   const auto belongs = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == ':' || c == '%';
+    return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == ':';
   };
   return !text.empty() && text.size() <= 255 && text.front() != '-' && std::all_of(text.begin(), text.end(), belongs);
 }
@@ -32,6 +33,8 @@ void add(RoutedCluster& cluster, const std::string& name, const std::optional<mo
   };
   const auto api = net::parse_http_url(api_url, kApiPort);
   if (!postgres || postgres->port == 0 || !api) return leave_out("it has not told its addresses yet");
+  if ((postgres->host + api->host).find('%') != std::string::npos)
+    return leave_out("routers take no IPv6 address with a zone; give it another connect_address");
   if (!is_host(postgres->host) || !is_host(api->host)) return leave_out("its address is not one of a host");
   cluster.members.push_back(
       {.name = name, .postgres = *postgres, .api = {api->host, api->port}, .api_has_tls = api->is_tls});
@@ -69,9 +72,7 @@ RoutedCluster in_configuration(const boost::json::object& document) {
 }  // namespace
 
 std::string RoutedMember::api_url() const {
-  const bool is_ipv6 = api.host.find(':') != std::string::npos;
-  return fmt::format("{}://{}{}{}:{}", api_has_tls ? "https" : "http", is_ipv6 ? "[" : "", api.host, is_ipv6 ? "]" : "",
-                     api.port);
+  return fmt::format("{}://{}", api_has_tls ? "https" : "http", host_and_port(api));
 }
 
 RoutedCluster routed_members(const model::Cluster& cluster, std::string scope) {

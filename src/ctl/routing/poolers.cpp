@@ -13,6 +13,7 @@ namespace {
 
 // The paths are those of Debian's packages. Waiting clients are served as soon as the file names the new primary, and a
 // session of the old one ends with its transaction.
+// No tcp_user_timeout: Linux applies it also to a healthy client that pauses while it reads a large result.
 constexpr std::string_view kPgbouncerSettings = R"(
 [pgbouncer]
 listen_addr = *
@@ -24,7 +25,6 @@ unix_socket_dir = /var/run/postgresql
 server_connect_timeout = 2
 server_login_retry = 0.2
 server_fast_close = 1
-tcp_user_timeout = 2000
 tcp_keepidle = 10
 tcp_keepintvl = 3
 tcp_keepcnt = 3
@@ -37,6 +37,12 @@ std::string target_of(const std::vector<model::HostPort>& addresses) {
     if (address.port == addresses.front().port) hosts += (hosts.empty() ? "" : ",") + address.host;
   }
   return fmt::format("host={} port={}", hosts, addresses.front().port);
+}
+
+// Before 1.20 PgBouncer does not ask for TLS by itself.
+std::string pgbouncer_tls(const std::string& ca_file) {
+  if (ca_file.empty()) return "server_tls_sslmode = prefer\n";
+  return fmt::format("server_tls_sslmode = verify-ca\nserver_tls_ca_file = {}\n", ca_file);
 }
 
 // Roles are HAProxy's business, which asks our health checks: both its ports always lead to a server that fits, so
@@ -57,10 +63,15 @@ disable_load_balance_on_write = 'transaction'
 
 enable_pool_hba = on
 pool_passwd = 'pool_passwd'
+# The name of 4.3, and that of later versions. Each passes over the other.
 socket_dir = '/var/run/postgresql'
+unix_socket_directories = '/var/run/postgresql'
 pcp_socket_dir = '/var/run/postgresql'
 pid_file_name = '/var/run/postgresql/pgpool.pid'
 logdir = '/var/log/postgresql'
+
+# Towards servers that offer it. Clients get TLS once you set ssl_cert and ssl_key; until then the start warns of them.
+ssl = on
 )";
 
 std::string pgpool_backend(int number, const std::string& host, int port, std::string_view flags) {
@@ -90,18 +101,20 @@ std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& tar
       "; PostgreSQL cluster {}, by `matriarch generate pgbouncer`.\n"
       "; This names the primary of the moment: --output FILE --follow --reload COMMAND keeps it true. For settings of\n"
       "; your own make a file with the section [pgbouncer], in it first `%include` and this file, then the settings.\n"
-      "[databases]\n{}{}listen_port = {}\n",
-      model::on_one_line(scope), databases, kPgbouncerSettings, wishes.port);
+      "[databases]\n{}{}{}listen_port = {}\n",
+      model::on_one_line(scope), databases, kPgbouncerSettings, pgbouncer_tls(wishes.ca_file), wishes.port);
 }
 
-std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port) {
+std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port,
+                        const std::string& ca_file) {
+  const std::string authority = ca_file.empty() ? "" : fmt::format("ssl_ca_cert = {}\n", single_quoted(ca_file));
   return fmt::format(
       "# PostgreSQL cluster {}, by `matriarch generate pgpool`.\n"
       "# Both backends are ports of an HAProxy that is configured by `matriarch generate haproxy`: the primary, and "
       "the\n"
-      "# standbys for reading.\n{}{}\nlisten_addresses = '*'\nport = {}\n{}",
+      "# standbys for reading.\n{}{}\nlisten_addresses = '*'\nport = {}\n{}{}",
       model::on_one_line(scope), pgpool_backend(0, haproxy.host, haproxy.port, "ALWAYS_PRIMARY|DISALLOW_TO_FAILOVER"),
-      pgpool_backend(1, haproxy.host, haproxy.port + 1, "DISALLOW_TO_FAILOVER"), port, kPgpoolSettings);
+      pgpool_backend(1, haproxy.host, haproxy.port + 1, "DISALLOW_TO_FAILOVER"), port, kPgpoolSettings, authority);
 }
 
 }  // namespace matriarch::ctl

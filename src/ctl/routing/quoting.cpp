@@ -29,10 +29,12 @@ std::string single_quoted(std::string_view text) {
   return quoted + "'";
 }
 
+std::string bracketed(const std::string& host) {
+  return host.find(':') == std::string::npos ? host : "[" + host + "]";
+}
+
 std::string host_and_port(const model::HostPort& address) {
-  const bool is_ipv6 = address.host.find(':') != std::string::npos;
-  return is_ipv6 ? fmt::format("[{}]:{}", address.host, address.port)
-                 : fmt::format("{}:{}", address.host, address.port);
+  return fmt::format("{}:{}", bracketed(address.host), address.port);
 }
 
 }  // namespace matriarch::ctl

@@ -17,4 +17,7 @@ std::string single_quoted(std::string_view text);
 // "10.0.0.1:5432", "[fd00::1]:5432"
 std::string host_and_port(const model::HostPort& address);
 
+// An IPv6 address in brackets; any other host as it is.
+std::string bracketed(const std::string& host);
+
 }  // namespace matriarch::ctl

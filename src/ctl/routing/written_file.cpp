@@ -1,12 +1,17 @@
 #include "ctl/routing/written_file.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/limits.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
 
-#include <csignal>
+#include <filesystem>
 
 #include "ctl/failure.hpp"
+#include "ctl/routing/run_tool.hpp"
+#include "system/fd.hpp"
 #include "system/file.hpp"
-#include "system/process.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -14,35 +19,49 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kLongestFile = 16u << 20;
-constexpr auto kReloadLimit = 30s, kBetweenTries = 5s;
+constexpr auto kBetweenTries = 5s;
 
-// What went wrong, if anything did. The command has a session of its own, so that nothing of it is left behind.
-std::optional<std::string> run_in_shell(const std::string& command) {
-  auto child = system::spawn({.argv = {"/bin/sh", "-c", command}, .new_session = true});
-  if (!child) return child.error().message();
-  const auto has_ended = system::wait_for_end(child->pidfd, kReloadLimit);
-  if (!has_ended || !*has_ended) {
-    ::kill(-child->pid, SIGKILL);
-    (void)system::wait_for_end(child->pidfd, kReloadLimit);
-    (void)system::try_reap(child->pidfd);
-    return fmt::format("not done within {} s", kReloadLimit.count());
-  }
-  const auto status = system::try_reap(child->pidfd);
-  if (!status) return status.error().message();
-  return !*status || (*status)->success() ? std::nullopt : std::optional(system::describe(**status));
+system::SystemResult<void> copy_access(const std::string& from, const struct stat& status, const std::string& to) {
+  constexpr const char* kAccessList = "system.posix_acl_access";
+  const system::Fd file(::open(to.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
+  if (!file || ::fchown(file.get(), status.st_uid, status.st_gid) != 0)
+    return system::failed("only root or its owner can keep owner and group of", from);
+  std::string list(XATTR_SIZE_MAX, '\0');
+  const auto size = ::getxattr(from.c_str(), kAccessList, list.data(), list.size());
+  if (size > 0 && ::fsetxattr(file.get(), kAccessList, list.data(), static_cast<std::size_t>(size), 0) != 0)
+    return system::failed("keep the access list of", from);
+  if (::fchmod(file.get(), status.st_mode & ACCESSPERMS) != 0 || ::fsync(file.get()) != 0)
+    return system::failed("keep the mode of", from);
+  return {};
+}
+
+system::SystemResult<void> replace_content(const std::string& path, const std::string& text, mode_t mode) {
+  std::error_code missing;
+  const std::string target = std::filesystem::canonical(path, missing);
+  struct stat status {};
+  if (missing || ::stat(target.c_str(), &status) != 0) return system::write_atomically(path, text, mode);
+  if ((mode & S_IROTH) == 0) status.st_mode &= ~mode_t{S_IRWXO};
+  const std::string draft = target + ".tmp";
+  auto done = system::write_atomically(draft, text);
+  if (done) done = copy_access(target, status, draft);
+  if (done) done = system::rename_durably(draft, target);
+  if (!done) ::unlink(draft.c_str());
+  return done;
 }
 
 }  // namespace
 
 WrittenFile::WrittenFile(std::string path, std::string reload, mode_t mode)
     : path_(std::move(path)), reload_(std::move(reload)), mode_(mode) {
+  if (struct stat status{}; ::stat(path_.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
+    throw Failure{fmt::format("{} is no regular file: name one, or leave --output out to print the text", path_)};
   if (auto content = system::read_file(path_, kLongestFile)) content_ = std::move(*content);
 }
 
 bool WrittenFile::update(const std::string& text) {
   const bool is_new = content_ != text;
   if (is_new) {
-    const auto written = system::write_atomically(path_, text, mode_);
+    const auto written = replace_content(path_, text, mode_);
     if (!written) throw Failure{written.error().message()};
     content_ = text;
     is_told_ = reload_.empty();
@@ -54,7 +73,7 @@ bool WrittenFile::update(const std::string& text) {
 
 void WrittenFile::tell() {
   next_try_ = std::chrono::steady_clock::now() + kBetweenTries;
-  if (const auto wrong = run_in_shell(reload_)) {
+  if (const auto wrong = run_tool({"/bin/sh", "-c", reload_})) {
     throw Failure{fmt::format("{} is written, but `{}` failed: {}", path_, reload_, *wrong)};
   }
   is_told_ = true;

@@ -12,6 +12,8 @@ namespace matriarch::ctl {
 class WrittenFile {
  public:
   // `reload`: a command for the shell that tells the program; empty: it notices by itself.
+  // `mode`: of a new file. One that exists, also behind a link, keeps its owner and who may read it; but a text that
+  // `mode` hides from others stays hidden from them.
   WrittenFile(std::string path, std::string reload, mode_t mode);
 
   // True: the file was replaced. Throws Failure when it could not be written, or when the command failed: then the

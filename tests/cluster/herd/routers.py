@@ -26,6 +26,7 @@ class Router:
         self.directory.chmod(0o755)
         self.file, self.log = self.directory / "generated", self.directory / "log"
         self.processes = []
+        self.options = ()  # more words for `generate`
         self.source = None  # words that name the cluster; else a member's API is asked, as on a host that has no store and no node
 
     def dsn(self, port=None):
@@ -36,7 +37,7 @@ class Router:
     def command(self, *words):
         node = next(node for node in self.herd.nodes if node.is_in_sight)
         source = self.source or ["-d", f"http://{node.host}:{node.rest_port}"]
-        return [str(self.herd.programs / "matriarch"), *source, "generate", self.program, "--output", str(self.file), *map(str, words)]
+        return [str(self.herd.programs / "matriarch"), *source, "generate", self.program, "--output", str(self.file), *map(str, words), *self.options]
 
     def generate(self, *words):
         done = system.run(self.command(*words))
@@ -133,8 +134,10 @@ class Pgbouncer(Router):
                        f"unix_socket_dir = {self.directory}\nauth_file = {self.directory}/users\n{self.settings}")
         self.generate("--port", self.port)
         self.main = self.run([*system.unprivileged(), "pgbouncer", str(own)])
-        self.follow("--port", self.port, "--reload", f"kill -HUP {self.main.pid}")
         self.wait_open()
+        self.file.unlink()
+        self.follow("--port", self.port, "--reload", f"kill -HUP {self.main.pid}")
+        system.wait_until(self.file.exists, 20, lambda: f"the file is followed:\n{self.log.read_text()}")
 
 
 class Pgpool(Router):
@@ -148,7 +151,7 @@ class Pgpool(Router):
         self.generate("--port", self.port, "--haproxy", f"{self.haproxy.host}:{self.haproxy.port}")
         own = self.directory / "pgpool.conf"
         own.write_text(f"include '{self.file}'\nsocket_dir = '{self.directory}'\npcp_socket_dir = '{self.directory}'\npcp_port = {self.herd.ports.take()}\n"
-                       f"pid_file_name = '{self.directory}/pid'\nlogdir = '{self.directory}'\nnum_init_children = 8\n")
+                       f"pid_file_name = '{self.directory}/pid'\nlogdir = '{self.directory}'\nnum_init_children = 8\nunix_socket_directories = '{self.directory}'\n")
         (self.directory / "pool_hba.conf").write_text("host all all all scram-sha-256\n")
         (self.directory / "pool_passwd").write_text(f"postgres:TEXT{PASSWORDS['superuser']}\n")
         (self.directory / "pcp.conf").write_text("")

@@ -1,5 +1,6 @@
 // `generate`: what the files of other programs say, and that nobody's name can break them.
 #include <gmock/gmock.h>
+#include <sys/stat.h>
 
 #include <filesystem>
 #include <fstream>
@@ -153,6 +154,29 @@ TEST_F(Generate, AFileIsWrittenWhenItsTextHasChanged) {
   EXPECT_THAT(refused({"haproxy", "--output", path, "--reload", "exit 3"}),
               HasSubstr("is written, but `exit 3` failed: exited with code 3"));
   EXPECT_THAT(refused({"haproxy", "--output", "/nonexistent/x"}), HasSubstr("No such file or directory"));
+}
+
+TEST_F(Generate, AFileKeepsItsOwnerItsModeAndItsLink) {
+  const std::string path = file("real.cfg", "old"), link = directory / "link.cfg";
+  const uid_t owner = ::geteuid() == 0 ? 65534 : ::geteuid();
+  ASSERT_EQ(::chown(path.c_str(), owner, ::getegid()), 0);
+  ASSERT_EQ(::chmod(path.c_str(), 0640), 0);
+  std::filesystem::create_symlink(path, link);
+  made({"haproxy", "--output", link});
+  struct stat status {};
+  ASSERT_EQ(::stat(path.c_str(), &status), 0);
+  EXPECT_EQ(status.st_uid, owner);
+  EXPECT_EQ(status.st_mode & ACCESSPERMS, 0640U);
+  EXPECT_THAT(content(path), HasSubstr("server pg-a"));
+  EXPECT_THAT(refused({"haproxy", "--output", directory}), HasSubstr("is no regular file"));
+}
+
+TEST_F(Generate, HaproxyTakesIpv6) {
+  add_member(desk.shelf.cluster, "six",
+             R"({"conn_url":"postgres://[fd00::1]:5432/x","api_url":"http://[fd00::2]:8008/patroni"})");
+  EXPECT_THAT(made({"haproxy"}),
+              AllOf(HasSubstr("[fd00::1]:5432 check port 8008 addr [fd00::2]\n"), HasSubstr("bind [::]:5001 v4v6\n")));
+  EXPECT_THAT(refused({"pgpool", "--haproxy", "fd00::1"}), HasSubstr("is not HOST:PORT"));
 }
 
 TEST_F(Generate, AnOptionWithoutEffectIsAnError) {

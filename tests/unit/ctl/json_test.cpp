@@ -212,7 +212,7 @@ TEST_F(Json, ConnectionStringsHaveTheirParts) {
   EXPECT_EQ(model::text_at(document, "dsn"), "host=192.0.2.12 port=5432");
   EXPECT_EQ(model::write_json(document.at("members")), R"([{"name":"pg-b","host":"192.0.2.12","port":5432}])");
   EXPECT_EQ(run({"dsn", "--all", "--json"}).at("members").as_array().size(), 4u);
-  EXPECT_THAT(model::text_at(run({"dsn", "--all", "--json"}), "dsn"), testing::EndsWith("target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000"));
+  EXPECT_THAT(model::text_at(run({"dsn", "--all", "--json"}), "dsn"), testing::EndsWith("target_session_attrs=read-write connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3"));
   EXPECT_THAT(model::text_at(run({"dsn", "--all", "-r", "replica", "--json"}), "dsn"), testing::HasSubstr("target_session_attrs=prefer-standby"));
 }
 
