@@ -260,7 +260,7 @@ asio::awaitable<bool> Session::serve_one() {
   auto parsed = co_await read_request();
   if (!parsed) co_return false;
   if (ended_) await_last_answer();
-  else start_reading();
+  else if (received_.size() < kMaxReadAhead) start_reading();
   const Framing framing = parsed->framing;
   Writer writer(*this, framing);
   bool broken = false;
@@ -326,6 +326,11 @@ asio::awaitable<std::optional<Session::Parsed>> Session::receive(std::optional<H
       }
     }
     if (used > 0 && !received_.empty()) continue;
+    // The parser bounds a head, but neither the line before a chunk nor a trailer.
+    if (received_.size() > limits.max_header) {
+      refusal = plain(431, "header limit exceeded");
+      co_return std::nullopt;
+    }
     const auto allowed = parser.is_header_done() ? limits.read_timeout : std::min(limits.header_timeout, limits.read_timeout);
     const auto arrival = co_await next_bytes(began + allowed);
     if (arrival == Arrival::kLate) refusal = plain(408, "the request did not arrive in time");
@@ -411,7 +416,7 @@ bool Session::hold_body(std::size_t size) {
 void Session::let_go_of_body() { *shared_->bodies -= std::exchange(held_, 0); }
 
 void Session::start_reading() {
-  if (reading_ || ended_ || gone_ || received_.size() >= kMaxReadAhead) return;
+  if (reading_ || ended_ || gone_) return;
   reading_ = true;
   stream_.async_read_some(asio::buffer(scratch_), [self = shared_from_this()](error_code code, std::size_t size) {
     self->reading_ = false;
@@ -419,8 +424,8 @@ void Session::start_reading() {
     self->ended_ = code == asio::error::eof;
     if (code && !self->ended_) return self->lose_client();
     self->bell_.cancel();
-    if (!self->ended_) return self->start_reading();
-    if (!self->waits_since_) self->await_last_answer();
+    if (self->received_.size() < kMaxReadAhead) self->start_reading();
+    if (self->ended_ && !self->waits_since_) self->await_last_answer();
   });
 }
 

@@ -79,6 +79,14 @@ TEST_F(Server, GivesTheRequestToTheHandlerAndFramesItsAnswer) {
   EXPECT_THAT(answer, EndsWith("\r\n\r\nPATCH/config?x{}"));
 }
 
+TEST_F(Server, ALongHeadIsServedUpToItsLimit) {
+  serve(echo);
+  const auto with_cookie = [](std::size_t size) { return "GET / HTTP/1.1\r\nCookie: " + std::string(size, 'x') + "\r\n" + kLast; };
+  for (const std::size_t size : {17'000u, 33'000u, 65'000u}) EXPECT_THAT(conversation(with_cookie(size)), StartsWith("HTTP/1.1 200")) << size;
+  EXPECT_THAT(conversation(with_cookie(100'000)), StartsWith("HTTP/1.1 431"));
+  EXPECT_THAT(conversation("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;" + std::string(100'000, 'x')), StartsWith("HTTP/1.1 431"));
+}
+
 TEST_F(Server, AnswersHeadWithTheLengthButWithoutTheBody) {
   serve(echo);
   const auto answer = conversation(std::string("HEAD / HTTP/1.1\r\nHost: h\r\n") + kLast);
