@@ -170,10 +170,11 @@ void Context::check_known(const std::string& cluster, const model::Cluster& foun
   const bool is_there = found.initialize || found.config || !found.members.empty();
   if (is_there || !strict_ || settings_.scope.empty() || cluster == settings_.scope) return;
   const auto own = try_read(settings_.scope);
-  if (own && (*own)->find(model::MemberName(cluster)) != nullptr) {
-    throw Failure{fmt::format("\"{0}\" is a member: name its cluster first, as in `{1} restart {2} {0}`", cluster, program_, settings_.scope)};
-  }
-  throw Failure{fmt::format("there is no cluster \"{}\" in {}. That of this configuration is \"{}\"", cluster, store_kind(), settings_.scope)};
+  const bool is_member = own && (*own)->find(model::MemberName(cluster)) != nullptr;
+  const std::string hint = is_member ? fmt::format("\"{0}\" is a member: name its cluster first, as in `{1} restart {2} {0}`", cluster, program_, settings_.scope)
+                                     : fmt::format("there is no cluster \"{}\" in {}. That of this configuration is \"{}\"", cluster, store_kind(), settings_.scope);
+  if (!allows_unknown_cluster_) throw Failure{hint};
+  fmt::print(streams_.err, "Warning: {}\n", hint);
 }
 
 ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::try_read(const std::string& cluster) {

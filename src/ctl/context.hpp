@@ -77,6 +77,8 @@ class Context {
   std::vector<CallResult> call_all(std::vector<Call> calls);
   // Throws Failure where a cluster of that name is not in the store, and names the one that is.
   void check_known(const std::string& cluster, const model::Cluster& found);
+  // From now on that is a hint on stderr, and the cluster an empty one: scripts poll for a cluster that is being made.
+  void allow_unknown_cluster() { allows_unknown_cluster_ = true; }
   void sleep_for(model::Milliseconds duration);
   // With what every connection of this tool has.
   tl::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
@@ -108,6 +110,7 @@ class Context {
   Prompt prompt_;
   bool strict_ = true;
   bool answers_in_json_ = false;
+  bool allows_unknown_cluster_ = false;
   std::ostream nowhere_{nullptr};
   model::Settings settings_;
   std::string api_url_;  // of the member that is asked instead of the store; empty: none

@@ -147,6 +147,7 @@ int run_show_config(Context& context, Words words) {
   bool as_json = false;
   Arguments arguments(context.command("show-config"), "[CLUSTER_NAME]", "Show cluster configuration");
   arguments.flag("--json", as_json, "As JSON").rest(names).parse(std::move(words));
+  context.allow_unknown_cluster();
   const auto cluster = context.read(context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0])));
   if (as_json) context.print_json(cluster->config ? json::value(cluster->config->document) : json::value(nullptr));
   else if (cluster->config) context.out() << config_text(cluster->config->document) << "\n";

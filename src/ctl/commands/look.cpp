@@ -39,6 +39,7 @@ int show_clusters(Context& context, const Words& names, bool timestamp, const Wa
     fmt::print(context.streams().err, "{} - WARNING - Listing members: No cluster names were provided\n", stamp(context.wall_now()));
     return 0;
   }
+  context.allow_unknown_cluster();
   watch.repeat(context, true, [&] {
     if (timestamp) fmt::print(context.out(), "{}\n", stamp(context.wall_now()));
     for (const auto& name : clusters) show(*context.read(name), name);
@@ -87,6 +88,7 @@ std::string version_line(const std::string& name, const CallResult& answer, bool
 
 // The cluster, then members; none: all.
 std::vector<std::pair<std::string, CallResult>> ask_versions(Context& context, const Words& names) {
+  context.allow_unknown_cluster();
   const auto cluster = context.read(names[0]);
   Words members;
   std::vector<Call> calls;
@@ -146,6 +148,7 @@ int run_history(Context& context, Words words) {
   arguments.parse(std::move(words));
   if (names.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[1]));
   const Format wanted = format_of(arguments, format, as_json ? Format::kJson : Format::kPretty);
+  context.allow_unknown_cluster();
   const auto cluster = context.read(context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0])));
   Records records{.columns = {{"TL", {}, true}, {"LSN", {}, true}, {"Reason", {}}, {"Timestamp", {}}, {"New Leader", {}}}, .rows = {}};
   if (cluster->history) {

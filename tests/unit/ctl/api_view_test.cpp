@@ -107,7 +107,11 @@ TEST(Context, NamesTheClusterThatIsThere) {
   Desk desk;
   desk.program = "matriarch";
   desk.shelf.cluster = {};
-  EXPECT_EQ(desk.run({"list", "order"}), 1);
+  for (const char* polled : {"list", "history", "topology", "show-config", "version"}) {
+    EXPECT_EQ(desk.run({polled, "order"}), 0) << polled;
+    EXPECT_THAT(desk.err, HasSubstr("Warning: there is no cluster \"order\""));
+  }
+  EXPECT_EQ(desk.run({"restart", "order", "--force"}), 1);
   EXPECT_THAT(desk.err, HasSubstr("there is no cluster \"order\" in etcd3. That of this configuration is \"orders\""));
   EXPECT_EQ(desk.run({"list"}), 0) << "one that has no member yet";
 }
