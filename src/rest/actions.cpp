@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "model/json_merge.hpp"
-#include "model/letter_case.hpp"
+#include "rest/config_patch.hpp"
 #include "rest/handover.hpp"
 #include "rest/node_status.hpp"
 
@@ -27,24 +27,6 @@ Answer plain(Reply reply) { return text(static_cast<unsigned>(reply.status), std
 Answer as_page(const Reply& reply) { return page(static_cast<unsigned>(reply.status), reply.text); }
 
 model::Milliseconds patience_with_store(const Reading& reading) { return reading.dynamic().timing.retry_timeout * 2 + kForStore; }
-
-// To PostgreSQL TimeZone and timezone are one setting: a patch of the one takes the other away.
-void replace_other_spellings(boost::json::object& patch, const boost::json::object& document) {
-  const auto* section = patch.if_contains("postgresql");
-  const auto* present = document.if_contains("postgresql");
-  if (!section || !section->is_object() || !present || !present->is_object()) return;
-  for (auto& [key, parameters] : patch["postgresql"].get_object()) {
-    const auto* before = present->get_object().if_contains(key);
-    if (!key.starts_with("parameters") || !parameters.is_object() || !before || !before->is_object()) continue;
-    for (const boost::json::object patched = parameters.get_object(); const auto& old : before->get_object()) {
-      const auto is_the_same = [&](const auto& given) {
-        const bool removes_its_own = given.value().is_null() && before->get_object().contains(given.key());
-        return !removes_its_own && model::equal_without_case(given.key(), old.key());
-      };
-      if (std::any_of(patched.begin(), patched.end(), is_the_same)) parameters.get_object().emplace(old.key(), nullptr);
-    }
-  }
-}
 
 // Until the server is up again: its stop, its start, and a synchronous standby's withdrawal before that.
 model::Milliseconds patience_with_restart(const RestartOrder& order, const Reading& reading) {
@@ -230,7 +212,7 @@ asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request) {
   auto body = required_object(request);
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
-  if (const auto* cluster = reading.cluster(); cluster && cluster->config) replace_other_spellings(*body, cluster->config->document);
+  if (const auto* cluster = reading.cluster(); cluster && cluster->config) *body = normalised_patch(std::move(*body), cluster->config->document);
   if (auto refused = refuse_config(reading, *body, true)) co_return *refused;
   Request posted{.kind = Request::Kind::kPatchConfig, .body = std::move(*body)};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));

@@ -10,6 +10,7 @@
 #include "net/scrypt.hpp"
 #include "rest/access.hpp"
 #include "rest/bodies.hpp"
+#include "rest/config_patch.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -40,7 +41,7 @@ boost::json::object without_maintenance(boost::json::object document) {
 bool changes_only_maintenance(const boost::json::object& patch, const model::Cluster* cluster) {
   if (cluster == nullptr || !cluster->config) return without_maintenance(patch).empty();
   boost::json::object after = cluster->config->document;
-  model::merge_patch(after, patch);
+  model::merge_patch(after, normalised_patch(patch, after));
   return without_maintenance(after) == without_maintenance(cluster->config->document);
 }
 

@@ -80,6 +80,12 @@ def test_a_patch_replaces_another_spelling_of_its_parameter(node):
     assert answer.status_code == 200 and "timezone" not in answer.text.lower(), answer.text
 
 
+@pytest.mark.parametrize("parameters", [{"Work_Mem": None}, {"WORK_MEM": "5MB"}], ids=json.dumps)
+def test_an_operator_changes_no_parameter_by_another_spelling(node, parameters):
+    answer = send(node, login("operator"), "PATCH", "/config", {"pause": False, "postgresql": {"parameters": parameters}})
+    assert answer.status_code == 403 and "work_mem" in node.get("/config")[1]
+
+
 def test_an_operator_pauses_by_the_command_line_and_is_on_record(node):
     environment = os.environ | {"PATRONI_CTL_USERNAME": "the.operator", "PATRONI_CTL_PASSWORD": PASSWORD + "operator"}
     for words in (("pause", "--for", "1h", "--reason", "disks"), ("resume",)):
