@@ -21,12 +21,14 @@ boost::json::value without_nulls(const boost::json::value& value) {
 }
 
 // boost::json::object::erase moves the last member into the gap; the order of keys is part of the contract.
-bool remove_keeping_order(boost::json::object& object, boost::json::string_view key) {
-  const auto found = object.find(key);
-  if (found == object.end()) return false;
-  const bool had_value = !found->value().is_null();
-  object.stable_erase(found);
-  return had_value;
+// All in one pass: stable_erase moves every later member each time.
+void remove_keeping_order(boost::json::object& object, const boost::json::object& patch) {
+  boost::json::object kept(object.size(), object.storage());
+  for (auto& member : object) {
+    const auto* wanted = patch.if_contains(member.key());
+    if (!wanted || !wanted->is_null()) kept.emplace(member.key(), std::move(member.value()));
+  }
+  object = std::move(kept);
 }
 
 bool same_value(const boost::json::value& a, const boost::json::value& b) {
@@ -48,12 +50,13 @@ bool merge_patch(boost::json::object& config, const boost::json::object& patch, 
     const auto& value = member->value();
     return nulls == NestedNulls::kKeep || holds_nulls(member->key()) ? value : without_nulls(value);
   };
-  bool changed = false;
+  bool changed = false, removes = false;
   for (const auto& member : patch) {
     const auto& wanted = member.value();
     auto* present = config.if_contains(member.key());
     if (wanted.is_null()) {
-      changed |= remove_keeping_order(config, member.key());
+      removes |= present != nullptr;
+      changed |= present && !present->is_null();
     } else if (!present) {
       config[member.key()] = taken_over(&member);
       changed = true;
@@ -64,6 +67,7 @@ bool merge_patch(boost::json::object& config, const boost::json::object& patch, 
       changed = true;
     }
   }
+  if (removes) remove_keeping_order(config, patch);
   return changed;
 }
 

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include "model/json_merge.hpp"
 #include "rest/config_patch.hpp"
@@ -21,6 +23,7 @@ constexpr model::Milliseconds kForStore{10'000};     // beyond the agent's own r
 constexpr model::Milliseconds kForFailsafe{900};     // the sender waits 2 s, and its lease is running out
 constexpr model::Milliseconds kForPeers{2'000};
 constexpr model::Milliseconds kForStopping{120'000};
+constexpr std::size_t kLongDocuments = 16 << 10;     // health checks would notice the time it takes to judge them
 
 Answer plain(Reply reply) { return text(static_cast<unsigned>(reply.status), std::move(reply.text)); }
 
@@ -46,6 +49,15 @@ std::optional<Answer> refuse_reinitialize(const Reading& reading) {
 bool runs_as_primary(const Reading& reading) {
   const auto& node = *reading.postgres;
   return node.state == model::PostgresState::kRunning && node.role == model::PostgresRole::kPrimary;
+}
+
+asio::awaitable<std::optional<Answer>> judge_config(RefuseConfig refuses, std::shared_ptr<const model::Settings> settings, boost::json::object before,
+                                                    boost::json::object body, bool is_patch) {
+  boost::json::object after = is_patch ? before : body;
+  if (is_patch) model::merge_patch(after, body);
+  const auto why = refuses(*settings, before, after);
+  if (!why) co_return std::nullopt;
+  co_return page(400, *why);
 }
 
 }  // namespace
@@ -197,15 +209,16 @@ asio::awaitable<Answer> Actions::failsafe(net::HttpRequest request) {
 
 // Judged by the document as last seen: the agent merges into a fresh one, which a change in between cannot make worse than
 // either change alone.
-std::optional<Answer> Actions::refuse_config(const Reading& reading, const boost::json::object& body, bool is_patch) const {
+asio::awaitable<std::optional<Answer>> Actions::refuse_config(Reading reading, boost::json::object body, bool is_patch) {
   const auto* cluster = reading.cluster();
-  if (!refuse_config_ || !cluster) return std::nullopt;
-  const bool has_document = cluster->config && cluster->config->valid;
-  const boost::json::object before = has_document ? cluster->config->document : boost::json::object{};
-  boost::json::object after = is_patch ? before : body;
-  if (is_patch) model::merge_patch(after, body);
-  const auto why = refuse_config_(*reading.settings, before, after);
-  return why ? std::optional(page(400, *why)) : std::nullopt;
+  if (!refuse_config_ || !cluster) co_return std::nullopt;
+  boost::json::object before;
+  if (cluster->config && cluster->config->valid) before = cluster->config->document;
+  const bool are_long = boost::json::serialize(before).size() + boost::json::serialize(body).size() > kLongDocuments;
+  auto judged = judge_config(refuse_config_, reading.settings, std::move(before), std::move(body), is_patch);
+  if (!are_long) co_return co_await std::move(judged);
+  if (!judging_) judging_.emplace(1);
+  co_return co_await asio::co_spawn(*judging_, std::move(judged), asio::use_awaitable);
 }
 
 asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request) {
@@ -213,7 +226,8 @@ asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request) {
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
   if (const auto* cluster = reading.cluster(); cluster && cluster->config) *body = normalised_patch(std::move(*body), cluster->config->document);
-  if (auto refused = refuse_config(reading, *body, true)) co_return *refused;
+  const auto refused = co_await refuse_config(reading, *body, true);
+  if (refused) co_return *refused;
   Request posted{.kind = Request::Kind::kPatchConfig, .body = std::move(*body)};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
   co_return reply.status == 200 && reply.document ? document(200, *reply.document) : as_page(reply);
@@ -226,7 +240,8 @@ asio::awaitable<Answer> Actions::put_config(net::HttpRequest request) {
   const auto* cluster = reading.cluster();
   if (!cluster) co_return no_store();
   if (cluster->config && cluster->config->valid && model::same_configuration(cluster->config->document, *body)) co_return document(200, *body);
-  if (auto refused = refuse_config(reading, *body, false)) co_return *refused;
+  const auto refused = co_await refuse_config(reading, *body, false);
+  if (refused) co_return *refused;
   Request posted{.kind = Request::Kind::kPutConfig, .body = *body};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
   co_return reply.status == 200 ? document(200, *body) : page(502, reply.text);

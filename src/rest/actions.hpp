@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <boost/json.hpp>
 #include <functional>
 #include <memory>
@@ -21,7 +22,7 @@
 
 namespace matriarch::rest {
 
-// Why a change of the dynamic configuration must not be stored; nothing: it may.
+// Why a change of the dynamic configuration must not be stored; nothing: it may. Called on any thread.
 using RefuseConfig = std::function<std::optional<std::string>(const model::Settings& settings, const boost::json::object& before,
                                                               const boost::json::object& after)>;
 
@@ -33,7 +34,7 @@ class Actions {
       : readings_(readings), courier_(courier), peers_(peers), published_(published), journal_(journal), events_after_(std::move(events_after)),
         refuse_config_(std::move(refuse_config)) {}
 
-  // `route` is one of the unsafe ones; access was granted.
+  // `route` is one of the unsafe ones; access was granted. REQUIRES: the caller cannot be cancelled, as for Passwords.
   boost::asio::awaitable<Answer> answer(Route route, net::HttpRequest request);
 
  private:
@@ -47,7 +48,7 @@ class Actions {
   boost::asio::awaitable<Answer> reinitialize(net::HttpRequest request);
   boost::asio::awaitable<Answer> reload();
   boost::asio::awaitable<Answer> failsafe(net::HttpRequest request);
-  std::optional<Answer> refuse_config(const Reading& reading, const boost::json::object& body, bool is_patch) const;
+  boost::asio::awaitable<std::optional<Answer>> refuse_config(Reading reading, boost::json::object body, bool is_patch);
   boost::asio::awaitable<Answer> patch_config(net::HttpRequest request);
   boost::asio::awaitable<Answer> put_config(net::HttpRequest request);
 
@@ -58,6 +59,7 @@ class Actions {
   ports::Journal& journal_;
   EventsAfter events_after_;
   RefuseConfig refuse_config_;
+  std::optional<boost::asio::thread_pool> judging_;  // for long documents; most nodes never need it
 };
 
 }  // namespace matriarch::rest

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <fmt/format.h>
+#include <tuple>
 
 #include "model/json_merge.hpp"
 #include "model/permanent_slot.hpp"
@@ -267,9 +268,7 @@ Complaints without_effect(const json::object& document, const Accepted& accepted
   return found;
 }
 
-bool contains_like(const Complaints& complaints, const Complaint& wanted) {
-  return std::find(complaints.begin(), complaints.end(), wanted) != complaints.end();
-}
+bool sorts_before(const Complaint& a, const Complaint& b) { return std::tie(a.path, a.value, a.wrong) < std::tie(b.path, b.value, b.wrong); }
 
 }  // namespace
 
@@ -303,10 +302,11 @@ Complaints refuse_change(const json::object& before, const json::object& after, 
   const auto wanted = accept_dynamic(after, limits);
   if (!wanted) return wanted.error();
   const auto present = accept_dynamic(before, limits);
-  const Complaints old_mistakes = present ? without_effect(before, *present) : Complaints{};
+  Complaints old_mistakes = present ? without_effect(before, *present) : Complaints{};
+  std::sort(old_mistakes.begin(), old_mistakes.end(), sorts_before);
   Complaints refused;
   for (Complaint complaint : without_effect(after, *wanted)) {
-    if (contains_like(old_mistakes, complaint)) continue;
+    if (std::binary_search(old_mistakes.begin(), old_mistakes.end(), complaint, sorts_before)) continue;
     complaint.severity = Severity::kError;
     refused.push_back(std::move(complaint));
   }

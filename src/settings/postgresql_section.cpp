@@ -75,10 +75,11 @@ std::vector<model::ReplicaMethod> read_methods(Reader& reader) {
 // A standby cluster may name methods of its own.
 std::vector<model::ReplicaMethod> read_spare_methods(Reader& reader, const std::vector<model::ReplicaMethod>& used) {
   std::vector<model::ReplicaMethod> methods;
-  for (const std::string& name : replica_methods_of(reader.object())) {
-    const bool is_used = std::any_of(used.begin(), used.end(), [&](const auto& method) { return method.name == name; });
+  std::set<std::string> spare = replica_methods_of(reader.object());
+  for (const auto& method : used) spare.erase(method.name);
+  for (const std::string& name : spare) {
     const bool has_section = reader.object().contains(name) && reader.object().at(name).is_object();
-    if (!is_used && has_section) methods.push_back(read_method(reader, name));
+    if (has_section) methods.push_back(read_method(reader, name));
   }
   return methods;
 }

@@ -207,6 +207,7 @@ std::optional<std::string> nearest(std::string_view word, const std::vector<std:
   std::optional<std::string> best;
   std::size_t least = std::max<std::size_t>(1, word.size() / 3) + 1;
   for (const std::string& name : names) {
+    if (name.size() >= word.size() + least || word.size() >= name.size() + least) continue;
     const std::size_t distance = edit_distance(word, name);
     if (distance < least) {
       least = distance;
