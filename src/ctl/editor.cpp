@@ -7,7 +7,6 @@
 #include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <spawn.h>
@@ -17,6 +16,7 @@
 #include <vector>
 
 #include "ctl/failure.hpp"
+#include "ctl/input.hpp"
 #include "ctl/visible_stream.hpp"
 
 namespace matriarch::ctl {
@@ -101,13 +101,7 @@ class PrivateFile {
   PrivateFile(const PrivateFile&) = delete;
   PrivateFile& operator=(const PrivateFile&) = delete;
   const std::string& path() const { return path_; }
-  std::string content() const {
-    std::ifstream file(path_, std::ios::binary);
-    std::ostringstream text;
-    text << file.rdbuf();
-    if (!file) throw Failure{fmt::format("cannot read {}", path_)};
-    return text.str();
-  }
+  std::string content() const { return read_input_file(path_, 16 * kLongestConfiguration); }  // one a little too long can be edited again
 
  private:
   std::string path_;

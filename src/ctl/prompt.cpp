@@ -19,7 +19,11 @@ void Prompt::ask(const std::string& question) const {
 std::string Prompt::line() const {
   streams_.out.flush();
   std::string text;
-  if (!std::getline(streams_.in, text)) throw Aborted{};
+  constexpr std::size_t kLongestAnswer = 64 << 10;
+  for (char c = 0; streams_.in.get(c) && c != '\n'; text += c) {
+    if (text.size() == kLongestAnswer) throw Failure{"a line of standard input is longer than 64 KiB: is it the right file?"};
+  }
+  if (!streams_.in && text.empty()) throw Aborted{};
   if (text.ends_with('\r')) text.pop_back();
   return text;
 }

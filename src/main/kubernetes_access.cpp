@@ -11,6 +11,7 @@
 #include "net/basic_auth.hpp"
 #include "net/http_url.hpp"
 #include "settings/kubeconfig.hpp"
+#include "system/file.hpp"
 #include "system/memory.hpp"
 
 namespace matriarch::main {
@@ -120,15 +121,16 @@ Access from_kubeconfig(const KubernetesSettings& settings, bool bypass) {
   const std::string named = variable("KUBECONFIG");
   const std::filesystem::path file =
       std::filesystem::absolute(named.empty() ? variable("HOME") + "/.kube/config" : named);
-  std::ifstream input(file);
-  if (!input) {
+  const auto text = system::read_file(file, 1u << 20);
+  if (!text && text.error().code == EFBIG)
+    return tl::unexpected(file.string() + " is longer than the 1 MiB that a kubeconfig may have");
+  if (!text) {
     return tl::unexpected(
         fmt::format("Kubernetes cannot be found: this is no Pod with a service account, and {} cannot be read. "
                     "Name one kubeconfig in the variable KUBECONFIG",
                     file.string()));
   }
-  const std::string text{std::istreambuf_iterator<char>(input), {}};
-  const auto found = settings::read_kubeconfig(text, settings.context, file.parent_path().string());
+  const auto found = settings::read_kubeconfig(*text, settings.context, file.parent_path().string());
   auto client = found ? by_kubeconfig(*found, bypass) : Access(tl::unexpected(found.error()));
   if (!client) return tl::unexpected(fmt::format("{} {}", file.string(), client.error()));
   return client;

@@ -70,8 +70,8 @@ bool is_empty_directory(const fs::path& path) {
 
 std::string first_line(const fs::path& path) {
   std::ifstream stream(path);
-  std::string line;
-  std::getline(stream, line);
+  char line[256] = {};
+  stream.getline(line, sizeof line);
   return line;
 }
 

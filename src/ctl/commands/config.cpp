@@ -1,14 +1,13 @@
 // show-config and edit-config.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
-#include <fstream>
-#include <iterator>
 
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/config_change.hpp"
 #include "ctl/editor.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/input.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/unified_diff.hpp"
 #include "model/json_merge.hpp"
@@ -29,15 +28,7 @@ struct EditOptions {
 };
 
 json::object read_mapping(Context& context, const std::string& path) {
-  std::string text;
-  if (path == "-") {
-    text.assign(std::istreambuf_iterator<char>(context.streams().in), {});
-  } else {
-    std::ifstream file(path, std::ios::binary);
-    if (!file) throw Failure{fmt::format("cannot read {}", path)};
-    text.assign(std::istreambuf_iterator<char>(file), {});
-  }
-  auto mapping = parse_mapping(text, path);
+  auto mapping = parse_mapping(read_input(path, context.streams().in, kLongestConfiguration), path);
   if (!mapping) throw Failure{mapping.error()};
   return std::move(*mapping);
 }

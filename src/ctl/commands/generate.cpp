@@ -9,12 +9,12 @@
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/durations.hpp"
+#include "ctl/input.hpp"
 #include "ctl/routing/lookout.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"
 #include "ctl/routing/written_file.hpp"
 #include "model/quantity.hpp"
-#include "system/file.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -44,7 +44,6 @@ constexpr std::string_view kSummary =
     "Print a ready configuration for PROGRAM: haproxy, pgbouncer, pgpool, vip-manager, prometheus-alerts or grafana "
     "(docs/routing.md)";
 constexpr auto kBetweenLooks = 250ms;
-constexpr std::size_t kLongestList = 1u << 20;
 
 // As it was written on the command line.
 struct Wishes {
@@ -165,9 +164,7 @@ VipWishes vip_of(const Arguments& arguments, const Wishes& wishes) {
 RoutedCluster members_of_files(const Words& files) {
   RoutedCluster all;
   for (const auto& file : files) {
-    const auto text = system::read_file(file, kLongestList);
-    if (!text) throw Failure{text.error().message()};
-    auto found = read_members(*text, file);
+    auto found = read_members(read_input_file(file, kLongestConfiguration), file);
     if (!found) throw Failure{found.error()};
     if (all.scope.empty()) all.scope = found->scope;
     if (found->scope != all.scope)

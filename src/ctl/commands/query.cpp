@@ -1,5 +1,5 @@
 // query: one statement on one member.
-#include <fstream>
+#include <unistd.h>
 #include <iterator>
 
 #include <fmt/format.h>
@@ -8,6 +8,7 @@
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/input.hpp"
 #include "ctl/local_zone.hpp"
 #include "ctl/output.hpp"
 #include "ctl/roles.hpp"
@@ -41,10 +42,8 @@ struct Question {
 };
 
 std::string text_of(Context& context, const std::string& file) {
-  if (file == "-") return {std::istreambuf_iterator<char>(context.streams().in), {}};
-  std::ifstream stream(file, std::ios::binary);
-  if (!stream) throw Failure{fmt::format("Invalid value for '--file' / '-f': '{}': No such file or directory", file), 2};
-  return {std::istreambuf_iterator<char>(stream), {}};
+  if (file != "-" && ::access(file.c_str(), R_OK) != 0) throw Failure{fmt::format("Invalid value for '--file' / '-f': '{}': No such file or directory", file), 2};
+  return read_input(file, context.streams().in, kLongestStatements);
 }
 
 // A member that answers; of a role the first one does, unless the tool speaks for Patroni's, which tries one alone.

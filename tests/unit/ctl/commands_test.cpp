@@ -434,6 +434,22 @@ TEST_F(Commands, OffersToCancelWhatIsInTheWayOfAReinit) {
                                  "Success: reinitialize for member pg-b\n"));
 }
 
+TEST_F(Commands, ReadsNoInputBeyondItsLimit) {
+  const std::string flood(2u << 20, 'x');
+  const std::pair<std::vector<std::string>, const char*> rows[] = {
+      {{"edit-config", "--apply", "/dev/zero"}, "/dev/zero is longer than the 1 MiB"},
+      {{"edit-config", "--replace", "-"}, "standard input is longer than the 1 MiB"},
+      {{"edit-config", "--apply", "/"}, "cannot read /: Is a directory"},
+      {{"query", "--file", "/dev/zero"}, "/dev/zero is longer than the 64 MiB"},
+      {{"remove", "orders"}, "longer than 64 KiB"},
+  };
+  for (const auto& [words, error] : rows) {
+    EXPECT_EQ(desk.run(words, flood), 1) << error;
+    EXPECT_THAT(desk.err, HasSubstr(error));
+  }
+  EXPECT_THAT(desk.shelf.written, IsEmpty());
+}
+
 TEST_F(Commands, FlushesWhatIsScheduled) {
   desk.shelf.cluster.members[model::MemberName("pg-b")].data["scheduled_restart"] = object(R"({"schedule":"x"})");
   EXPECT_EQ(desk.run({"flush", "orders", "pg-b", "pg-c", "restart", "--force"}), 0);
