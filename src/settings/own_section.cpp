@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 
 #include "settings/address.hpp"
@@ -14,6 +15,16 @@ namespace {
 
 constexpr std::uint16_t kPgBouncerPort = 6432;
 
+// As net::hash_password() makes them: 24 characters of salt, 44 of key.
+bool is_whole_hash(std::string_view hash) {
+  constexpr std::string_view kHead = "$scrypt$ln=14,r=8,p=5$";
+  if (!hash.starts_with(kHead)) return false;
+  std::string shape(hash.substr(kHead.size()));
+  const auto is_base64 = [](unsigned char c) { return std::isalnum(c) != 0 || c == '+' || c == '/'; };
+  std::replace_if(shape.begin(), shape.end(), is_base64, 'x');
+  return shape == std::string(24, 'x') + '$' + std::string(44, 'x');
+}
+
 model::ApiUser read_api_user(Reader user) {
   using model::ApiRole;
   if (!user.has("role")) user.missing("role");
@@ -21,6 +32,9 @@ model::ApiUser read_api_user(Reader user) {
   const std::string hash = user.password("password");
   if (!hash.starts_with("$scrypt$") || std::count(hash.begin(), hash.end(), '$') != 4)
     user.wrong("password", "is no hash", "expected what `matriarch hash-password` prints, in quotes");
+  else if (!is_whole_hash(hash))  // no reason to keep a node from starting
+    user.warn("password", "is a hash that was cut or changed, so this user cannot log in",
+              "copy the whole line that `matriarch hash-password` prints");
   if (role == "admin") return {ApiRole::kAdmin, hash};
   return {role == "operator" ? ApiRole::kOperator : ApiRole::kViewer, hash};
 }
