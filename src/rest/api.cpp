@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "model/secrets.hpp"
 #include "net/basic_auth.hpp"
 #include "net/printable.hpp"
 #include "rest/actions.hpp"
@@ -311,7 +312,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
 
   // Events are kept in memory; the log outlasts the agent.
   void audit(boost::json::object details) {
-    world_.journal.log(Level::kInfo, "audit: " + boost::json::serialize(details));
+    world_.journal.log(Level::kInfo, "audit: " + boost::json::serialize(model::without_secrets_in(details)));  // so that no mask takes user and status along
     world_.journal.event("api_request", std::move(details));
   }
 

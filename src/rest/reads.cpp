@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "model/quantity.hpp"
+#include "model/secrets.hpp"
 #include "rest/cluster_document.hpp"
 #include "rest/health.hpp"
 #include "rest/node_document.hpp"
@@ -95,8 +96,8 @@ asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCount
     case Route::kMetrics: co_return get_metrics(reading, counters);
     case Route::kGetConfig: co_return get_config(reading);
     case Route::kGetFailsafe: co_return get_failsafe(reading);
-    case Route::kDecisions: co_return document(200, decisions_document(reading, decisions_wanted(target)));
-    case Route::kStatus: co_return document(200, status_document(reading, status_of(reading)));
+    case Route::kDecisions: co_return document(200, model::without_secrets_in(decisions_document(reading, decisions_wanted(target))));
+    case Route::kStatus: co_return document(200, model::without_secrets_in(status_document(reading, status_of(reading))));
     default: co_return page(501);
   }
 }

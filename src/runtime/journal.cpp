@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "model/secrets.hpp"
 #include "model/visible_text.hpp"
 #include "runtime/log_file.hpp"
 #include "runtime/log_format.hpp"
@@ -91,6 +92,8 @@ void Journal::log(ports::Level level, std::string text) {
     const std::lock_guard lock(logger_mutex_);
     logger = logger_;
   }
+  if (!logger->should_log(to_spdlog(level))) return;
+  text = model::without_secrets(text);
   logger->log(to_spdlog(level), text);
   if (level == ports::Level::kFatal && logs_to_file_) std::fprintf(stderr, "%s\n", model::on_one_line(text).c_str());  // whoever started this looks there
 }
@@ -102,7 +105,7 @@ void Journal::finish(std::chrono::milliseconds patience) {
 }
 
 void Journal::event(std::string kind, boost::json::object details) {
-  model::RecordedEvent event{.at = model::WallTime(std::chrono::duration_cast<std::chrono::microseconds>(system::realtime())), .kind = std::move(kind), .details = std::move(details)};
+  model::RecordedEvent event{.at = model::WallTime(std::chrono::duration_cast<std::chrono::microseconds>(system::realtime())), .kind = std::move(kind), .details = model::without_secrets_in(std::move(details))};
   log(ports::Level::kDebug, event.kind + " " + boost::json::serialize(event.details));
   const std::lock_guard lock(events_mutex_);
   event.id = next_event_++;

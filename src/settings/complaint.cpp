@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "model/json_merge.hpp"
+#include "model/secrets.hpp"
 #include "model/visible_text.hpp"
 #include "settings/saved_text.hpp"
 #include "settings/values.hpp"
@@ -20,7 +21,7 @@ constexpr std::size_t kLongest = 120;
 // A part of a path that holds one of these holds a secret, or something that was put in the place of one.
 constexpr std::array kSecretWords{"password", "secret", "token", "authentication", "auth_data", "credential", "users", "conninfo",
                                   // whose text often has a key or a password in it
-                                  "command", "callbacks", "pre_promote", "before_stop", "extra_headers"};
+                                  "command", "callbacks", "pre_promote", "before_stop", "extra_headers", "post_bootstrap", "post_init"};
 // Below `authentication` these are no secrets.
 constexpr std::array<std::string_view, 13> kOpenNames{
     "username", "sslmode",    "sslcert",       "sslkey",          "sslrootcert",         "sslcrl", "sslcrldir",
@@ -48,7 +49,7 @@ json::value masked(const std::string& path, const json::value& value) {
     for (const auto& item : value.get_array()) result.push_back(masked(path, item));
     return result;
   }
-  if (value.is_string()) return json::string(without_url_credentials(std::string(value.get_string())));
+  if (value.is_string()) return json::string(without_url_credentials(model::without_secrets(value.get_string())));
   return value;
 }
 
@@ -100,13 +101,15 @@ std::string to_validation_line(const Complaint& complaint) {
   return fmt::format("{} {} {}", on_one_line(complaint.path), complaint.value, complaint.wrong);
 }
 
-bool is_secret(std::string_view path) {
+bool is_secret(std::string_view written) {
+  const std::string path = lower_case(written);  // to PostgreSQL, Archive_Command is archive_command
   const std::string_view name = last_part(path);
   if (std::find(kOpenNames.begin(), kOpenNames.end(), name) != kOpenNames.end() && path.find("authentication.") != std::string_view::npos) {
     return false;
   }
   // `password_encryption` is a setting of PostgreSQL, `password` a password.
   if (name == "password_encryption" || name == "server_tokens") return false;
+  if (model::names_a_secret(path)) return true;
   return std::any_of(kSecretWords.begin(), kSecretWords.end(),
                      [&](std::string_view word) { return path.find(word) != std::string_view::npos; });
 }

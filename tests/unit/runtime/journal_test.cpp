@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "system/file.hpp"
 #include "unit/system/a_directory.hpp"
 
 namespace matriarch::runtime {
@@ -24,6 +25,17 @@ TEST(Journal, TheFileGetsTheModeThatIsAskedFor) {
 }
 
 // The names of Python's handler: log shippers look for them.
+TEST(Journal, KeepsNoPassword) {
+  const system::ADirectory directory;
+  {
+    Journal journal({.format = "%(message)s", .dir = directory.path()});
+    journal.log(ports::Level::kError, "failed: PGPASSWORD=hunter2 push");
+    journal.event("copy_failed", {{"reason", "host=a password=hunter2"}});
+    EXPECT_EQ(journal.events_after(0).at(0).details.at("reason"), "host=a password=***");
+  }
+  EXPECT_EQ(system::read_file(directory / "patroni.log", 100).value(), "failed: PGPASSWORD=*** push\n");
+}
+
 TEST(Journal, OldFilesAreNumberedAtTheEnd) {
   const system::ADirectory directory;
   {

@@ -41,6 +41,12 @@ TEST(Complaint, ASecretThatIsAMappingIsMasked) {
   EXPECT_EQ(shown_value("restapi", json::parse(R"({"authentication":{"password":{"hunter2":null}}})")).find("hunter2"), std::string::npos);
 }
 
+TEST(Complaint, SecretsInsideOfLinesAndInOtherCapitalsAreMasked) {
+  EXPECT_EQ(shown_value("postgresql.pg_hba", json::array{"ldap ldapbindpasswd=\"a b\"", "local"}), R"(["ldap ldapbindpasswd=***", "local"])");
+  EXPECT_EQ(shown_value("postgresql.parameters.Archive_Command", "push hunter2"), "***");
+  EXPECT_EQ(shown_value("postgresql.parameters.app.api_key", "hunter2"), "***");
+}
+
 TEST(Complaint, OtherValuesAreShown) {
   EXPECT_EQ(shown_value("postgresql.authentication.superuser.username", json::string("postgres")), "postgres");
   EXPECT_EQ(shown_value("postgresql.authentication.rewind.sslmode", json::string("verify-ca")), "verify-ca");

@@ -1,0 +1,21 @@
+// Passwords inside of texts that people without a login may read: the log, events, a node's status.
+#pragma once
+
+#include <boost/json.hpp>
+#include <string>
+#include <string_view>
+
+namespace matriarch::model {
+
+// By its ending, in any case: PGPASSWORD, ldapbindpasswd, radiussecrets, --repo1-cipher-pass, AWS_SECRET_ACCESS_KEY.
+bool names_a_secret(std::string_view name);
+
+// "***" in place of what follows such a name (NAME=VALUE, --NAME VALUE), of the login in a URL, and of the passwords of
+// sshpass and curl. The shell, libpq and pg_hba.conf quote differently, and may be nested: so a value with quotes takes
+// the rest of its line along. Linear in the text.
+std::string without_secrets(std::string_view text);
+
+// The same for every string in it.
+boost::json::object without_secrets_in(boost::json::object document);
+
+}  // namespace matriarch::model
