@@ -105,9 +105,12 @@ std::string require_cluster(const Arguments& arguments, std::vector<std::string>
   return cluster;
 }
 
-bool has_scheduled_restart(const Member& member) {
+bool has_scheduled_restart(Context& context, const Member& member) {
   const auto* value = member.data.if_contains("scheduled_restart");
-  return value && value->is_object() && !value->get_object().empty();
+  if (value && value->is_object() && !value->get_object().empty()) return true;
+  const auto answer = context.call({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe});
+  const auto status = answer ? model::read_json(answer->body) : std::nullopt;
+  return status && status->is_object() && status->get_object().contains("scheduled_restart");
 }
 
 }  // namespace matriarch::ctl

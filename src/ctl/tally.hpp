@@ -59,6 +59,7 @@ RoleFilter role_of(const Arguments& arguments, const std::optional<std::string>&
 // Takes CLUSTER_NAME from the front; a usage error when there is none.
 std::string require_cluster(const Arguments& arguments, std::vector<std::string>& names);
 
-bool has_scheduled_restart(const model::Member& member);
+// Asks the member if its key has none: the key is written a moment after the member has said yes.
+bool has_scheduled_restart(Context& context, const model::Member& member);
 
 }  // namespace matriarch::ctl

@@ -121,10 +121,18 @@ bool reaches(Lsn end, Lsn position) {
 }
 
 namespace {
+// Also what no rule reads is news: GET /cluster shows the view of the last look.
+bool says_nothing_beyond(const Member& a, const Member& b) {
+  return std::all_of(a.data.begin(), a.data.end(), [&](const auto& field) {
+    const auto* other = b.data.if_contains(field.key());
+    return field.key() == "xlog_location" || field.key().ends_with("_lsn") || (other && *other == field.value());
+  });
+}
+
 bool differ_only_in_positions(const Member& a, const Member& b) {
   return a.name == b.name && a.session == b.session && a.conn_url == b.conn_url && a.api_url == b.api_url && a.state == b.state && a.role == b.role &&
          a.version == b.version && a.tags == b.tags && a.timeline == b.timeline && a.checkpoint_after_promote_done == b.checkpoint_after_promote_done &&
-         a.paused == b.paused && a.data.contains("lacks_slots") == b.data.contains("lacks_slots");
+         a.paused == b.paused && says_nothing_beyond(a, b) && says_nothing_beyond(b, a);
 }
 }  // namespace
 

@@ -19,7 +19,7 @@ int flush_restarts(Context& context, Tally& tally, const std::string& cluster_na
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!tally.is_dry_run()) confirm_members(context, members, selection);
   for (const auto* member : members) {
-    if (!has_scheduled_restart(*member)) {
+    if (!has_scheduled_restart(context, *member)) {
       fmt::print(context.out(), "No scheduled restart for member {}\n", member->name);
       continue;
     }

@@ -92,7 +92,7 @@ bool did_not_come_back(const CallResult& answer) {
 
 // False: what took this member down may take the next one down too.
 bool restart_one(Context& context, Tally& tally, const Member& member, const RestartOptions& options, const json::object& body, model::Milliseconds limit) {
-  if (body.contains("schedule") && options.force && has_scheduled_restart(member)) {
+  if (body.contains("schedule") && options.force && has_scheduled_restart(context, member)) {
     const auto flushed = tally.send(member, {.method = "DELETE", .endpoint = "restart"});
     if (flushed && (!*flushed || (*flushed)->status >= 400)) tally.report("flush scheduled restart", member, *flushed);
   }

@@ -387,7 +387,7 @@ TEST_F(Commands, SchedulesRestarts) {
   desk.answer = [](const Call& call) { return call.method == "DELETE" ? response(200, "scheduled restart deleted") : call.api_url == kB ? response(202, "Restart scheduled") : response(409, "x"); };
   EXPECT_EQ(desk.run({"restart", "orders", "pg-b", "pg-c", "--scheduled", "2030-05-01T03:00Z", "--force"}), 0);
   EXPECT_THAT(desk.calls, ElementsAre("DELETE " + kB + " restart", "POST " + kB + R"( restart {"schedule": "2030-05-01T03:00:00+00:00"})",
-                                      "POST " + kC + R"( restart {"schedule": "2030-05-01T03:00:00+00:00"})"));
+                                      "GET " + kC + " patroni", "POST " + kC + R"( restart {"schedule": "2030-05-01T03:00:00+00:00"})"));
   EXPECT_THAT(desk.out, EndsWith("Success: restart scheduled on member pg-b\nFailed: another restart is already scheduled on member pg-c\n"));
   desk.shelf.cluster.config->document["pause"] = true;
   EXPECT_EQ(desk.run({"restart", "orders", "--scheduled", "2030-05-01T03:00Z", "--force"}), 1);
@@ -450,10 +450,16 @@ TEST_F(Commands, ReadsNoInputBeyondItsLimit) {
   EXPECT_THAT(desk.shelf.written, IsEmpty());
 }
 
+TEST_F(Commands, FlushesARestartThatIsNotPublishedYet) {
+  desk.answer = [](const Call&) { return response(200, R"({"scheduled_restart": {"schedule": "x"}})"); };
+  EXPECT_EQ(desk.run({"flush", "orders", "pg-b", "restart", "--force"}), 0);
+  EXPECT_THAT(desk.calls, ElementsAre("GET " + kB + " patroni", "DELETE " + kB + " restart"));
+}
+
 TEST_F(Commands, FlushesWhatIsScheduled) {
   desk.shelf.cluster.members[model::MemberName("pg-b")].data["scheduled_restart"] = object(R"({"schedule":"x"})");
   EXPECT_EQ(desk.run({"flush", "orders", "pg-b", "pg-c", "restart", "--force"}), 0);
-  EXPECT_THAT(desk.calls, ElementsAre("DELETE " + kB + " restart"));
+  EXPECT_THAT(desk.calls, ElementsAre("DELETE " + kB + " restart", "GET " + kC + " patroni"));
   EXPECT_THAT(desk.out, EndsWith("Success: flush scheduled restart for member pg-b\nNo scheduled restart for member pg-c\n"));
   EXPECT_EQ(desk.run({"flush", "orders", "switchover"}), 0);
   EXPECT_EQ(desk.out, "No pending scheduled switchover\n");

@@ -24,6 +24,15 @@ TEST(Views, ThatDifferInPositionsAloneAreNoNews) {
   EXPECT_TRUE(differ_only_in_positions(a_view(), later));
 }
 
+TEST(MemberKey, AllButItsPositionsIsNews) {
+  for (const std::string key : {"scheduled_restart", "pending_restart", "replication_state", "replay_lsn"}) {
+    Cluster later = a_view();
+    later.members.begin()->second.data[key] = 1;
+    EXPECT_EQ(differ_only_in_positions(a_view(), later), key == "replay_lsn") << key;
+    EXPECT_EQ(differ_only_in_positions(later, a_view()), key == "replay_lsn") << key;
+  }
+}
+
 TEST(Views, WithAnotherLeaderStateOrMemberAreNews) {
   Cluster later = a_view();
   later.leader.reset();
