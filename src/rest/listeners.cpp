@@ -85,6 +85,7 @@ void Listeners::apply(const model::RestSettings& settings) {
   auto made = make(settings);
   if (!made) {
     journal_.log(Level::kError, fmt::format("restapi: {}; the API goes on as before", made.error().what));
+    journal_.event("reload_incomplete", {{"reason", "the API listens as before: " + made.error().what}});
     if (!same_port) return;
     auto old = make(settings_);
     if (old) tcp_ = std::move(*old);

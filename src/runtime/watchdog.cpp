@@ -27,6 +27,14 @@ void Watchdog::apply_settings(const model::WatchdogSettings& settings, const mod
     const std::lock_guard lock(mutex_);
     if (settings != settings_ || timing != timing_) said_unsupported_ = is_unsafe_ = false;
     switch_off = device_ && settings.mode == model::WatchdogMode::kOff;
+    // The next look opens the new one.
+    if (device_ && !switch_off && (settings.device != settings_.device || settings.driver != settings_.driver)) {
+      switch_off = !has_no_way_out_ && ::access(settings.device.c_str(), W_OK) == 0;
+      if (!switch_off) {
+        warn_(fmt::format("watchdog.device: the one that is open stays in use, because {}",
+                          has_no_way_out_ ? "it cannot be disabled before the host restarts" : settings.device + " is missing or may not be written"));
+      }
+    }
     // A running device takes a new timeout with its next ping, together with a fresh lease.
     settings_ = settings;
     timing_ = timing;

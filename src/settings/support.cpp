@@ -193,11 +193,11 @@ void check_keys(const json::object& tree, const KeyCheck& check, Complaints& com
 void keep_until_restart(const json::object& running, json::object& read_again, Complaints& complaints) {
   for (const Key& key : local_keys()) {
     if (key.apply != Apply::kAgentRestart || key.more.support == Support::kNoEffect || key.more.support == Support::kRefused) continue;
-    const json::value* before = find(running, key.path);
-    const json::value* after = find(read_again, key.path);
+    const json::value* before = find(running, key.name());
+    const json::value* after = find(read_again, key.name());
     if (before && after ? model::same_configuration(*before, *after) : before == after) continue;
-    put(read_again, key.path, before);
-    complaints.push_back({.severity = Severity::kWarning, .path = std::string(key.path), .wrong = "has changed", .right = "the old value stays in force until the agent is restarted"});
+    put(read_again, key.name(), before);
+    complaints.push_back({.severity = Severity::kWarning, .path = std::string(key.name()), .wrong = "has changed", .right = std::string(kWaitsForRestart)});
   }
 }
 

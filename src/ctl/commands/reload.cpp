@@ -4,8 +4,10 @@
 
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
+#include "ctl/member_events.hpp"
 #include "ctl/selection.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_text.hpp"
 #include "model/member_view.hpp"
 
 namespace matriarch::ctl {
@@ -16,6 +18,13 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!tally.is_dry_run()) confirm_members(context, members, selection);
   const auto loop_wait = std::chrono::duration<double>(model::modes_of(*cluster).loop_wait).count();
+  // The answer is Patroni's 202 whatever came of it: that is in the member's events.
+  model::Cluster watched;
+  for (const auto* member : members) {
+    if (context.strict() && !tally.is_dry_run()) watched.members[member->name] = *member;
+  }
+  std::map<std::string, std::uint64_t> seen;
+  fetch_events(context, watched, seen);
   for (const auto* member : members) {
     const auto sent = tally.send(*member, {.method = "POST", .endpoint = "reload"});
     if (!sent) continue;
@@ -23,6 +32,9 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
     if (answer && answer->status == 202) fmt::print(context.out(), "Reload request received for member {} and will be processed within {} seconds\n", member->name, loop_wait);
     else if (answer && answer->status == 200) fmt::print(context.out(), "No changes to apply on member {}\n", member->name);
     else tally.report("reload", *member, answer);
+  }
+  for (const auto& event : fetch_events(context, watched, seen)) {
+    if (event.kind.starts_with("reload_")) fmt::print(context.streams().err, "Warning: {}: {}\n", event.member, model::text_at(event.details, "reason"));
   }
   return tally.exit_code();
 }
