@@ -26,7 +26,7 @@ def herd(build):
         shutil.chown(pem, node.directory.stat().st_uid)
         os.chmod(pem, 0o600)
         parameters = node.settings()["postgresql"]["parameters"] | {"ssl": "on", "ssl_cert_file": pem, "ssl_key_file": pem}
-        node.extra = {"postgresql": {"parameters": parameters, "pg_hba": ["hostssl all,replication all all scram-sha-256"]}}
+        node.extra = {"postgresql": {"parameters": parameters, "use_unix_socket": True, "pg_hba": ["local all all trust", "hostssl all all all scram-sha-256"]}}
         cluster.start(90)
         yield cluster
 
