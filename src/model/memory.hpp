@@ -76,6 +76,7 @@ struct Memory {
   Instant unresponsive_at{};                        // when a primary that took no connections was last killed
   bool unresponsive_again = false;                  // ... and that was not the first time lately
   bool was_paused = false;
+  bool owes_a_start = false;                        // the agent stopped the server, for a switchover or a repair: a pause does not keep it down
   Instant resumed_at{};                             // when the last pause ended; 0: none since the agent started
   std::optional<Instant> stopped_after_pause;       // of the pause that ended then, its primary is known to have stopped
   bool recovering = false;                          // a start was tried and not judged yet

@@ -125,6 +125,25 @@ bool somebody_leads_again(const Situation& s) {
 }
 Plan forget_paused_primary(const Situation& s) { return write_paused_primary(s, nullptr); }
 
+// ---- who stopped the server ----------------------------------------------------------------------------------------
+
+// What fails for good is not tried again in a pause: the operator may be mending it.
+bool owes_a_start(const Situation& s) {
+  using model::TaskKind;
+  const auto& task = s.seen.finished;
+  if (s.seen.postgres.is_running && !s.seen.task) return false;
+  if (!task) return s.memory.owes_a_start;
+  const TaskKind kind = task->request.kind;
+  const bool succeeded = task->result == model::TaskResult::kSucceeded;
+  if (kind == TaskKind::kDemote) return task->request.demote == model::DemoteMode::kGraceful;
+  if (kind == TaskKind::kRewind) return succeeded || (paused(s) && !task->rewind_impossible);
+  return succeeded && s.memory.owes_a_start;
+}
+bool owed_start_changed(const Situation& s) { return owes_a_start(s) != s.memory.owes_a_start; }
+Plan note_owed_start(const Situation& s) {
+  return {.memory = remembering(s, [&](model::Memory& memory) { memory.owes_a_start = owes_a_start(s); })};
+}
+
 }  // namespace
 
 MemberName primary_of_the_pause(const Situation& s) {
@@ -146,8 +165,13 @@ bool would_forget_a_pause(const Situation& s) {
 
 bool is_in_maintenance(const Situation& s) { return s.seen.dynamic().maintenance.contains(me(s)); }
 
+bool stays_down_in_pause(const Situation& s) { return paused(s) && !s.memory.owes_a_start; }
+bool stays_down_in_maintenance(const Situation& s) { return is_in_maintenance(s) && !holds_lease(s) && !has_lock(s); }
+bool stays_down(const Situation& s) { return stays_down_in_pause(s) || stays_down_in_maintenance(s); }
+
 std::vector<Rule> maintenance_duties() {
   return {{"maintenance-over", maintenance_is_over, end_maintenance, "The time that was announced for a maintenance has come: end it in the configuration."},
+          {"start-owed", owed_start_changed, note_owed_start, "Remember whether the agent itself stopped the server, for a switchover or a rewind: only that one is started in a pause."},
           {"primary-lost-in-pause", primary_is_lost_in_pause, remember_paused_primary, "The leader of a pause has gone without a word: name it in the configuration, for agents that are restarted (S13)."},
           {"paused-primary-replaced", somebody_leads_again, forget_paused_primary, "Somebody serves as primary again: the one that was lost in a pause is forgotten."}};
 }

@@ -50,8 +50,7 @@ bool was_primary(const Situation& s) {
 
 bool asked_for_in_pause(const Situation& s) { return paused(s) && server_is_asked_for(s); }
 
-bool is_left_alone(const Situation& s) { return is_in_maintenance(s) && !holds_lease(s) && !has_lock(s); }
-bool asked_for_in_maintenance(const Situation& s) { return is_left_alone(s) && server_is_asked_for(s); }
+bool asked_for_in_maintenance(const Situation& s) { return stays_down_in_maintenance(s) && server_is_asked_for(s); }
 Plan leave_stopped(const Situation& s) {
   Plan plan{.says = "postgres is not running: maintenance of this member" + to_text(s.seen.dynamic().maintenance.at(me(s)))};
   if (s.seen.postgres.state != PostgresState::kStopped) plan.actions.emplace_back(model::SetStopped{});
@@ -64,12 +63,6 @@ Plan drop_lock_in_pause(const Situation&) {
           .says = "removed leader lock because postgres is not running"};
 }
 
-// The exception: after a switchover the old primary still needs its rewind before it may start.
-bool stays_down_in_pause(const Situation& s) {
-  if (!paused(s)) return false;
-  const bool waits_for_repair = s.memory.rewind == RewindState::kCheck || s.memory.rewind == RewindState::kNeeded;
-  return s.memory.rewind != RewindState::kSucceeded && !waits_for_repair;
-}
 Plan mirror_stopped(const Situation& s) {
   Plan plan{.says = "postgres is not running"};
   if (s.seen.postgres.state != PostgresState::kStopped) plan.actions.emplace_back(model::SetStopped{});
@@ -102,7 +95,7 @@ bool comparison_is_due(const Situation& s) {
   const bool is_settled = s.memory.rewind == RewindState::kSucceeded || rewind_failed_lately(s) ||
                           s.memory.rewind == RewindState::kCheck || s.memory.rewind == RewindState::kNeeded ||
                           s.memory.rewind == RewindState::kNotNeeded;
-  return !paused(s) && !holds_lease(s) && !is_settled;  // in pause the server stays down, and a repair would start it
+  return !stays_down_in_pause(s) && !holds_lease(s) && !is_settled;
 }
 Plan want_it(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) { want_comparison(s, memory); })};
@@ -299,7 +292,7 @@ Table postgres_down_table() {
               {"restart-in-place", crashed_as_primary, start_in_place, "The lock holder's server died: start it where it is, nothing is lost that way."},
               {"start-read-only", holds_it_outside_standby_cluster, start_read_only, "The lock holder's server was not a primary, or has to send its last WAL first (strict mode): start it as a standby, then promote it."},
               {"wishes-in-maintenance", asked_for_in_maintenance, hand_over, "The operator who works on this member asked for a restart or a new copy.", "wishes"},
-              {"down-in-maintenance", is_left_alone, leave_stopped, "An operator works on this member: its stopped server stays stopped."},
+              {"down-in-maintenance", stays_down_in_maintenance, leave_stopped, "An operator works on this member: its stopped server stays stopped."},
               {"reinitialize-while-down", new_copy_is_asked, hand_over, "An operator asked for a new copy of the leader.", "wishes"},
               {"rewind-failed-lately", waits_to_rewind_again, stay_stopped, "pg_rewind failed though the leader is fine: leave the data alone and try again later."},
               {"start-failed-lately", start_failed_lately, wait_before_start, "The last start failed: wait a little longer each time."},

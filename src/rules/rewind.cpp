@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "rules/facts.hpp"
+#include "rules/maintenance.hpp"
 #include "rules/tables.hpp"
 #include "rules/upstream.hpp"
 
@@ -253,6 +254,8 @@ bool was_compared_with_another_leader(const Situation& s) {
   return has_verdict && !s.memory.divergence_compared_with.empty() && leader && leader->is_primary && s.memory.divergence_compared_with != identity_of(*leader);
 }
 bool diverged_from_another_leader(const Situation& s) { return s.memory.rewind == RewindState::kNeeded && was_compared_with_another_leader(s); }
+// A comparison leaves marks and history files in the data directory.
+bool must_compare_stopped_data(const Situation& s) { return must_ask_for_comparison(s) && !stays_down(s); }
 Plan drop_verdict(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
             memory.rewind = RewindState::kCheck;
@@ -266,7 +269,7 @@ std::vector<Rule> comparison_duties_when_down() {
   return {
       {"another-leader-before-start", was_compared_with_another_leader, drop_verdict,
        "Another node leads than the one this stopped node was compared with: the comparison is due again."},
-      {"compare-before-start", must_ask_for_comparison, ask_for_comparison,
+      {"compare-before-start", must_compare_stopped_data, ask_for_comparison,
        "It is not known whether this stopped node diverged from the leader: compare timelines."},
       {"comparison-before-start-arrived", comparison_arrived, take_comparison,
        "The comparison with the leader has arrived: remember whether this node diverged."},

@@ -1,0 +1,48 @@
+// What an operator did on purpose stays.
+#include <gtest/gtest.h>
+
+#include "unit/rules/observations.hpp"
+
+namespace matriarch::rules::testing {
+namespace {
+
+Scene a_standby_stopped_in_pause() {
+  auto scene = a_streaming_replica();
+  scene.settings.dynamic.pause = true;
+  scene.settings.postgresql.use_pg_rewind = true;
+  auto& node = scene.seen.postgres;
+  node.is_running = false;
+  node.state = PostgresState::kStopped;
+  node.replication_state = ReplicationState::kNone;
+  node.control = ControlData{.cluster_state = "shut down in recovery", .wal_log_hints = true};
+  return scene;
+}
+
+TEST(OnPurpose, AServerStoppedInPauseIsNeitherStartedNorComparedNorRewound) {
+  for (const auto state : {RewindState::kInitial, RewindState::kCheck, RewindState::kNeeded, RewindState::kSucceeded}) {
+    auto scene = a_standby_stopped_in_pause();
+    scene.memory.rewind = state;
+    const auto decision = decided(scene);
+    EXPECT_THAT(decision, FiredRule("down-in-pause"));
+    EXPECT_FALSE(decision.needs.divergence_check);
+  }
+}
+
+TEST(OnPurpose, TheOldPrimaryOfASwitchoverInPauseComesBackOnce) {
+  auto scene = a_standby_stopped_in_pause();
+  scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kDemote, .demote = DemoteMode::kGraceful}};
+  EXPECT_THAT(decided(scene), FiredRule("comparison-before-start"));
+  scene.memory = decided(scene).memory;
+  scene.seen.finished.reset();
+  scene.seen.divergence = DivergenceReport{
+      .leader = MemberName("n2"), .verdict = DivergenceReport::Verdict::kCompatible, .asked_at = scene.seen.now};
+  EXPECT_THAT(decided(scene), FiredRule("start-standby"));
+
+  scene.seen.postgres.is_running = true;
+  scene.memory = decided(scene).memory;
+  scene.seen.postgres.is_running = false;
+  EXPECT_THAT(decided(scene), FiredRule("down-in-pause"));
+}
+
+}  // namespace
+}  // namespace matriarch::rules::testing
