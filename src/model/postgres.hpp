@@ -118,6 +118,13 @@ struct HistoryFile {
   bool operator==(const HistoryFile&) const = default;
 };
 
+// A restore or an upgrade that an operator has begun in the data directory.
+struct ManualWork {
+  std::string what;          // and how it ends
+  bool may_follow = false;   // as a standby of a leader it would lose nothing that was asked for
+  bool operator==(const ManualWork&) const = default;
+};
+
 // How long a new connection to the local server may take before it counts as unanswered.
 inline constexpr Milliseconds kConnectionPatience{2'000};
 
@@ -150,6 +157,7 @@ struct PostgresNode {
   // It was a primary, or went another way than the leader, since it last streamed from one. Kept in the data directory.
   bool may_have_own_wal = false;
   bool was_restored = false;             // server >= 15 and backup_label exists
+  std::optional<ManualWork> manual_work; // a server that runs for it does not count as running
   SyncNames sync_names;
   bool sync_names_pending = false;       // shown as in effect, but commits may not wait for them yet
   std::string synchronous_commit = "on";

@@ -7,6 +7,7 @@
 
 #include "postgres/configure.hpp"
 #include "postgres/handed_conninfo.hpp"
+#include "postgres/postmaster.hpp"
 #include "postgres/slot_copies.hpp"
 #include "postgres/source_server.hpp"
 #include "postgres/files/side_directory.hpp"
@@ -246,6 +247,8 @@ asio::awaitable<Outcome> clone_from(std::shared_ptr<Site> site, const ports::Sou
 asio::awaitable<Outcome> take_over_copy(Site& site) {
   auto arrange = [paths = site.paths()]() -> FileResult {
     if (auto removed = system::remove_tree(paths.data_directory + "/promote"); !removed) return tl::unexpected(removed.error().message());
+    // What a backup tool asks for is no restore of the operator's: the start makes a standby of it.
+    if (auto removed = remove_signal_files(paths.data_directory); !removed) return removed;
     if (auto unmarked = unmark_rewinding(paths.data_directory); !unmarked) return unmarked;
     if (auto closed = close_to_others(paths.data_directory); !closed) return closed;
     return restore_config_backups(paths);
@@ -269,6 +272,8 @@ asio::awaitable<void> keep_wal_for_others(Site& site, const ports::Source& sourc
 asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<ports::Source> sources, Progress progress) {
   if (site->is_running()) co_return failure("PostgreSQL is running: it has to be stopped before its data is replaced");
   co_await look_at_directory(*site);
+  const Found found = co_await look_for_postmaster(*site);
+  if (found.postmaster) co_return failure("a server that was started by hand works on the data: stop it before the data is replaced");
   const auto known = co_await learn_version_of_program(*site);
   if (!known) co_return impossible(known.error());
   site->set_state(model::PostgresState::kCreatingReplica);

@@ -7,6 +7,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/waldump.hpp"
+#include "postgres/manual_work.hpp"
 #include "postgres/rewind.hpp"
 #include "postgres/same_timeline.hpp"
 #include "postgres/source_server.hpp"
@@ -119,6 +120,15 @@ std::string describe(const LocalPosition& local, const Remote& remote, Divergenc
 asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<Site> site, ports::Source leader,
                                                           Deadline deadline) {
   model::DivergenceReport report{.leader = leader.name};
+  if (!site->is_running()) {
+    // A restore may have come since the last look, and a verdict would have it rewound.
+    const Found found = co_await look_for_postmaster(*site);
+    co_await look_for_manual_work(*site, found);
+    if (const auto& work = site->board.now().manual_work; work && !work->may_follow) {
+      report.says = work->what;
+      co_return report;
+    }
+  }
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
   if (half_rewound) {
     report.verdict = model::DivergenceReport::Verdict::kNeedsRewind;

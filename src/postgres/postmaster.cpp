@@ -172,7 +172,10 @@ model::Result<void, std::string> follow_postmaster(const std::shared_ptr<Site>& 
   postmaster.pidfd = std::move(*pidfd);
   postmaster.file = {};
   postmaster.end_expected = false;
-  site->board.change([](model::PostgresNode& node) { node.is_running = true; });
+  site->board.change([](model::PostgresNode& node) {
+    node.is_running = true;
+    node.manual_work.reset();
+  });
   postmaster.end = Watching(site->executor, std::move(end), [weak = std::weak_ptr(site), process] {
     if (const auto alive = weak.lock(); alive && alive->postmaster.is(process)) on_end(*alive);
     return false;

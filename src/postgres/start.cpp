@@ -9,6 +9,7 @@
 #include "postgres/complaint.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/disk.hpp"
+#include "postgres/manual_work.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/postmaster.hpp"
 #include "postgres/files/stand_ins.hpp"
@@ -183,6 +184,10 @@ bool changes_role(const Site& site, model::PostgresRole wanted) {
 asio::awaitable<Outcome> start_server(std::shared_ptr<Site> site, StartRequest request) {
   site->session.close();
   const Found found = co_await look_for_postmaster(*site);
+  if (!site->is_running()) {
+    const auto spared = co_await spare_manual_work(*site, found, request.upstream && !request.upstream->host.empty());
+    if (!spared) co_return spared;
+  }
   if (site->is_running() || found.postmaster) {
     site->log(ports::Level::kError, "Cannot start PostgreSQL because one is already running.");
     site->set_state(request.state);
@@ -207,7 +212,9 @@ asio::awaitable<Outcome> start_server(std::shared_ptr<Site> site, StartRequest r
 
 asio::awaitable<bool> adopt_running(std::shared_ptr<Site> site) {
   const Found found = co_await look_for_postmaster(*site);
-  if (!found.postmaster) co_return false;
+  co_await look_for_manual_work(*site, found);
+  if (site->is_running()) co_return true;  // another look was faster
+  if (!found.postmaster || site->board.now().manual_work) co_return false;
   const auto adopted = co_await site->launcher.adopt(*found.postmaster);
   if (!adopted) site->warn(fmt::format("the postmaster (pid {}) runs, but is not guarded: {}", found.postmaster->pid, adopted.error()));
   // What was told to promote ended; whether this one leaves recovery its status will show.

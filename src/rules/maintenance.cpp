@@ -167,7 +167,11 @@ bool is_in_maintenance(const Situation& s) { return s.seen.dynamic().maintenance
 
 bool stays_down_in_pause(const Situation& s) { return paused(s) && !s.memory.owes_a_start; }
 bool stays_down_in_maintenance(const Situation& s) { return is_in_maintenance(s) && !holds_lease(s) && !has_lock(s); }
-bool stays_down(const Situation& s) { return stays_down_in_pause(s) || stays_down_in_maintenance(s); }
+bool stays_down_for_manual_work(const Situation& s) {
+  const auto& work = s.seen.postgres.manual_work;
+  return work && !(work->may_follow && another_holds_the_lock(s));
+}
+bool stays_down(const Situation& s) { return stays_down_in_pause(s) || stays_down_in_maintenance(s) || stays_down_for_manual_work(s); }
 
 std::vector<Rule> maintenance_duties() {
   return {{"maintenance-over", maintenance_is_over, end_maintenance, "The time that was announced for a maintenance has come: end it in the configuration."},

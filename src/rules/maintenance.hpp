@@ -12,6 +12,7 @@ bool is_in_maintenance(const Situation& s);
 // Of a stopped server: whether it runs again is the operator's business, and its files are not touched.
 bool stays_down_in_pause(const Situation& s);
 bool stays_down_in_maintenance(const Situation& s);
+bool stays_down_for_manual_work(const Situation& s);
 bool stays_down(const Situation& s);  // for any reason of the operator's
 // Who led in a pause and was lost before it is known to have heard of its end; empty: nobody. No lease ends a primary that believes in a pause:
 // it was cut off, or left without its agent. Also in the configuration, for agents that are restarted meanwhile.

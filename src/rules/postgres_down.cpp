@@ -69,6 +69,15 @@ Plan mirror_stopped(const Situation& s) {
   return plan;
 }
 
+// A new copy may replace it; a restart fails, and says why.
+bool asked_for_during_manual_work(const Situation& s) { return stays_down_for_manual_work(s) && server_is_asked_for(s) && !holds_lease(s); }
+Plan leave_to_operator(const Situation& s) {
+  Plan plan = holds_lease(s) ? drop_lock_in_pause(s) : mirror_stopped(s);
+  plan.warnings.push_back(s.seen.postgres.manual_work->what);
+  plan.memory = remembering(s, [](Memory& memory) { memory.rewind = RewindState::kInitial; });  // what was compared is other data
+  return plan;
+}
+
 // ---- what is known -------------------------------------------------------------------------------------------------
 
 bool state_is_out_of_date(const Situation& s) {
@@ -95,7 +104,7 @@ bool comparison_is_due(const Situation& s) {
   const bool is_settled = s.memory.rewind == RewindState::kSucceeded || rewind_failed_lately(s) ||
                           s.memory.rewind == RewindState::kCheck || s.memory.rewind == RewindState::kNeeded ||
                           s.memory.rewind == RewindState::kNotNeeded;
-  return !stays_down_in_pause(s) && !holds_lease(s) && !is_settled;
+  return !stays_down(s) && !holds_lease(s) && !is_settled;
 }
 Plan want_it(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) { want_comparison(s, memory); })};
@@ -279,6 +288,8 @@ Table postgres_down_table() {
           {
               {"wishes-in-pause", asked_for_in_pause, hand_over, "In pause only an operator starts a stopped server, or replaces its data.", "wishes"},
               {"holder-down-in-pause", holder_in_pause, drop_lock_in_pause, "In pause the lock holder's server was stopped by hand: drop the lock."},
+              {"wishes-during-manual-work", asked_for_during_manual_work, hand_over, "The operator who restores or upgrades the data asked for a restart or a new copy.", "wishes"},
+              {"manual-work", stays_down_for_manual_work, leave_to_operator, "The data directory holds a restore that has not ended, or pg_upgrade works on it: touch nothing, and do not lead."},
               {"down-in-pause", stays_down_in_pause, mirror_stopped, "In pause a stopped server stays stopped."},
               {"postmaster-died", state_is_out_of_date, mark_crashed, "The postmaster is gone without having been stopped by us: note it and read pg_control."},
               {"pg-control-unreadable", holder_cannot_read_control, give_up_after_failed_start, "The lock holder's server is down and its pg_control cannot be read for a ttl, and for 10 s at least: give the lock back."},

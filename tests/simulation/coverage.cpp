@@ -28,6 +28,8 @@ constexpr Silence kExpected[] = {
     {"upstream-lacks-wal", "no simulated leader removes WAL that a standby needs"},
     {"launch-stuck", "no disk hangs as long as primary_start_timeout"},
     {"copy-without-leader", "no simulated site has a backup"},
+    {"manual-work", "no simulated operator restores a backup or runs pg_upgrade"},
+    {"wishes-during-manual-work", "no simulated operator restores a backup or runs pg_upgrade"},
     {"guardian-not-armed", "an agent whose guardian is away ends within milliseconds"},
     {"guardian-never-armed", "an agent whose guardian is away ends within milliseconds"},
     {"not-a-running-standby", "a server that is down or starting is judged by the tables before"},

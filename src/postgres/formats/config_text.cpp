@@ -80,6 +80,19 @@ std::string render_lines(const std::vector<std::string>& lines) {
   return text;
 }
 
+std::set<std::string> recovery_settings_in(std::string_view conf) {
+  std::set<std::string> names;
+  for (const auto line : lines_of(conf)) {
+    const std::string name = to_lower(assigned_name(line));
+    if (name.empty() || !model::is_recovery_guc(name)) continue;
+    std::string_view value = trim(trim(line).substr(name.size()));
+    if (value.starts_with('=')) value = trim(value.substr(1));
+    if (value.starts_with("''") && !value.starts_with("'''")) names.erase(name);
+    else names.insert(name);
+  }
+  return names;
+}
+
 std::optional<std::string> without_recovery_settings(std::string_view auto_conf) {
   std::string kept;
   bool removed = false;

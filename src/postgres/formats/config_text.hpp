@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,5 +28,8 @@ std::string render_lines(const std::vector<std::string>& lines);
 // postgresql.auto.conf without the lines that assign settings of a standby (pg_basebackup -R and ALTER SYSTEM write
 // them, and they would win over ours); nothing when there are none.
 std::optional<std::string> without_recovery_settings(std::string_view auto_conf);
+
+// The recovery settings to which a file gives a value that is not empty, in lower case.
+std::set<std::string> recovery_settings_in(std::string_view conf);
 
 }  // namespace matriarch::postgres

@@ -44,5 +44,25 @@ TEST(OnPurpose, TheOldPrimaryOfASwitchoverInPauseComesBackOnce) {
   EXPECT_THAT(decided(scene), FiredRule("down-in-pause"));
 }
 
+TEST(OnPurpose, ARestoreIsStartedOnlyWhereItLosesNothing) {
+  auto scene = a_standby_stopped_in_pause();
+  scene.settings.dynamic.pause = false;
+  scene.memory.rewind = RewindState::kNeeded;
+  scene.seen.postgres.manual_work = ManualWork{.what = "to a target"};
+  EXPECT_THAT(decided(scene), FiredRule("manual-work"));
+  scene.memory.rewind = RewindState::kNotNeeded;
+  scene.seen.postgres.manual_work = ManualWork{.what = "to the end", .may_follow = true};
+  EXPECT_THAT(decided(scene), FiredRule("start-standby"));
+  scene.cluster.leader.reset();
+  EXPECT_THAT(decided(scene), FiredRule("manual-work")) << "it would be promoted half way";
+}
+
+TEST(OnPurpose, ARestoreKeepsTheLockFromNobody) {
+  auto scene = a_crashed_leader();
+  scene.seen.postgres.manual_work = ManualWork{.what = "to a target"};
+  EXPECT_TRUE(has<ReleaseLease>(decided(scene)));
+  EXPECT_FALSE(task_in(decided(scene)));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
