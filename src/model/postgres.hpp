@@ -153,6 +153,7 @@ struct PostgresNode {
   ReplicationState replication_state = ReplicationState::kNone;
   Instant wal_came_at{};                 // standby: when it last streamed or got further, as seen by the status query; 0: not seen yet
   bool replay_paused = false;
+  Instant replay_busy_at{};              // standby: when replay last got further, or waited for something else than WAL
   bool has_recovery_signal = false;      // standby.signal or recovery.signal
   // It was a primary, or went another way than the leader, since it last streamed from one. Kept in the data directory.
   bool may_have_own_wal = false;

@@ -144,8 +144,10 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   site->observed.archive_mode = status->archive_mode;
   site->board.change([&](model::PostgresNode& node) {
     const auto before = std::pair(node.lsn, node.postmaster_start_time);
+    const bool is_busy = status->replayed != node.replayed || !status->replay_held_by.empty();
     apply(*status, node);
     node.observed_at = boot_now();
+    if (is_busy) node.replay_busy_at = node.observed_at;
     const bool streams = node.replication_state == model::ReplicationState::kStreaming && has_lasted(*site, status->receiver.pid);
     const bool wal_came = streams || before != std::pair(node.lsn, node.postmaster_start_time);
     if (wal_came) node.wal_came_at = node.observed_at;

@@ -175,12 +175,18 @@ bool is_kept_in_the_past(const Situation& s) {
   return settings.recovery_conf.contains("recovery_min_apply_delay") || settings.parameters.contains("recovery_min_apply_delay");
 }
 
+// A replay that is behind, by a delay, a pause or a long query, asks for no WAL: that it receives none is no trouble.
+bool has_waited_for_wal(const Situation& s, model::Milliseconds patience) {
+  const auto& node = s.seen.postgres;
+  return !node.replay_paused && node.observed_at >= std::max(node.wal_came_at, node.replay_busy_at) + patience;
+}
+
 // It was compared with this leader, which has all that it has. A copy that cannot keep up is not made again and again.
 bool cannot_go_on(const Situation& s) {
   constexpr model::Milliseconds kPatience{10'000}, kKeepsUp{20'000}, kBetweenCopies{60'000}, kBetweenVainCopies{1'800'000};
   const auto& node = s.seen.postgres;
   const bool may_be_copied = s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && !is_kept_in_the_past(s) && !is_in_maintenance(s);
-  const bool lacks_wal = node.upstream_lacks_wal && node.upstream && cluster(s).is_led_by(node.upstream->name) && s.seen.now >= node.wal_came_at + kPatience;
+  const bool lacks_wal = node.upstream_lacks_wal && node.upstream && cluster(s).is_led_by(node.upstream->name) && has_waited_for_wal(s, kPatience);
   const bool kept_up = node.wal_came_at >= s.memory.copied_at + kKeepsUp;
   const auto next_copy = s.memory.copied_at + (kept_up ? kBetweenCopies : kBetweenVainCopies);
   const bool is_time = s.seen.now >= s.memory.retry_at && (s.memory.copied_at == model::Instant{} || s.seen.now >= next_copy);
@@ -204,7 +210,7 @@ bool clings_to_an_abandoned_timeline(const Situation& s) {
   // A receiver tells of the timeline that it asks for, not of the one that is replayed.
   const bool leader_refuses = node.awaits_other_timeline && node.upstream && cluster(s).is_led_by(node.upstream->name);
   const bool is_behind = mine.known() && reference(s) && (mine < reference(s)->timeline || leader_refuses);
-  const bool had_time = s.seen.now >= std::max(node.wal_came_at, s.memory.follow_asked_at) + kPatience;
+  const bool had_time = has_waited_for_wal(s, kPatience) && s.seen.now >= s.memory.follow_asked_at + kPatience;
   return is_to_stream && !has_another_trouble && !paused(s) && !is_in_maintenance(s) && !unlocked(s) && node.replication_state != model::ReplicationState::kStreaming &&
          is_same_as_leader(s) && is_behind && had_time &&
          s.memory.restarted_to_stream_from != s.memory.divergence_compared_with && !restarts_lately_failed(s);

@@ -16,7 +16,7 @@ namespace {
 enum Column {
   kInRecovery, kTimeline, kFlushed, kReplayed, kReceived, kReplayPaused, kControlTimeline, kReceiverPid, kReceiverTimeline, kReceiverWritten,
   kReceiverLatestEnd, kReplayedAt, kReceiverState, kRestoreCommand, kArchiveMode, kSynchronousCommit, kSyncNames, kSlots, kWalSenders,
-  kStartedAt, kLoadedAt, kWalTimeline, kColumnCount,
+  kStartedAt, kLoadedAt, kReplayHeldBy, kWalTimeline, kColumnCount,
 };
 
 std::string bytes(std::string_view lsn) {
@@ -50,6 +50,11 @@ std::string wal_senders_query() {
 constexpr const char* kTimelineOfNewestWalFile =
     "CASE WHEN r.in_recovery AND (wr.latest_end_lsn IS NULL OR wr.status <> 'streaming') THEN (SELECT ('x' || pg_catalog.max(pg_catalog.substr(f, 1, 8) "
     "COLLATE \"C\"))::bit(32)::int FROM pg_catalog.pg_ls_dir('pg_wal') f WHERE f ~ '^[0-9A-F]{24}$') END";
+
+// A delay, a pause, or a query of a client. Only a replay that has run out of WAL starts a receiver.
+constexpr const char* kWhatHoldsReplay =
+    "CASE WHEN r.in_recovery AND wr.status IS DISTINCT FROM 'streaming' THEN (SELECT wait_event FROM pg_catalog.pg_stat_get_activity(NULL) "
+    "WHERE backend_type = 'startup' AND (wait_event_type IN ('Lock', 'BufferPin', 'Buffer') OR wait_event ~ '^Recovery(ApplyDelay|Pause|Conflict)')) END";
 
 std::uint64_t number_of(const boost::json::object& row, std::string_view key) {
   const auto* value = row.if_contains(key);
@@ -129,6 +134,7 @@ std::string status_query(const StatusQuery& query) {
   columns[kReplayed] = bytes("pg_catalog.pg_last_wal_replay_lsn()");
   columns[kReceived] = bytes("COALESCE(pg_catalog.pg_last_wal_receive_lsn(), '0/0')");
   columns[kReplayPaused] = "CASE WHEN r.in_recovery THEN pg_catalog.pg_is_wal_replay_paused() ELSE false END";
+  columns[kReplayHeldBy] = kWhatHoldsReplay;
   columns[kControlTimeline] = query.is_standby_leader ? "(SELECT timeline_id FROM pg_catalog.pg_control_checkpoint())" : "0";
   columns[kReceiverPid] = "wr.pid";
   columns[kReceiverTimeline] = "CASE WHEN wr.latest_end_lsn IS NULL THEN NULL ELSE wr.received_tli END";
@@ -162,6 +168,7 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
       .received = {std::max(number(kReceived), number(kReceiverWritten))},
       .replayed_at = text(kReplayedAt),
       .replay_paused = text(kReplayPaused) == "t",
+      .replay_held_by = text(kReplayHeldBy),
       .control_timeline = timeline(kControlTimeline),
       .wal_timeline = std::max(timeline(kReceiverTimeline), timeline(kWalTimeline)),
       .receiver = {.pid = static_cast<int>(number(kReceiverPid)),

@@ -26,6 +26,7 @@ struct Status {
   model::Lsn replayed, received;     // received: the larger of flushed and written by the receiver
   std::string replayed_at;           // of the last replayed commit; empty: none
   bool replay_paused = false;
+  std::string replay_held_by;        // wait event of a replay that has WAL, but may not apply it yet; empty: none
   model::Timeline control_timeline;  // asked for a standby leader only
   model::Timeline wal_timeline;      // in recovery: of the newest WAL that it has
   WalReceiver receiver;

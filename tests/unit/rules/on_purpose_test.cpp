@@ -64,5 +64,23 @@ TEST(OnPurpose, ARestoreKeepsTheLockFromNobody) {
   EXPECT_FALSE(task_in(decided(scene)));
 }
 
+TEST(OnPurpose, AStandbyWhoseReplayIsHeldIsNotRestartedForANewTimeline) {
+  auto scene = a_streaming_replica();
+  auto& node = scene.seen.postgres;
+  scene.member("n2").timeline = Timeline{3};
+  node.replication_state = ReplicationState::kNone;
+  node.received_timeline = {};
+  node.replica_timeline = scene.memory.last_timeline = Timeline{1};
+  scene.memory.rewind = RewindState::kNotNeeded;
+  scene.memory.divergence_compared_with = "n2@3";
+  scene.memory.divergence_wanted_at = scene.seen.now;
+  node.replay_busy_at = node.observed_at = scene.seen.now - 5s;
+  EXPECT_FALSE(task_in(decided(scene))) << "it was held when it was last asked";
+  node.observed_at = scene.seen.now;
+  EXPECT_THAT(decided(scene), FiredRule("abandoned-timeline"));
+  node.replay_paused = true;
+  EXPECT_FALSE(task_in(decided(scene)));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
