@@ -321,12 +321,24 @@ asio::awaitable<bool> Agent::start_up() {
   }
   keep_page_truthful();
   co_await wait_for_store();
+  recall_scheduled_restart();
   if (stopping_) co_return true;
   if (co_await namesake_.runs_already(settings_)) {
     leave_to_namesake(false);
     co_return false;
   }
   co_return true;
+}
+
+// Earlier versions leave it in the member key alone, which lasts for a ttl.
+void Agent::recall_scheduled_restart() {
+  const auto view = world_.store.view();
+  const model::Member* own_key = view ? view->find(settings_->name) : nullptr;
+  const auto* published = own_key ? own_key->data.if_contains("scheduled_restart") : nullptr;
+  const auto* left = inherited_restart_ ? &*inherited_restart_ : published;
+  if (!left || left->is_null()) return;
+  memory_.scheduled_restart = model::read_scheduled_restart(*left);
+  if (!memory_.scheduled_restart) world_.journal.log(Level::kWarning, "the restart that the last agent had scheduled cannot be read: schedule it again");
 }
 
 asio::awaitable<void> Agent::wait_for_store() {

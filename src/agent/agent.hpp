@@ -28,6 +28,9 @@ class Agent {
   Agent(boost::asio::any_io_executor executor, World world, Judge judge, std::shared_ptr<const model::Settings> settings,
         MakeSettings make_settings);
 
+  // Before run(): the scheduled restart that the last agent left, or null for none.
+  void inherit_restart(boost::json::value restart) { inherited_restart_ = std::move(restart); }
+
   // Runs until the node is to exit; returns the process's exit code. Spawn it on the agent's executor.
   boost::asio::awaitable<int> run();
 
@@ -41,6 +44,7 @@ class Agent {
   boost::asio::awaitable<bool> start_up();
   boost::asio::awaitable<void> wait_for_store();
   boost::asio::awaitable<void> look_for_namesake();
+  void recall_scheduled_restart();
   void leave_to_namesake(bool stop_postgres);
   boost::asio::awaitable<void> shut_down();
   boost::asio::awaitable<void> keep_lease_for_stop();
@@ -73,6 +77,7 @@ class Agent {
   Desk desk_;
   Namesake namesake_;
   model::Memory memory_;
+  std::optional<boost::json::value> inherited_restart_;
   std::string events_;                 // since the last look
   std::optional<model::Instant> wake_at_;
   model::Instant next_beat_{};

@@ -41,6 +41,7 @@
 #include "runtime/guardian_client.hpp"
 #include "runtime/inbox.hpp"
 #include "runtime/journal.hpp"
+#include "runtime/restart_file.hpp"
 #include "runtime/watchdog.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/cache_writer.hpp"
@@ -272,6 +273,10 @@ class AgentProgram {
                        .journal = journal_, .board = board_, .inbox = inbox_, .keeper = *keeper_, .poolers = &pgbouncers_};
     board_.on_publish([this] { pgbouncers_.follow_board(); });
     agent_ = std::make_unique<agent::Agent>(main_.get_executor(), world, agent::Judge::rules(), settings_, settings_maker());
+    if (auto left = restart_file_.read()) agent_->inherit_restart(std::move(*left));
+    board_.on_publish([this] {
+      if (const auto snapshot = board_.latest()) restart_file_.keep(snapshot->decision.memory.scheduled_restart);
+    });
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
       if (thrown) {
         // Without a keeper the lease runs out; the guardian starts a new agent at once.
@@ -359,6 +364,7 @@ class AgentProgram {
   std::shared_ptr<const model::Settings> to_cache_;  // of the main thread: not written yet
   runtime::Journal journal_;
   settings::CacheWriter cache_{settings_->postgresql.data_dir, [this](const auto& complaint) { journal_.log(Level::kWarning, settings::to_text(complaint)); }};
+  runtime::RestartFile restart_file_{run_directory_, journal_};
   runtime::Board board_;
   asio::io_context main_{1};
   Loop keeping_, api_loop_;

@@ -32,13 +32,6 @@ struct SyncProgress {
   bool operator==(const SyncProgress&) const = default;
 };
 
-struct ScheduledRestart {
-  AppointedTime time;
-  RestartConditions conditions;
-  std::string postmaster_start_time;
-  bool operator==(const ScheduledRestart&) const = default;
-};
-
 // When something periodic was last done, so that changes of positions alone are written once a loop_wait.
 struct Rhythm {
   Instant member_written_at{}, status_written_at{}, slots_synced_at{}, position_noted_at{};

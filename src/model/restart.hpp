@@ -26,4 +26,15 @@ struct AppointedTime {
   bool operator==(const AppointedTime&) const = default;
 };
 
+struct ScheduledRestart {
+  AppointedTime time;
+  RestartConditions conditions;
+  std::string postmaster_start_time;
+  bool operator==(const ScheduledRestart&) const = default;
+};
+// As the member key has it.
+boost::json::object to_json(const ScheduledRestart& restart);
+// Nothing unless all of it can be read: without one of its conditions it would be another restart.
+std::optional<ScheduledRestart> read_scheduled_restart(const boost::json::value& written);
+
 }  // namespace matriarch::model

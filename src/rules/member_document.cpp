@@ -55,16 +55,6 @@ void add_pending_restart(const Situation& s, boost::json::object& document) {
   document["pending_restart_reason"] = reasons;
 }
 
-void add_scheduled_restart(const Situation& s, boost::json::object& document) {
-  const auto& scheduled = s.memory.scheduled_restart;
-  if (!scheduled) return;
-  boost::json::object shown = model::to_json(scheduled->conditions);
-  shown["schedule"] = scheduled->time.text;
-  if (scheduled->postmaster_start_time.empty()) shown["postmaster_start_time"] = nullptr;
-  else shown["postmaster_start_time"] = scheduled->postmaster_start_time;
-  document["scheduled_restart"] = shown;
-}
-
 // The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
 bool leads_on_from_pause(const Situation& s) { return s.memory.resumed_at != model::Instant{} && may_write(s) && !s.seen.is_leader(); }
 
@@ -116,7 +106,7 @@ boost::json::object member_document(const Situation& s) {
   if (positions_are_published(s)) add_positions(s, document);
   if (is_unready) document.erase("replication_state");  // readers take "streaming" for a member that serves
   if (!s.seen.postgres.disk_trouble.empty()) document["disk_trouble"] = true;
-  add_scheduled_restart(s, document);
+  if (s.memory.scheduled_restart) document["scheduled_restart"] = model::to_json(*s.memory.scheduled_restart);
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
   document["matriarch_version"] = model::kVersion;
   if (awaits_or_copies_slots(s)) document["copies_slots"] = true;

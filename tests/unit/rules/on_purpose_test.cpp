@@ -82,5 +82,21 @@ TEST(OnPurpose, AStandbyWhoseReplayIsHeldIsNotRestartedForANewTimeline) {
   EXPECT_FALSE(task_in(decided(scene)));
 }
 
+TEST(OnPurpose, AScheduledRestartIsReadBackWholeOrNotAtAll) {
+  ScheduledRestart restart{.time = {.at = WallTime{1772503200s}, .text = "2026-03-03T03:00:00+01:00"}};
+  EXPECT_EQ(read_scheduled_restart(to_json(restart)), restart);
+  restart.postmaster_start_time = "then";
+  for (const int version : {90624, 150004, 180000}) {
+    restart.conditions = {
+        .role = PostgresRole::kReplica, .older_than = version, .only_if_pending = true, .timeout = 90s};
+    EXPECT_EQ(read_scheduled_restart(to_json(restart)), restart);
+  }
+  for (const char* key : {"schedule", "role", "postgres_version", "timeout", "restart_pending", "another_condition"}) {
+    auto damaged = to_json(restart);
+    damaged[key] = "1.x";
+    EXPECT_FALSE(read_scheduled_restart(damaged)) << key;
+  }
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
