@@ -69,8 +69,11 @@ asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
       "WHERE error IS NOT NULL AND type IS NULL LIMIT 1";
   const auto rows = co_await site.session.query(std::move(sql), deadline);
   if (!rows) co_return site.warn("could not ask whether the server takes its files: " + rows.error().what);
-  const std::string refused =
-      rows->empty() ? "" : "the next start would fail because of " + rows->front().front().value_or("");
+  std::string cause = rows->empty() ? "" : rows->front().front().value_or("");
+  if (const std::string login = site.session.refusal_of_new_login(); cause.empty() && !login.empty()) {
+    cause = "the agent's new login (postgresql.authentication.superuser, use_unix_socket): " + login;
+  }
+  const std::string refused = cause.empty() ? "" : "the next start would fail because of " + cause;
   if (std::exchange(site.of_configuration.refused, refused) == refused) co_return;
   if (!refused.empty()) site.journal.event("setting_refused", {{"reason", refused}});
   forget_complaint(site);

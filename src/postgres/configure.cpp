@@ -186,7 +186,7 @@ asio::awaitable<model::Result<void, std::string>> learn_version_of_program(Site&
   const auto version = parse_version_output(outcome->output);
   if (!version) co_return tl::unexpected(fmt::format("{} is not PostgreSQL: it says \"{}\"; {}", site.program("postgres"), trim(outcome->output), advice));
   if (*version < kOldestVersion) co_return tl::unexpected(fmt::format("PostgreSQL {} is not supported: 12 or newer is needed", *version / 10000));
-  site.program_facts.version = *version;
+  if (site.program_facts.version != *version) site.program_facts = {.version = *version};
   co_return model::Result<void, std::string>();
 }
 

@@ -20,6 +20,7 @@
 #include "postgres/postmaster.hpp"
 #include "postgres/promote.hpp"
 #include "postgres/rewind.hpp"
+#include "postgres/formats/local_address.hpp"
 #include "postgres/formats/server_parameters.hpp"
 #include "postgres/single_user.hpp"
 #include "postgres/site.hpp"
@@ -183,7 +184,9 @@ void Instance::apply_settings(std::shared_ptr<const model::Settings> settings) {
                        settings->dynamic.synchronous_mode_strict != site_->settings->dynamic.synchronous_mode_strict ||
                        settings->dynamic.pause != site_->settings->dynamic.pause;
   site_->settings = std::move(settings);
-  if (differs && site_->is_running()) asio::co_spawn(site_->executor, reload_in_background(site_), asio::detached);
+  if (!differs || !site_->is_running()) return;
+  site_->session.change_login(local_conninfo(*site_->settings, site_->postmaster.file, "heartbeat"));
+  asio::co_spawn(site_->executor, reload_in_background(site_), asio::detached);
 }
 
 asio::awaitable<Outcome> Instance::attach() { return guarded(site_, attach_instance(site_)); }

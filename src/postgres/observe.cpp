@@ -170,7 +170,8 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
 }
 
 asio::awaitable<Welcome> knock(Site& site) {
-  auto ping = [conninfo = site.session.target()] {
+  auto ping = [conninfo = site.session.target()]() mutable {
+    conninfo.erase("password");  // to be asked for it is answer enough
     const ConninfoArrays arrays(conninfo);
     return PQpingParams(arrays.keywords.data(), arrays.values.data(), 0);
   };

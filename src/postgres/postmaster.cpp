@@ -96,9 +96,12 @@ void on_end(Site& site) {
 // ---- its file ------------------------------------------------------------------------------------------------------
 
 asio::awaitable<void> read_file_of_postmaster(Site& site, ProcessId process) {
-  auto read = [path = site.data_directory() + "/postmaster.pid"] {
-    const auto content = system::read_file(path, 64 << 10);
-    return content ? parse_postmaster_file(*content) : std::nullopt;
+  auto read = [path = site.data_directory()] {
+    auto told = parse_postmaster_file(system::read_file(path + "/postmaster.pid", 64 << 10).value_or(""));
+    for (const auto& [name, value] : parse_postmaster_options(system::read_file(path + "/postmaster.opts", 1 << 20).value_or(""))) {
+      if (told && name == "listen_addresses") told->listen_addresses = value;
+    }
+    return told;
   };
   const auto file = co_await on_file_thread(site.files, std::move(read));
   if (!file || file->pid != process.pid || !site.postmaster.is(process)) co_return;

@@ -26,8 +26,9 @@ asio::awaitable<Outcome> refresh(std::shared_ptr<Site> site, Deadline deadline) 
   if (!site->is_running()) co_return co_await look_at_stopped(site);
   if (site->board.now().is_starting()) co_return failure("PostgreSQL is starting");
   const auto process = site->postmaster.process;
+  const bool was_tried_just_now = site->session.backs_off();
   const auto outcome = co_await query_status(site, deadline);
-  if (outcome || site->board.now().state != model::PostgresState::kRunning) co_return outcome;
+  if (outcome || was_tried_just_now || site->board.now().state != model::PostgresState::kRunning) co_return outcome;
   const Welcome welcome = co_await knock(*site);
   if (welcome == Welcome::kRejected && site->postmaster.process == process && !site->postmaster.end_expected &&
       site->board.now().state == model::PostgresState::kRunning) {

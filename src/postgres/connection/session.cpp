@@ -1,26 +1,53 @@
 #include "postgres/connection/session.hpp"
 
+#include <algorithm>
+
 namespace matriarch::postgres {
 
 void Session::point_to(Conninfo conninfo) {
+  failure_.reset();
   if (conninfo == conninfo_) return;
   conninfo_ = std::move(conninfo);
   close();
 }
 
+void Session::change_login(Conninfo conninfo) {
+  failure_.reset();
+  conninfo_ = std::move(conninfo);
+}
+
+std::string Session::refusal_of_new_login() const { return connection_ && failure_ ? failure_->error.what : std::string(); }
+
+// Each attempt is a process and a line in the server's log, and may count towards the locking of an account. A short trouble costs a short wait.
+void Session::back_off(QueryError error) {
+  const Deadline now = std::chrono::steady_clock::now(), since = failure_ ? failure_->since : now;
+  failure_ = Failure{.error = std::move(error), .since = since, .again_at = now + std::min<Deadline::duration>(now - since, std::chrono::seconds(1))};
+}
+
 void Session::close() {
+  failure_.reset();
   ++generation_;
   // A statement under way holds the connection by its pointer: it is dropped when the turn comes back.
   if (connection_ && connection_->usable()) connection_.reset();
 }
 
 asio::awaitable<QueryResult<Connection*>> Session::connected(Deadline deadline) {
-  if (is_open()) co_return connection_.get();
-  connection_.reset();
+  if (!is_open()) connection_.reset();
+  if (connection_ && (opened_with_ == conninfo_ || backs_off())) co_return connection_.get();
+  if (backs_off()) co_return tl::unexpected(failure_->error);
   const std::uint64_t generation = generation_;
-  auto opened = co_await Connection::open(conninfo_, deadline);
-  if (!opened) co_return tl::unexpected(opened.error());
+  const Conninfo login = conninfo_;
+  const Deadline patience = connection_ ? halfway_to(deadline) : deadline;
+  auto opened = co_await Connection::open(login, patience);
   if (generation != generation_) co_return tl::unexpected(QueryError{.what = "the server is being restarted", .connection_lost = true});
+  if (!opened) {
+    // Who ran out of time has waited already, and the next caller may have more of it.
+    if (login == conninfo_ && (connection_ || !opened.error().timed_out)) back_off(opened.error());
+    if (connection_) co_return connection_.get();
+    co_return tl::unexpected(opened.error());
+  }
+  failure_.reset();
+  opened_with_ = login;
   connection_ = std::move(*opened);
   server_version_ = connection_->server_version();
   co_return connection_.get();

@@ -14,6 +14,12 @@ class Session {
  public:
   // Where the next connection goes; what is open is dropped if that differs.
   void point_to(Conninfo conninfo);
+  // Another login to the same server. What is open serves until that works: a password may reach the file before the database.
+  void change_login(Conninfo conninfo);
+  // Why it does not work, while the old connection serves; else empty.
+  std::string refusal_of_new_login() const;
+  // The last attempt to connect failed a moment ago: until the next one is due, queries get its error.
+  bool backs_off() const { return failure_ && std::chrono::steady_clock::now() < failure_->again_at; }
   const Conninfo& target() const { return conninfo_; }
   // No connection survives into the next postmaster.
   void close();
@@ -27,7 +33,14 @@ class Session {
  private:
   asio::awaitable<QueryResult<Connection*>> connected(Deadline deadline);
 
-  Conninfo conninfo_;
+  struct Failure {
+    QueryError error;
+    Deadline since, again_at;
+  };
+  void back_off(QueryError error);
+
+  std::optional<Failure> failure_;
+  Conninfo conninfo_, opened_with_;
   std::unique_ptr<Connection> connection_;
   std::uint64_t generation_ = 0;  // of the target: a connection that was being opened to an old one is not kept
   int server_version_ = 0;

@@ -26,6 +26,13 @@ std::string tcp_host(std::string_view listen_addresses) {
   return std::string(trim(addresses.front()));
 }
 
+// A changed postgresql.listen waits for a restart.
+std::string_view listens_on(const model::Settings& settings, const PostmasterFile& file) {
+  if (!file.listen_addresses.empty()) return file.listen_addresses;
+  const std::string& configured = settings.postgresql.listen_addresses;
+  return file.listen_address.empty() || trim(split(configured, ',').front()) == file.listen_address ? configured : file.listen_address;
+}
+
 std::string configured_socket_directory(const model::Settings& settings) {
   const auto found = settings.postgresql.parameters.find("unix_socket_directories");
   if (found == settings.postgresql.parameters.end()) return {};
@@ -40,6 +47,7 @@ Conninfo superuser_conninfo(const model::Settings& settings, const PostmasterFil
   // Looking for Kerberos tickets would touch files for nothing.
   conninfo["gssencmode"] = "disable";
   add_credentials(conninfo, settings.postgresql.superuser);
+  if (!settings.postgresql.krbsrvname.empty()) conninfo["krbsrvname"] = settings.postgresql.krbsrvname;
   conninfo["dbname"] = settings.postgresql.database;
   return conninfo;
 }
@@ -57,7 +65,7 @@ LocalAddress local_address(const model::Settings& settings, const PostmasterFile
     address.host = directory;
     return address;
   }
-  address.host = tcp_host(settings.postgresql.listen_addresses);
+  address.host = tcp_host(listens_on(settings, file));
   // Spares a question to the resolver, behind which a slow DNS could stand.
   if (address.host == "localhost") address.hostaddr = "127.0.0.1";
   return address;
@@ -90,6 +98,7 @@ Conninfo local_replication_conninfo(const model::Settings& settings, const Postm
   Conninfo conninfo = to_address(local_address(settings, file, settings.postgresql.use_unix_socket_repl));
   conninfo["gssencmode"] = "disable";
   add_credentials(conninfo, settings.postgresql.replication);
+  if (!settings.postgresql.krbsrvname.empty()) conninfo["krbsrvname"] = settings.postgresql.krbsrvname;
   conninfo["replication"] = "1";
   conninfo["connect_timeout"] = "3";
   conninfo["options"] = "-c statement_timeout=2000";

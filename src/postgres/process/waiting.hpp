@@ -32,6 +32,8 @@ inline constexpr Deadline kNever = Deadline::max();
 inline Deadline deadline_in(model::Milliseconds limit) { return std::chrono::steady_clock::now() + limit; }
 // 0 when it has passed.
 model::Milliseconds left_until(Deadline deadline);
+// For an attempt that has to leave time for another.
+inline Deadline halfway_to(Deadline deadline) { return deadline_in(left_until(deadline) / 2); }
 
 // True when the descriptor is ready, false when the deadline passed first.
 asio::awaitable<bool> wait_ready(asio::posix::stream_descriptor& descriptor, asio::posix::stream_descriptor::wait_type what, Deadline deadline);
