@@ -76,7 +76,7 @@ asio::awaitable<void> learn_upstream(Site& site, const Status& status, Deadline 
 // The upstream that primary_conninfo names. Its member name is known only if we wrote it.
 std::optional<model::Upstream> upstream_of(const Site& site) {
   if (site.observed.upstream.conninfo.empty()) return std::nullopt;
-  const auto conninfo = parse_conninfo(site.observed.upstream.conninfo);
+  const auto conninfo = parse_conninfo_of_server(site.observed.upstream.conninfo);
   if (!conninfo) return std::nullopt;
   const auto value = [&](const char* keyword) {
     const auto entry = conninfo->find(keyword);
@@ -84,7 +84,7 @@ std::optional<model::Upstream> upstream_of(const Site& site) {
   };
   model::Upstream upstream{.host = value("host"), .port = value("port"), .slot = site.observed.upstream.slot};
   const auto& written = site.configuration.upstream;
-  if (written && written->host == upstream.host && written->port == upstream.port) return written;
+  if (written && written->host == upstream.host && (written->port.empty() ? "5432" : written->port) == upstream.port) return written;
   return upstream;
 }
 

@@ -61,7 +61,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)matriarch::model::parse_sync_names(text);
   if (text.find('\0') == std::string::npos) {
     if (const auto conninfo = pg::parse_conninfo(text)) (void)pg::render(*conninfo, 150000);
+    (void)pg::parse_conninfo_of_server(text);
   }
+  (void)pg::recovery_settings_in(text);
   read_row(text);
   read_settings(text);
   return 0;

@@ -52,10 +52,25 @@ std::string_view value_of(const Conninfo& conninfo, const std::string& keyword) 
   return found == conninfo.end() ? std::string_view{} : std::string_view(found->second);
 }
 
+// Of the first "keyword = value" in the text.
+std::size_t length_of_pair(std::string_view text) {
+  constexpr std::string_view kSpace = " \t\n\v\f\r";
+  const auto equals = text.find('=');
+  auto at = equals == std::string_view::npos ? equals : text.find_first_not_of(kSpace, equals + 1);
+  if (at == std::string_view::npos) return text.size();
+  const bool is_quoted = text[at] == '\'';
+  const std::string_view ends = is_quoted ? "'" : kSpace;
+  if (is_quoted) ++at;
+  while (at < text.size() && ends.find(text[at]) == std::string_view::npos) at += text[at] == '\\' ? 2u : 1u;
+  return std::min(at + 1, text.size());
+}
+
 }  // namespace
 
 ConninfoArrays::ConninfoArrays(const Conninfo& conninfo) {
   for (const auto& [keyword, value] : conninfo) {
+    // An older libpq refuses the keyword, and every server takes its way to begin TLS.
+    if (keyword == "sslnegotiation" && PQlibVersion() < 170000) continue;
     keywords.push_back(keyword.c_str());
     values.push_back(value.c_str());
   }
@@ -82,6 +97,17 @@ std::optional<Conninfo> parse_conninfo(const std::string& text) {
     if (option->val != nullptr) conninfo[option->keyword] = option->val;
   }
   return conninfo;
+}
+
+std::optional<Conninfo> parse_conninfo_of_server(const std::string& text) {
+  if (auto whole = parse_conninfo(text)) return whole;
+  std::string known;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string pair(rest.substr(0, length_of_pair(rest)));
+    if (parse_conninfo(pair)) known += pair;
+    rest.remove_prefix(pair.size());
+  }
+  return known.empty() ? std::nullopt : parse_conninfo(known);
 }
 
 void give_up_after(Conninfo& conninfo, std::chrono::seconds silence) {

@@ -28,6 +28,9 @@ std::string render(const Conninfo& conninfo, int major_version);
 // A connection string or URL ("postgres://host:port/db") as keywords; nothing when libpq cannot read it.
 std::optional<Conninfo> parse_conninfo(const std::string& text);
 
+// The same for primary_conninfo. The server's libpq may be newer than ours: keywords that ours does not know are left out.
+std::optional<Conninfo> parse_conninfo_of_server(const std::string& text);
+
 // User name, password and TLS keywords of a credentials section.
 void add_credentials(Conninfo& conninfo, const model::Credentials& credentials);
 
