@@ -33,16 +33,20 @@ asio::awaitable<model::Result<std::unique_ptr<Connection>, std::string>> connect
   co_return std::move(*connection);
 }
 
+// From version 19 on a position prints with leading zeros; the names of snapshots have none.
 constexpr const char* kSlotFiles =
     "SELECT slot_name, encode(pg_read_binary_file('pg_replslot/' || slot_name || '/state'), 'hex'), "
     "confirmed_flush_lsn, restart_lsn, snapshot, encode(pg_read_binary_file('pg_logical/snapshots/' || snapshot, 0, "
     "16777216, true), 'hex') FROM pg_replication_slots, LATERAL (SELECT CASE slot_type WHEN 'logical' THEN "
-    "replace(restart_lsn::text, '/', '-') || '.snap' END AS snapshot) AS file WHERE restart_lsn IS NOT NULL AND ";
+    "regexp_replace(restart_lsn::text, '/0*(?=.)', '-') || '.snap' END AS snapshot) AS file WHERE restart_lsn IS NOT "
+    "NULL AND ";
 
 asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_slot_files(Connection& leader,
                                                                                     std::string condition,
                                                                                     std::vector<std::string> parameters,
                                                                                     Deadline deadline) {
+  // The copy of an invalidated slot would be dropped, and made again.
+  if (leader.server_version() >= 130000) condition += " AND wal_status <> 'lost'";
   const auto rows = co_await leader.query(kSlotFiles + condition, std::move(parameters), deadline);
   if (!rows) co_return tl::unexpected(rows.error().what);
   std::vector<SlotFile> files;

@@ -124,6 +124,27 @@ asio::awaitable<void> change_logical(std::shared_ptr<Site> site, const SlotPlan&
   for (const auto& database : databases) co_await change_logical_in(site, database, plan, wanted);
 }
 
+// idle_replication_slot_timeout (from version 18) is meant for slots whose consumer has gone. Those that we move for a consumer of another
+// server are idle whenever that has nothing to read: an advance to where they are counts as use.
+asio::awaitable<void> keep_from_expiring(Site& site, const Wanted& wanted, SlotPlan& plan) {
+  if (site.version() < 180000 || wanted.empty()) co_return;
+  std::string sql =
+      "SELECT slot_name, COALESCE(confirmed_flush_lsn, restart_lsn) FROM pg_catalog.pg_replication_slots, "
+      "CAST(pg_catalog.current_setting('idle_replication_slot_timeout') AS interval) AS timeout WHERE timeout > '0' AND wal_status <> 'lost' "
+      "AND NOT active AND NOT failover AND inactive_since + timeout / 2 < pg_catalog.now() + $1::interval";
+  std::vector<std::string> parameters{fmt::format("{} ms", site.settings->dynamic.timing.loop_wait.count())};
+  const auto rows = co_await site.session.query(std::move(sql), std::move(parameters), site.tool_deadline());
+  if (!rows) co_return site.warn("could not ask which replication slots are idle: " + rows.error().what);
+  for (const auto& row : *rows) {
+    const auto slot = wanted.find(row[0].value_or(""));
+    const auto lsn = model::parse_lsn(row[1].value_or(""));
+    if (slot == wanted.end() || !lsn) continue;
+    const bool is_read_here = slot->second.logical ? site.board.now().is_primary : slot->second.expected_active;
+    auto& advances = slot->second.logical ? plan.advance_logical : plan.advance_physical;
+    if (!is_read_here && slot->second.lsn.known()) advances.emplace(advances.begin(), slot->first, *lsn);
+  }
+}
+
 asio::awaitable<void> follow_feedback_rule(std::shared_ptr<Site> site, bool needed) {
   if (site->configuration.hot_standby_feedback == needed) co_return;
   site->configuration.hot_standby_feedback = needed;
@@ -143,9 +164,10 @@ asio::awaitable<Outcome> sync_slots(std::shared_ptr<Site> site, std::shared_ptr<
     for (const auto& complaint : wanted.complaints) site->log(ports::Level::kError, complaint);
     site->of_slots.complaints = wanted.complaints;
   }
-  const SlotPlan plan = plan_slots(inputs_of(*site, *view), wanted.slots, site->observed.status->slots, node.replayed);
+  SlotPlan plan = plan_slots(inputs_of(*site, *view), wanted.slots, site->observed.status->slots, node.replayed);
   const bool needs_feedback = needs_hot_standby_feedback(inputs_of(*site, *view));
   for (const auto& name : plan.drop) co_await drop(*site, name);
+  co_await keep_from_expiring(*site, wanted.slots, plan);
   co_await change_physical(*site, plan);
   co_await change_logical(site, plan, wanted.slots);
   co_await follow_feedback_rule(site, needs_feedback);
