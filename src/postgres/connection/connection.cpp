@@ -51,7 +51,21 @@ Connection::~Connection() {
   socket_.reset();
 }
 
+// Unless it may block, libpq has no timeout of its own: a silent host would take the time of all behind it.
 asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open(Conninfo conninfo, Deadline deadline) {
+  const std::vector<Conninfo> hosts = host_by_host(conninfo);
+  std::string errors;
+  for (std::size_t i = 0; i + 1 < hosts.size(); ++i) {
+    auto connection = co_await open_one(hosts[i], halfway_to(deadline));
+    if (connection) co_return connection;
+    errors += connection.error().what + "; ";
+  }
+  auto last = co_await open_one(hosts.back(), deadline);
+  if (!last) last.error().what.insert(0, errors);
+  co_return last;
+}
+
+asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open_one(Conninfo conninfo, Deadline deadline) {
   auto resolved = co_await with_addresses(std::move(conninfo), deadline);
   if (!resolved) co_return tl::unexpected(QueryError{.what = resolved.error(), .connection_lost = true});
   const auto executor = co_await asio::this_coro::executor;

@@ -29,7 +29,7 @@ using QueryResult = model::Result<T, QueryError>;
 
 class Connection {
  public:
-  // Names are resolved without blocking. The error is libpq's message.
+  // Names are resolved without blocking. The error is libpq's message. Of several hosts the first that serves is taken.
   static asio::awaitable<QueryResult<std::unique_ptr<Connection>>> open(Conninfo conninfo, Deadline deadline);
   ~Connection();
   Connection(const Connection&) = delete;
@@ -51,6 +51,7 @@ class Connection {
 
  private:
   Connection(asio::any_io_executor executor, pg_conn* connection);
+  static asio::awaitable<QueryResult<std::unique_ptr<Connection>>> open_one(Conninfo conninfo, Deadline deadline);
   asio::awaitable<bool> establish(Deadline deadline);
   asio::awaitable<bool> flush(Deadline deadline);
   asio::awaitable<bool> await_result(Deadline deadline);

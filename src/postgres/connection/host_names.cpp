@@ -49,35 +49,28 @@ asio::awaitable<std::vector<std::string>> resolve(std::string host, Deadline dea
 
 }  // namespace
 
-asio::awaitable<model::Result<Conninfo, std::string>> with_addresses(Conninfo conninfo, Deadline deadline) {
-  const auto host = conninfo.find("host");
-  if (host == conninfo.end() || conninfo.contains("hostaddr")) co_return conninfo;
-  const std::string host_text = host->second, port_text = conninfo.contains("port") ? conninfo["port"] : std::string{};
-  const auto hosts = split(host_text, ',');
-  const auto ports = split(port_text, ',');
-  std::string host_list, address_list, port_list;
-  bool resolved_any = false;
-  const auto add = [&](std::string_view name, std::string_view address, std::string_view port) {
-    const std::string_view comma = host_list.empty() && address_list.empty() ? "" : ",";
-    host_list.append(comma).append(name);
-    address_list.append(comma).append(address);
-    port_list.append(comma).append(port);
-  };
+std::vector<Conninfo> host_by_host(const Conninfo& conninfo) {
+  if (!conninfo.contains("host") || conninfo.contains("hostaddr")) return {conninfo};
+  const auto hosts = split(conninfo.at("host"), ',');
+  const auto ports = split(conninfo.contains("port") ? std::string_view(conninfo.at("port")) : "", ',');
+  std::vector<Conninfo> each(hosts.size(), conninfo);
   for (std::size_t i = 0; i < hosts.size(); ++i) {
-    const auto port = ports.size() == hosts.size() ? ports[i] : ports.front();
-    if (!needs_resolution(hosts[i])) {
-      add(hosts[i], "", port);
-      continue;
-    }
-    resolved_any = true;
-    const std::vector<std::string> addresses = co_await resolve(std::string(hosts[i]), deadline);
-    if (addresses.empty()) co_return tl::unexpected("could not resolve host name \"" + std::string(hosts[i]) + "\"");
-    for (const auto& address : addresses) add(hosts[i], address, port);
+    each[i]["host"] = hosts[i];
+    if (ports.size() == hosts.size()) each[i]["port"] = ports[i];
   }
-  if (!resolved_any) co_return conninfo;
-  conninfo["host"] = host_list;
-  conninfo["hostaddr"] = address_list;
-  if (!port_text.empty()) conninfo["port"] = port_list;
+  return each;
+}
+
+asio::awaitable<model::Result<Conninfo, std::string>> with_addresses(Conninfo conninfo, Deadline deadline) {
+  const std::string host = conninfo.contains("host") ? conninfo["host"] : std::string();
+  if (!needs_resolution(host) || conninfo.contains("hostaddr")) co_return conninfo;
+  const std::vector<std::string> addresses = co_await resolve(host, deadline);
+  if (addresses.empty()) co_return tl::unexpected("could not resolve host name \"" + host + "\"");
+  conninfo["hostaddr"] = addresses.front();
+  for (std::size_t i = 1; i < addresses.size(); ++i) {
+    conninfo["host"] += "," + host;
+    conninfo["hostaddr"] += "," + addresses[i];
+  }
   co_return conninfo;
 }
 

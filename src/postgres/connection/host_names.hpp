@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "model/names.hpp"
 #include "postgres/formats/conninfo.hpp"
@@ -9,7 +10,11 @@
 
 namespace matriarch::postgres {
 
-// libpq would resolve names itself, and block: it gets the addresses beside them ("hostaddr"), one host for each.
+// One conninfo for each host of a comma list, in its order.
+std::vector<Conninfo> host_by_host(const Conninfo& conninfo);
+
+// Of one host. libpq would resolve names itself, and block: it gets the addresses beside them ("hostaddr"), one host
+// for each.
 asio::awaitable<model::Result<Conninfo, std::string>> with_addresses(Conninfo conninfo, Deadline deadline);
 
 }  // namespace matriarch::postgres
