@@ -99,11 +99,13 @@ asio::awaitable<void> HttpPeers::poll_one(ports::PeerAddress member, model::Mill
   model::PeerStatus status;
   if (response) {
     status = parse_status(response->body);
+    unreachable_.erase(member.name);
   } else {
     const auto failure = response.error().failure;
     status.error = response.error().what;
     status.silent = !*had_contact && (failure == net::NetFailure::kTimedOut || failure == net::NetFailure::kUnreachable);
-    warn_(fmt::format("Request failed to {}: GET {} ({})", member.name, member.api_url, status.error));
+    if (unreachable_.size() > kMaxClients) unreachable_.clear();
+    if (unreachable_.insert(member.name).second) warn_(fmt::format("Request failed to {}: GET {} ({})", member.name, member.api_url, status.error));
   }
   on_answer(member.name, std::move(status));
 }

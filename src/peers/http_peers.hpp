@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "model/settings.hpp"
@@ -12,7 +13,7 @@
 
 namespace matriarch::peers {
 
-// Lives on one executor. `warn` gets one line for each answer that failed.
+// Lives on one executor. `warn` gets one line when a member ceases to answer.
 class HttpPeers : public ports::Peers {
  public:
   // `process`: what this one answers GET /matriarch/process with.
@@ -44,6 +45,7 @@ class HttpPeers : public ports::Peers {
   std::shared_ptr<const model::Settings> settings_;
   std::function<void(std::string)> warn_;
   std::string process_;
+  std::set<model::MemberName> unreachable_;  // logged as such, and not heard since
   net::RenewedTls tls_;
   std::map<std::string, std::shared_ptr<net::HttpClient>> clients_;  // by scheme, host and port
 };
