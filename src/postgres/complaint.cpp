@@ -2,6 +2,11 @@
 
 #include <fcntl.h>
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/formats/log_formats.hpp"
+#include "postgres/formats/recovery_settings.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::postgres {
@@ -9,24 +14,76 @@ namespace {
 
 using Complaint = std::string (*)(std::string_view log);
 
-asio::awaitable<void> learn(std::shared_ptr<Site> site, Complaint complaint) {
-  auto read = [log = site->server_log.log, data = site->data_directory(), complaint] {
-    return complaint(log.end(data));
-  };
-  std::string text = co_await on_file_thread(site->files, std::move(read));
-  const bool is_of_streaming = complaint == complaint_about_streaming_in;
-  const bool lacks_wal = is_of_streaming && tells_of_missing_wal(text);
-  const bool awaits_other = is_of_streaming && tells_of_other_timeline(text);
-  const auto& now = site->board.now();
-  if (now.complaint == text && now.upstream_lacks_wal == lacks_wal && now.awaits_other_timeline == awaits_other)
-    co_return;
-  if (!text.empty() && std::exchange(site->server_log.last_told, text) != text)
-    site->journal.event(is_of_streaming ? "receives_nothing" : "postgres_said", {{"reason", text}});
-  site->board.change([&](model::PostgresNode& node) {
-    node.complaint = std::move(text);
-    node.upstream_lacks_wal = lacks_wal;
-    node.awaits_other_timeline = awaits_other;
+asio::awaitable<std::string> read_complaint(Site& site, Complaint complaint) {
+  auto read = [log = site.server_log.log, data = site.data_directory(), complaint] { return complaint(log.end(data)); };
+  co_return co_await on_file_thread(site.files, std::move(read));
+}
+
+struct Diagnosis {
+  std::string text;
+  bool lacks_wal = false, awaits_other_timeline = false;
+};
+
+void show_diagnosis(Site& site, const char* event, const Diagnosis& found) {
+  const auto& now = site.board.now();
+  if (now.complaint == found.text && now.upstream_lacks_wal == found.lacks_wal &&
+      now.awaits_other_timeline == found.awaits_other_timeline)
+    return;
+  if (!found.text.empty() && std::exchange(site.server_log.last_told, found.text) != found.text)
+    site.journal.event(event, {{"reason", found.text}});
+  site.board.change([&](model::PostgresNode& node) {
+    node.complaint = found.text;
+    node.upstream_lacks_wal = found.lacks_wal;
+    node.awaits_other_timeline = found.awaits_other_timeline;
   });
+}
+
+// The upstream's answer counts. The log adds what only the server knows, and stands in while there is no answer.
+Diagnosis diagnose_streaming(const UpstreamAnswer& answer, const std::string& logged) {
+  Diagnosis found{.text = logged.empty() ? answer.says : logged,
+                  .lacks_wal = tells_of_missing_wal(logged),
+                  .awaits_other_timeline = tells_of_other_timeline(logged)};
+  switch (answer.kind) {
+    case UpstreamAnswer::Kind::kUnknown:
+      break;
+    case UpstreamAnswer::Kind::kServes:
+      found.lacks_wal = found.lacks_wal && found.awaits_other_timeline;
+      break;
+    case UpstreamAnswer::Kind::kOtherHistory:
+      found.awaits_other_timeline = true;
+      break;
+    case UpstreamAnswer::Kind::kLacksWal:
+      if (!std::exchange(found.lacks_wal, true)) found.text = answer.says;
+      break;
+  }
+  return found;
+}
+
+asio::awaitable<void> run_probe(std::shared_ptr<Site> site, std::shared_ptr<UpstreamProbe> probe) {
+  constexpr model::Milliseconds kBetweenProbes{5'000};
+  Conninfo conninfo = upstream_conninfo(*site->settings, probe->upstream, site->major_version());
+  const model::Timeline timeline = site->board.now().replica_timeline;
+  probe->answer = co_await probe_upstream(std::move(conninfo), timeline, probe->position, site->tool_deadline());
+  probe->again_at = deadline_in(kBetweenProbes);
+  if (!site->closed && site->observed.probe == probe) co_await learn_why_it_receives_nothing(site);
+}
+
+// The last one for this upstream and position. The next is fetched in the background: health checks wait for the
+// caller.
+UpstreamAnswer answer_of_upstream(const std::shared_ptr<Site>& site) {
+  const auto& node = site->board.now();
+  // Until a receiver was started, the archive may have all that is needed.
+  if (!node.upstream || node.upstream->host.empty() || !node.received.known() || !node.replica_timeline.known())
+    return {};
+  auto& probe = site->observed.probe;
+  if (!probe || probe->upstream != *node.upstream || probe->position != node.lsn) {
+    probe = std::make_shared<UpstreamProbe>(UpstreamProbe{.upstream = *node.upstream, .position = node.lsn});
+  }
+  if (std::chrono::steady_clock::now() >= probe->again_at) {
+    probe->again_at = kNever;
+    asio::co_spawn(site->executor, run_probe(site, probe), asio::detached);
+  }
+  return probe->answer;
 }
 
 // What was written last may still be on its way through the process that copies it.
@@ -51,11 +108,19 @@ asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Sit
 
 asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site) {
   co_await await_last_words(site);
-  co_await learn(site, complaint_in);
+  const std::string logged = co_await read_complaint(*site, complaint_in);
+  show_diagnosis(*site, "postgres_said", {.text = logged});
 }
 
 asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site) {
-  return learn(std::move(site), complaint_about_streaming_in);
+  const std::string logged = co_await read_complaint(*site, complaint_about_streaming_in);
+  const auto& status = site->observed.status;
+  if (!status || !status->in_recovery) co_return;
+  if (status->replay_held_by.empty())
+    co_return show_diagnosis(*site, "receives_nothing", diagnose_streaming(answer_of_upstream(site), logged));
+  const std::string held =
+      "replay waits (" + status->replay_held_by + "): it streams again when it has replayed what it has";
+  show_diagnosis(*site, "receives_nothing", {.text = held});
 }
 
 asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
@@ -80,16 +145,15 @@ asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
 }
 
 void note_if_not_let_in(Site& site, std::string_view error) {
-  const auto words = error.find("FATAL:");
+  const std::string said = plain_message(error);
   const bool is_passing = error.find("the database system is") != std::string_view::npos ||
                           error.find("terminating ") != std::string_view::npos;
-  if (words == std::string_view::npos || is_passing) return;
-  const std::string_view said = error.substr(words, error.find('\n', words) - words);
-  site.board.change(
-      [&](model::PostgresNode& node) { node.complaint = "the agent is not let in: " + std::string(said); });
+  if (!said.starts_with("FATAL:") || is_passing) return;
+  site.board.change([&](model::PostgresNode& node) { node.complaint = "the agent is not let in: " + said; });
 }
 
 void forget_complaint(Site& site) {
+  site.observed.probe.reset();
   const auto& now = site.board.now();
   if (now.is_primary || now.replication_state == model::ReplicationState::kStreaming) site.server_log.last_told.clear();
   if (site.board.now().complaint == site.of_configuration.refused) return;

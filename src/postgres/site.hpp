@@ -22,6 +22,7 @@
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/process/server_log.hpp"
 #include "postgres/connection/session.hpp"
+#include "postgres/connection/upstream_probe.hpp"
 #include "postgres/formats/slot_row.hpp"
 #include "postgres/formats/status_query.hpp"
 #include "postgres/process/waiting.hpp"
@@ -77,11 +78,20 @@ struct UpstreamKnown {
   std::string conninfo, slot;
 };
 
+// What the upstream said of a standby that receives nothing: `complaint` asks.
+struct UpstreamProbe {
+  model::Upstream upstream;
+  model::Lsn position;
+  UpstreamAnswer answer;
+  Deadline again_at{};
+};
+
 // What `observe` keeps between two looks at the running server.
 struct Observed {
   std::optional<Status> status;                     // its last answer
   std::string archive_mode;                         // as it last told; empty: never asked
   UpstreamKnown upstream;
+  std::shared_ptr<UpstreamProbe> probe;             // null: WAL comes
   std::map<int, Watching> sender_ends;              // pid of a WAL sender -> its end
   std::pair<int, Watching> receiver_end;
   model::Instant receiver_seen_at{};                // for the first time
@@ -90,6 +100,7 @@ struct Observed {
 
   void forget_processes() {
     status.reset();
+    probe.reset();
     sender_ends.clear();
     receiver_end = {};
     confirmed_while_waiting.clear();

@@ -205,7 +205,6 @@ bool clings_to_an_abandoned_timeline(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool is_to_stream = is_standby(s) && !node.is_starting() && node.upstream && !node.upstream->host.empty();
   const auto mine = standby_timeline(s);
-  // A server that speaks another language says nothing that could be read.
   const bool has_another_trouble = !node.complaint.empty() && !node.awaits_other_timeline;
   // A receiver tells of the timeline that it asks for, not of the one that is replayed.
   const bool leader_refuses = node.awaits_other_timeline && node.upstream && cluster(s).is_led_by(node.upstream->name);

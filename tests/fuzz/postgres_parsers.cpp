@@ -7,6 +7,7 @@
 #include "postgres/formats/config_text.hpp"
 #include "postgres/formats/conninfo.hpp"
 #include "postgres/formats/control_data.hpp"
+#include "postgres/formats/log_formats.hpp"
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/formats/setting_text.hpp"
 #include "postgres/formats/status_query.hpp"
@@ -64,6 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)pg::parse_conninfo_of_server(text);
   }
   (void)pg::recovery_settings_in(text);
+  for (const auto& plain : {pg::plain_from_stderr(text), pg::plain_from_csvlog(text), pg::plain_from_jsonlog(text)}) expect(plain.empty() || plain.ends_with('\n'));
   read_row(text);
   read_settings(text);
   return 0;

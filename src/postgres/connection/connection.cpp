@@ -159,6 +159,25 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
   co_return outcome;
 }
 
+asio::awaitable<QueryResult<void>> Connection::await_first_wal(std::string command, Deadline deadline) {
+  usable_ = false;
+  if (PQsendQuery(connection_.get(), command.c_str()) == 0) co_return tl::unexpected(broken(false));
+  for (bool in_time = co_await flush(deadline); in_time;) {
+    in_time = co_await await_result(deadline);
+    if (!in_time) break;
+    const Result result(PQgetResult(connection_.get()), PQclear);
+    if (PQresultStatus(result.get()) != PGRES_COPY_BOTH) co_return tl::unexpected(read_error(result.get()));
+    char* data = nullptr;
+    const int size = PQgetCopyData(connection_.get(), &data, 1);
+    const std::unique_ptr<char, void (*)(void*)> message(data, PQfreemem);
+    if (size > 0 && *message == 'w') co_return QueryResult<void>();
+    if (size > 0 || size == -1) continue;  // a keepalive; the end, whose reason is the next result
+    if (size == 0) in_time = co_await wait_ready(*socket_, Socket::wait_read, deadline);
+    if (size < 0 || PQconsumeInput(connection_.get()) == 0) co_return tl::unexpected(broken(false));
+  }
+  co_return tl::unexpected(broken(true));
+}
+
 int Connection::server_version() const { return PQserverVersion(connection_.get()); }
 int Connection::backend_pid() const { return PQbackendPID(connection_.get()); }
 

@@ -40,6 +40,9 @@ class Connection {
   asio::awaitable<QueryResult<Rows>> query(std::string sql, std::vector<std::string> parameters, Deadline deadline);
   asio::awaitable<QueryResult<Rows>> query(std::string sql, Deadline deadline);
 
+  // For START_REPLICATION: succeeds when the first WAL has come. Afterwards the connection can only be dropped.
+  asio::awaitable<QueryResult<void>> await_first_wal(std::string command, Deadline deadline);
+
   int server_version() const;
   int backend_pid() const;
   bool usable() const { return usable_; }

@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "postgres/formats/log_formats.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
 #include "system/log_copy.hpp"
@@ -25,17 +26,6 @@ bool contains_any(std::string_view text, std::initializer_list<std::string_view>
                      [&](std::string_view part) { return text.find(part) != std::string_view::npos; });
 }
 
-// "2026-07-01 10:00:00.123 UTC [4711] FATAL:  no space" without what stands before its severity: the first in the line,
-// since texts of clients may hold more of them.
-std::string_view message_in(std::string_view line) {
-  auto begin = std::string_view::npos;
-  for (const std::string_view tag : {"PANIC:  ", "FATAL:  ", "ERROR:  ", "WARNING:  ", "LOG:  ", "NOTICE:  ", "INFO:  ",
-                                     "DETAIL:  ", "HINT:  ", "CONTEXT:  ", "STATEMENT:  "}) {
-    begin = std::min(begin, line.find(tag));
-  }
-  return begin == std::string_view::npos ? std::string_view() : trim(line.substr(begin));
-}
-
 // Clients that come too early or are sent away, processes that end because another one did.
 bool is_consequence(std::string_view message) {
   return contains_any(message, {"the database system is", "terminating ", "authentication failed", "for database",
@@ -47,9 +37,8 @@ template <typename Wanted, typename Over>
 std::string last_message(std::string_view log, Wanted is_wanted, Over is_over) {
   std::string found;
   bool is_open = false;
-  for (const std::string_view line : lines_of(log)) {
-    const std::string_view message = message_in(line);
-    if (message.empty()) continue;
+  const std::string plain = plain_from_stderr(log);
+  for (const std::string_view message : lines_of(plain)) {
     if (message.starts_with("DETAIL:") || message.starts_with("HINT:")) {
       if (is_open) found.append(" ").append(message);
       continue;
@@ -63,18 +52,6 @@ std::string last_message(std::string_view log, Wanted is_wanted, Over is_over) {
   return found;
 }
 
-// Where the logging collector writes: "stderr log/postgresql.log".
-std::string collected_log(const std::string& data_directory) {
-  const auto names = system::read_file(data_directory + "/current_logfiles", 4096);
-  if (!names) return {};
-  for (const std::string_view line : lines_of(*names)) {
-    if (!line.starts_with("stderr ")) continue;
-    const std::string name(line.substr(line.find(' ') + 1));
-    return name.starts_with('/') ? name : fmt::format("{}/{}", data_directory, name);
-  }
-  return {};
-}
-
 std::string read_end(const std::string& file) {
   const system::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   const off_t size = fd ? ::lseek(fd.get(), 0, SEEK_END) : 0;
@@ -83,6 +60,18 @@ std::string read_end(const std::string& file) {
   const ssize_t done = ::pread(fd.get(), text.data(), text.size(), size - static_cast<off_t>(text.size()));
   text.resize(done > 0 ? static_cast<std::size_t>(done) : 0);
   return text;
+}
+
+// The logging collector names its files: "stderr log/postgresql.log", then csvlog, then jsonlog. The last tells most.
+std::string collected_log(const std::string& data_directory) {
+  const std::string names = system::read_file(data_directory + "/current_logfiles", 4096).value_or("");
+  const auto lines = lines_of(trim(names));
+  if (lines.empty()) return {};
+  const std::string_view line = lines.back();
+  const std::string name(line.substr(line.find(' ') + 1));
+  const std::string text = read_end(name.starts_with('/') ? name : fmt::format("{}/{}", data_directory, name));
+  if (line.starts_with("csvlog ")) return plain_from_csvlog(text);
+  return line.starts_with("jsonlog ") ? plain_from_jsonlog(text) : plain_from_stderr(text);
 }
 
 }  // namespace
@@ -106,6 +95,7 @@ std::string complaint_in(std::string_view log) {
 std::string complaint_about_streaming_in(std::string_view log) {
   const auto is_wanted = [](std::string_view message) {
     return message.starts_with("FATAL:  could not connect to the primary server") ||
+           message.starts_with("FATAL:  streaming replication receiver ") ||  // the same from version 18 on
            message.starts_with("FATAL:  could not receive ") ||
            message.starts_with("FATAL:  could not start WAL streaming") || message.starts_with("LOG:  new timeline ");
   };
@@ -147,10 +137,8 @@ ServerLog::Opened ServerLog::open() const {
 std::string ServerLog::end(const std::string& data_directory) const {
   std::string text = file_.empty() ? std::string() : system::read_end_of_log(file_).value_or("");
   const std::string collected = collected_log(data_directory);
-  if (collected.empty()) return text;
-  const std::string more = read_end(collected);
-  const auto start = more.rfind("LOG:  starting PostgreSQL");
-  return text.append("\n").append(start == std::string::npos ? more : more.substr(start));
+  const auto start = collected.rfind(", compiled by ");  // of "starting PostgreSQL", and in no language translated
+  return text.append("\n").append(collected, start == std::string::npos ? 0 : start);
 }
 
 }  // namespace matriarch::postgres

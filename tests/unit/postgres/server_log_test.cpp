@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
+#include "postgres/formats/log_formats.hpp"
+
 namespace matriarch::postgres {
 namespace {
 
@@ -53,6 +57,41 @@ TEST(ServerLog, OldTroublesAndTextsOfClientsAreNone) {
   EXPECT_EQ(complaint_about_streaming_in("FATAL:  no pg_hba.conf entry for host \"x\", user \"" + removed +
                                          "\"\nSTATEMENT:  SELECT '" + removed + "'\n"),
             "");
+}
+
+TEST(ServerLog, VerboseTranslatedAndNewerMessagesAreRead) {
+  EXPECT_EQ(complaint_in("[7] FATALE:  53100: spazio esaurito\n[7] POSIZIONE:  f, x.c:1\n[8] FATALE:  57P03: in "
+                         "avvio\n[8] DETTAGLI:  non ancora\n"),
+            "FATAL:  spazio esaurito");
+  EXPECT_EQ(complaint_in("[7] ВАЖНО:  нет места\n[7] ПОДСКАЗКА:  диск\n"), "FATAL:  нет места HINT:  диск");
+  const std::string of_18 = "FATAL:  streaming replication receiver \"n2\" could not connect to the primary server: no";
+  EXPECT_EQ(complaint_about_streaming_in(of_18), of_18);
+}
+
+TEST(ServerLog, JsonlogIsReadFromTheFirstWholeRecord) {
+  EXPECT_EQ(plain_from_jsonlog(R"(sage":"cut"}
+{"error_severity":"FATAL","state_code":"53100","message":"no \"room\"","hint":"Make some."}
+{"error_severity":"FATAL","state_code":"28P01","message":"a client"}
+{"error_sev)"),
+            "FATAL:  no \"room\"\nHINT:  Make some.\n");
+}
+
+TEST(ServerLog, CsvlogIsReadWhereverItIsCutAndWhateverClientsWrite) {
+  const auto record = [](const std::string& rest) {
+    return "2026-07-01 10:00:00.123 UTC,\"a,b\",,7,,1.7,1,,2026-07-01 10:00:00 UTC,,0," + rest + ",,,,,,,,\"\"\n";
+  };
+  const std::vector<std::string> parts{"\"\"", ",", "\n", "x", "FATAL:  y"};
+  std::mt19937 dice(1);
+  for (int round = 0; round < 1000; ++round) {
+    std::string text;
+    while (dice() % 8 != 0) text += parts[dice() % parts.size()];
+    const std::string other = record("ERROR,42601,\"" + text + "\",");
+    std::string log = other.substr(dice() % other.size());
+    log.append(record(R"(FATAL,53100,"no ""room"", here","At all.")"))
+        .append(other)
+        .append(other, 0, dice() % other.size());
+    ASSERT_EQ(complaint_in(plain_from_csvlog(log)), "FATAL:  no \"room\", here DETAIL:  At all.") << log;
+  }
 }
 
 }  // namespace
