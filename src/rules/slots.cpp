@@ -24,6 +24,22 @@ constexpr Milliseconds kOthersKnowWithin{500};
 // A new copy that has not got its slots by then serves without them, and gets them later.
 constexpr Milliseconds kNewCopyWaits{15'000};
 
+bool slot_copy_failed_lately(const Situation& s) {
+  return s.memory.slot_copy_failed_at != Instant{} && s.seen.now < s.memory.slot_copy_failed_at + kAfterFailure;
+}
+
+// Behind a "nostream" member, or in a circle, the primary hears no feedback of this standby: it keeps no logical slot.
+bool feedback_reaches_primary(const Situation& s) {
+  auto from = my_tags(s).replicatefrom();
+  for (std::size_t hop = 0; hop <= cluster(s).members.size(); ++hop) {
+    const Member* upstream = from ? cluster(s).find(*from) : nullptr;
+    if (upstream == nullptr) return true;
+    if (upstream->tags.nostream()) return false;
+    from = upstream->tags.replicatefrom();
+  }
+  return false;
+}
+
 bool has_announced_it(const Situation& s) {
   const Member* published = cluster(s).find(me(s));
   return published && published->data.contains("copies_slots") && s.memory.copies_slots_since != Instant{} &&
@@ -96,7 +112,14 @@ bool new_copy_lacks_slots(const Situation& s) {
   const bool is_being_made = runs_task(s, TaskKind::kClone) || runs_task(s, TaskKind::kReinitialize);
   const bool is_new =
       is_being_made || (s.memory.copied_at != Instant{} && s.seen.now < s.memory.copied_at + kNewCopyWaits);
-  return is_new && !missing_slots(s).empty();
+  if (!is_new || paused(s) || unlocked(s) || slot_copy_failed_lately(s) || my_tags(s).nofailover() ||
+      !feedback_reaches_primary(s))
+    return false;
+  const auto missing = missing_slots(s);
+  return std::any_of(missing.begin(), missing.end(), [&](const std::string& name) {
+    const auto of_primary = cluster(s).status.slots.find(name);
+    return of_primary != cluster(s).status.slots.end() && of_primary->second.known();
+  });
 }
 
 bool must_copy_slots(const Situation& s) {
@@ -106,9 +129,7 @@ bool must_copy_slots(const Situation& s) {
   const bool primary_can_tell = another_holds_the_lock(s) && leader && leader->role == "primary" &&
                                 !in_standby_cluster(s) && !store_is_unreachable(s) && !leads_by_consent &&
                                 node.replication_state == model::ReplicationState::kStreaming;
-  const bool failed_lately =
-      s.memory.slot_copy_failed_at != Instant{} && s.seen.now < s.memory.slot_copy_failed_at + kAfterFailure;
-  return !node.slots_to_copy.empty() && is_standby(s) && !paused(s) && primary_can_tell && !failed_lately;
+  return !node.slots_to_copy.empty() && is_standby(s) && !paused(s) && primary_can_tell && !slot_copy_failed_lately(s);
 }
 
 bool awaits_or_copies_slots(const Situation& s) {

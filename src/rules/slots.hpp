@@ -14,7 +14,7 @@ std::vector<std::string> missing_slots(const Situation& s);
 bool must_copy_slots(const Situation& s);
 // Published in the member key, so that standbys take turns: each is restarted for it.
 bool awaits_or_copies_slots(const Situation& s);
-// A copy that was just made, and has yet to be restarted for them: it is not in service before.
+// A copy that was just made, and is about to be restarted for slots that it can get now: it is not in service before.
 bool new_copy_lacks_slots(const Situation& s);
 std::vector<Rule> slot_copying_duties();
 std::vector<Rule> slot_copying_rows();

@@ -48,6 +48,7 @@ TEST(LogicalSlots, ANewCopyIsNotInServiceBeforeItHasThem) {
       boost::json::object{{"type", "logical"}, {"database", "postgres"}, {"plugin", "pgoutput"}};
   scene.member("n3").data["copies_slots"] = true;
   scene.member("n3").state = "creating replica";
+  scene.cluster.status.slots["changes"] = Lsn{100};
   scene.memory.copied_at = scene.memory.rhythm.member_written_at = scene.seen.now;
   scene.seen.now += 1s;
   EXPECT_THAT(decided(scene), FiredRule("copy-slots")) << "nobody uses it: it awaits no turn";
@@ -61,6 +62,19 @@ TEST(LogicalSlots, ANewCopyIsNotInServiceBeforeItHasThem) {
   };
   scene.seen.postgres.slots_to_copy.clear();  // it has not looked yet
   EXPECT_EQ(published(), "creating replica");
+  const Scene about_to_restart = scene;
+  scene.member("n3").tags.custom["nostream"] = true;
+  scene.settings.tags.custom["replicatefrom"] = "n3";
+  EXPECT_EQ(published(), "streaming") << "it is not meant to have them";
+  for (const int reason : {0, 1, 2, 3}) {
+    scene = about_to_restart;
+    if (reason == 0) scene.cluster.status.slots.erase("changes");
+    if (reason == 1) scene.settings.tags.custom["nofailover"] = true;
+    if (reason == 2) scene.settings.dynamic.pause = true;
+    if (reason == 3) scene.memory.slot_copy_failed_at = scene.seen.now;
+    EXPECT_EQ(published(), "streaming") << "no restart is at hand: " << reason;
+  }
+  scene = about_to_restart;
   scene.seen.postgres.slots.push_back({.name = "changes", .logical = true});
   EXPECT_EQ(published(), "streaming");
 }
