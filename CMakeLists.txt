@@ -1,11 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
-project(matriarch VERSION 0.1.0 LANGUAGES C CXX)
+project(matriarch VERSION 0.2.0 LANGUAGES C CXX)
 
 include(cmake/toolchain.cmake)
 include(cmake/dependencies.cmake)
 include(cmake/room.cmake)
 
 add_subdirectory(src)
+include(cmake/version.cmake)
 include(cmake/install.cmake)
 
 option(MATRIARCH_TESTS "Build the tests" ON)

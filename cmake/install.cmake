@@ -2,6 +2,7 @@
 include(GNUInstallDirs)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(made ${PROJECT_BINARY_DIR}/packaging)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${packaging}/matriarch.service ${packaging}/completion/matriarch.bash ${packaging}/man/matriarch.1)
 
 install(TARGETS matriarch matriarch-guardian DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT matriarch)
 install(DIRECTORY ${packaging}/samples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT matriarch)
@@ -24,17 +25,8 @@ configure_file(${packaging}/completion/matriarch.fish.in ${made}/matriarch.fish 
 install(FILES ${made}/matriarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _matriarch COMPONENT matriarch)
 install(FILES ${made}/matriarch.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT matriarch)
 
-# Debian wants these compressed, and always to the same bytes.
-file(CONFIGURE OUTPUT ${made}/changelog CONTENT "matriarch (@PROJECT_VERSION@) unstable; urgency=medium
-
-  * Version @PROJECT_VERSION@.
-
- -- Matriarch <matriarch@localhost.localdomain>  Thu, 01 Jan 2026 00:00:00 +0000
-" @ONLY)
-foreach(text ${packaging}/man/matriarch.1 ${made}/changelog)
-  get_filename_component(name ${text} NAME)
-  execute_process(COMMAND gzip -9nc ${text} OUTPUT_FILE ${made}/${name}.gz COMMAND_ERROR_IS_FATAL ANY)
-endforeach()
+# Debian wants it compressed, and always to the same bytes.
+execute_process(COMMAND gzip -9nc ${packaging}/man/matriarch.1 OUTPUT_FILE ${made}/matriarch.1.gz COMMAND_ERROR_IS_FATAL ANY)
 install(FILES ${made}/matriarch.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT matriarch)
 
 # Patroni's names, for files and scripts that use them.
@@ -52,7 +44,7 @@ foreach(component matriarch patroni-names)
     set(package matriarch-patroni-names)
   endif()
   install(FILES ${packaging}/debian/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} COMPONENT ${component})
-  install(FILES ${made}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} COMPONENT ${component})
+  install(FILES ${stamped}/changelog.gz DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/${package} COMPONENT ${component})
   install(FILES ${packaging}/debian/${package}.lintian-overrides DESTINATION ${CMAKE_INSTALL_DATADIR}/lintian/overrides RENAME ${package} COMPONENT ${component})
 endforeach()
 

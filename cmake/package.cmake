@@ -1,7 +1,7 @@
 # Debian packages: ./package
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME matriarch)
-set(CPACK_PACKAGE_VERSION ${PROJECT_VERSION})
+set(CPACK_PROJECT_CONFIG_FILE ${stamped}/package.cmake)  # the version of what was built
 set(CPACK_PACKAGE_CONTACT "Matriarch <matriarch@localhost.localdomain>")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_COMPONENTS_ALL matriarch patroni-names)

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "model/version.hpp"
 #include "unit/rest/situation.hpp"
 
 namespace matriarch::rest {
@@ -19,7 +20,7 @@ TEST(Answer, NormalHasConfiguredHeadersInOrder) {
   settings.http_extra_headers = {{"X-A", "1"}, {"content-type", "application/x"}};
   settings.https_extra_headers = {{"X-A", "2"}, {"Strict-Transport-Security", "max-age=1"}};
   auto response = to_response(document(503, object(R"({"a":"é"})")), settings, kAt);
-  EXPECT_THAT(response.headers, ElementsAre(Header{"Server", "Matriarch/0.1.0"}, Header{"Date", "Mon, 02 Mar 2026 08:15:14 GMT"},
+  EXPECT_THAT(response.headers, ElementsAre(Header{"Server", "Matriarch/" + std::string(model::kVersion)}, Header{"Date", "Mon, 02 Mar 2026 08:15:14 GMT"},
                                             Header{"Content-Type", "application/x"}, Header{"X-A", "1"}));
   EXPECT_EQ(response.body, R"({"a": "\u00e9"})");
   settings.tls.certfile = "cert.pem";
