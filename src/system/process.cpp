@@ -51,10 +51,24 @@ std::vector<char*> pointers(const std::vector<std::string>& strings) {
   return result;
 }
 
+bool is_of_service_manager(std::string_view variable) {
+  return variable.starts_with("NOTIFY_SOCKET=") || variable.starts_with("WATCHDOG_USEC=") || variable.starts_with("WATCHDOG_PID=");
+}
+
+std::vector<char*> environment_for(const SpawnOptions& options) {
+  std::vector<char*> given, kept;
+  if (options.environment) given = pointers(*options.environment);
+  for (char** variable = options.environment ? given.data() : environ; variable != nullptr && *variable != nullptr; ++variable) {
+    if (options.speaks_for_service || !is_of_service_manager(*variable)) kept.push_back(*variable);
+  }
+  kept.push_back(nullptr);
+  return kept;
+}
+
 // Everything the child needs, made before fork(): the child may not allocate, another thread may hold malloc's lock.
 struct Plan {
   std::vector<char*> argv;
-  std::vector<char*> environment;  // empty: ours
+  std::vector<char*> environment;
   const char* directory = nullptr;
   std::vector<Redirection> redirections;
   int first_free = 3;  // above every target of a redirection
@@ -118,7 +132,7 @@ void complain(const char* program, int code) {
   sigset_t none;
   sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::execvpe(plan.argv[0], plan.argv.data(), plan.environment.empty() ? environ : plan.environment.data());
+  ::execvpe(plan.argv[0], plan.argv.data(), plan.environment.data());
   give_up(plan, Step::kExec);
 }
 
@@ -163,10 +177,10 @@ ExitStatus to_status(const siginfo_t& info) {
 SystemResult<Child> spawn(const SpawnOptions& options) {
   if (options.argv.empty() || options.argv[0].empty()) return failed_with(EINVAL, "start a program without a name");
   Plan plan{.argv = pointers(options.argv),
+            .environment = environment_for(options),
             .redirections = options.redirections,
             .new_session = options.new_session,
             .cgroup_procs = options.cgroup_procs};
-  if (options.environment) plan.environment = pointers(*options.environment);
   if (!options.working_directory.empty()) plan.directory = options.working_directory.c_str();
   for (const Redirection& each : plan.redirections) plan.first_free = std::max(plan.first_free, each.target + 1);
 

@@ -29,6 +29,9 @@ struct SpawnOptions {
   // False: spawn() returns after the fork, whatever a slow disk makes of the exec. A step that fails then shows as a child
   // that says so on its stderr and exits with code 127.
   bool await_exec = true;
+  // False: NOTIFY_SOCKET and WATCHDOG_* are left out of the environment. A PostgreSQL that some script runs would tell systemd
+  // that our service is stopping.
+  bool speaks_for_service = false;
 };
 
 struct Child {

@@ -41,6 +41,16 @@ TEST(Spawn, RunsAProgramFromThePathAndReportsItsExitCode) {
   EXPECT_EQ(describe(status), "exited with code 7");
 }
 
+TEST(Spawn, OnlyWhoSpeaksForTheServiceLearnsOfItsManager) {
+  const std::vector<std::string> environment{"NOTIFY_SOCKET=a", "WATCHDOG_USEC=b", "WATCHDOG_PID=c", "OTHER=d"};
+  const std::string script = "echo $NOTIFY_SOCKET$WATCHDOG_USEC$WATCHDOG_PID$OTHER";
+  EXPECT_EQ(output_of(script, {.environment = environment}), "d\n");
+  EXPECT_EQ(output_of(script, {.environment = environment, .speaks_for_service = true}), "abcd\n");
+  ::setenv("NOTIFY_SOCKET", "inherited", 1);
+  EXPECT_EQ(output_of("echo $NOTIFY_SOCKET"), "\n");
+  ::unsetenv("NOTIFY_SOCKET");
+}
+
 TEST(Spawn, NamesTheProgramThatIsNotThereAndLeavesNoChild) {
   const auto child = spawn({.argv = {"/no/such/program"}});
   ASSERT_FALSE(child);
