@@ -17,6 +17,7 @@
 #include "guardian/wall_offset.hpp"
 #include "system/cgroup.hpp"
 #include "system/clock.hpp"
+#include "system/notify.hpp"
 #include "system/realtime.hpp"
 #include "system/signals.hpp"
 
@@ -228,6 +229,7 @@ int Guardian::run() {
     report(before);
     publish(input.fence.now);
     answer_looks();
+    feed_service_watchdog(input.fence.now);
     if (taken.orders.supervision.exit) {
       virtual_ip_.reset();
       journal_.say("ends with code %d", *taken.orders.supervision.exit);
@@ -377,6 +379,12 @@ void Guardian::answer_looks() {
                     {.kind = MessageKind::kDone, .request = look.request, .process = acknowledgement_.postmaster});
   }
   looks_.clear();
+}
+
+// WatchdogSec= of the unit. What the manager did not take is sent again with the next heartbeat.
+void Guardian::feed_service_watchdog(Instant now) {
+  const auto interval = system::service_watchdog_interval();
+  if (interval && now - fed_at_ >= *interval / 4 && system::feed_service_watchdog()) fed_at_ = now;
 }
 
 void Guardian::wait(std::optional<Instant> look_at) {

@@ -63,6 +63,7 @@ class Guardian {
   void report(const State& before);
   void publish(Instant now);
   void answer_looks();
+  void feed_service_watchdog(Instant now);
   void wait(std::optional<Instant> look_at);
   bool wait_for_event();
 
@@ -105,6 +106,7 @@ class Guardian {
   bool has_turned_ = false;
   Instant killed_at_{};  // end of the first sweep of the last fence
   Instant due_{};        // what the timer is set to
+  Instant fed_at_{};     // when the service manager last heard that the loop turns
   bool stop_asked_ = false;
   bool fence_asked_ = false;
   std::optional<Goodbye> goodbye_;

@@ -24,9 +24,7 @@ std::optional<std::int64_t> number_in_environment(const char* name) {
   return number;
 }
 
-}  // namespace
-
-SystemResult<bool> notify_service_manager(std::string_view state) {
+SystemResult<bool> send_state(std::string_view state, int flags) {
   const char* path = std::getenv("NOTIFY_SOCKET");
   if (path == nullptr || *path == '\0') return false;
   sockaddr_un address{};
@@ -42,10 +40,16 @@ SystemResult<bool> notify_service_manager(std::string_view state) {
   if (!fd) return failed("make a socket for", path);
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + length);
   const auto sent =
-      ::sendto(fd.get(), state.data(), state.size(), MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&address), size);
+      ::sendto(fd.get(), state.data(), state.size(), MSG_NOSIGNAL | flags, reinterpret_cast<sockaddr*>(&address), size);
   if (sent != static_cast<ssize_t>(state.size())) return failed("notify", path);
   return true;
 }
+
+}  // namespace
+
+SystemResult<bool> notify_service_manager(std::string_view state) { return send_state(state, 0); }
+
+bool feed_service_watchdog() { return send_state("WATCHDOG=1", MSG_DONTWAIT).value_or(false); }
 
 std::optional<std::chrono::microseconds> service_watchdog_interval() {
   const auto interval = number_in_environment("WATCHDOG_USEC");

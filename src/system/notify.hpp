@@ -15,5 +15,7 @@ SystemResult<bool> notify_service_manager(std::string_view state);
 
 // The interval within which the manager expects "WATCHDOG=1" from this process; nothing when it does not.
 std::optional<std::chrono::microseconds> service_watchdog_interval();
+// Sends "WATCHDOG=1" and never waits. False when the manager did not take it.
+bool feed_service_watchdog();
 
 }  // namespace matriarch::system

@@ -40,6 +40,16 @@ class Notify : public testing::Test {
   }
 };
 
+TEST_F(Notify, FeedingNeverWaitsForAManagerThatDoesNotRead) {
+  const ADirectory directory;
+  const auto manager = a_manager_at(directory / "notify");
+  ::setenv("NOTIFY_SOCKET", (directory / "notify").c_str(), 1);
+  while (feed_service_watchdog()) {
+  }
+  EXPECT_EQ(received_by(manager), "WATCHDOG=1");
+  EXPECT_TRUE(feed_service_watchdog());
+}
+
 TEST_F(Notify, ReachesASocketFile) {
   const ADirectory directory;
   const auto manager = a_manager_at(directory / "notify");
