@@ -53,6 +53,7 @@ void VirtualIp::hold_until(Instant end) noexcept {
 
 void VirtualIp::run() {
   (void)system::request_realtime(kAddressPriority);
+  report(address_.spare_other_addresses());
   if (end_.load() <= Instant(system::boot_time())) report(address_.remove());  // the last guardian may have left it
   for (Instant renew_at{}; !stopping_;) {
     const Instant end = end_, now(system::boot_time());
@@ -60,7 +61,8 @@ void VirtualIp::run() {
       report(give_up());
       renew_at = {};
     } else if (now >= renew_at) {
-      report(renew());
+      // Each time: the interface may have been made anew, and the kernel may be the one to remove the address.
+      report(renew().and_then([this] { return address_.spare_other_addresses(); }));
       renew_at = now + kBetweenRenewals;
     }
     const Duration left = std::max(std::min(end, renew_at) - Instant(system::boot_time()), Duration::zero());

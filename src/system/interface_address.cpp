@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <linux/capability.h>
+#include <linux/ip.h>
 #include <linux/rtnetlink.h>
 #include <net/ethernet.h>
 #include <net/if.h>
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include "system/fd.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::system {
 namespace {
@@ -139,6 +141,21 @@ SystemResult<void> InterfaceAddress::remove() const {
   auto removed = change(RTM_DELADDR, 0, {});
   if (!removed && (removed.error().code == EADDRNOTAVAIL || removed.error().code == ENODEV)) return {};
   return removed;
+}
+
+// Read first, since each change wakes whoever watches the links. Set by netlink, since /proc/sys may be read-only.
+SystemResult<void> InterfaceAddress::spare_other_addresses() const {
+  if (family_ != AF_INET) return {};
+  if (read_file("/proc/sys/net/ipv4/conf/" + interface_ + "/promote_secondaries", 16).value_or("") == "1\n") return {};
+  const auto interface = index();
+  if (!interface) return tl::unexpected(interface.error());
+  const auto setting =
+      attribute(IFLA_INET_CONF, attribute(IPV4_DEVCONF_PROMOTE_SECONDARIES, as_bytes(std::uint32_t{1})));
+  const ifinfomsg link{.ifi_index = static_cast<int>(*interface)};
+  const auto done =
+      ask_kernel(RTM_SETLINK, NLM_F_ACK, as_bytes(link) + attribute(IFLA_AF_SPEC, attribute(AF_INET, setting)));
+  if (!done) return failed_with(done.error().code, "set promote_secondaries of " + interface_);
+  return {};
 }
 
 SystemResult<bool> InterfaceAddress::outlives(std::chrono::seconds life) const {

@@ -23,6 +23,9 @@ class InterfaceAddress {
   SystemResult<void> set(std::chrono::seconds life) const;
   // That it is not there is no error. Needs CAP_NET_ADMIN.
   SystemResult<void> remove() const;
+  // When the first IPv4 address of a subnet is removed or expires, the kernel removes all later ones. This has it keep
+  // them, by the interface's promote_secondaries. Needs CAP_NET_ADMIN.
+  SystemResult<void> spare_other_addresses() const;
   // A gratuitous ARP (RFC 5227) or an unsolicited neighbour advertisement (RFC 4861, 7.2.6). Needs CAP_NET_RAW.
   SystemResult<void> announce() const;
   // Some interface of this host has it for longer than `life`.

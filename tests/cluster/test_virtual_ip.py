@@ -120,6 +120,21 @@ def test_the_address_follows_the_lease(way, fault):
     assert lost_writes([client], herd.wait_healthy(90)) == []
 
 
+@pytest.mark.parametrize("fault", [switch_over, pytest.param(kill_node, marks=pytest.mark.long)])
+def test_the_hosts_own_address_stays_when_the_virtual_one_came_first(way, fault):
+    """As after a DHCP client has set the host's address anew. The guardian removes ours, or else the kernel."""
+    leader = way.herd.wait_healthy(90)
+    way.wait_for_holder(leader)
+    there, own = ["ip", "-n", leader.place.name], f"{leader.host}/24"
+    subprocess.run([*there, "-batch", "-"], text=True, check=True,
+                   input=f"address del {own} dev eth0\naddress replace {way.host}/24 dev eth0 valid_lft 3 preferred_lft 3\naddress add {own} dev eth0\n")
+    assert own in system.run([*there, "address", "show", "secondary"]).stdout
+    make_good = fault(leader)
+    system.wait_until(lambda: leader not in way.holders(), 10, "the virtual IP has gone")
+    assert own in system.run([*there, "address"]).stdout
+    make_good()
+
+
 def test_only_the_guardian_may_change_the_network(way):
     leader = way.herd.wait_healthy(90)
 
