@@ -87,15 +87,16 @@ model::Result<json::object, std::string> slots_of(const postgres::Conninfo& conn
 }
 
 // What the files say, whatever this connection's role and database override. pg_settings also hides the settings of
-// extensions that are not loaded.
+// extensions that are not loaded. Files may write a name in any case (initdb: "datestyle"); it is given as the server
+// spells it.
 model::Result<std::map<std::string, std::string>, std::string> file_settings(const postgres::Conninfo& conninfo) {
-  const auto rows =
-      postgres::run_statement(conninfo,
-                              "SELECT DISTINCT ON (name) name, setting FROM pg_catalog.pg_file_settings "
-                              "WHERE name IS NOT NULL AND (error IS NULL OR error = 'setting could not be applied') "
-                              "AND name NOT IN (SELECT name FROM pg_catalog.pg_settings WHERE source = 'command line') "
-                              "ORDER BY name, seqno DESC",
-                              std::nullopt);
+  const auto rows = postgres::run_statement(
+      conninfo,
+      "SELECT DISTINCT ON (lower(f.name::name)) coalesce(s.name, f.name), f.setting FROM pg_catalog.pg_file_settings f "
+      "LEFT JOIN pg_catalog.pg_settings s ON lower(s.name::name) = lower(f.name::name) "
+      "WHERE f.name IS NOT NULL AND (f.error IS NULL OR f.error = 'setting could not be applied') "
+      "AND s.source IS DISTINCT FROM 'command line' ORDER BY lower(f.name::name), f.seqno DESC",
+      std::nullopt);
   if (!rows) return tl::unexpected(rows.error().what);
   std::map<std::string, std::string> settings;
   for (const auto& row : rows->rows) settings[row[0].value_or("")] = row[1].value_or("");
