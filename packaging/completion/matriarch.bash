@@ -84,7 +84,7 @@ _matriarch() {
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
     create) options="--port --from --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
-    join) options="--token --witness --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    join) options="--token --witness --port --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     leave) options="--force --json" ;;
     tls) options="status renew --json" ;;

@@ -11,9 +11,11 @@
 #include "ctl/member_events.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
+#include "settings/values.hpp"
 #include "settings/yaml.hpp"
 #include "setup/debian_cluster.hpp"
 #include "setup/machine.hpp"
+#include "setup/slips.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -49,11 +51,23 @@ std::string describe_step(const boost::json::object& status) {
   return state == "running" ? role + ", running" : state;
 }
 
+std::string address_of_this_host(const std::optional<std::string>& given) {
+  const auto own = setup::own_addresses();
+  if (!given && own.empty()) throw Failure{"this host has no address that others could use: name one with --address"};
+  if (!given) return own.front();
+  std::string host(settings::trimmed(*given));
+  const bool is_name = setup::is_host(host) && !setup::is_ip_address(host);
+  if (is_name ? setup::resolves(host) : std::find(own.begin(), own.end(), host) != own.end()) return host;
+  throw Failure{fmt::format("--address {} {}is no address of this host, which has {}", host,
+                            is_name ? "does not resolve, and " : "", fmt::join(own, ", "))};
+}
+
 }  // namespace
 
 void NodeOptions::add_to(Arguments& arguments) {
   arguments.option("--name", name, "Name of the new member [default: that of this host]")
       .option("--address", address, "Where the other hosts reach this one [default: of the interface that leads out]")
+      .option("--port", port, "Port of PostgreSQL [default: 5432, or that of the node that is joined]", "INTEGER")
       .option("--data-dir", data_dir, "Where PostgreSQL keeps its data", "DIRECTORY")
       .option("--bin-dir", bin_dir, "PostgreSQL's programs [default: the newest in /usr/lib/postgresql]", "DIRECTORY")
       .flag("--no-start", no_start, "Write the files and start nothing")
@@ -61,18 +75,21 @@ void NodeOptions::add_to(Arguments& arguments) {
       .flag("--json", as_json, "Print one JSON document");
 }
 
-setup::Place NodeOptions::place() const {
-  const auto own = setup::own_addresses();
-  if (!address && own.empty()) throw Failure{"this host has no address that others could use: name one with --address"};
-  const std::string host = address.value_or(own.empty() ? "" : own.front());
-  const bool is_number =
-      host.find_first_not_of("0123456789.") == std::string::npos || host.find(':') != std::string::npos;
-  if (is_number && std::find(own.begin(), own.end(), host) == own.end())
-    throw Failure{fmt::format("{} is no address of this host, which has {}", host, fmt::join(own, ", "))};
-  return {.name = name.value_or(setup::host_name()),
-          .address = host,
-          .data_dir = data_dir.value_or(""),
-          .bin_dir = bin_dir.value_or("")};
+setup::Place NodeOptions::place(const Arguments& arguments) const {
+  const auto valid = [&](const char* option, auto result) {
+    if (!result) arguments.fail(fmt::format("Invalid value for '{}': {}", option, result.error()));
+    return std::move(*result);
+  };
+  setup::Place chosen{.name = name ? std::string(settings::trimmed(*name)) : setup::host_name(),
+                      .data_dir = valid("--data-dir", setup::read_directory(data_dir.value_or(""))),
+                      .bin_dir = valid("--bin-dir", setup::read_directory(bin_dir.value_or("")))};
+  if (port) chosen.port = valid("--port", setup::read_port(*port));
+  if (!setup::is_plain_name(chosen.name))
+    throw Failure{fmt::format(
+        "'{}' is no name for a member: letters, digits, '.', '-' and '_', at most 63. Choose one with --name",
+        chosen.name)};
+  chosen.address = address_of_this_host(address);
+  return chosen;
 }
 
 void NewNode::check_host() const {
@@ -81,7 +98,7 @@ void NewNode::check_host() const {
         fmt::format("this host has a node already: {0}. Nothing was changed. See how it is: {1} -c {0} status; take it "
                     "out: {1} -c {0} leave",
                     *file, context_.program())};
-  for (const std::uint16_t port : {std::uint16_t{8008}, std::uint16_t{7400}, std::uint16_t{7401}}) {
+  for (const std::uint16_t port : {setup::kApiPort, setup::kStorePort, setup::kClientPort}) {
     if (setup::is_taken(port))
       throw Failure{fmt::format("port {} is taken on this host (see: ss -ltnp 'sport = :{}')", port, port)};
   }
@@ -190,6 +207,8 @@ std::string witness_unit_of(const std::string& cluster) {
 }
 
 void check_room(const setup::Place& place, bool may_take_over) {
+  if (const auto usable = setup::check_data_directory(place.data_dir); !usable)
+    throw Failure{fmt::format("{}: change that, or choose another place with --data-dir", usable.error())};
   const auto clusters = setup::debian_clusters();
   const auto in_the_way = std::find_if(clusters.begin(), clusters.end(), [&](const setup::DebianCluster& one) {
     return one.data_dir == place.data_dir || one.port == place.port;
@@ -208,6 +227,12 @@ void check_room(const setup::Place& place, bool may_take_over) {
       what, in_the_way->version, in_the_way->name,
       may_take_over ? fmt::format("To keep it as the first node: matriarch create --from {}. ", in_the_way->data_dir)
                     : std::string())};
+}
+
+int major_version_of(const setup::Place& place) {
+  const auto major = setup::major_version_in(place.bin_dir);
+  if (!major) throw Failure{fmt::format("{}. Name PostgreSQL's programs with --bin-dir", major.error())};
+  return *major;
 }
 
 void check_store(const std::string& cluster) {

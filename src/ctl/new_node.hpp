@@ -15,12 +15,12 @@
 namespace matriarch::ctl {
 
 struct NodeOptions {
-  std::optional<std::string> name, address, data_dir, bin_dir;
+  std::optional<std::string> name, address, port, data_dir, bin_dir;
   bool no_start = false, dry_run = false, as_json = false;
 
   void add_to(Arguments& arguments);
-  // Of this host, where nothing was said; throws Failure when that cannot be found out.
-  setup::Place place() const;
+  // Of this host, where nothing was said. Throws UsageError for a slip, Failure for what does not fit this host.
+  setup::Place place(const Arguments& arguments) const;
 };
 
 class NewNode {
@@ -66,6 +66,8 @@ std::string witness_unit_of(const std::string& cluster);
 // itself.
 // `may_take_over`: such a server could become the node.
 void check_room(const setup::Place& place, bool may_take_over);
+// Of the programs in its `bin_dir`; throws Failure when there are none.
+int major_version_of(const setup::Place& place);
 // The store of a node that was removed by hand would wait for the others of then.
 void check_store(const std::string& cluster);
 

@@ -65,6 +65,9 @@ void Takeover::describe(setup::Place& place) const {
   place.data_dir = debian_.data_dir;
   place.port = server_.port;
   if (place.bin_dir.empty()) place.bin_dir = fmt::format("/usr/lib/postgresql/{}/bin", debian_.version);
+  if (std::to_string(major_version_of(place)) != debian_.version)
+    throw Failure{
+        fmt::format("--bin-dir {} is not PostgreSQL {}, which the data need", place.bin_dir, debian_.version)};
 }
 
 boost::json::object Takeover::configuration(boost::json::object first_node) const {

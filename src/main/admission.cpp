@@ -9,6 +9,7 @@
 #include "main/store_disk.hpp"
 #include "model/json_text.hpp"
 #include "rest/gate.hpp"
+#include "setup/slips.hpp"
 #include "store/etcd/commit.hpp"
 #include "system/file.hpp"
 
@@ -68,11 +69,7 @@ json::array store_members(const model::Settings& settings, const model::Cluster*
 }
 
 std::optional<Answer> refuse_name(const std::string& name, const model::Cluster* cluster) {
-  // It stands in file names and on command lines.
-  const bool is_plain = std::all_of(name.begin(), name.end(), [](unsigned char c) {
-    return c < 0x7f && (std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_');
-  });
-  if (name.empty() || name.size() > 63 || !is_plain)
+  if (!setup::is_plain_name(name))
     return rest::text(
         400, "the name of a member is made of letters, digits, '.', '-' and '_', at most 63: choose one with --name");
   if (cluster != nullptr && cluster->find(model::MemberName(name)) != nullptr)
@@ -82,10 +79,7 @@ std::optional<Answer> refuse_name(const std::string& name, const model::Cluster*
 
 // It becomes a part of configurations.
 std::optional<Answer> refuse_address(const std::string& address) {
-  const bool is_plain = std::all_of(address.begin(), address.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '.' || c == ':' || c == '-' || c == '_';
-  });
-  if (!address.empty() && address.size() < 256 && is_plain) return std::nullopt;
+  if (setup::is_host(address)) return std::nullopt;
   return rest::text(400, "this is no address or name of a host: choose one with --address");
 }
 

@@ -10,6 +10,7 @@
 
 #include "model/json_text.hpp"
 #include "net/base64.hpp"
+#include "settings/values.hpp"
 
 namespace matriarch::setup {
 namespace {
@@ -74,6 +75,8 @@ std::string to_token(const Invitation& invitation) {
 }
 
 std::optional<Invitation> parse_token(std::string_view token) {
+  token = settings::trimmed(token);
+  if (token.starts_with("\xEF\xBB\xBF")) token.remove_prefix(3);  // of a file saved on Windows
   if (!token.starts_with(kBeginning)) return std::nullopt;
   const auto bytes = net::base64_decode(out_of_words(std::string(token.substr(kBeginning.size()))));
   if (!bytes || bytes->size() != kIdSize + kSecretSize + kFingerprintSize) return std::nullopt;

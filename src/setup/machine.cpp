@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <pwd.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -28,6 +30,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kServiceUser = "postgres";
+constexpr std::size_t kLongestOutput = 64 << 10;
 constexpr std::chrono::minutes kPatienceWithPrograms{20};  // a service that stops writes a checkpoint first
 
 int number_of(const std::string& text) {
@@ -73,6 +76,18 @@ Result<void> give_to_service(const std::string& path) {
   return {};
 }
 
+Result<void> run_to_end(const system::SpawnOptions& options) {
+  const std::string command = fmt::format("{}", fmt::join(options.argv, " "));
+  const auto child = system::spawn(options);
+  if (!child) return tl::unexpected(fmt::format("{}: {}", command, child.error().message()));
+  const auto ended = system::wait_for_end(child->pidfd, kPatienceWithPrograms);
+  if (!ended || !*ended) return tl::unexpected(command + " does not end");
+  const auto status = system::try_reap(child->pidfd);
+  if (!status || !*status) return tl::unexpected(command + ": how it ended is not known");
+  if (!(*status)->success()) return tl::unexpected(fmt::format("{} {}", command, system::describe(**status)));
+  return {};
+}
+
 }  // namespace
 
 std::vector<Installed> installed_postgresql(const std::string& below) {
@@ -84,6 +99,13 @@ std::vector<Installed> installed_postgresql(const std::string& below) {
   }
   std::sort(found.begin(), found.end(), [](const Installed& a, const Installed& b) { return a.major > b.major; });
   return found;
+}
+
+// "postgres (PostgreSQL) 15.6"
+Result<int> major_version_in(const std::string& bin_dir) {
+  return output_of({bin_dir + "/postgres", "--version"}).map([](const std::string& said) {
+    return number_of(said.substr(std::min(said.find_first_of("0123456789"), said.size())));
+  });
 }
 
 std::vector<std::string> own_addresses() {
@@ -111,6 +133,14 @@ std::string host_name() {
   return text.substr(0, text.find('.'));
 }
 
+bool resolves(const std::string& host) {
+  addrinfo* found = nullptr;
+  const addrinfo any{};
+  if (::getaddrinfo(host.c_str(), nullptr, &any, &found) != 0) return false;
+  ::freeaddrinfo(found);
+  return true;
+}
+
 bool is_taken(std::uint16_t port) {
   const system::Fd socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const system::Fd old_socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
@@ -131,14 +161,30 @@ bool is_taken(std::uint16_t port) {
 }
 
 Result<void> run(std::vector<std::string> words) {
-  const std::string command = fmt::format("{}", fmt::join(words, " "));
-  const auto child = system::spawn({.argv = std::move(words), .new_session = true});
-  if (!child) return tl::unexpected(fmt::format("{}: {}", command, child.error().message()));
-  const auto ended = system::wait_for_end(child->pidfd, kPatienceWithPrograms);
-  if (!ended || !*ended) return tl::unexpected(command + " does not end");
-  const auto status = system::try_reap(child->pidfd);
-  if (!status || !*status) return tl::unexpected(command + ": how it ended is not known");
-  if (!(*status)->success()) return tl::unexpected(fmt::format("{} {}", command, system::describe(**status)));
+  return run_to_end({.argv = std::move(words), .new_session = true});
+}
+
+Result<std::string> output_of(std::vector<std::string> words) {
+  const system::Fd output(::memfd_create("output", MFD_CLOEXEC));
+  if (!output) return tl::unexpected(fmt::format("{}: {}", words.front(), std::strerror(errno)));
+  const auto ran = run_to_end({.argv = std::move(words),
+                               .environment = std::vector<std::string>{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
+                               .working_directory = "/",
+                               .redirections = {{.target = STDOUT_FILENO, .source = output.get()}}});
+  if (!ran) return tl::unexpected(ran.error());
+  return system::read_file(fmt::format("/proc/self/fd/{}", output.get()), kLongestOutput)
+      .map_error(&system::SystemError::message);
+}
+
+Result<void> check_data_directory(const std::string& path) {
+  std::error_code error;
+  fs::path above = fs::path(path).parent_path();
+  while (above.has_relative_path() && !fs::exists(above, error)) above = above.parent_path();
+  if (!fs::is_directory(above, error)) return tl::unexpected(above.string() + " is no directory");
+  // Only root can ask in another user's name.
+  if (::geteuid() == 0 &&
+      !output_of({"setpriv", "--reuid", kServiceUser, "--regid", kServiceUser, "--init-groups", "test", "-x", above}))
+    return tl::unexpected(fmt::format("the user {} may not enter {}", kServiceUser, above.string()));
   return {};
 }
 

@@ -15,18 +15,26 @@ struct Installed {
 };
 // Debian's packages, the newest first.
 std::vector<Installed> installed_postgresql(const std::string& below = "/usr/lib/postgresql");
+// Of the programs in any directory.
+Result<int> major_version_in(const std::string& bin_dir);
 
 // By which other hosts may reach this one: those of the interface that leads to other networks first.
 std::vector<std::string> own_addresses();
 std::string host_name();
+bool resolves(const std::string& host);
 
 // Somebody listens there, on any address of this host.
 bool is_taken(std::uint16_t port);
 
 // Runs a program and returns when it has ended; the error says how. Ctrl-C does not reach it.
 Result<void> run(std::vector<std::string> words);
+// What it prints. Neither the operator's language nor their PG* variables reach it.
+Result<std::string> output_of(std::vector<std::string> words);
 
+// Why the service could not keep data there. Changes nothing.
+Result<void> check_data_directory(const std::string& path);
 // For data that are still to come. A new disk, and what lies above it, often belongs to root.
+// REQUIRES: the path is absolute.
 Result<void> prepare_data_directory(const std::string& path);
 
 // A file that everybody may read, with the directory it stands in.

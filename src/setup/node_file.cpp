@@ -14,7 +14,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::uint16_t kApiPort = 8008, kStorePort = 7400, kClientPort = 7401;
 constexpr std::string_view kHidden = "(made when this is run)";
 
 Result<std::string> make_password() {
@@ -167,6 +166,13 @@ json::object another_node(const json::object& own, const Place& place, const jso
   if (postgresql != nullptr && !place.bin_dir.empty()) (*postgresql)["bin_dir"] = place.bin_dir;
   name_peers(tree, peers);
   return tree;
+}
+
+void move_port(json::object& configuration, std::uint16_t port) {
+  auto* postgresql = section_of(configuration, "postgresql");
+  for (const char* key : {"listen", "connect_address"}) {
+    if (const auto host = host_in(postgresql, key); !host.empty()) (*postgresql)[key] = with_port(host, port);
+  }
 }
 
 json::object witness(const json::object& own, const Place& place, const json::array& peers) {

@@ -10,6 +10,8 @@
 
 namespace matriarch::setup {
 
+inline constexpr std::uint16_t kApiPort = 8008, kStorePort = 7400, kClientPort = 7401;
+
 // What differs from node to node.
 struct Place {
   std::string name;     // of the member
@@ -36,6 +38,8 @@ boost::json::object first_node(const std::string& cluster, const Place& place, c
 // The same cluster, another node. `peers`: members of the embedded store that it can join by. An empty `data_dir` or
 // `bin_dir` is as on the node whose configuration `own` is.
 boost::json::object another_node(const boost::json::object& own, const Place& place, const boost::json::array& peers);
+// With PostgreSQL on another port.
+void move_port(boost::json::object& configuration, std::uint16_t port);
 // Of a node that votes and has no data: no password of PostgreSQL is in it.
 boost::json::object witness(const boost::json::object& own, const Place& place, const boost::json::array& peers);
 

@@ -10,6 +10,7 @@
 #include "ctl/takeover.hpp"
 #include "model/json_text.hpp"
 #include "setup/machine.hpp"
+#include "setup/slips.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -21,26 +22,19 @@ constexpr int kFirstTokens = 2;  // three nodes survive the loss of one
 
 // It names a file, a directory and a unit.
 void check_name(const Arguments& arguments, const std::string& cluster) {
-  const bool is_plain = std::all_of(cluster.begin(), cluster.end(), [](unsigned char c) {
-    return c < 0x80 && (std::isalnum(c) != 0 || c == '_' || c == '.' || c == '-');
-  });
-  if (!is_plain || cluster.empty() || cluster.size() > 63 || std::isalnum(static_cast<unsigned char>(cluster[0])) == 0)
+  if (!setup::is_plain_name(cluster) || std::isalnum(static_cast<unsigned char>(cluster[0])) == 0)
     arguments.fail(
         fmt::format("'{}' is no name for a cluster: letters, digits, '_', '.' and '-', at most 63", cluster));
 }
 
 void choose_postgresql(setup::Place& place, const std::string& cluster) {
   const auto installed = setup::installed_postgresql();
-  const auto chosen = std::find_if(installed.begin(), installed.end(), [&](const setup::Installed& one) {
-    return place.bin_dir.empty() || one.bin_dir == place.bin_dir;
-  });
   if (place.bin_dir.empty() && installed.empty())
     throw Failure{
         "there is no PostgreSQL in /usr/lib/postgresql: apt install postgresql, or name its programs with --bin-dir"};
-  if (place.bin_dir.empty()) place.bin_dir = chosen->bin_dir;
-  if (!place.data_dir.empty()) return;
-  if (chosen == installed.end()) throw Failure{"name a directory for the data with --data-dir"};
-  place.data_dir = fmt::format("/var/lib/postgresql/{}/{}", chosen->major, cluster);
+  if (place.bin_dir.empty()) place.bin_dir = installed.front().bin_dir;
+  if (place.data_dir.empty())
+    place.data_dir = fmt::format("/var/lib/postgresql/{}/{}", major_version_of(place), cluster);
 }
 
 bool leads(const boost::json::object& status) {
@@ -50,8 +44,9 @@ bool leads(const boost::json::object& status) {
 
 struct CreateOptions {
   std::string cluster = kDefaultCluster;
-  std::optional<std::string> port, from;
+  std::optional<std::string> from;
   NodeOptions node;
+  setup::Place place;
 };
 
 CreateOptions read_options(Context& context, Words words) {
@@ -59,23 +54,20 @@ CreateOptions read_options(Context& context, Words words) {
   CreateOptions options;
   Arguments arguments(context.command("create"), "[CLUSTER]",
                       "Make a cluster: its first node on this host, and the commands for the others");
-  arguments.rest(names)
-      .option("--port", options.port, "Port of PostgreSQL [default: 5432]", "INTEGER")
-      .option("--from", options.from, "Take over the server that runs on this data directory; it is restarted once",
-              "DIRECTORY");
+  arguments.rest(names).option("--from", options.from,
+                               "Take over the server that runs on this data directory; it is restarted once",
+                               "DIRECTORY");
   options.node.add_to(arguments);
   arguments.parse(std::move(words));
   if (names.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[1]));
   if (options.node.as_json) context.answer_in_json(arguments.wrong("create asks nothing"));
   if (!names.empty()) options.cluster = names.front();
   check_name(arguments, options.cluster);
-  const int port = options.port ? std::atoi(options.port->c_str()) : 5432;
-  if (port < 1 || port > 65535)
-    arguments.fail(fmt::format("Invalid value for '--port': '{}' is no port", *options.port));
-  if (options.from && (options.port || options.node.data_dir || options.node.no_start))
+  if (options.from && (options.node.port || options.node.data_dir || options.node.no_start))
     arguments.fail(
         "--from does not go with --port, --data-dir and --no-start: the server keeps its port and data, and "
         "is not left off");
+  options.place = options.node.place(arguments);
   return options;
 }
 
@@ -125,8 +117,7 @@ boost::json::array begin(Context& context, NewNode& node) {
 
 int run_create(Context& context, Words words) {
   const CreateOptions options = read_options(context, std::move(words));
-  setup::Place place = options.node.place();
-  if (options.port) place.port = static_cast<std::uint16_t>(std::atoi(options.port->c_str()));
+  setup::Place place = options.place;
   if (!options.node.dry_run) require_root(context.command("create"));
   NewNode(context, options.cluster, place).check_host();
   std::optional<Takeover> former;
@@ -137,6 +128,7 @@ int run_create(Context& context, Words words) {
   NewNode node(context, options.cluster, place);
   auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()));
   if (former) configuration = former->configuration(std::move(configuration));
+  value_of(setup::check_options_in(configuration));
   if (former) former->tell();
   if (options.node.dry_run) return node.show(configuration), 0;
 

@@ -14,6 +14,7 @@
 #include "setup/invitation.hpp"
 #include "setup/machine.hpp"
 #include "setup/node_card.hpp"
+#include "setup/slips.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -34,7 +35,9 @@ boost::json::object ask_to_join(Context& context, const std::string& member, con
                                 const boost::json::object& guest) {
   const auto address = settings::parse_host_port(member, 8008);
   if (!address) throw Failure{fmt::format("'{}' is no address of a node", member)};
-  auto tls = net::make_client_context({.authority_sha256 = invitation.fingerprint});
+  // The token names the cluster's own authority, and any of its nodes will do: by whatever name or router it is
+  // reached.
+  auto tls = net::make_client_context({.verify_host = false, .authority_sha256 = invitation.fingerprint});
   if (!tls) throw Failure{tls.error().what};
   net::HttpClient client(context.io().get_executor(),
                          net::TcpEndpoint{.host = address->host, .port = address->port, .tls = *tls});
@@ -57,7 +60,8 @@ bool streams(const boost::json::object& status) {
   return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
 }
 
-boost::json::array installed_versions() {
+boost::json::array installed_versions(const setup::Place& place) {
+  if (!place.bin_dir.empty()) return boost::json::array(1, major_version_of(place));
   boost::json::array versions;
   for (const auto& one : setup::installed_postgresql()) versions.emplace_back(one.major);
   return versions;
@@ -94,7 +98,9 @@ std::string invite(Context& context) {
     throw Failure{fmt::format("{} gives no token: {}", cluster->leader->name, describe(answer))};
   const auto& given = document->get_object();
   const auto* port = given.if_contains("port");
-  const bool is_usual = port == nullptr || *port == 8008;
+  // The end of an IPv6 address would be taken for a port.
+  const bool is_usual =
+      port == nullptr || (*port == 8008 && model::text_at(given, "host").find(':') == std::string::npos);
   return fmt::format("matriarch join {}{} --token {}", model::text_at(given, "host"),
                      is_usual ? "" : ":" + boost::json::serialize(*port), model::text_at(given, "token"));
 }
@@ -130,7 +136,7 @@ int run_join(Context& context, Words words) {
   const auto invitation = read_token(arguments, context, std::move(token));
   if (!options.dry_run) require_root(context.command("join"));
 
-  const setup::Place place = options.place();
+  const setup::Place place = options.place(arguments);
   NewNode(context, "", place).check_host();
   const std::string key = value_of(setup::make_key());
   boost::json::object guest{{"token", setup::to_token(invitation)},
@@ -139,30 +145,35 @@ int run_join(Context& context, Words words) {
                             {"host_name", setup::host_name()},
                             {"data_dir", place.data_dir},
                             {"bin_dir", place.bin_dir},
-                            {"postgresql", installed_versions()},
+                            {"postgresql", installed_versions(place)},
                             {"request", value_of(setup::make_request(key))},
                             {"witness", is_witness},
                             {"dry_run", true}};
   // First without using up the token: what is in the way here is found before.
   const auto shown = ask_to_join(context, members.front(), invitation, guest);
   const std::string cluster = model::text_at(shown, "cluster");
-  const auto* proposed = shown.if_contains("configuration");
-  if (proposed == nullptr || !proposed->is_object()) throw Failure{"the answer has no configuration"};
+  const auto configuration_in = [&](const boost::json::object& given) {
+    const auto* found = given.if_contains("configuration");
+    if (found == nullptr || !found->is_object()) throw Failure{"the answer has no configuration"};
+    auto configuration = found->get_object();
+    if (options.port) setup::move_port(configuration, place.port);
+    return configuration;
+  };
+  const auto proposed = configuration_in(shown);
+  value_of(setup::check_options_in(proposed));
   NewNode node(context, cluster, place);
-  if (options.dry_run) return node.show(proposed->get_object()), 0;
+  if (options.dry_run) return node.show(proposed), 0;
   check_store(cluster);
-  if (!is_witness) check_room(place_in(proposed->get_object()), false);
+  if (!is_witness) check_room(place_in(proposed), false);
   guest["dry_run"] = false;
   const auto answer = ask_to_join(context, members.front(), invitation, guest);
-  const auto* configuration = answer.if_contains("configuration");
-  if (configuration == nullptr || !configuration->is_object()) throw Failure{"the answer has no configuration"};
 
   fmt::print(context.progress(), "{} joins cluster {} {}\n", place.name, cluster,
              is_witness ? "as a witness" : "as " + place.address);
-  node.write(configuration->get_object(), {.certificate = model::text_at(answer, "certificate"),
-                                           .key = key,
-                                           .authority = {.certificate = model::text_at(answer, "authority"),
-                                                         .key = model::text_at(answer, "authority_key")}});
+  node.write(configuration_in(answer), {.certificate = model::text_at(answer, "certificate"),
+                                        .key = key,
+                                        .authority = {.certificate = model::text_at(answer, "authority"),
+                                                      .key = model::text_at(answer, "authority_key")}});
   if (!options.no_start)
     begin(node, context, is_witness);
   else

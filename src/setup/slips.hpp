@@ -1,0 +1,27 @@
+// What is wrong with the options of a new node, found before anything is written.
+#pragma once
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "setup/certificates.hpp"
+
+namespace matriarch::setup {
+
+// Fit for file names and command lines: letters, digits, '.', '-' and '_', at most 63.
+bool is_plain_name(std::string_view name);
+bool is_ip_address(const std::string& text);
+// An IP address or a name of DNS, without port, prefix or brackets.
+bool is_host(const std::string& text);
+
+// One that the service can give to PostgreSQL.
+Result<std::uint16_t> read_port(std::string_view text);
+// Absolute, for a service that runs elsewhere. Empty stays empty.
+Result<std::string> read_directory(std::string_view text);
+
+// The checks of `--validate-config` for the keys that options set. The error names the option.
+Result<void> check_options_in(const boost::json::object& configuration);
+
+}  // namespace matriarch::setup
