@@ -13,7 +13,6 @@
 #include "model/member_view.hpp"
 #include "settings/values.hpp"
 #include "settings/yaml.hpp"
-#include "setup/debian_cluster.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 
@@ -112,8 +111,6 @@ void NewNode::show(const boost::json::object& configuration) {
 }
 
 void NewNode::write(const boost::json::object& configuration, const setup::Credentials& credentials) {
-  const std::string data_dir = model::text_at(section_in(configuration, "postgresql"), "data_dir");
-  if (!data_dir.empty()) value_of(setup::prepare_data_directory(data_dir));
   for (const auto& [path, content] : setup::credential_files(configuration, credentials))
     value_of(setup::write_for_service(path, content));
   // Last: with it the host has a node.
@@ -204,29 +201,6 @@ std::string service_of(const std::string& cluster) {
 
 std::string witness_unit_of(const std::string& cluster) {
   return fmt::format("/etc/systemd/system/{}.service.d/witness.conf", service_of(cluster));
-}
-
-void check_room(const setup::Place& place, bool may_take_over) {
-  if (const auto usable = setup::check_data_directory(place.data_dir); !usable)
-    throw Failure{fmt::format("{}: change that, or choose another place with --data-dir", usable.error())};
-  const auto clusters = setup::debian_clusters();
-  const auto in_the_way = std::find_if(clusters.begin(), clusters.end(), [&](const setup::DebianCluster& one) {
-    return one.data_dir == place.data_dir || one.port == place.port;
-  });
-  std::error_code error;
-  const bool has_data =
-      std::filesystem::exists(place.data_dir, error) && !std::filesystem::is_empty(place.data_dir, error);
-  if (!has_data && !setup::is_taken(place.port)) return;
-  const std::string what =
-      has_data ? fmt::format("{} is not empty", place.data_dir) : fmt::format("port {} is taken", place.port);
-  if (in_the_way == clusters.end())
-    throw Failure{fmt::format("{}: choose another with {}", what, has_data ? "--data-dir" : "--port")};
-  throw Failure{fmt::format(
-      "{0}: Debian's cluster {1}/{2} has it. {3}To remove it with its data: pg_dropcluster --stop {1} {2}. To "
-      "leave it: choose --port and --data-dir",
-      what, in_the_way->version, in_the_way->name,
-      may_take_over ? fmt::format("To keep it as the first node: matriarch create --from {}. ", in_the_way->data_dir)
-                    : std::string())};
 }
 
 int major_version_of(const setup::Place& place) {

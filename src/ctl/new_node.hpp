@@ -62,10 +62,6 @@ std::string service_of(const std::string& cluster);
 // What makes that service one of a witness.
 std::string witness_unit_of(const std::string& cluster);
 
-// Throws Failure where its data directory or port is in use: mostly by the server that Debian's package starts by
-// itself.
-// `may_take_over`: such a server could become the node.
-void check_room(const setup::Place& place, bool may_take_over);
 // Of the programs in its `bin_dir`; throws Failure when there are none.
 int major_version_of(const setup::Place& place);
 // The store of a node that was removed by hand would wait for the others of then.

@@ -1,6 +1,8 @@
 #include "setup/debian_cluster.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -49,6 +51,37 @@ Result<void> move_file(const std::string& from, const std::string& to) {
   return error ? tl::unexpected(fmt::format("{}: {}", from, error.message())) : Result<void>();
 }
 
+// What initdb makes has lower numbers (FirstNormalObjectId in PostgreSQL's transam.h). The counter itself tells
+// nothing: autovacuum moves it in a cluster's first minute.
+constexpr unsigned long kFirstObjectOfUsers = 16384;
+constexpr const char* kLargeObjectsFile = "2613";
+
+// Databases, tables and sequences are directories and files with their number for a name.
+bool has_only_files_of_initdb(const fs::path& data_dir) {
+  const auto is_of_users = [](const fs::path& path) {
+    return std::strtoul(path.filename().c_str(), nullptr, 10) >= kFirstObjectOfUsers;
+  };
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(data_dir / "base", error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (is_of_users(*entry) || (entry->path().filename() == kLargeObjectsFile && entry->file_size(error) != 0))
+      return false;
+  }
+  return !error && fs::is_empty(data_dir / "pg_tblspc", error) && fs::is_empty(data_dir / "pg_replslot", error) &&
+         !system::exists(data_dir / "standby.signal") && !system::exists(data_dir / "recovery.signal");
+}
+
+// Users, views and functions have no files.
+bool has_only_objects_of_initdb(const DebianCluster& cluster) {
+  const std::string question = fmt::format(
+      "SELECT max(oid) < {} FROM (SELECT oid FROM pg_authid UNION ALL SELECT oid FROM pg_namespace UNION ALL SELECT "
+      "objid FROM pg_depend) o",
+      kFirstObjectOfUsers);
+  return output_of({"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "psql", "--cluster",
+                    cluster.version + "/" + cluster.name, "-XwAtc", question, "dbname=postgres connect_timeout=10"})
+             .value_or("") == "t\n";
+}
+
 }  // namespace
 
 std::vector<DebianCluster> debian_clusters(const std::string& below) {
@@ -84,6 +117,55 @@ std::vector<std::string> variables_of(const DebianCluster& cluster) {
     if (std::string name; words >> name) names.push_back(name);
   }
   return names;
+}
+
+bool is_running(const DebianCluster& cluster) {
+  return system::exists(cluster.data_dir + "/postmaster.pid");
+}
+
+bool is_unused(const DebianCluster& cluster) {
+  return has_only_files_of_initdb(cluster.data_dir) && (!is_running(cluster) || has_only_objects_of_initdb(cluster));
+}
+
+std::optional<std::string> name_aside(const DebianCluster& cluster) {
+  // Elsewhere somebody has made it on purpose.
+  if (cluster.data_dir != fmt::format("/var/lib/postgresql/{}/{}", cluster.version, cluster.name)) return std::nullopt;
+  // A disk or a link that somebody put there is meant for the data.
+  struct statx found {};
+  if (::statx(AT_FDCWD, cluster.data_dir.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &found) != 0 ||
+      !S_ISDIR(found.stx_mode) || (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+    return std::nullopt;
+  const std::string ending = "_unused";
+  if (cluster.name.ends_with(ending) || system::exists(cluster.directory + ending) ||
+      system::exists(cluster.data_dir + ending))
+    return std::nullopt;
+  return cluster.name + ending;
+}
+
+Result<void> set_aside(const DebianCluster& cluster, const std::string& name) {
+  if (is_running(cluster)) {
+    if (auto stopped = run({"pg_ctlcluster", cluster.version, cluster.name, "stop"}); !stopped) return stopped;
+  }
+  if (auto marked =
+          write_for_system(start_file(cluster), "# Empty. A node of Matriarch has taken its place.\ndisabled\n");
+      !marked)
+    return marked;
+  // As pg_renamecluster, which fails on the overlay file system of a container.
+  const std::string data_dir = fs::path(cluster.data_dir).replace_filename(name);
+  const std::string directory = fs::path(cluster.directory).replace_filename(name);
+  const std::pair<const char*, std::string> paths[] = {
+      {"data_directory", data_dir},
+      {"hba_file", directory + "/pg_hba.conf"},
+      {"ident_file", directory + "/pg_ident.conf"},
+      {"external_pid_file", fmt::format("/var/run/postgresql/{}-{}.pid", cluster.version, name)}};
+  // First: wherever this is interrupted, pg_dropcluster must not be led to the data of the new node.
+  for (const auto& [setting, path] : paths) {
+    if (auto set = run({"pg_conftool", cluster.directory + "/postgresql.conf", "set", setting, path}); !set) return set;
+  }
+  for (const auto& [from, to] : {std::pair(cluster.directory, directory), std::pair(cluster.data_dir, data_dir)}) {
+    if (auto moved = run({"mv", "--no-target-directory", from, to}); !moved) return moved;
+  }
+  return {};
 }
 
 Result<void> take_server(const DebianCluster& cluster) {

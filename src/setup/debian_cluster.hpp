@@ -23,6 +23,14 @@ std::optional<DebianCluster> debian_cluster_on(const std::string& data_dir,
 // Names that its scripts put into the server's environment.
 std::vector<std::string> variables_of(const DebianCluster& cluster);
 
+bool is_running(const DebianCluster& cluster);
+// It has no table, database or slot and, if it runs, no user or other object. False where that cannot be seen.
+bool is_unused(const DebianCluster& cluster);
+// What it is called after set_aside(); nothing where its directory cannot be renamed.
+std::optional<std::string> name_aside(const DebianCluster& cluster);
+// Stops it for good, and frees its port and the name of its directory. Nothing is deleted.
+Result<void> set_aside(const DebianCluster& cluster, const std::string& name);
+
 // Stops the server. What ALTER SYSTEM said is set aside: it would win over the configuration of the new cluster.
 Result<void> take_server(const DebianCluster& cluster);
 // Its scripts do not start it any more.

@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/new_node.hpp"
 #include "ctl/takeover.hpp"
+#include "ctl/vacancy.hpp"
 #include "model/json_text.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
@@ -123,19 +124,22 @@ int run_create(Context& context, Words words) {
   std::optional<Takeover> former;
   if (options.from) former.emplace(context, *options.from).describe(place);
   if (!former) choose_postgresql(place, options.cluster);
-  if (!former) check_room(place, true);
+  std::optional<Vacancy> vacancy;
+  if (!former) vacancy.emplace(place, true);
   check_store(options.cluster);
   NewNode node(context, options.cluster, place);
   auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()));
   if (former) configuration = former->configuration(std::move(configuration));
   value_of(setup::check_options_in(configuration));
   if (former) former->tell();
+  if (vacancy && options.node.dry_run) vacancy->tell(context);
   if (options.node.dry_run) return node.show(configuration), 0;
 
   fmt::print(context.progress(), "Cluster {}: {} at {}, data in {}\n", options.cluster, place.name, place.address,
              place.data_dir);
   const auto credentials = make_credentials(place);
   if (former) former->make_users(configuration);
+  if (vacancy) vacancy->clear(node);
   node.write(configuration, credentials);
   if (former) former->check(node.files().configuration);
   auto document = node.document();

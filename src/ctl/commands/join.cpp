@@ -7,6 +7,7 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/new_node.hpp"
+#include "ctl/vacancy.hpp"
 #include "model/json_text.hpp"
 #include "net/http_client.hpp"
 #include "settings/address.hpp"
@@ -73,7 +74,8 @@ setup::Place place_in(const boost::json::object& configuration) {
   const boost::json::object postgresql =
       section != nullptr && section->is_object() ? section->get_object() : boost::json::object();
   const auto address = settings::parse_host_port(model::text_at(postgresql, "connect_address"), 5432);
-  return {.data_dir = model::text_at(postgresql, "data_dir"), .port = address ? address->port : std::uint16_t{5432}};
+  return {.data_dir = value_of(setup::read_directory(model::text_at(postgresql, "data_dir"))),
+          .port = address ? address->port : std::uint16_t{5432}};
 }
 
 // A witness has no API to follow: its service is ready when the store has begun.
@@ -164,12 +166,14 @@ int run_join(Context& context, Words words) {
   NewNode node(context, cluster, place);
   if (options.dry_run) return node.show(proposed), 0;
   check_store(cluster);
-  if (!is_witness) check_room(place_in(proposed), false);
-  guest["dry_run"] = false;
-  const auto answer = ask_to_join(context, members.front(), invitation, guest);
+  std::optional<Vacancy> vacancy;
+  if (!is_witness) vacancy.emplace(place_in(proposed), false);
 
   fmt::print(context.progress(), "{} joins cluster {} {}\n", place.name, cluster,
              is_witness ? "as a witness" : "as " + place.address);
+  if (vacancy) vacancy->clear(node);
+  guest["dry_run"] = false;
+  const auto answer = ask_to_join(context, members.front(), invitation, guest);
   node.write(configuration_in(answer), {.certificate = model::text_at(answer, "certificate"),
                                         .key = key,
                                         .authority = {.certificate = model::text_at(answer, "authority"),
