@@ -15,6 +15,7 @@
 #include "settings/yaml.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
+#include "setup/sorted_entries.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -27,6 +28,32 @@ constexpr auto kUntilAnswer = 15s;  // of a service that was started
 constexpr auto kUntilProgress = 60s;
 constexpr const char* kWitnessUnit =
     "[Service]\nType=exec\nExecStart=\nExecStart=/usr/bin/matriarch witness /etc/matriarch/%i.yml\n";
+
+// systemd.syntax(7)
+std::string unit_word(const fs::path& path) {
+  std::string word = "\"";
+  for (const char c : path.string()) {
+    if (c == '"' || c == '\\' || c == '%') word += c == '%' ? '%' : '\\';
+    word += c;
+  }
+  return word + '"';
+}
+
+// systemd follows no links. A server that is taken over may have them for its WAL and tablespaces.
+std::string disks_unit(const fs::path& data_dir) {
+  std::error_code error;
+  auto places = setup::sorted_entries(data_dir / "pg_tblspc");
+  places.insert(places.end(), {data_dir, data_dir / "pg_wal"});
+  std::set<std::string> words{unit_word(data_dir)};
+  for (const auto& place : places) {
+    if (const auto real = fs::canonical(place, error); !error) words.insert(unit_word(real));
+  }
+  std::string unit = fmt::format("[Unit]\nRequiresMountsFor={}\n", fmt::join(words, " "));
+  // Read-only by ProtectSystem=, and the home of /usr/local/pgsql/data.
+  if (data_dir.string().starts_with("/usr/"))
+    unit += fmt::format("[Service]\nReadWritePaths={}\n", unit_word(data_dir.parent_path()));
+  return unit;
+}
 
 std::optional<std::string> existing_node(const setup::Files& files) {
   std::error_code error;
@@ -111,6 +138,9 @@ void NewNode::show(const boost::json::object& configuration) {
 }
 
 void NewNode::write(const boost::json::object& configuration, const setup::Credentials& credentials) {
+  const std::string data_dir = model::text_at(section_in(configuration, "postgresql"), "data_dir");
+  value_of(data_dir.empty() ? setup::write_for_system(witness_unit_of(cluster_), kWitnessUnit)
+                            : setup::write_for_system(disks_unit_of(cluster_), disks_unit(data_dir)));
   for (const auto& [path, content] : setup::credential_files(configuration, credentials))
     value_of(setup::write_for_service(path, content));
   // Last: with it the host has a node.
@@ -118,12 +148,9 @@ void NewNode::write(const boost::json::object& configuration, const setup::Crede
   say(fmt::format("{} is written, and certificates beside it", files_.configuration));
 }
 
-void NewNode::start_service(bool is_witness) {
+void NewNode::start_service() {
   const std::string service = service_of(cluster_);
-  if (is_witness) {
-    value_of(setup::write_for_system(witness_unit_of(cluster_), kWitnessUnit));
-    value_of(setup::run({"systemctl", "daemon-reload"}));
-  }
+  // `enable` has systemd read the units again.
   const auto started = setup::run({"systemctl", "enable", "--now", service});
   if (!started)
     throw Failure{fmt::format("{}\nThe files are written. What it says: journalctl -u {}", started.error(), service)};
@@ -201,6 +228,10 @@ std::string service_of(const std::string& cluster) {
 
 std::string witness_unit_of(const std::string& cluster) {
   return fmt::format("/etc/systemd/system/{}.service.d/witness.conf", service_of(cluster));
+}
+
+std::string disks_unit_of(const std::string& cluster) {
+  return fmt::format("/etc/systemd/system/{}.service.d/disks.conf", service_of(cluster));
 }
 
 int major_version_of(const setup::Place& place) {

@@ -36,7 +36,7 @@ class NewNode {
   // Passwords are not shown.
   void show(const boost::json::object& configuration);
   void write(const boost::json::object& configuration, const setup::Credentials& credentials);
-  void start_service(bool is_witness = false);
+  void start_service();
   // Until `is_done` says so of what the node answers to GET /patroni; tells of each step. Throws Failure, with the
   // cause, when there is none for long.
   using IsDone = std::function<bool(const boost::json::object& status)>;
@@ -61,6 +61,8 @@ class NewNode {
 std::string service_of(const std::string& cluster);
 // What makes that service one of a witness.
 std::string witness_unit_of(const std::string& cluster);
+// What ties it to the disks of its data.
+std::string disks_unit_of(const std::string& cluster);
 
 // Of the programs in its `bin_dir`; throws Failure when there are none.
 int major_version_of(const setup::Place& place);

@@ -11,7 +11,9 @@
 #include "main/preflight.hpp"
 #include "main/programs.hpp"
 #include "main/this_machine.hpp"
+#include "system/file.hpp"
 #include "system/memory.hpp"
+#include "system/mounts.hpp"
 
 namespace matriarch::main {
 namespace {
@@ -31,6 +33,13 @@ std::optional<std::string> missing_programs(const model::Settings& settings) {
   return std::nullopt;
 }
 
+// The unit cannot know every data directory. Data that are there are served, whatever /etc/fstab says.
+std::optional<std::string> missing_disk(const std::string& data_dir) {
+  const auto disk = system::missing_mount(data_dir);
+  if (!disk || system::exists(data_dir + "/PG_VERSION")) return std::nullopt;
+  return fmt::format("postgresql.data_dir: {} is not mounted, so the data would land on another disk: mount it, or take it out of /etc/fstab", *disk);
+}
+
 }  // namespace
 
 int run_service(const std::string& file, bool forms_alone) {
@@ -42,6 +51,7 @@ int run_service(const std::string& file, bool forms_alone) {
   const auto& settings = *configuration->settings();
   if (::geteuid() == 0) return complain("PostgreSQL refuses to run as root; start this as the user that owns the data directory");
   if (auto missing = missing_programs(settings)) return complain(*missing);
+  if (auto missing = missing_disk(settings.postgresql.data_dir)) return complain(*missing);
   auto directory = make_run_directory(settings);
   if (!directory) return complain(directory.error());
   if (auto running = already_running(settings, *directory)) return complain(*running);

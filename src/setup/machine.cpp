@@ -22,6 +22,7 @@
 #include "setup/sorted_entries.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
+#include "system/mounts.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::setup {
@@ -177,6 +178,8 @@ Result<std::string> output_of(std::vector<std::string> words) {
 }
 
 Result<void> check_data_directory(const std::string& path) {
+  if (const auto disk = system::missing_mount(path))
+    return tl::unexpected(*disk + " stands in /etc/fstab and is not mounted");
   std::error_code error;
   fs::path above = fs::path(path).parent_path();
   while (above.has_relative_path() && !fs::exists(above, error)) above = above.parent_path();

@@ -80,7 +80,7 @@ setup::Place place_in(const boost::json::object& configuration) {
 
 // A witness has no API to follow: its service is ready when the store has begun.
 void begin(NewNode& node, Context& context, bool is_witness) {
-  node.start_service(is_witness);
+  node.start_service();
   context.load(node.files().configuration);
   if (!is_witness) node.follow(streams);
   fmt::print(context.out(), "{} is a {}. See: {} {}\n", node.place().name,
@@ -249,6 +249,7 @@ void forget(const model::Settings& settings) {
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store))
     std::filesystem::remove_all(embedded->data_dir, error);
   std::filesystem::remove(witness_unit_of(settings.scope), error);
+  std::filesystem::remove(disks_unit_of(settings.scope), error);
   setup::remove_card(settings.run_dir.empty() ? setup::usual_run_directory(settings) : settings.run_dir);
   std::filesystem::remove_all(files.directory, error);
   std::filesystem::remove(files.configuration, error);  // last: until then the command can be given again
