@@ -83,11 +83,11 @@ _matriarch() {
     rules) options="--markdown --json" ;;
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
-    create) options="--port --from --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
-    join) options="--token --witness --port --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    create) options="--port --from --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    join) options="--token --witness --port --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     leave) options="--force --json" ;;
-    tls) options="status renew --json" ;;
+    tls) options="status renew --tls-name --json" ;;
     rolling-restart) options="--since --force --dry-run --json" ;;
     upgrade-minor) options="--to --force --dry-run --json" ;;
     store)

@@ -16,6 +16,7 @@
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/sorted_entries.hpp"
+#include "setup/tls_names.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -96,6 +97,7 @@ void NodeOptions::add_to(Arguments& arguments) {
       .option("--port", port, "Port of PostgreSQL [default: 5432, or that of the node that is joined]", "INTEGER")
       .option("--data-dir", data_dir, "Where PostgreSQL keeps its data", "DIRECTORY")
       .option("--bin-dir", bin_dir, "PostgreSQL's programs [default: the newest in /usr/lib/postgresql]", "DIRECTORY")
+      .option("--tls-name", tls_names, "Another name or address for certificates, such as a router's; may be repeated")
       .flag("--no-start", no_start, "Write the files and start nothing")
       .flag("--dry-run", dry_run, "Show the configuration and change nothing")
       .flag("--json", as_json, "Print one JSON document");
@@ -108,7 +110,8 @@ setup::Place NodeOptions::place(const Arguments& arguments) const {
   };
   setup::Place chosen{.name = name ? std::string(settings::trimmed(*name)) : setup::host_name(),
                       .data_dir = valid("--data-dir", setup::read_directory(data_dir.value_or(""))),
-                      .bin_dir = valid("--bin-dir", setup::read_directory(bin_dir.value_or("")))};
+                      .bin_dir = valid("--bin-dir", setup::read_directory(bin_dir.value_or(""))),
+                      .tls_names = valid("--tls-name", setup::parse_tls_names(tls_names))};
   if (port) chosen.port = valid("--port", setup::read_port(*port));
   if (!setup::is_plain_name(chosen.name))
     throw Failure{fmt::format(
@@ -143,6 +146,9 @@ void NewNode::write(const boost::json::object& configuration, const setup::Crede
                             : setup::write_for_system(disks_unit_of(cluster_), disks_unit(data_dir)));
   for (const auto& [path, content] : setup::credential_files(configuration, credentials))
     value_of(setup::write_for_service(path, content));
+  if (const auto keyfile = model::text_at(section_in(configuration, "matriarch"), "authority_keyfile");
+      !keyfile.empty())
+    value_of(setup::write_tls_names(keyfile, place_.tls_names));
   // Last: with it the host has a node.
   value_of(setup::write_for_service(files_.configuration, settings::to_yaml(configuration)));
   say(fmt::format("{} is written, and certificates beside it", files_.configuration));

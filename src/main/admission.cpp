@@ -10,6 +10,7 @@
 #include "model/json_text.hpp"
 #include "rest/gate.hpp"
 #include "setup/slips.hpp"
+#include "setup/tls_names.hpp"
 #include "store/etcd/commit.hpp"
 #include "system/file.hpp"
 
@@ -93,10 +94,15 @@ std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::
   return rest::text(409, fmt::format("this cluster runs PostgreSQL {0}: apt install postgresql-{0}", major));
 }
 
-std::vector<std::string> hosts_of(const json::object& guest) {
-  std::vector<std::string> hosts{model::text_at(guest, "address"), "localhost", "127.0.0.1", "::1"};
-  if (const auto name = model::text_at(guest, "host_name"); !name.empty()) hosts.push_back(name);
-  return hosts;
+// No client is led to a witness.
+setup::Result<setup::Subject> subject_for(const json::object& guest, const model::Settings& settings,
+                                          const setup::TlsNames& shared) {
+  const auto asked = setup::parse_tls_names({model::text_at(guest, "tls_names")});
+  if (!asked) return tl::unexpected(asked.error());
+  const setup::TlsNames own{model::text_at(guest, "address"), model::text_at(guest, "host_name")};
+  const std::string name = model::text_at(guest, "name");
+  if (flag_in(guest, "witness")) return setup::subject_of(name, {own, *asked});
+  return setup::subject_of(name, {own, *asked, shared, setup::ways_to_primary(settings)});
 }
 
 }  // namespace
@@ -176,8 +182,11 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   if (auto refused = refuse_name(place.name, cluster)) co_return *refused;
   if (auto refused = refuse_address(place.address)) co_return *refused;
   if (auto refused = refuse_postgresql(guest, *snapshot)) co_return *refused;
-  const setup::Subject subject{.name = place.name, .hosts = hosts_of(guest)};
-  const auto certificate = setup::sign(model::text_at(guest, "request"), subject, *authority);
+  const auto shared = setup::read_tls_names(settings->authority_keyfile);
+  if (!shared) co_return rest::text(503, shared.error());
+  const auto subject = subject_for(guest, *settings, *shared);
+  if (!subject) co_return rest::text(400, subject.error());
+  const auto certificate = setup::sign(model::text_at(guest, "request"), *subject, *authority);
   if (!certificate) co_return rest::text(400, certificate.error());
 
   const auto own = settings::load(world_.source);
@@ -210,6 +219,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   json::object configuration =
       is_witness ? setup::witness(own.raw, place, peers) : setup::another_node(own.raw, place, peers);
   json::object answer{{"cluster", settings->scope}};
+  answer["tls_names"] = fmt::format("{}", fmt::join(*shared, ","));
   if (is_dry_run) {
     answer["configuration"] = setup::without_passwords(std::move(configuration));
     co_return rest::document(200, answer);

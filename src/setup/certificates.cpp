@@ -1,5 +1,6 @@
 #include "setup/certificates.hpp"
 
+#include <arpa/inet.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -182,6 +183,28 @@ Result<std::string> sign(const std::string& pem, const Subject& subject, const A
       !add_hosts(*certificate, subject.hosts))
     return failed("no certificate could be made for " + subject.name);
   return finish_certificate(*certificate, *issuer, *ours);
+}
+
+std::vector<std::string> hosts_in(const std::string& pem) {
+  const Certificate certificate = read_certificate(pem);
+  if (!certificate) return {};
+  const Names names(
+      static_cast<GENERAL_NAMES*>(::X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    int kind = 0;
+    const auto* value =
+        static_cast<const ASN1_STRING*>(::GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &kind));
+    if (kind != GEN_DNS && kind != GEN_IPADD) continue;
+    const unsigned char* bytes = ::ASN1_STRING_get0_data(value);
+    const int size = ::ASN1_STRING_length(value);
+    char address[INET6_ADDRSTRLEN] = {};
+    if (kind == GEN_DNS)
+      hosts.emplace_back(bytes, bytes + size);
+    else if (size == 4 || size == 16)
+      hosts.emplace_back(::inet_ntop(size == 4 ? AF_INET : AF_INET6, bytes, address, sizeof address));
+  }
+  return hosts;
 }
 
 Result<std::string> fingerprint(const std::string& pem) {

@@ -27,6 +27,9 @@ struct Subject {
 // For servers and clients alike. The error tells what is wrong with the request.
 Result<std::string> sign(const std::string& request, const Subject& subject, const Authority& authority);
 
+// The names and addresses that a certificate is valid for.
+std::vector<std::string> hosts_in(const std::string& certificate);
+
 // SHA-256 of a certificate, 32 bytes.
 Result<std::string> fingerprint(const std::string& certificate);
 

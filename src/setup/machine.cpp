@@ -19,6 +19,7 @@
 #include <memory>
 #include <sstream>
 
+#include "setup/slips.hpp"
 #include "setup/sorted_entries.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
@@ -89,6 +90,11 @@ Result<void> run_to_end(const system::SpawnOptions& options) {
   return {};
 }
 
+std::string name_in_kernel() {
+  std::array<char, 256> name{};
+  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
 }  // namespace
 
 std::vector<Installed> installed_postgresql(const std::string& below) {
@@ -128,10 +134,23 @@ std::vector<std::string> own_addresses() {
 }
 
 std::string host_name() {
-  std::array<char, 256> name{};
-  if (::gethostname(name.data(), name.size() - 1) != 0) return {};
-  const std::string text(name.data());
-  return text.substr(0, text.find('.'));
+  const std::string name = name_in_kernel();
+  return name.substr(0, name.find('.'));
+}
+
+std::vector<std::string> own_names() {
+  std::vector<std::string> names{host_name(), name_in_kernel()};
+  // getaddrinfo() tells no aliases, and /etc/hosts often has the full name as one.
+  const hostent* entry = ::gethostbyname2(names.back().c_str(), AF_INET);
+  if (entry == nullptr) entry = ::gethostbyname2(names.back().c_str(), AF_INET6);
+  if (entry != nullptr) {
+    names.emplace_back(entry->h_name);
+    for (char** alias = entry->h_aliases; *alias != nullptr; ++alias) names.emplace_back(*alias);
+  }
+  std::erase_if(names, [own = host_name()](const std::string& name) {
+    return !is_host(name) || ::strcasecmp(name.substr(0, name.find('.')).c_str(), own.c_str()) != 0;
+  });
+  return names;
 }
 
 bool resolves(const std::string& host) {

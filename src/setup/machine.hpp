@@ -21,6 +21,8 @@ Result<int> major_version_in(const std::string& bin_dir);
 // By which other hosts may reach this one: those of the interface that leads to other networks first.
 std::vector<std::string> own_addresses();
 std::string host_name();
+// That one, and the same with each domain that the kernel or the resolver knows it by.
+std::vector<std::string> own_names();
 bool resolves(const std::string& host);
 
 // Somebody listens there, on any address of this host.

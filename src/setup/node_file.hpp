@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "setup/certificates.hpp"
 
@@ -18,6 +19,7 @@ struct Place {
   std::string address;  // by which the others reach it
   std::string data_dir, bin_dir;
   std::uint16_t port = 5432;
+  std::vector<std::string> tls_names;  // for its certificate, beside those of its host
 };
 
 struct Passwords {

@@ -12,6 +12,7 @@
 #include "model/json_text.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
+#include "setup/tls_names.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -75,8 +76,7 @@ CreateOptions read_options(Context& context, Words words) {
 setup::Credentials make_credentials(const setup::Place& place) {
   const auto authority = value_of(setup::make_authority());
   const std::string key = value_of(setup::make_key());
-  const setup::Subject subject{.name = place.name,
-                               .hosts = {place.address, setup::host_name(), "localhost", "127.0.0.1", "::1"}};
+  const auto subject = setup::subject_of(place.name, {{place.address}, setup::own_names(), place.tls_names});
   const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
   return {.certificate = certificate, .key = key, .authority = authority};
 }

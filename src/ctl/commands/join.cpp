@@ -16,6 +16,7 @@
 #include "setup/machine.hpp"
 #include "setup/node_card.hpp"
 #include "setup/slips.hpp"
+#include "setup/tls_names.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -138,19 +139,21 @@ int run_join(Context& context, Words words) {
   const auto invitation = read_token(arguments, context, std::move(token));
   if (!options.dry_run) require_root(context.command("join"));
 
-  const setup::Place place = options.place(arguments);
+  setup::Place place = options.place(arguments);
   NewNode(context, "", place).check_host();
   const std::string key = value_of(setup::make_key());
-  boost::json::object guest{{"token", setup::to_token(invitation)},
-                            {"name", place.name},
-                            {"address", place.address},
-                            {"host_name", setup::host_name()},
-                            {"data_dir", place.data_dir},
-                            {"bin_dir", place.bin_dir},
-                            {"postgresql", installed_versions(place)},
-                            {"request", value_of(setup::make_request(key))},
-                            {"witness", is_witness},
-                            {"dry_run", true}};
+  boost::json::object guest{
+      {"token", setup::to_token(invitation)},
+      {"name", place.name},
+      {"address", place.address},
+      {"host_name", setup::host_name()},
+      {"tls_names", fmt::format("{},{}", fmt::join(setup::own_names(), ","), fmt::join(place.tls_names, ","))},
+      {"data_dir", place.data_dir},
+      {"bin_dir", place.bin_dir},
+      {"postgresql", installed_versions(place)},
+      {"request", value_of(setup::make_request(key))},
+      {"witness", is_witness},
+      {"dry_run", true}};
   // First without using up the token: what is in the way here is found before.
   const auto shown = ask_to_join(context, members.front(), invitation, guest);
   const std::string cluster = model::text_at(shown, "cluster");
@@ -163,6 +166,8 @@ int run_join(Context& context, Words words) {
   };
   const auto proposed = configuration_in(shown);
   value_of(setup::check_options_in(proposed));
+  place.tls_names.push_back(model::text_at(shown, "tls_names"));
+  place.tls_names = value_of(setup::parse_tls_names(place.tls_names));
   NewNode node(context, cluster, place);
   if (options.dry_run) return node.show(proposed), 0;
   check_store(cluster);

@@ -10,6 +10,7 @@
 #include "net/renewed_tls.hpp"
 #include "setup/certificates.hpp"
 #include "setup/machine.hpp"
+#include "setup/tls_names.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::ctl {
@@ -48,10 +49,16 @@ int show_certificates(Context& context, bool as_json) {
     const bool is_sound = validity && validity->ends > now;
     are_sound = are_sound && is_sound;
     const std::string until = validity ? fmt::format("{:%Y-%m-%d}", validity->ends) : "unreadable";
-    all.push_back(boost::json::object{{"use", one.what}, {"file", one.certfile}, {"ends", until}, {"valid", is_sound}});
+    const auto hosts = system::read_file(one.certfile, kLongestPem).map(setup::hosts_in).value_or(setup::TlsNames());
+    all.push_back(boost::json::object{{"use", one.what},
+                                      {"file", one.certfile},
+                                      {"ends", until},
+                                      {"valid", is_sound},
+                                      {"names", boost::json::array(hosts.begin(), hosts.end())}});
     const auto days = validity ? std::chrono::floor<std::chrono::days>(validity->ends - now).count() : 0;
     fmt::print(context.out(), "{:<11} {:<40} {}\n", one.what, one.certfile,
                is_sound ? fmt::format("until {} ({} days)", until, days) : "ended: " + until);
+    if (!hosts.empty()) fmt::print(context.out(), "{:<11} for {}\n", "", fmt::join(hosts, ", "));
   }
   if (all.empty()) fmt::print(context.out(), "this node's configuration names no certificates\n");
   if (as_json) context.print_json(all);
@@ -80,7 +87,7 @@ void tell_postgresql(Context& context) {
                     told.error().what)};
 }
 
-int renew_certificates(Context& context, bool as_json) {
+int renew_certificates(Context& context, const setup::TlsNames& added, bool as_json) {
   const auto& settings = context.settings();
   if (settings.postgresql.data_dir.empty())
     throw Failure{
@@ -94,10 +101,14 @@ int renew_certificates(Context& context, bool as_json) {
   const setup::Authority authority{.certificate = read(settings.restapi.tls.cafile),
                                    .key = read(settings.authority_keyfile)};
   const std::string key = value_of(setup::make_key());
-  const setup::Subject subject{
-      .name = settings.name.text,
-      .hosts = {settings.restapi.connect_address.host, setup::host_name(), "localhost", "127.0.0.1", "::1"}};
+  auto shared = value_of(setup::read_tls_names(settings.authority_keyfile));
+  shared.insert(shared.end(), added.begin(), added.end());
+  shared = value_of(setup::parse_tls_names(shared));
+  const setup::TlsNames addresses{settings.restapi.connect_address.host, settings.postgresql.connect_address.host};
+  const auto subject =
+      setup::subject_of(settings.name.text, {addresses, setup::own_names(), shared, setup::ways_to_primary(settings)});
   const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
+  value_of(setup::write_tls_names(settings.authority_keyfile, shared));
   std::set<std::string> written;
   for (const auto& one : certificates_in(settings)) {
     if (!written.insert(one.certfile).second) continue;
@@ -116,15 +127,20 @@ int renew_certificates(Context& context, bool as_json) {
 }  // namespace
 
 int run_tls(Context& context, Words words) {
-  std::vector<std::string> steps;
+  std::vector<std::string> steps, names;
   bool as_json = false;
   Arguments arguments(context.command("tls"), "status|renew",
                       "Show the certificates of this node and when they end, or make new ones");
-  arguments.rest(steps).flag("--json", as_json, "Print one JSON document");
+  arguments.rest(steps)
+      .option("--tls-name", names, "With renew: another name or address, such as a router's; may be repeated")
+      .flag("--json", as_json, "Print one JSON document");
   arguments.parse(std::move(words));
   if (as_json) context.answer_in_json(arguments.wrong("tls asks nothing"));
+  const auto added = setup::parse_tls_names(names);
+  if (!added) arguments.fail("Invalid value for '--tls-name': " + added.error());
+  if (!names.empty() && steps != Words{"renew"}) arguments.fail("--tls-name goes with renew");
   if (steps == Words{"status"}) return show_certificates(context, as_json);
-  if (steps == Words{"renew"}) return renew_certificates(context, as_json);
+  if (steps == Words{"renew"}) return renew_certificates(context, *added, as_json);
   arguments.fail("name one of: status, renew");
 }
 

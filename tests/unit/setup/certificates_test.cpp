@@ -6,6 +6,8 @@
 
 #include <memory>
 
+#include "setup/tls_names.hpp"
+
 namespace matriarch::setup {
 namespace {
 
@@ -43,6 +45,18 @@ TEST_F(Certificates, ANodeIsKnownByItsAddressesAndItsAuthority) {
   EXPECT_FALSE(is_trusted(*certificate, authority.certificate, "10.0.0.2"));
   EXPECT_EQ(::X509_check_host(parsed(*certificate).get(), "db1.example", 0, 0, nullptr), 1);
   EXPECT_FALSE(is_trusted(*certificate, make_authority()->certificate, "10.0.0.1"));
+}
+
+TEST_F(Certificates, NameEveryWayToTheNodeOnce) {
+  model::Settings settings;
+  settings.vip.address = "fd00::100/64";
+  settings.postgresql.proxy_address = {"pool", 6432};
+  const auto subject =
+      subject_of("db1", {*parse_tls_names({"*.example.org, pool", "10.0.0.9\r\n\n"}), ways_to_primary(settings)});
+  EXPECT_THAT(
+      hosts_in(*sign(request, subject, authority)),
+      testing::UnorderedElementsAre("*.example.org", "pool", "10.0.0.9", "fd00::100", "localhost", "127.0.0.1", "::1"));
+  for (const char* name : {"*", "pool:6432", "10.0.0.100/24"}) EXPECT_FALSE(parse_tls_names({name})) << name;
 }
 
 TEST_F(Certificates, TextOfAGuestIsNoLanguageOfOpenSsl) {
