@@ -81,6 +81,11 @@ setup::Credentials make_credentials(const setup::Place& place) {
   return {.certificate = certificate, .key = key, .authority = authority};
 }
 
+std::string dashboard_of(const boost::json::object& configuration) {
+  return fmt::format("https://{}/dashboard",
+                     model::text_at(configuration.at("restapi").as_object(), "connect_address"));
+}
+
 // The commands for the other hosts, once the node leads.
 boost::json::array invite_others(Context& context, NewNode& node) {
   node.follow(leads);
@@ -150,6 +155,10 @@ int run_create(Context& context, Words words) {
     fmt::print(context.out(), "Start it: systemctl enable --now {}. Then, for the other hosts: {} invite\n",
                service_of(options.cluster), context.program());
   }
+  document["dashboard"] = dashboard_of(configuration);
+  fmt::print(context.out(),
+             "Dashboard: {}\n  Its login is restapi.authentication in {}\n  Browsers and curl have to trust {}\n",
+             dashboard_of(configuration), node.files().configuration, node.files().authority);
   if (context.answers_in_json()) context.print_json(document);
   return 0;
 }
