@@ -108,9 +108,11 @@ setup::Result<setup::Subject> subject_for(const json::object& guest, const model
 }  // namespace
 
 setup::Result<std::shared_ptr<store::etcd::Client>> Admission::client(const model::Settings& settings) {
-  if (client_) return client_;
+  if (client_ && client_made_for_ == settings.store) return client_;
   auto access = store_client_settings(settings, world_.run_directory);
   if (!access) return tl::unexpected(access.error());
+  if (client_) client_->close();
+  client_made_for_ = settings.store;
   client_ = std::make_shared<store::etcd::Client>(world_.executor, std::move(*access), settings.key_prefix() + "leader",
                                                   nullptr);
   return client_;

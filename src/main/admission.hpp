@@ -44,6 +44,7 @@ class Admission {
 
   World world_;
   std::shared_ptr<store::etcd::Client> client_;
+  decltype(model::Settings::store) client_made_for_;
 };
 
 }  // namespace matriarch::main
