@@ -18,8 +18,8 @@ Runs one writable primary with its standbys and replaces it at once when it
 fails. Brings its own consensus store, fences what must not write any more, and
 reads the configuration files of Patroni.")
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_MATRIARCH_PACKAGE_DEPENDS "postgresql-common")  # makes the user of the service
-set(CPACK_DEBIAN_MATRIARCH_PACKAGE_RECOMMENDS "postgresql")
+set(CPACK_DEBIAN_MATRIARCH_PACKAGE_DEPENDS "postgresql-common, libsasl2-modules")  # the user of the service; DIGEST-MD5 for ZooKeeper
+set(CPACK_DEBIAN_MATRIARCH_PACKAGE_RECOMMENDS "postgresql, iproute2")  # `generate pgbouncer --follow` runs ss
 set(CPACK_DEBIAN_MATRIARCH_DEBUGINFO_PACKAGE ON)
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/debian/postinst ${PROJECT_SOURCE_DIR}/packaging/debian/prerm
                                                  ${PROJECT_SOURCE_DIR}/packaging/debian/postrm)
