@@ -1,10 +1,19 @@
-"""One set of prepared hosts for all tests of the packages."""
+"""The packages are tested on the hosts of tests/site."""
+import sys
+from pathlib import Path
+
 import pytest
-from hosts import Site
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "site"))
+from base_system import output, run  # noqa: E402
+from site_fixtures import installed_site, pytest_exception_interact, site  # noqa: E402, F401
 
 
 @pytest.fixture(scope="session")
-def site():
-    with Site() as site:
-        site.prepare(["apt install ./build/packages/matriarch_*.deb", "apt-get install -y haproxy"])
-        yield site
+def minor_versions(installed_site):  # noqa: F811
+    """In /src/minor, of PostgreSQL 15: that of Debian's last point release and the newest, as this machine's apt knows them."""
+    versions = [line.split("|")[1].strip() for line in output("apt-cache", "madison", "postgresql-15").splitlines()]
+    for name, version in (("newer", versions[0]), ("older", versions[-1])):
+        directory = installed_site.shared / "minor" / name
+        directory.mkdir(parents=True)
+        run("apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", f"postgresql-15={version}", cwd=directory)

@@ -2,15 +2,16 @@
 import subprocess
 
 import pytest
-from hosts import PROJECT
+from base_system import PROJECT
 from manual import blocks, streams, until
 
 
 @pytest.fixture(scope="module")
 def hosts(site):
-    hosts = site.begin([1, 2, 3])
+    hosts = site.begin("db1", "db2", "db3")
     [copy], *steps = blocks("docs/install.md", "## By hand", "## The service")
     for host in hosts:
+        host.type("pg_dropcluster --stop 15 main")
         host.type(copy)
         changes = [("CHANGE-ME", "secret"), ("name: db1", f"name: {host.name}")]
         if host.address != "10.0.0.1":
@@ -20,9 +21,7 @@ def hosts(site):
         for [command] in steps:
             host.type(command)
     until(lambda: streams(hosts[0], 2), 30, "two standbys stream")
-    yield hosts
-    for host in hosts:
-        host.destroy()
+    return hosts
 
 
 def test_what_is_installed_and_what_stays(hosts):

@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from hosts import PROJECT, run
+from base_system import PROJECT, run
 from manual import blocks, until
 
 # For any machine that tests: runc takes control groups of both versions side by side, which crun does not; these limits

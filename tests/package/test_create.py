@@ -17,11 +17,11 @@ def typed(host, command):
 
 @pytest.fixture(scope="module")
 def hosts(site):
-    hosts = site.begin([1, 2, 3])
+    hosts = site.begin("db1", "db2", "db3")
     _, install, make, _, look = blocks("README.md")
     assert install[1].startswith("apt install") and make[0].startswith("matriarch create")
     # Everything that passes between the hosts meanwhile.
-    capture = subprocess.Popen(["tcpdump", "-i", site.bridge, "-w", site.work / "traffic", "-U", "-s", "0"], stderr=subprocess.DEVNULL)
+    capture = subprocess.Popen(["ip", "netns", "exec", site.network, "tcpdump", "-i", "lan", "-w", site.work / "traffic", "-U", "-s", "0"], stderr=subprocess.DEVNULL)
     began = time.monotonic()
     lines = [line for line in hosts[0].type(make[0].split("#")[0]).splitlines() if "matriarch join" in line]
     assert len(lines) == 2
@@ -33,9 +33,7 @@ def hosts(site):
     assert streams(hosts[0], 2)
     capture.terminate()
     capture.wait()
-    yield hosts
-    for host in hosts:
-        host.destroy()
+    return hosts
 
 
 def test_nothing_secret_passes_in_clear_or_lies_open(site, hosts):
@@ -46,8 +44,8 @@ def test_nothing_secret_passes_in_clear_or_lies_open(site, hosts):
         secrets = re.findall(r"password: (\w+)", text)
         assert len(set(secrets)) == 4
         assert not [secret for secret in secrets if secret.encode() in traffic]
-        log = (host.root / "var/log/matriarch@main.log").read_text()
-        assert not [secret for secret in secrets if secret in log]
+        log = host.journal()
+        assert log and not [secret for secret in secrets if secret in log]
         for file in [host.root / "etc/matriarch/main.yml", *(host.root / "etc/matriarch/main").iterdir()]:
             assert file.stat().st_mode & 0o777 == 0o600, file
 
@@ -84,30 +82,30 @@ def test_everybody_on_a_host_may_look(hosts):
 
 def test_a_token_is_good_for_one_node_of_one_cluster(site, hosts):
     line = hosts[0].type("matriarch invite").strip()
-    [fourth] = site.begin([4])
+    [fourth] = site.begin("db4")
     shown = fourth.type(f"{line} --dry-run")
     assert "name: db4" in shown and "made when this is run" in shown
     typed(fourth, f"{line} --witness")
     until(lambda: "witness" in hosts[0].type("matriarch store status", may_fail=True), 30, "the witness is a member")
     assert "password" not in (fourth.root / "etc/matriarch/main.yml").read_text()
     assert fourth.type("matriarch status").startswith("main  OK")
-    [fifth] = site.begin([5])
+    [fifth] = site.begin("db5")
     assert "used already, by db4" in fifth.type(f"{line} 2>&1", may_fail=True)
     assert not list((fifth.root / "etc/matriarch").iterdir())
     # Of another cluster.
     other = next(line for line in fifth.type("matriarch create other").splitlines() if "matriarch join" in line)
     token = other.split("--token ")[1]
-    [sixth] = site.begin([6])
+    [sixth] = site.begin("db6")
     assert "is no node of the cluster that gave this token" in sixth.type(f"matriarch join 10.0.0.1 --token {token} 2>&1", may_fail=True)
     for host in (fourth, fifth, sixth):
         host.destroy()
 
 
 def test_a_host_that_is_not_free_is_found_before_the_token_is_used(site, hosts):
-    """Debian's package starts a server of its own, unless it is told not to."""
+    """Debian's package starts a server of its own, and somebody has used it."""
     line = hosts[0].type("matriarch invite").strip()
-    [seventh] = site.begin([7])
-    seventh.type("pg_createcluster 15 main --start")
+    [seventh] = site.begin("db7")
+    seventh.ask("CREATE USER somebody")
     for command in (line, "matriarch create"):
         assert "Debian's cluster 15/main has it" in seventh.type(f"{command} 2>&1", may_fail=True)
     assert "is no address of this host, which has 10.0.0.7" in seventh.type(f"{line} --address 10.0.0.77 2>&1", may_fail=True)
@@ -146,9 +144,8 @@ def test_the_first_node_founds_no_second_cluster_after_it_lost_everything(hosts)
 
 
 def test_haproxy_finds_the_primary_and_a_standby(hosts):
-    [_, configuration] = blocks("docs/connecting.md")
-    (hosts[0].root / "etc/haproxy/haproxy.cfg").write_text("\n".join(configuration) + "\n")
-    hosts[0].type("haproxy -D -f /etc/haproxy/haproxy.cfg")
+    hosts[0].type(blocks("docs/routing.md", "## HAProxy")[0][0])
+    hosts[0].type("systemctl start haproxy")
     ask = "psql 'host=10.0.0.1 port={} user=postgres dbname=postgres' -Atc 'SELECT pg_is_in_recovery()'"
     for port, answer in ((5000, "f\n"), (5001, "t\n")):
         until(lambda port=port, answer=answer: hosts[0].type(ask.format(port), may_fail=True, PGPASSWORD=password_of(hosts[0])) == answer, 20, f"port {port}")
@@ -168,10 +165,10 @@ def test_an_upgrade_under_load_is_not_noticed(hosts):
     hosts[0].type("printf 'INSERT INTO load VALUES (clock_timestamp());\\n\\\\sleep 5 ms\\n' > /tmp/load.sql; "
                   f"nohup /usr/lib/postgresql/15/bin/pgbench -n -c 1 -T 45 -f /tmp/load.sql '{uri}' > /tmp/load.log 2>&1 &", PGPASSWORD=password)
     # The guardian, the store and the agent. What copies PostgreSQL's log belongs to that server, and goes with it.
-    programs = ("main=$(cat /run/matriarch@main.pid); readlink /proc/$main/exe; "
+    programs = ("main=$(systemctl show --value --property=MainPID matriarch@main); readlink /proc/$main/exe; "
                 "for child in $(cat /proc/$main/task/*/children); do readlink /proc/$child/exe; done | grep 'matriarch\\b[^-]*$'")
     for host in hosts:
-        host.type("mkdir -p /run/systemd/system; dpkg -i /src/build/packages/matriarch_*.deb")
+        host.type("dpkg -i /src/build/packages/matriarch_*.deb")
         running = host.type(programs)
         assert [Path(program).name for program in running.splitlines()] == ["matriarch-guardian", "matriarch", "matriarch"]
     until(lambda: "number of transactions" in hosts[0].type("cat /tmp/load.log"), 60, "the load has ended")
@@ -189,7 +186,7 @@ def install_postgresql(hosts, which):
     return hosts[0].type("/usr/lib/postgresql/15/bin/postgres --version").split()[2]
 
 
-def test_a_new_minor_version_is_taken_into_use(hosts):
+def test_a_new_minor_version_is_taken_into_use(hosts, minor_versions):
     older = install_postgresql(hosts, "older")
     before = [pids_of_postgresql(host) for host in hosts]
     began = hosts[0].type("date -Iseconds").strip()

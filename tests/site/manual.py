@@ -3,7 +3,7 @@ import re
 import textwrap
 import time
 
-from hosts import PROJECT
+from base_system import PROJECT
 
 
 def answers_to(command):
@@ -24,11 +24,22 @@ def commands_in(document, begin, end):
     return re.findall(r"`(matriarch [^`]*)`", text[text.index(begin):text.index(end)])
 
 
-def until(condition, deadline_s, what):
+def join_lines(said_by_create):
+    return [line.strip() for line in said_by_create.splitlines() if "matriarch join" in line]
+
+
+def within(deadline_s, condition, every_s=0.5):
+    """What the condition returns once that is true, or else at the deadline."""
     end = time.monotonic() + deadline_s
-    while not condition():
-        assert time.monotonic() < end, what
-        time.sleep(1)
+    while not (found := condition()) and time.monotonic() < end:
+        time.sleep(every_s)
+    return found
+
+
+def until(condition, deadline_s, what, every_s=0.5):
+    found = within(deadline_s, condition, every_s)
+    assert found, f"not within {deadline_s} s: {what() if callable(what) else what}"
+    return found
 
 
 def streams(host, standbys):

@@ -1,0 +1,56 @@
+"""The Debian 12 that every host begins with. Made once, from where this machine's apt takes its packages, and kept below build/."""
+import hashlib
+import shutil
+import subprocess
+from pathlib import Path
+
+PROJECT = Path(__file__).resolve().parents[2]
+CACHE = PROJECT / "build/site"
+# Neither Matriarch nor a PostgreSQL server: those are installed as the README says.
+INSTALLED = ("systemd systemd-sysv systemd-container dbus ca-certificates procps iproute2 man-db curl socat "
+             "pgbackrest pgbouncer haproxy python3-psycopg2")
+FINISH = """
+systemctl -q enable systemd-networkd
+systemctl -q disable haproxy pgbouncer
+rm -f /etc/systemd/system/timers.target.wants/* /etc/systemd/system/*.wants/pgbackrest.service /var/lib/man-db/auto-update
+echo LANG=C.UTF-8 > /etc/default/locale
+mkdir -p /var/log/journal /src
+"""
+
+
+def run(*command, **options):
+    return subprocess.run([str(word) for word in command], check=True, **options)
+
+
+def output(*command):
+    return run(*command, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+
+def digest(text):
+    return hashlib.sha256(text.encode()).hexdigest()[:12]
+
+
+def base_root():
+    root = CACHE / f"debian-{digest(INSTALLED + FINISH)}"
+    if root.exists():
+        return root
+    shutil.rmtree(CACHE, ignore_errors=True)  # of another recipe, or half made
+    CACHE.mkdir(parents=True)
+    (CACHE / "apt.conf").write_text(output("apt-config", "dump", "--format", '%F "%v";%n', "Acquire") + "\n")  # such as a proxy
+    sources = output("bash", "-c", 'source "$0"; debian_sources', PROJECT / "scripts/apt.sh")
+    run("unshare", "--mount", "mmdebstrap", "--quiet", "--variant=minbase", f"--include={INSTALLED}", f"--aptopt={CACHE}/apt.conf",
+        "--dpkgopt=force-unsafe-io", "", CACHE / "new", "-", input=sources + "\n", text=True)
+    run("chroot", CACHE / "new", "sh", "-ec", FINISH)
+    return (CACHE / "new").rename(root)
+
+
+def download_for(root, package):
+    """Hosts have no internet: what apt will want for that package lies in its cache."""
+    wanted = ", ".join(output("dpkg-deb", "--field", package, field) for field in ("Depends", "Recommends"))
+    done = root / f"var/cache/apt/downloaded-{digest(wanted)}"
+    if done.exists():
+        return
+    shutil.copy("/etc/resolv.conf", root / "etc/resolv.conf")
+    run("chroot", root, "apt-get", "update", "-qq")
+    run("chroot", root, "apt-get", "satisfy", "-qq", "--download-only", wanted)
+    done.touch()

@@ -1,0 +1,50 @@
+"""The site that a story begins with: see README.md."""
+import pytest
+from cluster import Cluster
+from repository import Repository
+from residents import Residents
+from routers import start_routers
+from site_fixtures import installed_site, pytest_exception_interact, site  # noqa: F401
+
+
+def host_without_server(site, name):  # noqa: F811
+    [host] = site.begin(name)
+    host.type("pg_dropcluster --stop 15 main")
+    return host
+
+
+@pytest.fixture(scope="module")
+def cluster(site):  # noqa: F811
+    return Cluster(site.begin("db1", "db2", "db3"))
+
+
+@pytest.fixture(scope="module")
+def repository(cluster):
+    """Has the first backup, and gets the cluster's WAL."""
+    repository = Repository(host_without_server(cluster.site, "backup"), cluster)
+    # One restart for all.
+    cluster.configure(Repository.SETTINGS + " -p logging_collector=on -p log_destination=csvlog -p log_directory=/var/log/postgresql")
+    repository.take_first_backup()
+    return repository
+
+
+@pytest.fixture(scope="module")
+def app(cluster):
+    """The host of the routers and the clients."""
+    host = host_without_server(cluster.site, "app")
+    start_routers(host, cluster)
+    return host
+
+
+@pytest.fixture(scope="module")
+def residents(cluster, repository, app):
+    """They come after the first backup, so all that they write must come back from the archive."""
+    return Residents(app, cluster)
+
+
+def pytest_terminal_summary(terminalreporter):
+    """The figures that tests have noted with `record_property`."""
+    for outcome in ("passed", "failed"):
+        for report in terminalreporter.getreports(outcome):
+            for name, value in report.user_properties:
+                terminalreporter.write_line(f"{name}: {value}")

@@ -1,0 +1,180 @@
+"""Debian hosts with systemd as process 1, on a bridge that leads nowhere. Needs root."""
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import tempfile
+import time
+import uuid
+from pathlib import Path
+
+from base_system import PROJECT, base_root, download_for, output, run
+from manual import blocks, until
+
+HERE = Path(__file__).resolve().parent
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+# db1 is 10.0.0.1, as in the manual and the packaged samples.
+NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "image": 30}
+
+
+class Host:
+    """A disk that begins as the site's layers, and keeps what is written through every power cut."""
+
+    def __init__(self, site, name):
+        self.site, self.name, self.address = site, name, f"10.0.0.{NUMBERS[name]}"
+        self.disk, self.network, self.cgroup = site.work / name, f"{site.network}-{name}", site.cgroup / name
+        self.nspawn = self.init = None
+        for directory in ("upper/etc/systemd/network", "work", "root"):
+            (self.disk / directory).mkdir(parents=True)
+        # Its own name as Debian's installer writes it.
+        names = "".join(f"{'127.0.1.1' if one == name else f'10.0.0.{number}'} {one}.example.org {one}\n" for one, number in NUMBERS.items())
+        files = {"hostname": f"{name}\n", "hosts": f"127.0.0.1 localhost\n{names}", "resolv.conf": "", "machine-id": f"{uuid.uuid4().hex}\n",
+                 "systemd/network/eth0.network": f"[Match]\nName=eth0\n[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\n"}
+        for path, text in files.items():
+            (self.disk / "upper/etc" / path).write_text(text)
+
+    @property
+    def is_on(self):
+        return self.nspawn is not None
+
+    @property
+    def root(self):
+        """Its files, while it is on."""
+        return Path(f"/proc/{self.init}/root")
+
+    def power_on(self):
+        """Each boot has a new boot id, a new network stack, and monotonic clocks that begin anew."""
+        self.cgroup.mkdir()
+        run("ip", "netns", "add", self.network)
+        run("ip", "-n", self.site.network, "link", "add", "name", self.name, "up", "master", "lan", "type", "veth",
+            "peer", "name", "eth0", "address", f"02:00:00:00:00:{NUMBERS[self.name]:02x}", "netns", self.network)
+        back = 5 - int(time.monotonic())
+        with open(self.disk / "console", "a") as console:
+            self.nspawn = subprocess.Popen(
+                ["unshare", "--mount", "--propagation=slave", "--time", f"--monotonic={back}", f"--boottime={back}", "--fork", HERE / "boot",
+                 self.disk, ":".join(map(str, self.site.layers)), self.cgroup, self.network, self.site.shared],
+                stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True)
+
+    def wait_for_boot(self):
+        def listens():
+            assert self.nspawn.poll() is None, (self.disk / "console").read_text()
+            try:
+                processes = (self.cgroup / "payload/init.scope/cgroup.procs").read_text().split()
+                self.init = next((pid for pid in processes if re.search(r"^NSpid:.*\s1$", Path(f"/proc/{pid}/status").read_text(), re.M)), None)
+            except (FileNotFoundError, ProcessLookupError):
+                return False
+            return self.init and (self.root / "run/systemd/private").exists()
+        until(listens, 60, f"systemd runs on {self.name}", every_s=0.1)
+        (self.cgroup / "payload/login").mkdir()
+        self.type("systemctl start multi-user.target network-online.target", quiet=True)
+
+    def cut_power(self):
+        """No process says goodbye, and no connection is reset. Unlike in a real cut, the page cache survives."""
+        (self.cgroup / "cgroup.freeze").write_text("1")
+        run("ip", "-n", self.site.network, "link", "del", "dev", self.name)
+        (self.cgroup / "cgroup.kill").write_text("1")
+        self.nspawn.wait(120)
+        until(lambda: "populated 0" in (self.cgroup / "cgroup.events").read_text(), 120, f"nothing runs on {self.name}", every_s=0.05)
+        for directory, _, _ in os.walk(self.cgroup, topdown=False):
+            os.rmdir(directory)
+        run("ip", "netns", "del", self.network)
+        self.nspawn = self.init = None
+
+    def type(self, command, answers="", may_fail=False, quiet=False, **environment):
+        """What a shell does with that line, as root on this host. Returns what it printed."""
+        login = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', self.cgroup / "payload/login/cgroup.procs", "nsenter", "--all", f"--target={self.init}"]
+        variables = [f"{key}={value}" for key, value in (ENVIRONMENT | environment).items()]
+        done = subprocess.run([*login, "/usr/bin/env", "-i", *variables, "bash", "-c", command], input=answers, capture_output=True, text=True, timeout=180)
+        failed = done.returncode != 0 and not may_fail
+        if failed or not quiet:
+            print(f"{time.strftime('%T')} {self.name}# {command}\n{done.stdout}{done.stderr}", flush=True)
+        assert not failed, f"{self.name}# {command}: {done.returncode}\n{done.stderr}"
+        return done.stdout
+
+    def ask(self, statement, **options):
+        """Of its PostgreSQL."""
+        return self.type(f"runuser -u postgres -- psql -Atc {shlex.quote(statement)}", **options).strip()
+
+    def read(self, path):
+        return (self.root / path.lstrip("/")).read_text()
+
+    def write(self, path, text):
+        file = self.root / path.lstrip("/")
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+
+    def change(self, path, *changes):
+        """As with an editor: each change is a pattern and what takes its place."""
+        text = self.read(path)
+        for pattern, instead in changes:
+            text, count = re.subn(pattern, instead, text)
+            assert count, f"{path} has no {pattern}"
+        self.write(path, text)
+
+    def serve(self, name, command, user="root"):
+        """A service that runs from now on, also after a boot."""
+        self.write(f"/etc/systemd/system/{name}.service", f"[Service]\nUser={user}\nExecStart={command}\n[Install]\nWantedBy=multi-user.target\n")
+        self.type(f"systemctl -q enable --now {name}")
+
+    def journal(self):
+        return self.type("journalctl -q --output=short-precise --unit='matriarch*'", may_fail=True, quiet=True)
+
+    def destroy(self):
+        if self.is_on:
+            self.cut_power()
+        shutil.rmtree(self.disk)
+        self.site.hosts.remove(self)
+
+
+class Site:
+    """This machine itself has no address there. Hosts see `shared` as /src: the packages, and the programs of this directory."""
+
+    def __init__(self):
+        self.layers, self.hosts = [base_root()], []
+        self.work = Path(tempfile.mkdtemp(prefix="site-", dir="/tmp"))
+        self.shared, self.network = self.work / "shared", f"site{os.getpid()}"
+        self.cgroup = Path(output("findmnt", "--first-only", "-n", "-t", "cgroup2", "-o", "TARGET")) / self.network
+
+    def __enter__(self):
+        self.cgroup.mkdir()
+        run("ip", "netns", "add", self.network)
+        run("ip", "-n", self.network, "link", "add", "name", "lan", "up", "type", "bridge")
+        return self
+
+    def install(self):
+        """The README's `apt install`, typed once: each later host begins with a copy of that disk."""
+        shutil.copytree(PROJECT / "build/packages", self.shared / "build/packages", ignore=shutil.ignore_patterns("*.ddeb"))
+        shutil.copytree(HERE / "programs", self.shared / "programs")
+        [package] = self.shared.glob("build/packages/matriarch_*.deb")
+        download_for(self.layers[0], package)
+        [image] = self.begin("image")
+        image.type(f"cd /src && {blocks('README.md')[1][1]}", "y\n", quiet=True)
+        image.type("systemctl stop 'postgresql@*'", quiet=True)
+        image.cut_power()
+        self.layers.insert(0, (image.disk / "upper").rename(self.work / "installed"))
+        image.destroy()
+
+    def begin(self, *names):
+        """Fresh hosts, on each of which Debian's own empty cluster runs."""
+        hosts = [Host(self, name) for name in names]
+        self.hosts += hosts
+        self.boot(hosts)
+        return hosts
+
+    @staticmethod
+    def boot(hosts):
+        for host in hosts:
+            host.power_on()
+        for host in hosts:
+            host.wait_for_boot()
+
+    def clear(self):
+        for host in list(self.hosts):
+            host.destroy()
+
+    def __exit__(self, kind, error, trace):
+        self.clear()
+        run("ip", "netns", "del", self.network)
+        self.cgroup.rmdir()
+        shutil.rmtree(self.work)

@@ -1,0 +1,24 @@
+"""HAProxy and PgBouncer with the files of `matriarch generate`, kept true as docs/routing.md says."""
+from cluster import AUTHORITY
+from manual import until
+
+LOGIN = "user=app password=secret dbname=postgres"  # the README's
+VERIFIED = "sslmode=verify-full sslrootcert=/etc/authority.crt"
+ROUTERS = {"haproxy": f"host=app.example.org port=5000 {VERIFIED} {LOGIN}", "pgbouncer": f"host=app.example.org port=6432 {LOGIN}"}
+
+
+def start_routers(host, cluster):
+    for node in cluster.hosts:
+        node.type(f"matriarch tls renew --tls-name {host.name}.example.org")
+    primary = cluster.settle()
+    host.write("/etc/authority.crt", primary.read(AUTHORITY))
+    host.write("/etc/pgbouncer/userlist.txt", primary.ask("""SELECT format('"%s" "%s"', rolname, rolpassword) FROM pg_authid WHERE rolname = 'app'""") + "\n")
+    host.write("/etc/pgbouncer/pgbouncer.ini", "[pgbouncer]\n%include /etc/pgbouncer/matriarch.ini\npool_mode = transaction\n")
+    for router, file in (("haproxy", "/etc/haproxy/haproxy.cfg"), ("pgbouncer", "/etc/pgbouncer/matriarch.ini")):
+        generate = f"env PATRONI_CTL_CACERT=/etc/authority.crt matriarch -d https://db1:8008 generate {router} --output {file}"
+        host.type(f"{generate} && systemctl start {router}")
+        host.serve(f"matriarch-{router}", f"{generate} --follow --reload 'systemctl reload {router}'")
+
+
+def wait_for_answer(host, dsn, statement, answer):
+    until(lambda: host.type(f"timeout 5 psql '{dsn}' -Atc '{statement}'", may_fail=True).strip() == answer, 20, f"{dsn} answers {answer}")
