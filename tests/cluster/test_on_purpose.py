@@ -1,0 +1,144 @@
+"""What the operator did on purpose stays."""
+import signal
+
+import pytest
+from herd import system
+from herd.by_hand import pg_ctl, psql, tool, wait_for_complaint
+from herd.cluster import Herd
+from herd.node import PASSWORDS
+
+pytestmark = pytest.mark.long
+
+PATIENT = {"ttl": 10, "retry_timeout": 3}
+
+
+def command(herd, *words):
+    done = herd.ctl(*words)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def never(condition, seconds):
+    with pytest.raises(TimeoutError):
+        system.wait_until(condition, seconds, "")
+
+
+def switch_over(herd, candidate):
+    command(herd, "switchover", herd.scope, "--candidate", candidate.name, "--force")
+    system.wait_until(lambda: candidate.get("/primary")[0] == 200, 30, "the new primary")
+
+
+def test_the_old_primary_comes_back_in_a_pause(build):
+    with Herd(build, dynamic=PATIENT) as herd:
+        herd.start()
+        command(herd, "pause", "--wait")
+        for _ in range(4):
+            switch_over(herd, herd.candidate())
+            herd.wait_healthy()
+
+
+def test_the_cluster_is_taken_back_in_time_as_the_manual_says(build):
+    with Herd(build, dynamic=PATIENT) as herd:
+        herd.start()
+        node, standbys = herd.leader(), herd.replicas()
+        backup, old = node.directory / "backup", node.directory / "old"
+        login = f"host={node.host} port={node.postgres_port} user=replication password={PASSWORDS['replication']}"
+        tool(node, "pg_basebackup", "-D", backup, "-c", "fast", "-d", login)
+        psql(node, "CREATE TABLE kept AS SELECT 1", "SELECT pg_create_restore_point('before')", "DROP TABLE kept")
+        command(herd, "pause", "--wait")
+        for one in [node, *standbys]:
+            pg_ctl(one, "stop")
+        way_back = [(one.data / "global/pg_control").read_bytes() for one in standbys]
+        asked = f"restore_command = 'cp {old}/pg_wal/%f %p'\nrecovery_target_name = 'before'\n"
+        (backup / "postgresql.auto.conf").write_text(asked)
+        (backup / "recovery.signal").touch()
+        node.data.rename(old)
+        backup.rename(node.data)
+        wait_for_complaint(node, "recovery.signal and recovery_target_name")
+        assert "restart failed" in str(herd.ctl("restart", herd.scope, node.name, "--force"))
+
+        pg_ctl(node, "start")
+        system.wait_until(lambda: psql(node, "SELECT pg_is_wal_replay_paused()"), 30, "recovery has reached its target")
+        command(herd, "reload", herd.scope, node.name, "--force")
+        never(lambda: (node.data / "postgresql.auto.conf").read_text() != asked, 2)
+        psql(node, "SELECT pg_wal_replay_resume()")
+        assert herd.wait_leader() is node
+        never(lambda: any(one.postmaster() for one in standbys), 3)
+        assert [(one.data / "global/pg_control").read_bytes() for one in standbys] == way_back
+
+        command(herd, "resume", "--wait")
+        herd.wait_healthy(90)
+        for one in herd.nodes:
+            system.wait_until(lambda: one.rows_so_far("TABLE kept") == [(1,)], 20, f"the table is back on {one.name}")
+
+
+def test_a_node_that_is_started_on_a_restore_says_what_to_do(build):
+    with Herd(build, size=1, dynamic=PATIENT) as herd:
+        herd.start()
+        node = herd.nodes[0]
+        node.stop()
+        (node.data / "recovery.signal").touch()
+        (node.data / "postgresql.auto.conf").write_text("restore_command = 'false'\n")
+        node.start()
+        wait_for_complaint(node, "remove recovery.signal")
+        never(node.postmaster, 3)
+        assert "recovery.signal" in herd.ctl("status").stdout
+        (node.data / "recovery.signal").unlink()
+        herd.wait_healthy()
+        assert "removing restore_command from postgresql.auto.conf" in node.log.read_text()
+
+
+def test_the_server_of_pg_upgrade_does_not_lead(build):
+    with Herd(build, size=1, dynamic=PATIENT) as herd:
+        herd.start()
+        node = herd.nodes[0]
+        command(herd, "pause", "--wait")
+        pg_ctl(node, "stop")
+        pg_ctl(node, "start", "-o", f"-p {herd.ports.take()} -b -c listen_addresses=''")
+        wait_for_complaint(node, "pg_upgrade")
+        system.wait_until(lambda: not node.is_leader(), 10, "the leader key is given back")
+        never(node.is_leader, 3)
+        pg_ctl(node, "stop")
+        pg_ctl(node, "start")
+        herd.wait_leader()
+
+
+@pytest.mark.parametrize("hold, release", [("SELECT pg_wal_replay_pause()", "SELECT pg_wal_replay_resume()"), ("BEGIN; TABLE report", "COMMIT")])
+def test_a_standby_whose_replay_is_held_outlasts_a_switchover(build, hold, release):
+    with Herd(build, dynamic=PATIENT | {"postgresql": {"parameters": {"max_standby_streaming_delay": -1, "max_standby_archive_delay": -1}}}) as herd:
+        herd.start()
+        held, candidate = herd.replicas()
+        psql(herd.leader(), "CREATE TABLE report AS SELECT 1")
+        system.wait_until(lambda: held.rows_so_far("TABLE report"), 20, "the table is on the standby")
+        session, postmaster = held.connect().cursor(), held.postmaster()
+        session.execute(hold)
+        psql(herd.leader(), "DROP TABLE report")
+        switch_over(herd, candidate)
+        wait_for_complaint(held, "replay waits")
+        never(lambda: held.postmaster() != postmaster, 6)
+        session.execute(release)
+        herd.wait_healthy()
+        assert held.postmaster() == postmaster
+
+
+def test_a_scheduled_restart_outlasts_the_agent_and_so_does_its_flush(build):
+    with Herd(build, size=1, dynamic=PATIENT) as herd:
+        node = herd.nodes[0]
+        node.extra = {"matriarch": {"run_dir": str(node.directory / "run")}}
+        herd.start()
+
+        def schedule_of_next_agent():
+            (old,) = node.agent()
+            system.send([old], signal.SIGKILL)
+            system.wait_until(lambda: not system.is_alive(old) and node.status().get("state") == "running", 20, "the next agent has looked")
+            return node.status().get("scheduled_restart")
+
+        command(herd, "restart", herd.scope, "--scheduled", "+12h", "--pg-version", "99.1", "--force")
+        system.wait_until(lambda: "scheduled_restart" in node.members()[0], 10, "it is listed")
+        scheduled = node.status()["scheduled_restart"]
+        (file,) = system.wait_until(lambda: list(node.directory.glob("*/scheduled_restart.json")), 10, "it is kept")
+        assert schedule_of_next_agent() == scheduled
+        file.unlink()  # earlier versions write none
+        assert schedule_of_next_agent() == scheduled
+        command(herd, "flush", herd.scope, "restart", "--force")
+        system.wait_until(lambda: file.read_text() == "null", 10, "it is dropped")
+        assert schedule_of_next_agent() is None
