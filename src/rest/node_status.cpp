@@ -75,7 +75,7 @@ void add_sync_duty(const Reading& reading, NodeStatus& status) {
   (quorum ? status.is_quorum_standby : status.is_sync_standby) = true;
 }
 
-// A standby is in service once its member key says so: commands and the leader go by that.
+// A new copy may have to be restarted once more. Its member key says when it is in service: whoever is sent there before would be cut off.
 std::string_view state_of_standby(const Reading& reading, std::string_view state) {
   const auto* cluster = reading.cluster();
   const auto* published = cluster ? cluster->find(reading.settings->name) : nullptr;
