@@ -42,7 +42,7 @@ bool is_set(const json::object& section, std::string_view key) {
 tl::expected<Kubeconfig, std::string> read_kubeconfig(std::string_view text, const std::string& context,
                                                       const std::string& directory) {
   const auto document = parse_yaml(text, "kubeconfig");
-  if (!document) return tl::unexpected("is not YAML: " + to_sentence(document.error()));
+  if (!document) return tl::unexpected("cannot be used: " + to_sentence(document.error()));
   if (!document->value.is_object()) return tl::unexpected(std::string("is no kubeconfig"));
   const json::object& all = document->value.get_object();
   const std::string wanted = context.empty() ? model::text_at(all, "current-context") : context;

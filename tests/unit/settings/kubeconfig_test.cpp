@@ -64,7 +64,7 @@ TEST(Kubeconfig, WhatIsMissingIsNamed) {
   EXPECT_EQ(refusal(kFile, "lost"), "has no cluster gone");
   EXPECT_THAT(refusal(kFile, "cloud"), HasSubstr("lets a program log in as cloud, which is not supported"));
   EXPECT_EQ(refusal("- a\n", ""), "is no kubeconfig");
-  EXPECT_THAT(refusal("a: [", ""), HasSubstr("is not YAML"));
+  EXPECT_THAT(refusal("a: [", ""), HasSubstr("is not valid YAML"));
   EXPECT_THAT(refusal("kind: Config\nclusters:\n\t- name: a\n\t  cluster: {}\n", ""),
               testing::ContainsRegex("kubeconfig:3: .*tab"));
 }
