@@ -212,6 +212,7 @@ void Agent::perform(const model::Action& action, const model::Observation& seen)
     void operator()(const model::SetSyncNames& a) const { spawn(world().postgres.set_sync_names(a.text), "synchronous_standby_names"); }
     void operator()(const model::FollowByReload& a) const { spawn(world().postgres.follow_by_reload(a.upstream), "follow"); }
     void operator()(const model::SyncSlots& a) const { spawn(world().postgres.sync_slots(a.view), "slots"); }
+    void operator()(const model::Reconnect&) const { world().postgres.reconnect(); }
     void operator()(const model::ResumeReplay&) const { spawn(world().postgres.resume_replay(), "resume replay"); }
     void operator()(const model::ForgetOwnWal&) const { spawn(world().postgres.forget_own_wal(), "own WAL"); }
     void operator()(const model::StartCheckpoint&) const { agent.run_checkpoint(); }

@@ -245,6 +245,7 @@ asio::awaitable<FinishedTask> Tasks::promote(TaskRequest request) {
     if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
     auto named = co_await world_.postgres.set_sync_names(request.sync_names_before_start.text);
     if (!named) co_return failed(request, named.error().what);
+    co_await world_.postgres.consult_archive(request.archive);
   }
   if (is_called_off(serial)) co_return failed(request, "cancelled before the promotion");
   const auto refused = [&](std::string why) {

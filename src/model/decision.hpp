@@ -76,6 +76,7 @@ struct SyncSlots {  // the postgres room reconciles with this view
   std::shared_ptr<const Cluster> view;
   bool operator==(const SyncSlots&) const = default;
 };
+struct Reconnect { bool operator==(const Reconnect&) const = default; };                            // to the upstream, past the archive
 struct ResumeReplay { bool operator==(const ResumeReplay&) const = default; };
 struct ForgetOwnWal { bool operator==(const ForgetOwnWal&) const = default; };                      // its history and the leader's are one
 struct StartCheckpoint { bool operator==(const StartCheckpoint&) const = default; };
@@ -98,7 +99,7 @@ struct Exit { int code = 1; bool stop_postgres = true; std::string reason; bool 
 
 using Action = std::variant<AcquireLease, ReleaseLease, GrantPermit, ExtendLease, CreateInitialize, SetInitialize, CancelInitialize,
                             WriteConfig, PublishMember, WriteStatus, WriteFailsafe, WriteSync, DeleteSync, ClearFailover, WriteHistory,
-                            SetSyncNames, FollowByReload, SyncSlots, ResumeReplay, ForgetOwnWal, StartCheckpoint, SetRole, SetStopped, MarkCrashed,
+                            SetSyncNames, FollowByReload, SyncSlots, Reconnect, ResumeReplay, ForgetOwnWal, StartCheckpoint, SetRole, SetStopped, MarkCrashed,
                             RunCallback, FencePostgres, StartTask, CancelTask, AnswerWish, ActivateWatchdog, DisableWatchdog,
                             RecordEvent, Exit>;
 

@@ -52,7 +52,27 @@ struct Takeover {
   MemberName from;                // who led before; empty: nobody known
   std::string because;            // "switchover", "failover": asked for; "no leader"
   Instant noticed_at{}, won_at{};
+  bool has_all_wal = false;       // that was confirmed: the archive can add nothing to it
   bool operator==(const Takeover&) const = default;
+};
+
+// What says that another attempt to stream may succeed, when it changes.
+struct UpstreamState {
+  MemberName name;
+  std::string state;
+  Timeline leaders_timeline;
+  bool store_answers = false;     // a network that is back shows here first
+  bool operator==(const UpstreamState&) const = default;
+};
+
+// A standby's connection to its upstream.
+struct Stream {
+  std::optional<UpstreamState> upstream;
+  bool is_up = false;
+  Instant since{};                // it has been up, or down
+  Instant awaited_since{};        // the last reason to reconnect
+  Instant reconnected_at{};
+  bool operator==(const Stream&) const = default;
 };
 
 // pg_rewind failed although its source was fine: it is tried again, but not all the time.
@@ -100,6 +120,7 @@ struct Memory {
   std::string divergence_compared_with;             // leader and timeline that were compared last
   std::string follow_asked;                         // upstream that was last asked for
   Instant follow_asked_at{};
+  Stream stream;
   std::string restarted_to_stream_from;             // leader and timeline for whose WAL this standby was restarted
   Instant checkpoint_asked_at{};                    // the one after a promotion; 0: not asked for
   bool role_event_seen = false;                     // some start/stop/role event was processed by this process

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/archive.hpp"
 #include "model/cluster.hpp"
 #include "model/lsn.hpp"
 #include "model/names.hpp"

@@ -47,6 +47,7 @@ struct TaskRequest {
   std::optional<Milliseconds> timeout; // start, restart
   std::optional<DemoteMode> demote;
   SyncNames sync_names_before_start;   // promote: synchronous_standby_names to be in effect first
+  ArchiveReading archive;              // promote
   bool operator==(const TaskRequest&) const = default;
 };
 

@@ -89,7 +89,10 @@ class Postgres {
   virtual boost::asio::awaitable<PostgresResult<ShutdownPositions>> stop(StopRequest request) = 0;
   virtual boost::asio::awaitable<PostgresResult<void>> restart(std::optional<model::Milliseconds> timeout) = 0;
   virtual boost::asio::awaitable<PostgresResult<void>> pre_promote() = 0;                                   // the user's script; none: success
-  // The highest timeline that this node ever saw.
+  // Before a promotion: finds out which timelines the archive has, and whether the promotion is to read WAL from it. Returns within the patience,
+  // or a moment.
+  virtual boost::asio::awaitable<void> consult_archive(model::ArchiveReading reading) = 0;
+  // The highest timeline that this node ever saw, also in the archive.
   virtual boost::asio::awaitable<PostgresResult<model::Timeline>> newest_timeline() = 0;
   // Sends the signal and returns when the server left recovery. It begins this timeline, or a higher one when it finds that in its archive.
   virtual boost::asio::awaitable<PostgresResult<void>> promote(model::Timeline timeline, model::Milliseconds timeout) = 0;
@@ -107,6 +110,9 @@ class Postgres {
   virtual boost::asio::awaitable<PostgresResult<void>> resume_replay() = 0;
   virtual boost::asio::awaitable<PostgresResult<void>> forget_own_wal() = 0;                                // node().may_have_own_wal
   virtual boost::asio::awaitable<PostgresResult<void>> reload() = 0;                                        // settings -> files -> SIGHUP
+  // For model::kReconnectFor a standby skips its archive, also a request under way, and does not pause between attempts to stream. A start and
+  // follow_by_reload() include this.
+  virtual void reconnect() = 0;
   virtual void set_role(model::PostgresRole role) = 0;
   virtual void set_state(model::PostgresState state) = 0;
   virtual void run_callback(std::string event) = 0;  // in order, bound to a deadline; never waited for

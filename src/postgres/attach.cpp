@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/files/side_directory.hpp"
 #include "postgres/start.hpp"
@@ -82,6 +83,7 @@ asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
     site->board.set_role(model::PostgresRole::kUninitialized);
     co_return Outcome();
   }
+  co_await allow_archive(site);
   const auto control = co_await read_control_data(*site);
   if (!control) site->warn(control.error().what);
   const bool adopted = co_await adopt_running(site);

@@ -9,6 +9,7 @@
 #include "model/quantity.hpp"
 #include "postgres/complaint.hpp"
 #include "postgres/formats/conninfo.hpp"
+#include "postgres/formats/interruptible.hpp"
 #include "model/guc_check.hpp"
 #include "model/guc_table.hpp"
 #include "postgres/formats/recovery_settings.hpp"
@@ -91,6 +92,13 @@ std::vector<std::string> needed_directories(const Site& site, const Values& valu
   return directories;
 }
 
+void make_interruptible(Values& recovery) {
+  for (auto& [name, value] : recovery) {
+    if (name == "restore_command") value = interruptible(RecoveryCommand::kRestore, value);
+    if (name == "recovery_end_command") value = interruptible(RecoveryCommand::kRecoveryEnd, value);
+  }
+}
+
 void fill_recovery(Site& site, ConfigFiles& files, std::vector<std::string>& complaints) {
   const Configuration& configuration = site.configuration;
   files.cleans_auto_conf = !configuration.keeps_recovery_settings;
@@ -103,6 +111,8 @@ void fill_recovery(Site& site, ConfigFiles& files, std::vector<std::string>& com
                                                        : configuration.recovery;
   auto result = model::check_recovery_settings(wanted, site.version());
   files.conf.recovery = std::move(result.accepted);
+  // Not that of a restore, which would end at the first file that it does not get.
+  if (configuration.recovery.empty()) make_interruptible(files.conf.recovery);
   complaints.insert(complaints.end(), result.complaints.begin(), result.complaints.end());
   if (!configuration.upstream || configuration.upstream->host.empty()) return;
   const Conninfo conninfo = upstream_conninfo(*site.settings, *configuration.upstream, site.major_version());

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "model/quantity.hpp"
+#include "postgres/archive_gate.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/observe.hpp"
 #include "postgres/refresh.hpp"
@@ -78,6 +79,7 @@ bool is_paused_by_limits(const Site& site, const Rows& settings) {
 asio::awaitable<Outcome> follow_by_reload(std::shared_ptr<Site> site, model::Upstream upstream) {
   site->configuration.is_standby = true;
   site->configuration.upstream = std::move(upstream);
+  if (!site->configuration.upstream->host.empty()) skip_archive(site);
   co_await stay_standby(*site);
   const auto done = co_await write_and_reload(*site);
   if (!done || site->board.now().is_starting()) co_return done;

@@ -7,6 +7,7 @@
 #include <boost/system/system_error.hpp>
 #include <fmt/format.h>
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/attach.hpp"
 #include "postgres/bootstrap.hpp"
 #include "postgres/clone.hpp"
@@ -172,6 +173,7 @@ Instance::~Instance() {
   site_->board.subscribe(nullptr);
   site_->postmaster.end = {};
   site_->postmaster.stirred.notify_all();
+  leave_archive_allowed(*site_);
   site_->files.close();
   site_->disk_thread.close();
 }
@@ -230,6 +232,7 @@ asio::awaitable<ports::PostgresResult<ports::ShutdownPositions>> Instance::stop(
 }
 asio::awaitable<Outcome> Instance::restart(std::optional<model::Milliseconds> timeout) { return guarded(site_, restart_server(site_, timeout)); }
 asio::awaitable<Outcome> Instance::pre_promote() { return guarded(site_, run_pre_promote(site_)); }
+asio::awaitable<void> Instance::consult_archive(model::ArchiveReading reading) { return postgres::consult_archive(site_, reading); }
 asio::awaitable<ports::PostgresResult<model::Timeline>> Instance::newest_timeline() { return postgres::newest_timeline(site_); }
 asio::awaitable<Outcome> Instance::promote(model::Timeline timeline, model::Milliseconds timeout) { return guarded(site_, promote_server(site_, timeline, timeout)); }
 asio::awaitable<Outcome> Instance::rewind(ports::Source source) { return guarded(site_, rewind_and_tell(site_, std::move(source))); }
@@ -247,6 +250,10 @@ asio::awaitable<Outcome> Instance::sync_slots(std::shared_ptr<const model::Clust
 asio::awaitable<Outcome> Instance::resume_replay() { return postgres::resume_replay(site_); }
 asio::awaitable<Outcome> Instance::forget_own_wal() { return postgres::forget_own_wal(site_); }
 asio::awaitable<Outcome> Instance::reload() { return reload_now(site_); }
+void Instance::reconnect() {
+  skip_archive(site_);
+  look_for_timelines(site_, model::Milliseconds(500));  // a promotion may be next
+}
 void Instance::set_role(model::PostgresRole role) {
   const bool is_other = role_suffix(role) != role_suffix(site_->board.now().role);
   site_->board.set_role(role);

@@ -38,6 +38,7 @@ class Instance final : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<ports::ShutdownPositions>> stop(ports::StopRequest request) override;
   boost::asio::awaitable<ports::PostgresResult<void>> restart(std::optional<model::Milliseconds> timeout) override;
   boost::asio::awaitable<ports::PostgresResult<void>> pre_promote() override;
+  boost::asio::awaitable<void> consult_archive(model::ArchiveReading reading) override;
   boost::asio::awaitable<ports::PostgresResult<model::Timeline>> newest_timeline() override;
   boost::asio::awaitable<ports::PostgresResult<void>> promote(model::Timeline timeline, model::Milliseconds timeout) override;
   boost::asio::awaitable<ports::PostgresResult<void>> rewind(ports::Source source) override;
@@ -53,6 +54,7 @@ class Instance final : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> resume_replay() override;
   boost::asio::awaitable<ports::PostgresResult<void>> forget_own_wal() override;
   boost::asio::awaitable<ports::PostgresResult<void>> reload() override;
+  void reconnect() override;
   void set_role(model::PostgresRole role) override;
   void set_state(model::PostgresState state) override;
   void run_callback(std::string event) override;

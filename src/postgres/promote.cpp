@@ -8,6 +8,7 @@
 #include <boost/asio/detached.hpp>
 #include <fmt/format.h>
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/observe.hpp"
 #include "postgres/postmaster.hpp"
@@ -59,12 +60,15 @@ asio::awaitable<Outcome> prepare_timelines(Site& site, model::Timeline timeline)
   co_return Outcome();
 }
 
-enum class Recovery { kUnknown, kGoesOn, kOver };
+struct Recovery {
+  bool is_over = false;
+  model::Lsn replayed;  // 0: the server did not answer
+};
 asio::awaitable<Recovery> ask_recovery(Site& site, Deadline deadline) {
-  std::string sql = "SELECT pg_catalog.pg_is_in_recovery()";
+  std::string sql = "SELECT pg_catalog.pg_is_in_recovery(), pg_catalog.pg_wal_lsn_diff(pg_catalog.pg_last_wal_replay_lsn(), '0/0')";
   const auto rows = co_await site.session.query(std::move(sql), deadline);
-  if (!rows || rows->size() != 1) co_return Recovery::kUnknown;
-  co_return rows->front().front() == "f" ? Recovery::kOver : Recovery::kGoesOn;
+  if (!rows || rows->size() != 1) co_return Recovery();
+  co_return Recovery{.is_over = rows->front()[0] == "f", .replayed = {to_number<std::uint64_t>(rows->front()[1].value_or("")).value_or(0)}};
 }
 
 asio::awaitable<std::optional<system::Fd>> find_startup_process(Site& site, Deadline deadline) {
@@ -129,7 +133,7 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> newest_timeline(std::sha
   auto look = [path = site->data_directory()] { return newest_history_file(path); };
   const auto newest = co_await on_file_thread(site->files, std::move(look));
   const auto& node = site->board.now();
-  co_return std::max({newest, node.timeline, node.replica_timeline, node.received_timeline, timeline_begun_from(*site)});
+  co_return std::max({newest, node.timeline, node.replica_timeline, node.received_timeline, timeline_begun_from(*site), site->archive_gate.newest_timeline});
 }
 
 asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timeline timeline, model::Milliseconds timeout) {
@@ -153,7 +157,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
   while (std::chrono::steady_clock::now() < deadline) {
     const Recovery recovery = co_await ask_recovery(*site, deadline);
     if (!site->is_running()) co_return failure("PostgreSQL ended while it was being promoted; its log tells why");
-    if (recovery == Recovery::kOver) {
+    if (recovery.is_over) {
       note_primary(*site);
       (void)co_await query_status(site, deadline);  // its failure shows in node(); that recovery is over stands
       site->board.tell("promoted");
@@ -162,6 +166,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
     }
     if (!startup_process) startup_process = co_await find_startup_process(*site, deadline);
     wake(startup_process);
+    pace_archive(site, recovery.replayed);
     co_await sleep_for(model::Milliseconds(5));
   }
   co_return tl::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished after {} ms", timeout.count()), .still_starting = true});

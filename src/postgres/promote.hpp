@@ -7,7 +7,7 @@ namespace matriarch::postgres {
 
 // The user's script; none, or exit code 0: success.
 asio::awaitable<Outcome> run_pre_promote(std::shared_ptr<Site> site);
-// The highest that its server, control file and history files tell of.
+// The highest that its server, control file, history files and archive tell of.
 asio::awaitable<ports::PostgresResult<model::Timeline>> newest_timeline(std::shared_ptr<Site> site);
 // Takes back what a promotion that did not come about has put into pg_wal.
 asio::awaitable<void> stay_standby(Site& site);

@@ -1,5 +1,6 @@
 #include "postgres/refresh.hpp"
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/observe.hpp"
 #include "postgres/start.hpp"
 
@@ -28,6 +29,7 @@ asio::awaitable<Outcome> refresh(std::shared_ptr<Site> site, Deadline deadline) 
   const auto process = site->postmaster.process;
   const bool was_tried_just_now = site->session.backs_off();
   const auto outcome = co_await query_status(site, deadline);
+  if (outcome && !site->board.now().is_primary) look_for_timelines(site, model::Milliseconds(30'000));
   if (outcome || was_tried_just_now || site->board.now().state != model::PostgresState::kRunning) co_return outcome;
   const Welcome welcome = co_await knock(*site);
   if (welcome == Welcome::kRejected && site->postmaster.process == process && !site->postmaster.end_expected &&

@@ -43,6 +43,7 @@ std::vector<std::string> restore_options(const Site& site, const std::string& re
   const ConfigPaths paths = site.paths();
   const bool is_elsewhere = paths.config_directory != paths.data_directory;
   if (restore_command.empty() || site.major_version() < 130000 || (is_elsewhere && site.major_version() < 150000)) return {};
+  if (restore_command.find('\n') != std::string::npos) return {};  // it would read the first line alone
   std::vector<std::string> options{"--restore-target-wal"};
   if (is_elsewhere) options.push_back("--config-file=" + paths.conf());
   return options;

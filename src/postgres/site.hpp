@@ -121,6 +121,23 @@ struct Upkeep {
   std::string refused;                              // by the running server, in its words
 };
 
+// Whether the server may ask its archive now, and what was found there: by `archive_gate`.
+struct ArchiveGate {
+  struct Reading {
+    model::Milliseconds patience{0};
+    Deadline until = kNever, next_by = kNever;      // for all of it; for getting beyond `replayed`
+    model::Lsn replayed;
+  };
+  Deadline skips_until{};
+  bool is_skipping = false;
+  std::optional<Reading> reading;                   // by the promotion under way
+  model::Timeline newest_timeline;                  // with a history file there
+  Deadline searched_at{};                           // when the last search for it began
+  std::optional<Deadline> asking_since;             // that search waits for an answer
+  std::uint64_t questions = 0;                      // so far: each gets a file of its own
+  Event changed;
+};
+
 // The user's scripts, and which of them is due: `start` decides, `postmaster` and `configure` call.
 struct DueCallbacks {
   Callbacks scripts;
@@ -155,6 +172,7 @@ struct Site : std::enable_shared_from_this<Site> {
   Observed observed;
   std::shared_ptr<NamesToRead> names_to_read;       // null: synchronous_standby_names has not changed since the server started
   Upkeep of_configuration, of_slots;                // by `configure` and `slots`
+  ArchiveGate archive_gate;
   DueCallbacks callbacks;
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started

@@ -6,6 +6,7 @@
 #include <boost/asio/detached.hpp>
 #include <fmt/format.h>
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/complaint.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/disk.hpp"
@@ -129,6 +130,12 @@ asio::awaitable<model::Result<ProcessId, std::string>> launch(std::shared_ptr<Si
   co_return *birth->outcome;
 }
 
+// A backup may lack the WAL that makes it consistent; any other data has it.
+bool can_start_without_archive(const Site& site, const StartRequest& request) {
+  const bool can_stream = request.upstream && !request.upstream->host.empty();
+  return request.role != model::PostgresRole::kPrimary && !request.keeps_recovery && (can_stream || !site.directory.has_backup_label);
+}
+
 asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const StartRequest& request) {
   co_await look_at_directory(*site);
   if (site->major_version() == 0) co_return failure(fmt::format("{} holds no database: PG_VERSION is missing or cannot be read", site->data_directory()));
@@ -161,6 +168,7 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   const Deadline deadline = deadline_in(request.timeout.value_or(std::max(site->postgresql().pg_ctl_timeout, model::Milliseconds(1))));
   auto outcome = tl::expected<void, ports::PostgresError>();
   if (follow_postmaster(site, *launched)) {
+    if (can_start_without_archive(*site, request)) skip_archive(site);
     outcome = co_await await_running(site, *launched, deadline);
   } else {
     const auto how = site->launcher.exit_of(*launched);

@@ -13,6 +13,8 @@
 
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/divergence.hpp"
+#include "postgres/formats/interruptible.hpp"
+#include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/fd.hpp"
@@ -45,8 +47,16 @@ bool is_common(const std::string& file, std::uint64_t size, const Remote& leader
   return !left_at || file.substr(0, 24) < wal_file_name(timeline, *left_at, size);
 }
 
-asio::awaitable<bool> run_in_shell(Site& site, std::string command, std::string what) {
-  ChildRequest request{.argv = {"/bin/sh", "-c", command}, .working_directory = site.directory.real_path};
+// As the server runs it: in the data directory, with a path from there. pgBackRest's asynchronous mode would serve only
+// the files that the server has marked as ready.
+ChildRequest call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
+  const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
+  return {.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
+          .environment = {"PGBACKREST_ARCHIVE_ASYNC=n"},
+          .working_directory = site.directory.real_path};
+}
+
+asio::awaitable<bool> run_in_shell(Site& site, ChildRequest request, std::string what) {
   const auto outcome = co_await run_child(site.files, std::move(request), deadline_in(kArchiveLimit));
   if (outcome && outcome->success()) co_return true;
   site.warn(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
@@ -61,9 +71,8 @@ asio::awaitable<std::string> command_in_force(Site& site) {
 }
 
 asio::awaitable<bool> archive_file(Site& site, std::string command, std::string file) {
-  const std::map<char, std::string> values{
-      {'p', site.directory.real_path + "/pg_wal/" + file}, {'f', file}, {'r', "000000010000000000000001"}};
-  const bool archived = co_await run_in_shell(site, fill_placeholders(command, values), "archive_command for " + file);
+  ChildRequest call = call_of(site, command, file, file);
+  const bool archived = co_await run_in_shell(site, std::move(call), "archive_command for " + file);
   if (!archived) co_return false;
   // A file that the server itself did not get ready has no status yet; it must not offer it once more.
   auto mark = [status = site.data_directory() + "/pg_wal/archive_status/" + file] {
@@ -127,11 +136,32 @@ asio::awaitable<void> archive_to_the_end(Site& site) {
                                              last));
 }
 
+std::string restore_command_of(const Site& site) {
+  auto wanted = wanted_recovery_settings(*site.settings, site.configuration.upstream, site.major_version());
+  const auto& status = site.observed.status;
+  // It may also stand in a file that is not ours.
+  const bool is_foreign = status && !is_interruptible(RecoveryCommand::kRestore, status->restore_command);
+  return is_foreign && wanted["restore_command"].empty() ? status->restore_command : wanted["restore_command"];
+}
+
+asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::Milliseconds limit) {
+  // PostgreSQL removes what is left under such a name after a crash.
+  const std::string here = fmt::format("xlogtemp.asked{}", ++site.archive_gate.questions);
+  ChildRequest call = call_of(site, restore_command_of(site), file, here);
+  const auto outcome = co_await run_child(site.files, std::move(call), deadline_in(limit));
+  auto measure = [path = site.data_directory() + "/pg_wal/" + here]() -> std::uint64_t {
+    std::error_code missing;
+    const std::uintmax_t size = fs::file_size(path, missing);
+    ::unlink(path.c_str());
+    return missing ? 0 : size;
+  };
+  const std::uint64_t size = co_await on_file_thread(site.files, std::move(measure));
+  co_return ArchiveAnswer{.size = outcome && outcome->success() ? size : 0, .timed_out = outcome && outcome->timed_out};
+}
+
 asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file) {
-  const std::map<char, std::string> values{
-      {'p', site.directory.real_path + "/pg_wal/" + file}, {'f', file}, {'r', "000000010000000000000001"}};
-  const bool fetched =
-      co_await run_in_shell(site, fill_placeholders(restore_command, values), "restore_command for " + file);
+  ChildRequest call = call_of(site, restore_command, file, file);
+  const bool fetched = co_await run_in_shell(site, std::move(call), "restore_command for " + file);
   co_return fetched;
 }
 

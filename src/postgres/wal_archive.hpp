@@ -1,4 +1,4 @@
-// The user's archive of WAL, served by us while the server is down.
+// The user's archive of WAL, where we call its commands ourselves.
 #pragma once
 
 #include <string>
@@ -17,6 +17,16 @@ asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader);
 
 // Of a server that was a primary and stopped: what waits, then the file that its shutdown checkpoint is in.
 asio::awaitable<void> archive_to_the_end(Site& site);
+
+// As the site wrote it, also on a primary; empty: there is none.
+std::string restore_command_of(const Site& site);
+
+struct ArchiveAnswer {
+  std::uint64_t size = 0;  // 0: it is not there, or the command failed
+  bool timed_out = false;
+};
+// Whether restore_command finds the file. Nothing is kept.
+asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::Milliseconds limit);
 
 // By restore_command into pg_wal.
 asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file);

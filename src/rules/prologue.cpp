@@ -1,6 +1,7 @@
 // What every look begins with: what changed since the last one is noted, nothing is decided.
 #include <algorithm>
 
+#include "rules/archive.hpp"
 #include "rules/facts.hpp"
 #include "rules/maintenance.hpp"
 #include "rules/race.hpp"
@@ -33,7 +34,8 @@ model::Takeover takeover(const Situation& s) {
   return {.from = before && before->leader ? before->leader->name : model::MemberName(),
           .because = !request || !request_is_in_force(s) ? "no leader" : request->is_switchover() ? "switchover" : "failover",
           .noticed_at = s.memory.leaderless_since,
-          .won_at = s.seen.now};
+          .won_at = s.seen.now,
+          .has_all_wal = has_all_confirmed_wal(s)};
 }
 Plan remember_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {

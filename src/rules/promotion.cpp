@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "rules/archive.hpp"
 #include "rules/facts.hpp"
 #include "rules/older_copy.hpp"
 #include "rules/race.hpp"
@@ -201,7 +202,7 @@ Plan promote(const Situation& s) {
   model::SyncNames names = model::parse_sync_names(own_sync_names(s));
   if (sync_requested(s)) names = sync_plan(s).names;
   return {.actions = {model::StartTask{{.kind = TaskKind::kPromote, .name = "promote", .role = model::PostgresRole::kPrimary,
-                                        .sync_names_before_start = names}}},
+                                        .sync_names_before_start = names, .archive = archive_reading(s)}}},
           .says = kPromoting,
           .keep_lease = true};
 }

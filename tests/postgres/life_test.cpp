@@ -26,7 +26,7 @@ TEST_F(Life, BootstrapMakesAPrimaryWithItsUsers) {
   EXPECT_EQ(first.node().timeline.value, 1u);
   EXPECT_EQ(first.sql("SELECT rolreplication FROM pg_roles WHERE rolname = 'replicator'"), "t");
   EXPECT_EQ(first.sql("SELECT has_function_privilege('rewinder', 'pg_read_binary_file(text)', 'EXECUTE')"), "t");
-  EXPECT_EQ(first.sql("SELECT current_setting('wal_retrieve_retry_interval')"), "100ms");
+  EXPECT_EQ(first.sql("SELECT current_setting('wal_retrieve_retry_interval')"), "5s");
   EXPECT_EQ(first.sql("SELECT source FROM pg_settings WHERE name = 'max_connections'"), "command line");
   EXPECT_EQ(first.sql("SELECT left(rolpassword, 13) FROM pg_authid WHERE rolname = 'replicator'"), "SCRAM-SHA-256");
 }

@@ -103,6 +103,21 @@ void scheduled_switchover(Act& act) {
   act.measure(act.until("the lock changes hands", Milliseconds(1'500), [&] { return act.scene.leader() && act.scene.leader() != &primary; }));
 }
 
+template <void (*play)(Act&)>
+void beside_hanging_archive(Act& act) {
+  for (auto& instance : act.scene.instances) instance->troubles().archive_answers_in = std::chrono::hours(1);
+  play(act);
+  act.until("a standby streams", Milliseconds(500), [&] { return !act.scene.instance_of(*act.scene.leader()).wal_senders().empty(); });
+}
+void archive_is_given_up(Act& act) {
+  SimNode& primary = act.primary();
+  act.mark();
+  primary.power_cut();
+  act.pass(Milliseconds(12'000));
+  act.expect(act.silence() >= Milliseconds(5'000), "the archive was not waited for");
+  silence_at_most(act, Milliseconds(8'500));
+}
+
 }  // namespace
 
 const std::vector<Script>& bounds() {
@@ -116,6 +131,9 @@ const std::vector<Script>& bounds() {
       {"synchronous_standby_dies", "a synchronous standby dies: commits again within 0.8 s", synchronous, synchronous_standby_dies},
       {"standbys_turn_to_the_new_primary", "everybody follows a new primary within 8 s", nullptr, standbys_turn_to_the_new_primary},
       {"scheduled_switchover", "a scheduled switchover begins on time", nullptr, scheduled_switchover},
+      {"machine_lost_beside_hanging_archive", "a synchronous standby does not wait for it", synchronous, beside_hanging_archive<machine_lost>},
+      {"switchover_beside_hanging_archive", "nor does a switchover", nullptr, beside_hanging_archive<switchover>},
+      {"archive_is_given_up", "an asynchronous standby waits 5 s for it", asynchronous, beside_hanging_archive<archive_is_given_up>},
   };
   return all;
 }

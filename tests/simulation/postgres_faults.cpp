@@ -38,6 +38,15 @@ void full_disk(Scene& scene, Random& dice) {
 void stalled_disk(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.target(dice), "the disk stalls", [](Troubles& t) { t.disk_stalls = true; }, [](Troubles& t) { t.disk_stalls = false; });
 }
+// All nodes share it.
+void delay_archive(Scene& scene, Random& dice, Milliseconds by) {
+  for (auto& node : scene.nodes) {
+    trouble(scene, dice, *node, fmt::format("the archive answers in {} ms", by.count()), [by](Troubles& t) { t.archive_answers_in = by; },
+            [](Troubles& t) { t.archive_answers_in = {}; });
+  }
+}
+void slow_archive(Scene& scene, Random& dice) { delay_archive(scene, dice, Milliseconds(1'500)); }
+void hanging_archive(Scene& scene, Random& dice) { delay_archive(scene, dice, std::chrono::hours(1)); }
 void slow_status(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.target(dice), "status queries are slow", [](Troubles& t) { t.status_is_slow = true; }, [](Troubles& t) { t.status_is_slow = false; });
 }
@@ -194,6 +203,8 @@ const std::vector<Fault>& postgres_faults() {
       {"slow pre_promote", slow_pre_promote},
       {"lagging standby", lagging_standby},
       {"late archive", late_archive},
+      {"slow archive", slow_archive},
+      {"hanging archive", hanging_archive},
       {"unreaped postmaster", unreaped_postmaster},
       {"refused rewind", refused_rewind},
       {"paused replay", paused_replay},

@@ -168,16 +168,19 @@ void SimInstance::promote(std::uint32_t timeline) {
   promoting_ = true;
   // What is left to be replayed comes first, and nothing takes the signal back.
   const bool has_backlog = replays_slowly_ && world_.random().chance(0.5);
-  after(Milliseconds(has_backlog ? 10'000 : 20), Milliseconds(has_backlog ? 60'000 : 140), [this, timeline] {
-    promoting_ = false;
-    in_recovery_ = false;
-    leave_upstream(Milliseconds(1));
-    disk_.position = {wal_.promote(disk_.position, node_, std::max(timeline, wal_.branch(disk_.position.branch).timeline + 1)), disk_.position.lsn + kCheckpointBytes};
-    disk_.is_standby = false;
-    // Each WAL sender begins anew with the new timeline, and reads its configuration before (walsender.c, StartReplication).
-    for (auto& [standby, sender] : senders_) sender.names = sync_names_;
-    say("left recovery");
-  });
+  after(Milliseconds(has_backlog ? 10'000 : 20), Milliseconds(has_backlog ? 60'000 : 140), [this, timeline] { end_recovery(timeline); });
+}
+
+void SimInstance::end_recovery(std::uint32_t timeline) {
+  if (waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
+  promoting_ = false;
+  in_recovery_ = false;
+  leave_upstream(Milliseconds(1));
+  disk_.position = {wal_.promote(disk_.position, node_, std::max(timeline, wal_.branch(disk_.position.branch).timeline + 1)), disk_.position.lsn + kCheckpointBytes};
+  disk_.is_standby = false;
+  // Each WAL sender begins anew with the new timeline, and reads its configuration before (walsender.c, StartReplication).
+  for (auto& [standby, sender] : senders_) sender.names = sync_names_;
+  say("left recovery");
 }
 
 // The postmaster passes the signal on; each process reads the file again when it next looks at its signals.
@@ -230,13 +233,28 @@ void SimInstance::reconnect() {
 
 // ---- replication ---------------------------------------------------------------------------------------------------
 
-// Connects to the upstream if that is possible, else tries again (wal_retrieve_retry_interval).
+bool SimInstance::waits_for_archive() {
+  if (!asks_archive_since_) asks_archive_since_ = world_.now();
+  if (world_.now() >= skips_archive_until_ && world_.now() < *asks_archive_since_ + troubles_.archive_answers_in) return true;
+  asks_archive_since_.reset();
+  return false;
+}
+
+bool SimInstance::may_connect() {
+  constexpr Milliseconds kRetryInterval{5'000};  // wal_retrieve_retry_interval
+  const bool sleeps = world_.now() >= skips_archive_until_ && world_.now() < connected_at_ + kRetryInterval;
+  if (sleeps || waits_for_archive()) return false;
+  connected_at_ = world_.now();
+  return true;
+}
+
+// Connects to the upstream if that is possible, else tries again.
 void SimInstance::try_to_stream() {
   if (process_ != Process::kRunning || !in_recovery_ || streaming_from_ >= 0 || !disk_.upstream) return;
   if (troubles_.archive_is_late > Milliseconds(0)) return restore_from_archive();
   const NodeId from = upstream_node();
   auto again = [this] { after(Milliseconds(100), Milliseconds(120), [this] { try_to_stream(); }); };
-  if (from < 0 || from == node_) return again();
+  if (from < 0 || from == node_ || !may_connect()) return again();
   SimInstance& upstream = *all_[static_cast<std::size_t>(from)];
   if (!network_.both_ways(node_, from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
   // The upstream must have everything this standby has.

@@ -47,6 +47,7 @@ struct Troubles {
   Milliseconds start_takes{0};      // longer than usual
   Milliseconds receives_late{0};    // what an upstream sends
   Milliseconds archive_is_late{0};  // no connection to an upstream lasts: WAL comes from the archive, so long after it was written
+  Milliseconds archive_answers_in{0};  // that it has nothing new; a standby asks before it streams, and before its promotion ends
   bool nobody_reaps = false;        // its dead processes keep their numbers
   bool rewind_is_refused = false;   // what pg_rewind asks its source for before it changes anything
 };
@@ -120,6 +121,7 @@ class SimInstance {
   void promote(std::uint32_t timeline = 0);  // leaves recovery after a while, on this timeline; 0: the next that it knows nothing of
   void reload();                         // takes the sync names of the disk into force, process by process
   void reconnect();                      // to the upstream that is on the disk
+  void skip_archive(Milliseconds time) { skips_archive_until_ = world_.now() + time; }  // and make no pause between attempts to stream
   void freeze(bool frozen);              // SIGSTOP of all its processes
   void power_cut();
 
@@ -144,6 +146,9 @@ class SimInstance {
   void die(bool backends_survive);
   void drop_connections();
   void try_to_stream();
+  bool waits_for_archive();
+  bool may_connect();
+  void end_recovery(std::uint32_t timeline);
   void restore_from_archive();
   void receive(Position position, NodeId from, std::uint64_t connection);
   void confirmed(NodeId standby, std::uint64_t lsn, std::uint64_t connection);
@@ -174,6 +179,8 @@ class SimInstance {
   std::uint64_t postmaster_ = 0;
   std::uint64_t generation_ = 0;      // of the processes: what a dead one had planned does not happen
   Instant started_at_{}, ended_at_{};
+  Instant skips_archive_until_{}, connected_at_{};
+  std::optional<Instant> asks_archive_since_;
   bool restores_ = false;             // a file is on its way from the archive
   Troubles troubles_;
   model::SyncNames sync_names_;

@@ -347,6 +347,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::start(PostgresRole role, std:
     set_state(PostgresState::kStartFailed);
     co_return failed("the guardian refused: PostgreSQL has no ground to run on");
   }
+  reconnect();
   instance().start();
   const auto started = instance().postmaster();
   auto is_decided = [this, started] { return instance().postmaster() != started || !instance().is_running() || instance().accepts_connections(); };
@@ -402,6 +403,11 @@ asio::awaitable<PostgresResult<void>> SimPostgres::pre_promote() {
   co_return PostgresResult<void>{};
 }
 
+asio::awaitable<void> SimPostgres::consult_archive(model::ArchiveReading reading) {
+  const Milliseconds wait = std::min(instance().troubles().archive_answers_in, reading.patience);
+  if (wait.count() > 0) co_await takes(wait, wait);
+}
+
 asio::awaitable<PostgresResult<model::Timeline>> SimPostgres::newest_timeline() {
   co_await takes(Milliseconds(0), Milliseconds(5));
   co_return model::Timeline{wal_.branch(instance().disk().position.branch).timeline};
@@ -411,6 +417,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::promote(model::Timeline timel
   if (!instance().accepts_connections()) co_return failed("not running");
   if (instance().troubles().refuses_promotion) co_return failed("the promote signal could not be given");
   instance().disk().may_have_own_wal = true;
+  instance().skip_archive(timeout);
   instance().promote(timeline.value);
   set_role(PostgresRole::kPromoted);
   const bool out = co_await until([this] { return !instance().is_running() || !instance().in_recovery(); }, timeout);
@@ -508,6 +515,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::follow_by_reload(model::Upstr
   co_await takes(Milliseconds(2), Milliseconds(20));
   instance().disk().upstream = upstream;
   if (upstream.host.empty()) instance().disk().upstream.reset();  // from the archive alone
+  reconnect();
   instance().reconnect();
   look();
   co_return PostgresResult<void>{};

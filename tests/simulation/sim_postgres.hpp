@@ -67,6 +67,8 @@ class SimPostgres : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> follow_by_reload(model::Upstream upstream) override;
   boost::asio::awaitable<ports::PostgresResult<void>> set_sync_names(std::string text) override;
   boost::asio::awaitable<ports::PostgresResult<void>> sync_slots(std::shared_ptr<const model::Cluster> view) override;
+  boost::asio::awaitable<void> consult_archive(model::ArchiveReading reading) override;
+  void reconnect() override { instance().skip_archive(model::kReconnectFor); }
   boost::asio::awaitable<ports::PostgresResult<void>> resume_replay() override;
   boost::asio::awaitable<ports::PostgresResult<void>> forget_own_wal() override;
   boost::asio::awaitable<ports::PostgresResult<void>> reload() override;

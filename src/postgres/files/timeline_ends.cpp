@@ -23,18 +23,6 @@ std::string reason(int error) {
   return std::error_code(error, std::generic_category()).message();
 }
 
-// All have the same size; 0: there is none.
-std::uint64_t segment_size(const std::string& wal) {
-  std::error_code error;
-  for (fs::directory_iterator entry(wal, error), end; !error && entry != end; entry.increment(error)) {
-    if (!is_wal_file(entry->path().filename().string())) continue;
-    const std::uint64_t size = entry->file_size(error);
-    if (!error) return size;
-    error.clear();  // it was removed just now
-  }
-  return 0;
-}
-
 bool copy_part(int from, int to, std::uint64_t begin, std::uint64_t end) {
   std::vector<char> buffer(1 << 20);
   for (std::uint64_t done = begin; done < end;) {
@@ -120,6 +108,17 @@ bool is_written_to_its_end(const std::string& path, std::uint64_t address, std::
 }
 
 }  // namespace
+
+std::uint64_t segment_size(const std::string& wal) {
+  std::error_code error;
+  for (fs::directory_iterator entry(wal, error), end; !error && entry != end; entry.increment(error)) {
+    if (!is_wal_file(entry->path().filename().string())) continue;
+    const std::uint64_t size = entry->file_size(error);
+    if (!error) return size;
+    error.clear();  // it was removed just now
+  }
+  return 0;
+}
 
 FileResult hide_abandoned_wal(const std::string& data_directory, model::Timeline above, model::Lsn replayed) {
   const std::string wal = data_directory + "/pg_wal/";

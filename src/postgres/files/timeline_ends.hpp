@@ -8,6 +8,9 @@
 
 namespace matriarch::postgres {
 
+// Of the files in this pg_wal, which all have the same; 0: there is none.
+std::uint64_t segment_size(const std::string& wal);
+
 // A promoted server that archives renames the file in which it leaves the old timeline to NAME.partial
 // (CleanupAfterArchiveRecovery). When the old timeline had begun in that very file, a standby that is still on the one
 // before it is sent to that name by the server (WalSndSegmentOpen), is told that the file "has already been removed",

@@ -31,14 +31,11 @@ void apply_own(const ParameterInputs& inputs, Values& values) {
   values["port"] = fmt::format("{}", postgresql.port);
   if (inputs.hot_standby_off) values["hot_standby"] = "off";
   if (inputs.hot_standby_feedback) values["hot_standby_feedback"] = "on";
-  // A startup process that cannot reach its upstream sleeps this long, and only then looks at a promotion request:
-  // with the default of 5 s a failover takes 5 s longer.
-  values.emplace("wal_retrieve_retry_interval", "100ms");
 }
 
-// After the crash of a child the server would begin anew by itself, and show commits that no standby has confirmed: shared memory was lost, and
-// who waited in it. So in strict mode, which promises that nobody sees such a commit, it ends, and the agent starts it or lets a standby take over. In
-// pause nobody would.
+// After the crash of a child the server would begin anew by itself, and show commits that no standby has confirmed:
+// shared memory was lost, and who waited in it. So in strict mode, which promises that nobody sees such a commit, it
+// ends, and the agent starts it or lets a standby take over. In pause nobody would.
 void apply_restart_after_crash(const model::DynamicSettings& dynamic, Values& values) {
   if (dynamic.synchronous() && dynamic.synchronous_mode_strict && !dynamic.pause) values["restart_after_crash"] = "off";
 }
@@ -77,11 +74,12 @@ void join_relative(Values& values, const std::string& name, const std::string& d
 
 // A standby refuses to start with less shared memory for these than the primary had (pg_control remembers).
 void raise_to_control_values(const model::ControlData& control, ServerParameters& result) {
-  constexpr std::array<std::pair<const char*, const char*>, 5> kBounds = {{{"max_connections", "max_connections"},
-                                                                           {"max_prepared_transactions", "max_prepared_xacts"},
-                                                                           {"max_locks_per_transaction", "max_locks_per_xact"},
-                                                                           {"max_worker_processes", "max_worker_processes"},
-                                                                           {"max_wal_senders", "max_wal_senders"}}};
+  constexpr std::array<std::pair<const char*, const char*>, 5> kBounds = {
+      {{"max_connections", "max_connections"},
+       {"max_prepared_transactions", "max_prepared_xacts"},
+       {"max_locks_per_transaction", "max_locks_per_xact"},
+       {"max_worker_processes", "max_worker_processes"},
+       {"max_wal_senders", "max_wal_senders"}}};
   for (const auto& [guc, line] : kBounds) {
     const auto found = control.settings.find(line);
     if (found == control.settings.end()) {
@@ -91,8 +89,10 @@ void raise_to_control_values(const model::ControlData& control, ServerParameters
     const auto recorded = model::parse_integer(found->second);
     const std::string configured = result.values[guc];
     if (!recorded || *recorded <= model::parse_integer(configured).value_or(0)) continue;
-    result.complaints.push_back(fmt::format("{} value in pg_controldata: {}, in the global configuration: {}. pg_controldata value will be used. Setting "
-                                            "'Pending restart' flag", guc, found->second, configured));
+    result.complaints.push_back(fmt::format(
+        "{} value in pg_controldata: {}, in the global configuration: {}. pg_controldata value will be used. Setting "
+        "'Pending restart' flag",
+        guc, found->second, configured));
     result.pending_restart[guc] = {found->second, configured};
     result.values[guc] = found->second;
   }
@@ -117,7 +117,8 @@ std::vector<std::string> command_line_parameters(const Values& values) {
   std::vector<std::string> arguments;
   for (const model::SharedParameter& shared : model::shared_parameters()) {
     const auto found = values.find(std::string(shared.name));
-    if (shared.on_command_line && found != values.end()) arguments.push_back(fmt::format("--{}={}", shared.name, found->second));
+    if (shared.on_command_line && found != values.end())
+      arguments.push_back(fmt::format("--{}={}", shared.name, found->second));
   }
   return arguments;
 }
@@ -125,11 +126,15 @@ std::vector<std::string> command_line_parameters(const Values& values) {
 std::string_view role_suffix(model::PostgresRole role) {
   switch (role) {
     case model::PostgresRole::kPrimary:
-    case model::PostgresRole::kPromoted: return "primary";
+    case model::PostgresRole::kPromoted:
+      return "primary";
     case model::PostgresRole::kReplica:
-    case model::PostgresRole::kDemoted: return "replica";
-    case model::PostgresRole::kStandbyLeader: return "standby_leader";
-    case model::PostgresRole::kUninitialized: return "";
+    case model::PostgresRole::kDemoted:
+      return "replica";
+    case model::PostgresRole::kStandbyLeader:
+      return "standby_leader";
+    case model::PostgresRole::kUninitialized:
+      return "";
   }
   return "";
 }

@@ -126,7 +126,7 @@ TEST(Parameters, ControlledOnesHaveDefaultsAndAnOrder) {
                           "--max_wal_senders=10", "--max_prepared_transactions=0", "--max_locks_per_transaction=64", "--track_commit_timestamp=off",
                           "--max_replication_slots=10", "--max_worker_processes=8", "--wal_log_hints=on"));
   EXPECT_EQ(parameters.values.at("wal_keep_size"), "128MB");
-  EXPECT_EQ(parameters.values.at("wal_retrieve_retry_interval"), "100ms");
+  EXPECT_FALSE(parameters.values.contains("wal_retrieve_retry_interval"));
 }
 
 TEST(Parameters, WhatIsSetForARoleCountsInIt) {

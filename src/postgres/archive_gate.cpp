@@ -1,0 +1,194 @@
+#include "postgres/archive_gate.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/files/stand_ins.hpp"
+#include "postgres/files/timeline_ends.hpp"
+#include "postgres/formats/history_file.hpp"
+#include "postgres/formats/wal_file.hpp"
+#include "postgres/process/startup_process.hpp"
+#include "postgres/wal_archive.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::Milliseconds;
+
+bool has_passed(Deadline deadline) {
+  return std::chrono::steady_clock::now() >= deadline;
+}
+
+// ---- the gate ------------------------------------------------------------------------------------------------------
+
+std::string skip_file(const Site& site) {
+  return fmt::format("{}/{}", site.data_directory(), kSkipArchiveFile);
+}
+
+asio::awaitable<void> set_skip_file(Site& site, bool is_wanted) {
+  auto set = [path = skip_file(site), is_wanted] {
+    const bool is_done = is_wanted
+                             ? static_cast<bool>(system::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
+                             : ::unlink(path.c_str()) == 0;
+    return std::error_code(is_done || errno == ENOENT ? 0 : errno, std::generic_category());
+  };
+  const auto error = co_await on_file_thread(site.files, std::move(set));
+  if (error)
+    site.warn(fmt::format("could not {} {}: {}", is_wanted ? "create" : "remove", kSkipArchiveFile, error.message()));
+}
+
+bool is_to_skip(const Site& site) {
+  return !has_passed(site.archive_gate.skips_until) && site.is_running() && !site.board.now().is_primary;
+}
+
+// A server that fails to stream tells nobody, so it is urged on by the clock.
+asio::awaitable<void> urge_on(Site& site) {
+  ArchiveGate& gate = site.archive_gate;
+  std::string furthest;
+  while (is_to_skip(site) && !site.closed) {
+    if (const auto startup = StartupProcess::of(site.postmaster.process->pid)) {
+      if (startup->interrupt(RecoveryCommand::kRestore))
+        site.info("ended restore_command: the archive is not waited for now");
+      startup->wake();
+      const bool streams = site.board.now().replication_state == model::ReplicationState::kStreaming;
+      if (startup->segment() > furthest && !streams) gate.skips_until = deadline_in(model::kReconnectFor);
+      furthest = std::max(furthest, startup->segment());
+    }
+    co_await gate.changed.wait_beyond(gate.changed.count(), deadline_in(Milliseconds(100)));
+  }
+}
+
+asio::awaitable<void> keep_skipping(std::shared_ptr<Site> site) {
+  while (is_to_skip(*site) && !site->closed) {
+    co_await set_skip_file(*site, true);
+    co_await urge_on(*site);
+    co_await set_skip_file(*site, false);
+  }
+  site->archive_gate.is_skipping = false;
+  site->archive_gate.changed.notify_all();
+}
+
+// ---- timelines -----------------------------------------------------------------------------------------------------
+
+asio::awaitable<model::Timeline> newest_timeline_here(Site& site) {
+  auto look = [path = site.data_directory()] { return newest_history_file(path); };
+  const model::Timeline newest = co_await on_file_thread(site.files, std::move(look));
+  co_return std::max({newest, site.board.now().replica_timeline, model::Timeline{1}});
+}
+
+// As PostgreSQL does: up to the first number without a history file.
+asio::awaitable<void> search_timelines(std::shared_ptr<Site> site, Deadline began) {
+  constexpr int kMostAtOnce = 100;
+  ArchiveGate& gate = site->archive_gate;
+  model::Timeline next = co_await newest_timeline_here(*site);
+  next = std::max(next, gate.newest_timeline);
+  for (int found = 0; found < kMostAtOnce; ++found) {
+    ++next.value;
+    const ArchiveAnswer answer = co_await ask_archive(*site, history_file_name(next), Milliseconds(30'000));
+    if (answer.size == 0) break;
+    gate.newest_timeline = std::max(gate.newest_timeline, next);
+    if (gate.searched_at == began) gate.asking_since = std::chrono::steady_clock::now();
+  }
+  if (gate.searched_at == began) gate.asking_since.reset();
+  gate.changed.notify_all();
+}
+
+// An archive that answers at once is worth a moment. Of a slower one the last search counts.
+asio::awaitable<void> await_search(Site& site, Deadline at_least_until) {
+  constexpr Milliseconds kForOneAnswer{150};
+  ArchiveGate& gate = site.archive_gate;
+  while (gate.asking_since) {
+    const Deadline until = std::max(at_least_until, *gate.asking_since + kForOneAnswer);
+    if (has_passed(until)) co_return;
+    co_await gate.changed.wait_beyond(gate.changed.count(), until);
+  }
+}
+
+// ---- WAL -----------------------------------------------------------------------------------------------------------
+
+void give_up_archive(Site& site, model::Lsn at, const std::string& why) {
+  site.warn(fmt::format("the promotion goes on without the archive, because {}: commits that it has after {} are lost",
+                        why, at));
+  site.journal.event("archive_given_up", {{"reason", why}, {"lsn", model::format_lsn(at)}});
+}
+
+// Only complete files are archived: if the one in which our WAL ends is there, it has more.
+asio::awaitable<bool> archive_is_ahead(Site& site, Milliseconds patience) {
+  const Deadline deadline = deadline_in(patience);
+  auto look = [wal = site.data_directory() + "/pg_wal"] { return segment_size(wal); };
+  const std::uint64_t size = co_await on_file_thread(site.files, std::move(look));
+  const model::Timeline timeline = site.board.now().replica_timeline;
+  const model::Lsn end = site.board.now().lsn;
+  if (size == 0 || !timeline.known()) co_return true;  // the server will find out
+  const ArchiveAnswer answer = co_await ask_archive(site, wal_file_name(timeline, end, size), patience);
+  if (answer.timed_out) {
+    give_up_archive(site, end, fmt::format("it did not answer within {} s", patience.count() / 1000));
+    co_return false;
+  }
+  co_await await_search(site, deadline);
+  const model::Timeline here = co_await newest_timeline_here(site);
+  co_return answer.size > 0 || std::max(here, site.archive_gate.newest_timeline) > timeline;
+}
+
+}  // namespace
+
+void skip_archive(const std::shared_ptr<Site>& site) {
+  site->archive_gate.skips_until = deadline_in(model::kReconnectFor);
+  if (!std::exchange(site->archive_gate.is_skipping, true))
+    asio::co_spawn(site->executor, keep_skipping(site), asio::detached);
+}
+
+asio::awaitable<void> allow_archive(std::shared_ptr<Site> site) {
+  site->archive_gate.skips_until = {};
+  site->archive_gate.changed.notify_all();
+  co_await set_skip_file(*site, false);
+}
+
+void leave_archive_allowed(Site& site) {
+  if (site.archive_gate.is_skipping) site.files.post([path = skip_file(site)] { ::unlink(path.c_str()); });
+}
+
+void look_for_timelines(const std::shared_ptr<Site>& site, Milliseconds unless_within) {
+  ArchiveGate& gate = site->archive_gate;
+  const bool is_due = gate.searched_at == Deadline{} || has_passed(gate.searched_at + unless_within);
+  if (!is_due || site->settings->tags.nofailover() || restore_command_of(*site).empty()) return;
+  gate.asking_since = gate.searched_at = std::chrono::steady_clock::now();
+  asio::co_spawn(site->executor, search_timelines(site, gate.searched_at), asio::detached);
+}
+
+asio::awaitable<void> consult_archive(std::shared_ptr<Site> site, model::ArchiveReading reading) {
+  site->archive_gate.reading.reset();
+  if (restore_command_of(*site).empty()) co_return;
+  look_for_timelines(site, Milliseconds(500));
+  bool is_to_be_read = false;
+  if (reading.patience.count() > 0) is_to_be_read = co_await archive_is_ahead(*site, reading.patience);
+  if (!is_to_be_read) {
+    skip_archive(site);
+    co_return co_await await_search(*site, Deadline());
+  }
+  site->info("the archive may have WAL that is missing here: the promotion reads it first");
+  co_await allow_archive(site);
+  site->archive_gate.reading = {.patience = reading.patience,
+                                .until = reading.limit ? deadline_in(*reading.limit) : kNever};
+}
+
+void pace_archive(const std::shared_ptr<Site>& site, model::Lsn replayed) {
+  auto& reading = site->archive_gate.reading;
+  if (!reading) return skip_archive(site);
+  if (replayed > reading->replayed) {
+    reading->replayed = replayed;
+    reading->next_by = deadline_in(reading->patience);
+  }
+  if (!has_passed(std::min(reading->until, reading->next_by))) return;
+  give_up_archive(*site, reading->replayed,
+                  has_passed(reading->until) ? "reading it takes too long"
+                                             : fmt::format("no WAL came for {} s", reading->patience.count() / 1000));
+  reading.reset();
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,71 @@
+#include "postgres/process/startup_process.hpp"
+
+#include <csignal>
+#include <vector>
+
+#include "postgres/formats/text.hpp"
+#include "postgres/formats/wal_file.hpp"
+#include "postgres/process/backends.hpp"
+#include "system/process.hpp"
+#include "system/process_tree.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// False: it has ended.
+bool signal_process(const system::ProcessStat& process, int signal) {
+  const auto pidfd = system::open_pidfd_of(process);
+  return pidfd && system::send_signal(*pidfd, signal);
+}
+
+// Stopped first, until none is new: one that escaped by a fork would go on writing the file of the next request.
+void kill_all_below(pid_t shell) {
+  constexpr int kMostPasses = 10;
+  system::ProcessTree tree(256);
+  std::size_t before = 0;
+  for (int pass = 0; pass < kMostPasses; ++pass) {
+    const std::size_t stopped = tree.signal_descendants(shell, SIGSTOP).signalled;
+    if (stopped == before) break;
+    before = stopped;
+  }
+  tree.signal_descendants(shell, SIGKILL);
+}
+
+}  // namespace
+
+std::optional<StartupProcess> StartupProcess::of(pid_t postmaster) {
+  system::ProcessTree tree(64);  // it is among the first children
+  for (const system::ProcessStat& child : tree.children(postmaster)) {
+    const auto arguments = system::process_arguments(child.pid);
+    if (!arguments || arguments->empty()) continue;
+    const std::string title = arguments->front() + " ";
+    if (is_client_backend(title) || title.find(": startup ") == std::string::npos) continue;
+    StartupProcess found;
+    found.process_ = child;
+    for (const std::string_view word : split(title, ' ')) {
+      if (is_wal_file(word)) found.segment_ = word.substr(8);
+    }
+    return found;
+  }
+  return std::nullopt;
+}
+
+// It also reads the configuration again, which is as it was (StartupProcSigHupHandler).
+void StartupProcess::wake() const {
+  signal_process(process_, SIGHUP);
+}
+
+bool StartupProcess::interrupt(RecoveryCommand kind) const {
+  system::ProcessTree shells(8), subshells(8);
+  for (const system::ProcessStat& shell : shells.children(process_.pid)) {
+    const auto arguments = system::process_arguments(shell.pid);
+    if (!arguments || arguments->empty() || !is_interruptible(kind, arguments->back())) continue;
+    // Only one that has forked is sure to have set its trap.
+    if (subshells.children(shell.pid).empty() || !signal_process(shell, SIGUSR1)) continue;
+    kill_all_below(shell.pid);
+    return true;
+  }
+  return false;
+}
+
+}  // namespace matriarch::postgres
