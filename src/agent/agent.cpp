@@ -213,6 +213,7 @@ void Agent::perform(const model::Action& action, const model::Observation& seen)
     void operator()(const model::FollowByReload& a) const { spawn(world().postgres.follow_by_reload(a.upstream), "follow"); }
     void operator()(const model::SyncSlots& a) const { spawn(world().postgres.sync_slots(a.view), "slots"); }
     void operator()(const model::Reconnect&) const { world().postgres.reconnect(); }
+    void operator()(const model::InterruptRecoveryEnd&) const { world().postgres.interrupt_recovery_end(); }
     void operator()(const model::ResumeReplay&) const { spawn(world().postgres.resume_replay(), "resume replay"); }
     void operator()(const model::ForgetOwnWal&) const { spawn(world().postgres.forget_own_wal(), "own WAL"); }
     void operator()(const model::StartCheckpoint&) const { agent.run_checkpoint(); }
@@ -375,11 +376,12 @@ void Agent::request_stop() {
 // As a decision would, again and again: a loop that hangs in the middle of a stop keeps the lease no longer than one that
 // hangs at any other time (docs/invariants.md S25).
 asio::awaitable<void> Agent::keep_lease_for_stop() {
+  const auto overdue_at = world_.clock.now() + model::task_limit(settings_->dynamic.primary_start_timeout);
   while (keeps_lease_for_stop_) {
     const auto timing = settings_->dynamic.timing;
     const auto now = world_.clock.now();
     world_.keeper.grant_permit(now + std::max<Milliseconds>(timing.loop_wait + 2 * timing.retry_timeout, 3 * timing.ttl));
-    co_await step_down_.give_way_if_stalled();
+    co_await step_down_.give_way_if_stalled(now >= overdue_at);
     co_await world_.clock.sleep_until(now + timing.loop_wait);
   }
 }

@@ -70,14 +70,15 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
   return stop_cleanly(std::move(how));
 }
 
-asio::awaitable<void> StepDown::give_way_if_stalled() {
-  const auto is_stalled = [this] {
-    return world_.postgres.node()->disk_stalls && world_.keeper.state().holds(world_.clock.now());
+asio::awaitable<void> StepDown::give_way_if_stalled(bool is_overdue) {
+  const auto is_stalled = [this, is_overdue] {
+    return (is_overdue || world_.postgres.node()->disk_stalls) && world_.keeper.state().holds(world_.clock.now());
   };
   if (!is_stalled()) co_return;
   const auto successors = co_await ask_successors();
   if (!is_stalled() || !can_take_over(successors)) co_return;
-  std::string reason = "giving way in the stop: " + world_.postgres.node()->disk_trouble;
+  std::string reason =
+      "giving way in the stop: " + (is_overdue ? "it takes too long" : world_.postgres.node()->disk_trouble);
   world_.journal.log(ports::Level::kWarning, reason);
   const auto fenced = co_await world_.postgres.fence(std::move(reason), kImmediateStopLimit);
   if (!fenced && !fenced.error().is_dying) {

@@ -35,7 +35,8 @@ class StepDown {
   // The planned end of this node, whether it leads or not.
   boost::asio::awaitable<ports::PostgresResult<void>> leave();
   // Beside that end, when no rule runs any more: what `disk-stalls-and-successor-ready` does at other times.
-  boost::asio::awaitable<void> give_way_if_stalled();
+  // A stop that is overdue counts as stalled.
+  boost::asio::awaitable<void> give_way_if_stalled(bool is_overdue);
   // Everything of PostgreSQL dies now; the lease stays.
   boost::asio::awaitable<ports::PostgresResult<void>> fence(std::string reason);
   // The end of it, for a server that has stopped: the position is there when the key is gone.

@@ -41,7 +41,7 @@ Tasks::Tasks(asio::any_io_executor executor, World world, StepDown& step_down, N
 std::optional<FinishedTask> Tasks::take_finished() { return std::exchange(finished_, std::nullopt); }
 
 bool Tasks::start(TaskRequest request) {
-  if (running_ && (request.demote != DemoteMode::kImmediate || fencing_)) return false;
+  if (running_ && (!model::pre_empts(request) || fencing_)) return false;
   cancel();
   disown();
   running_ = model::RunningTask{.request = request, .started_at = world_.clock.now()};

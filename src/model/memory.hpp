@@ -56,6 +56,15 @@ struct Takeover {
   bool operator==(const Takeover&) const = default;
 };
 
+// How far the server has come that was told to promote.
+struct PromotionProgress {
+  Lsn replayed;
+  Instant since{};                // it has stood there
+  Milliseconds for_archive{0};    // that it may wait for a file on top of its own time
+  bool was_interrupted = false;   // its recovery_end_command, since then
+  bool operator==(const PromotionProgress&) const = default;
+};
+
 // What says that another attempt to stream may succeed, when it changes.
 struct UpstreamState {
   MemberName name;
@@ -108,6 +117,7 @@ struct Memory {
   Instant abstain_until{};                          // after a failed pre_promote or repeated failed promotions
   bool pre_promote_failed = false;
   int failed_promotions = 0;
+  std::optional<PromotionProgress> promotion;
   Instant promoted_at{};                            // 0: not promoted by this process
   bool bootstrapping = false;
   Revision claimed_at;                              // version of /initialize that says so

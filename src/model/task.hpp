@@ -1,6 +1,7 @@
 // What takes time runs as a task: one at a time for PostgreSQL, visible in the observation.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -55,6 +56,12 @@ struct TaskRequest {
 inline bool brings_up_a_primary(const TaskRequest& request) {
   return request.kind == TaskKind::kStart || (request.kind == TaskKind::kRestart && request.role == PostgresRole::kPrimary);
 }
+
+// The immediate stop of a lock holder that is stuck ends the task that runs.
+inline bool pre_empts(const TaskRequest& request) { return request.demote == DemoteMode::kImmediate || request.demote == DemoteMode::kInPlace; }
+
+// How long a checkpoint, a stop or another step may take under the lease. A short primary_start_timeout is meant for crashes, not for these.
+inline Milliseconds task_limit(Milliseconds primary_start_timeout) { return std::max(primary_start_timeout, Milliseconds(300'000)); }
 
 enum class TaskPhase { kRunning, kPrePromote, kPromoteSignalled, kStopping, kHandedOver, kStarting };
 

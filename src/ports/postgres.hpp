@@ -113,6 +113,7 @@ class Postgres {
   // For model::kReconnectFor a standby skips its archive, also a request under way, and does not pause between attempts to stream. A start and
   // follow_by_reload() include this.
   virtual void reconnect() = 0;
+  virtual void interrupt_recovery_end() = 0;  // a recovery_end_command that runs fails, and the promotion goes on
   virtual void set_role(model::PostgresRole role) = 0;
   virtual void set_state(model::PostgresState state) = 0;
   virtual void run_callback(std::string event) = 0;  // in order, bound to a deadline; never waited for

@@ -237,7 +237,7 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> Instance::newest_timelin
 asio::awaitable<Outcome> Instance::promote(model::Timeline timeline, model::Milliseconds timeout) { return guarded(site_, promote_server(site_, timeline, timeout)); }
 asio::awaitable<Outcome> Instance::rewind(ports::Source source) { return guarded(site_, rewind_and_tell(site_, std::move(source))); }
 asio::awaitable<Outcome> Instance::crash_recovery() { return guarded(site_, recover_single_user(site_)); }
-asio::awaitable<Outcome> Instance::checkpoint() { return run_checkpoint(site_, kNever); }
+asio::awaitable<Outcome> Instance::checkpoint() { return run_checkpoint(site_, deadline_in(model::task_limit(site_->settings->dynamic.primary_start_timeout))); }
 asio::awaitable<Outcome> Instance::copy_logical_slots(ports::Source leader, std::vector<std::string> slots) {
   return guarded(site_, postgres::copy_logical_slots(site_, std::move(leader), std::move(slots)));
 }
@@ -254,6 +254,7 @@ void Instance::reconnect() {
   skip_archive(site_);
   look_for_timelines(site_, model::Milliseconds(500));  // a promotion may be next
 }
+void Instance::interrupt_recovery_end() { postgres::interrupt_recovery_end(*site_); }
 void Instance::set_role(model::PostgresRole role) {
   const bool is_other = role_suffix(role) != role_suffix(site_->board.now().role);
   site_->board.set_role(role);

@@ -15,6 +15,7 @@
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/process/startup_process.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
@@ -170,6 +171,11 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
     co_await sleep_for(model::Milliseconds(5));
   }
   co_return tl::unexpected(ports::PostgresError{.what = fmt::format("promotion is not finished after {} ms", timeout.count()), .still_starting = true});
+}
+
+void interrupt_recovery_end(Site& site) {
+  const auto startup = site.is_running() ? StartupProcess::of(site.postmaster.process->pid) : std::nullopt;
+  if (startup && startup->interrupt(RecoveryCommand::kRecoveryEnd)) site.warn("ended recovery_end_command: it holds up the promotion, and nobody else can lead");
 }
 
 }  // namespace matriarch::postgres

@@ -13,5 +13,7 @@ asio::awaitable<ports::PostgresResult<model::Timeline>> newest_timeline(std::sha
 asio::awaitable<void> stay_standby(Site& site);
 // Signals the server, which begins `timeline`, and returns when it has left recovery, that is, accepts writes.
 asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timeline timeline, model::Milliseconds timeout);
+// PostgreSQL only warns of a recovery_end_command that fails.
+void interrupt_recovery_end(Site& site);
 
 }  // namespace matriarch::postgres

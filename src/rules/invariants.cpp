@@ -99,8 +99,8 @@ class Checker {
   }
 
   void operator()(const StartTask& start) {
-    const bool kills_a_stalled_server = start.request.demote == model::DemoteMode::kImmediate && seen_.postgres.disk_stalls;
-    if ((seen_.task && !kills_a_stalled_server) || ++tasks_ > 1) broken("S17", fmt::format("task {} is started while another one owns the server", start.request.name));
+    const bool takes_it_over = model::pre_empts(start.request) && seen_.is_leader();
+    if ((seen_.task && !takes_it_over) || ++tasks_ > 1) broken("S17", fmt::format("task {} is started while another one owns the server", start.request.name));
     check_upstream(start.request.upstream);
     if (seen_.store.cluster) check_task(start.request);
   }

@@ -1,6 +1,7 @@
 // Which table decides: the root of the tree.
 #include <fmt/format.h>
 
+#include "rules/deadlines.hpp"
 #include "rules/facts.hpp"
 #include "rules/failsafe.hpp"
 #include "rules/leave_sync.hpp"
@@ -121,6 +122,7 @@ bool postgres_is_down(const Situation& s) { return !s.seen.postgres.is_running; 
 Table situation_table() {
   std::vector<Rule> duties = failsafe_duties();
   duties.push_back({"other-data-in-pause", other_data_in_pause, warn_of_other_data, "In pause the data directory belongs to another cluster: warn."});
+  for (const Rule& rule : deadline_duties()) duties.push_back(rule);
   return {
       .name = "situation",
       .about = "Which table decides.",
@@ -132,6 +134,8 @@ Table situation_table() {
               {"shutting-down", shutting_down, keep_order_of_shutdown,
                "The agent was asked to stop: keep the lease until PostgreSQL is down; a primary without it is fenced."},
               {"store-unreachable", store_is_unreachable, hand_over, "The store does not answer.", "store-unreachable"},
+              overdue_promotion_verdict(),
+              failover_past_holder_verdict(),
               {"task-running", task_runs, hand_over, "A task occupies the server.", "task-running"},
               {"unidentified-primary", unidentified_primary_without_lease, fence_unidentified,
                "A primary has lost the lease and its data is not identified: kill it first (S15)."},

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "rules/deadlines.hpp"
 #include "rules/disk.hpp"
 #include "rules/facts.hpp"
 #include "rules/race.hpp"
@@ -74,8 +75,10 @@ Plan make_room(const Situation& s) {
 
 // What comes before the launch writes a few files: a disk that hangs makes that last for ever.
 bool launch_is_stuck(const Situation& s) {
-  const bool launches = task(s).kind == TaskKind::kStart || task(s).kind == TaskKind::kFollow;
-  const auto limit = std::max(s.seen.dynamic().primary_start_timeout, ttl(s));
+  const bool launches = task(s).kind == TaskKind::kStart || task(s).kind == TaskKind::kFollow || task(s).kind == TaskKind::kRestart;
+  const auto timeout = s.seen.dynamic().primary_start_timeout;
+  // A restart has stopped the server before, within a limit of its own.
+  const auto limit = std::max(timeout, ttl(s)) + (task(s).kind == TaskKind::kRestart ? model::task_limit(timeout) : model::Milliseconds(0));
   return holds_lease(s) && launches && !s.seen.task->cancelled && !s.seen.postgres.is_running && s.seen.now >= s.seen.task->started_at + limit;
 }
 Plan give_up_launch(const Situation&) {
@@ -127,6 +130,8 @@ Table task_running_table() {
                "Crash recovery of the lock holder takes too long and somebody else can lead: give the lease back."},
               {"launch-stuck", launch_is_stuck, give_up_launch, "The lock holder's server has not even been launched within primary_start_timeout: give the lock back."},
               stalled_task_verdict(),
+              overdue_task_verdict(),
+              overdue_repair_verdict(),
               {"make-room-for-reinitialize", forced_reinitialize, make_room, "A reinitialization by force takes the server from the running task."},
               {"lease-during-task", holder, keep_lease_meanwhile, "The lock holder's task goes on under its lease."},
               {"task-in-progress", always, let_it_run, "The task goes on."},

@@ -27,6 +27,8 @@ constexpr Silence kExpected[] = {
     {"new-system-id", "the model knows the identifier of what it created"},
     {"upstream-lacks-wal", "no simulated leader removes WAL that a standby needs"},
     {"launch-stuck", "no disk hangs as long as primary_start_timeout"},
+    {"stop-overdue", "no stop hangs for five minutes"},
+    {"repair-overdue", "no rewind takes five minutes"},
     {"copy-without-leader", "no simulated site has a backup"},
     {"manual-work", "no simulated operator restores a backup or runs pg_upgrade"},
     {"wishes-during-manual-work", "no simulated operator restores a backup or runs pg_upgrade"},

@@ -47,6 +47,9 @@ void delay_archive(Scene& scene, Random& dice, Milliseconds by) {
 }
 void slow_archive(Scene& scene, Random& dice) { delay_archive(scene, dice, Milliseconds(1'500)); }
 void hanging_archive(Scene& scene, Random& dice) { delay_archive(scene, dice, std::chrono::hours(1)); }
+void hanging_promotion(Scene& scene, Random& dice) {
+  trouble(scene, dice, scene.target(dice), "recovery_end_command hangs", [](Troubles& t) { t.recovery_end_hangs = true; }, [](Troubles& t) { t.recovery_end_hangs = false; });
+}
 void slow_status(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.target(dice), "status queries are slow", [](Troubles& t) { t.status_is_slow = true; }, [](Troubles& t) { t.status_is_slow = false; });
 }
@@ -199,6 +202,7 @@ const std::vector<Fault>& postgres_faults() {
       {"crashed server process", crashed_child},
       {"older copy", older_copy},
       {"failing promotion", failing_promotion},
+      {"hanging promotion", hanging_promotion},
       {"failing pre_promote", failing_pre_promote},
       {"slow pre_promote", slow_pre_promote},
       {"lagging standby", lagging_standby},

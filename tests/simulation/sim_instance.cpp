@@ -172,7 +172,7 @@ void SimInstance::promote(std::uint32_t timeline) {
 }
 
 void SimInstance::end_recovery(std::uint32_t timeline) {
-  if (waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
+  if (troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
   promoting_ = false;
   in_recovery_ = false;
   leave_upstream(Milliseconds(1));

@@ -37,6 +37,7 @@ struct Troubles {
   bool checkpointer_is_stopped = false, senders_are_stopped = false;  // those processes alone
   bool refuses_start = false;       // a postmaster that is started ends again
   bool refuses_promotion = false;   // the signal cannot be given
+  bool recovery_end_hangs = false;  // the site's recovery_end_command
   bool pre_promote_fails = false;   // the site's script says no
   bool pre_promote_is_slow = false;
   bool replay_is_paused = false;    // by the server itself, because of a parameter
