@@ -114,6 +114,11 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
     stop.on_shutdown_checkpoint = [this, under_way](const ports::ShutdownPositions& positions) {
       asio::co_spawn(executor_, hand_over_while_archiving(under_way, positions.last), EndsTheAgent{});
     };
+    stop.another_archives = [this] {
+      const auto view = world_.store.view();
+      const model::Member* leader = view ? view->leader_member() : nullptr;
+      return leader != nullptr && leader->name != settings_->name && leader->completes_archive();
+    };
   }
   ports::PostgresResult<ports::ShutdownPositions> stopped;
   try {

@@ -312,7 +312,7 @@ std::optional<ports::Source> Tasks::source_of(const model::MemberName& name) con
   const auto view = world_.store.view();
   const model::Member* member = view ? view->find(name) : nullptr;
   if (!member || member->conn_url.empty()) return std::nullopt;
-  return ports::Source{.name = name, .conn_url = member->conn_url, .is_leader = view->is_led_by(name)};
+  return ports::Source{.name = name, .conn_url = member->conn_url, .is_leader = view->is_led_by(name), .completes_archive = member->completes_archive()};
 }
 
 std::vector<ports::Source> Tasks::sources_for(const TaskRequest& request) const {

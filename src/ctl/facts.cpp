@@ -42,6 +42,7 @@ void read_postgres(const json::object& postgres, Answered& answer) {
   answer.lacks_wal = flag_of(postgres, "upstream_lacks_wal");
   answer.needs_copy = flag_of(postgres, "needs_copy");
   answer.disk_trouble = model::text_at(postgres, "disk_trouble");
+  answer.archive_trouble = model::text_at(postgres, "archive_trouble");
   answer.disk_used = number_of(postgres, "disk_used_percent");
   const auto* silence = postgres.if_contains("takes_no_connections_for_seconds");
   if (silence && silence->is_double()) answer.takes_no_connections_for = silence->get_double();

@@ -25,6 +25,7 @@ struct Answered {
   bool lacks_wal = false;                       // its upstream has removed what it needs
   bool needs_copy = false;                      // pg_rewind cannot repair it
   std::string disk_trouble;
+  std::string archive_trouble;
   std::uint64_t disk_used = 0;                  // percent
   std::optional<double> takes_no_connections_for;  // seconds
   model::Lsn location, received, replayed;

@@ -207,6 +207,7 @@ class Findings {
     if (!leads && !member.live.there) return add(Verdict::kWarn, "member_unreachable", member.name, "does not answer: " + member.live.error);
     certificates_of(member);
     disk_of(member);
+    if (!member.live.archive_trouble.empty()) add(Verdict::kWarn, "archive_trouble", member.name, member.live.archive_trouble);
     if (refuses_a_setting(member)) add(Verdict::kRisk, "setting_refused", member.name, member.live.complaint);
     if (member.live.pending_restart) add(Verdict::kWarn, "pending_restart", member.name, "needs a restart to take changed settings over");
     if (leads || !member.live.there) return;

@@ -19,4 +19,16 @@ struct ArchiveReading {
   bool operator==(const ArchiveReading&) const = default;
 };
 
+// The archive is a consumer of WAL like any other: every member keeps what it still needs by a physical slot of this
+// name, whose position the leader publishes in /status.
+inline constexpr const char* kArchiveSlot = "matriarch_archive";
+
+struct ArchiveState {
+  bool is_off = false;        // the server was asked, and does not archive
+  Lsn complete_to;            // of the leader: all WAL before this is archived; 0: not known yet
+  bool has_the_rest = false;  // of the leader: it has what is not, and archives it; no earlier primary has to
+  std::string trouble;        // with the next step; empty: none
+  bool operator==(const ArchiveState&) const = default;
+};
+
 }  // namespace matriarch::model

@@ -47,6 +47,7 @@ struct Member {
   bool paused = false;
   boost::json::object data;   // the whole document
   bool is_running() const { return state == "running"; }
+  bool completes_archive() const { return data.contains("completes_archive"); }  // ArchiveState::has_the_rest
   bool operator==(const Member&) const = default;
 };
 

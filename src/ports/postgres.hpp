@@ -41,6 +41,7 @@ struct StopRequest {
   // alone would leave this timeline before its end, and this server could not follow in turn.
   bool archives_last_wal = false;
   bool leaves_archiving = false;  // to the server that is started next: archive_command may hang
+  std::function<bool()> another_archives;    // asked while the server only archives any more; true: it is left to that one
   // Called once when the control file says "shut down" though the postmaster may still be archiving.
   std::function<void(ShutdownPositions)> on_shutdown_checkpoint;
   std::function<void()> on_no_clients;       // no client backend is left
@@ -57,6 +58,7 @@ struct Source {
   bool is_leader = true;
   bool remote = false;
   bool basebackup_only = false;  // clone: no other replica method
+  bool completes_archive = false;  // rewind: what this node had not archived is left to it
 };
 
 

@@ -83,6 +83,7 @@ void on_end(Site& site) {
     node.unanswered = 0;
     node.postmaster_start_time.clear();
     node.wal_senders.clear();
+    node.archive = {};
     node.replication_state = model::ReplicationState::kNone;
     node.received_timeline = {};
     node.control.reset();  // of the past: to be read again

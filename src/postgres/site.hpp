@@ -19,6 +19,7 @@
 #include "postgres/connection/connection.hpp"
 #include "postgres/process/launcher.hpp"
 #include "postgres/node_board.hpp"
+#include "postgres/formats/archive_backlog.hpp"
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/process/server_log.hpp"
 #include "postgres/connection/session.hpp"
@@ -138,6 +139,18 @@ struct ArchiveGate {
   Event changed;
 };
 
+// What this node sends to the archive beside the server's archiver, in one role on one timeline: by `archive_upkeep`.
+struct ArchiveDebt {
+  model::Timeline as_primary_of;                    // 0: as a standby
+  Backlog backlog;
+  bool knows_what_is_owed = false;                  // the primary before had published how far it was
+  Deadline since{};
+  bool is_being_sent = false;
+  int vain_passes = 0;
+  Deadline next_pass{};
+  std::string failure;                              // the last one
+};
+
 // The user's scripts, and which of them is due: `start` decides, `postmaster` and `configure` call.
 struct DueCallbacks {
   Callbacks scripts;
@@ -173,6 +186,7 @@ struct Site : std::enable_shared_from_this<Site> {
   std::shared_ptr<NamesToRead> names_to_read;       // null: synchronous_standby_names has not changed since the server started
   Upkeep of_configuration, of_slots;                // by `configure` and `slots`
   ArchiveGate archive_gate;
+  std::shared_ptr<ArchiveDebt> archive_debt;        // a new one ends the work on the one before
   DueCallbacks callbacks;
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started

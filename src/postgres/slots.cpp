@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "postgres/archive_upkeep.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/observe.hpp"
@@ -19,6 +20,17 @@ SlotInputs inputs_of(const Site& site, const model::Cluster& cluster) {
   const auto& node = site.board.now();
   return {.cluster = cluster, .settings = *site.settings, .role = node.role, .is_primary = node.is_primary, .version = site.version(),
           .may_have_own_wal = node.may_have_own_wal};
+}
+
+bool has_told_its_slots(const Site& site) {
+  return site.board.now().state == model::PostgresState::kRunning && !site.board.now().query_failed && site.observed.status;
+}
+
+std::size_t slots_beside_archive(const Site& site, const model::Cluster& cluster) {
+  Wanted slots = wanted_slots(inputs_of(site, cluster)).slots;
+  for (const auto& slot : site.observed.status->slots) slots.try_emplace(slot.name);
+  slots.erase(model::kArchiveSlot);
+  return slots.size();
 }
 
 asio::awaitable<bool> run(Site& site, std::string sql, std::vector<std::string> parameters, std::string what) {
@@ -157,9 +169,13 @@ asio::awaitable<void> follow_feedback_rule(std::shared_ptr<Site> site, bool need
 asio::awaitable<Outcome> sync_slots(std::shared_ptr<Site> site, std::shared_ptr<const model::Cluster> view) {
   // An advance may read much WAL: whoever comes meanwhile waits, and then looks at what is there by then.
   const auto turn = co_await site->of_slots.turn.take(site->tool_deadline());
+  if (!turn || !view || !has_told_its_slots(*site)) co_return Outcome();
+  const std::size_t other_slots = slots_beside_archive(*site, *view);
+  const auto for_archive = co_await keep_up_archive(site, view, other_slots);
+  if (!has_told_its_slots(*site)) co_return Outcome();
   const auto& node = site->board.now();
-  if (!turn || !view || node.state != model::PostgresState::kRunning || node.query_failed || !site->observed.status) co_return Outcome();
-  const WantedSlots wanted = wanted_slots(inputs_of(*site, *view));
+  WantedSlots wanted = wanted_slots(inputs_of(*site, *view));
+  if (for_archive) wanted.slots.try_emplace(model::kArchiveSlot, WantedSlot{.lsn = *for_archive});
   if (wanted.complaints != site->of_slots.complaints) {
     for (const auto& complaint : wanted.complaints) site->log(ports::Level::kError, complaint);
     site->of_slots.complaints = wanted.complaints;

@@ -110,10 +110,20 @@ Deadline limit_from_now(const ports::StopRequest& request) {
   return request.limit ? deadline_in(*request.limit) : kNever;
 }
 
+// The file under way gets some time, because a command that is cut off may leave half a file behind.
+asio::awaitable<void> end_archiving(Site& site, ProcessId process, const char* why) {
+  constexpr model::Milliseconds kForOneFile{5000};
+  if (site.postmaster.is(process)) dismiss_archiver(process.pid);
+  const bool ended = co_await await_end(site, deadline_in(kForOneFile));
+  if (ended) co_return;
+  site.warn(fmt::format("PostgreSQL has written its last checkpoint, but still waits for archive_command or a standby: ending it, {}", why));
+  (void)signal_postmaster(site, SIGQUIT);  // that it has ended is seen by the caller
+}
+
 // After its last checkpoint a server lives on until everything is archived. Before a restart nobody gains by that: it goes on with the
-// archive when it is back. The file under way gets some time, because a command that is cut off may leave half a file behind.
+// archive when it is back.
 asio::awaitable<void> leave_archiving_for_later(Site& site, ProcessId process) {
-  constexpr model::Milliseconds kBetweenLooks{500}, kForOneFile{5000};
+  constexpr model::Milliseconds kBetweenLooks{500};
   bool is_shut_down = false;
   while (!is_shut_down) {
     const bool ended = co_await await_end(site, deadline_in(kBetweenLooks));
@@ -121,11 +131,16 @@ asio::awaitable<void> leave_archiving_for_later(Site& site, ProcessId process) {
     const auto control = co_await read_control_data(site);
     is_shut_down = control && site.board.now().control->cluster_state.starts_with("shut down");
   }
-  if (site.postmaster.is(process)) dismiss_archiver(process.pid);
-  const bool ended = co_await await_end(site, deadline_in(kForOneFile));
-  if (ended) co_return;
-  site.warn("PostgreSQL has written its last checkpoint, but still waits for archive_command or a standby: ending it, so that the restart goes on");
-  (void)signal_postmaster(site, SIGQUIT);  // that it has ended is seen by the caller
+  co_await end_archiving(site, process, "so that the restart goes on");
+}
+
+// The next primary may need this node as its synchronous standby.
+asio::awaitable<void> leave_archiving_to_another(Site& site, ProcessId process, const ports::StopRequest& request, Deadline deadline) {
+  while (!request.another_archives()) {
+    const bool ended = co_await await_end(site, std::min(deadline, deadline_in(model::Milliseconds(200))));
+    if (ended || site.closed || left_until(deadline).count() == 0) co_return;
+  }
+  co_await end_archiving(site, process, "since the new primary archives the rest");
 }
 
 // The signal, then harder ones as time passes. Nobody waits for ever for a process that SIGKILL cannot end.
@@ -136,7 +151,9 @@ asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr
   const auto sent = signal_postmaster(*site, signal_of(request.mode));
   if (!sent) co_return tl::unexpected(sent.error());
   if (options.is_restart || request.leaves_archiving) co_await leave_archiving_for_later(*site, process);
-  bool ended = co_await await_end(*site, limit_from_now(request));
+  const Deadline deadline = limit_from_now(request);
+  if (request.another_archives) co_await leave_archiving_to_another(*site, process, request, deadline);
+  bool ended = co_await await_end(*site, deadline);
   if (!ended && request.mode != ports::StopMode::kImmediate) {
     site->warn("PostgreSQL did not stop in time: stopping it at once");
     (void)signal_postmaster(*site, SIGQUIT);  // that it has ended is seen below

@@ -1,10 +1,8 @@
 #include "postgres/wal_archive.hpp"
 
-#include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <vector>
@@ -17,7 +15,6 @@
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
-#include "system/fd.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -56,11 +53,10 @@ ChildRequest call_of(const Site& site, const std::string& command, const std::st
           .working_directory = site.directory.real_path};
 }
 
-asio::awaitable<bool> run_in_shell(Site& site, ChildRequest request, std::string what) {
+asio::awaitable<Outcome> run_in_shell(Site& site, ChildRequest request, std::string what) {
   const auto outcome = co_await run_child(site.files, std::move(request), deadline_in(kArchiveLimit));
-  if (outcome && outcome->success()) co_return true;
-  site.warn(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
-  co_return false;
+  if (outcome && outcome->success()) co_return Outcome();
+  co_return failure(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
 }
 
 // Empty: the server does not archive.
@@ -71,17 +67,12 @@ asio::awaitable<std::string> command_in_force(Site& site) {
 }
 
 asio::awaitable<bool> archive_file(Site& site, std::string command, std::string file) {
-  ChildRequest call = call_of(site, command, file, file);
-  const bool archived = co_await run_in_shell(site, std::move(call), "archive_command for " + file);
-  if (!archived) co_return false;
-  // A file that the server itself did not get ready has no status yet; it must not offer it once more.
-  auto mark = [status = site.data_directory() + "/pg_wal/archive_status/" + file] {
-    if (::rename((status + ".ready").c_str(), (status + ".done").c_str()) == 0) return true;
-    return errno == ENOENT && system::Fd(::open((status + ".done").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  };
-  const bool marked = co_await on_file_thread(site.files, std::move(mark));
-  if (!marked) site.warn(fmt::format("{} was archived but could not be marked so", file));
-  co_return true;
+  const auto sent = co_await send_to_archive(site, std::move(command), file);
+  if (sent)
+    co_await mark_file(site, file, ArchiveStatus::kDone);
+  else
+    site.warn(sent.error().what);
+  co_return sent.has_value();
 }
 
 asio::awaitable<void> archive_ready(Site& site, std::string command, std::optional<Remote> leader) {
@@ -136,6 +127,19 @@ asio::awaitable<void> archive_to_the_end(Site& site) {
                                              last));
 }
 
+asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
+  ChildRequest call = call_of(site, command, file, file);
+  co_return co_await run_in_shell(site, std::move(call), "archive_command for " + file);
+}
+
+asio::awaitable<void> mark_file(Site& site, std::string file, ArchiveStatus status) {
+  auto mark = [path = site.data_directory(), file = std::move(file), status] {
+    return set_archive_status(path, file, status);
+  };
+  const auto marked = co_await on_file_thread(site.files, std::move(mark));
+  if (!marked) site.warn(marked.error());
+}
+
 std::string restore_command_of(const Site& site) {
   auto wanted = wanted_recovery_settings(*site.settings, site.configuration.upstream, site.major_version());
   const auto& status = site.observed.status;
@@ -161,8 +165,9 @@ asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::
 
 asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file) {
   ChildRequest call = call_of(site, restore_command, file, file);
-  const bool fetched = co_await run_in_shell(site, std::move(call), "restore_command for " + file);
-  co_return fetched;
+  const auto fetched = co_await run_in_shell(site, std::move(call), "restore_command for " + file);
+  if (!fetched) site.warn(fetched.error().what);
+  co_return fetched.has_value();
 }
 
 }  // namespace matriarch::postgres

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "postgres/files/archive_status.hpp"
 #include "postgres/site.hpp"
 #include "postgres/source_server.hpp"
 
@@ -17,6 +18,11 @@ asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader);
 
 // Of a server that was a primary and stopped: what waits, then the file that its shutdown checkpoint is in.
 asio::awaitable<void> archive_to_the_end(Site& site);
+
+// One file of pg_wal, by this archive_command.
+asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file);
+// A failure is logged.
+asio::awaitable<void> mark_file(Site& site, std::string file, ArchiveStatus status);
 
 // As the site wrote it, also on a primary; empty: there is none.
 std::string restore_command_of(const Site& site);

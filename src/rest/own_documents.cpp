@@ -97,6 +97,7 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["upstream_lacks_wal"] = node.upstream_lacks_wal;
   postgres["needs_copy"] = reading.snapshot && reading.snapshot->decision.memory.only_a_copy_helps && reading.snapshot->decision.memory.rewind == model::RewindState::kNeeded;
   postgres["disk_trouble"] = node.disk_trouble.empty() ? json::value(nullptr) : json::value(node.disk_trouble);
+  if (!node.archive.trouble.empty()) postgres["archive_trouble"] = node.archive.trouble;
   postgres["disk_used_percent"] = node.disk_used;
   postgres["takes_no_connections_for_seconds"] = node.unanswered > 0 ? json::value(seconds(reading.now - node.unanswered_since)) : json::value(nullptr);
   return postgres;

@@ -106,6 +106,16 @@ void publish_position_of(const Situation& s, const MemberName& voter, StatusKey&
   keep_published(s, voter, status);
 }
 
+// Not by its slot, which holds a bounded amount. Until this leader has looked, the word of the one before stands.
+void publish_archive_position(const Situation& s, StatusKey& status) {
+  const auto& archive = s.seen.postgres.archive;
+  const auto& published = cluster(s).status.slots;
+  status.slots.erase(model::kArchiveSlot);
+  if (archive.is_off || in_standby_cluster(s)) return;
+  if (archive.complete_to.known()) status.slots[model::kArchiveSlot] = archive.complete_to;
+  else if (const auto before = published.find(model::kArchiveSlot); before != published.end()) status.slots.insert(*before);
+}
+
 StatusKey status_now(const Situation& s) {
   const auto& node = s.seen.postgres;
   StatusKey status{.optime = node.lsn};
@@ -113,6 +123,7 @@ StatusKey status_now(const Situation& s) {
   for (const auto& slot : node.slots) {
     if (all_slots || s.seen.dynamic().slots.contains(slot.name)) status.slots[slot.name] = slot.logical ? slot.confirmed_flush_lsn : slot.restart_lsn;
   }
+  publish_archive_position(s, status);
   status.slots[model::slot_name_of(me(s))] = node.lsn;
   for (const MemberName& voter : cluster(s).sync.voters) publish_position_of(s, voter, status);
   for (const auto& [slot, seen_at] : retained_slots(s)) {

@@ -110,6 +110,7 @@ boost::json::object member_document(const Situation& s) {
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
   document["matriarch_version"] = model::kVersion;
   if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
+  if (node.is_primary && node.archive.has_the_rest) document["completes_archive"] = true;
   if (is_standby(s) && node.may_have_own_wal && sync_requested(s)) document["own_wal"] = true;
   if (is_standby(s) && !node.slots_to_copy.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(node.slots_to_copy, ", "));
   return document;

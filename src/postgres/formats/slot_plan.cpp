@@ -20,10 +20,15 @@ bool is_leader_like(model::PostgresRole role) {
   return role == model::PostgresRole::kPrimary || role == model::PostgresRole::kStandbyLeader;
 }
 
-// Until then this node keeps every slot, however it is tagged: it may be the primary again in a moment, and what they hold is nowhere else.
-bool another_leads(const SlotInputs& in) { return !in.is_primary && in.cluster.leader && !in.cluster.is_led_by(in.settings.name); }
+// Until then this node keeps every slot, however it is tagged: it may be the primary again in a moment, and what they
+// hold is nowhere else.
+bool another_leads(const SlotInputs& in) {
+  return !in.is_primary && in.cluster.leader && !in.cluster.is_led_by(in.settings.name);
+}
 
-bool positions_are_of_our_wal(const SlotInputs& in) { return in.cluster.has_status_of_leader() && (in.is_primary || !in.may_have_own_wal); }
+bool positions_are_of_our_wal(const SlotInputs& in) {
+  return in.cluster.has_status_of_leader() && (in.is_primary || !in.may_have_own_wal);
+}
 
 // Members older than 4.0.0 do not publish the positions of all slots.
 bool publishes_positions(const Member* leader) {
@@ -65,7 +70,8 @@ void add_member_slots(const Context& context, WantedSlots& result) {
     if (!is_kept) continue;
     const std::string slot = model::slot_name_of(name);
     if (const auto other = owner.find(slot); other != owner.end()) {
-      result.complaints.push_back(fmt::format("Following cluster members share a replication slot name: {}, {} mapped to {}", other->second, name, slot));
+      result.complaints.push_back(fmt::format(
+          "Following cluster members share a replication slot name: {}, {} mapped to {}", other->second, name, slot));
     }
     owner.emplace(slot, name);
     model::Lsn lsn = published(cluster, slot);
@@ -80,11 +86,13 @@ void add_member_slots(const Context& context, WantedSlots& result) {
   }
 }
 
-// ---- permanent slots -------------------------------------------------------------------------------------------------
+// ---- permanent slots
+// -------------------------------------------------------------------------------------------------
 
 bool is_slot_name(std::string_view name) {
-  return !name.empty() && name.size() <= 63 &&
-         std::all_of(name.begin(), name.end(), [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; });
+  return !name.empty() && name.size() <= 63 && std::all_of(name.begin(), name.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_';
+  });
 }
 
 // Where a member cascades through this slot, its own position counts as well.
@@ -100,34 +108,42 @@ model::Lsn permanent_lsn(const model::Cluster& cluster, const std::string& name,
 void add_permanent_slots(const Context& context, WantedSlots& result) {
   const auto& settings = context.in.settings;
   const bool is_standby_cluster = settings.dynamic.standby_cluster.has_value();
-  const bool only_physical = is_standby_cluster || (another_leads(context.in) && !slot_towards_primary(context.in.cluster, settings));
+  const bool only_physical =
+      is_standby_cluster || (another_leads(context.in) && !slot_towards_primary(context.in.cluster, settings));
   for (const auto& entry : settings.dynamic.slots) {
     const std::string name(entry.key());
     const auto definition = model::read_permanent_slot(entry.value());
     if (!is_slot_name(name) || !definition) {
-      result.complaints.push_back(fmt::format("Bad value for slot '{}' in permanent_slots: {}", name, boost::json::serialize(entry.value())));
+      result.complaints.push_back(
+          fmt::format("Bad value for slot '{}' in permanent_slots: {}", name, boost::json::serialize(entry.value())));
       continue;
     }
     const std::string_view here = is_standby_cluster ? "standby" : "primary";
     if (!definition->cluster_type.empty() && definition->cluster_type != here) continue;
     if (definition->logical && only_physical) continue;
-    WantedSlot slot{.logical = definition->logical, .database = definition->database, .plugin = definition->plugin,
+    WantedSlot slot{.logical = definition->logical,
+                    .database = definition->database,
+                    .plugin = definition->plugin,
                     .lsn = permanent_lsn(context.in.cluster, name, definition->logical)};
     if (slot.logical) {
       if (!result.slots.emplace(name, slot).second) {
-        result.complaints.push_back(fmt::format("Permanent logical replication slot {} is conflicting with physical replication slot for cluster member", name));
+        result.complaints.push_back(fmt::format(
+            "Permanent logical replication slot {} is conflicting with physical replication slot for cluster member",
+            name));
       }
       continue;
     }
-    const bool cascades = std::any_of(context.in.cluster.members.begin(), context.in.cluster.members.end(), [&](const auto& member) {
-      return member.second.tags.replicatefrom() && model::slot_name_of(member.first) == name;
-    });
+    const bool cascades =
+        std::any_of(context.in.cluster.members.begin(), context.in.cluster.members.end(), [&](const auto& member) {
+          return member.second.tags.replicatefrom() && model::slot_name_of(member.first) == name;
+        });
     slot.expected_active = context.leader_like && !cascades;
     if (name != context.own_slot) result.slots.emplace(name, slot);
   }
 }
 
-// ---- what exists -----------------------------------------------------------------------------------------------------
+// ---- what exists
+// -----------------------------------------------------------------------------------------------------
 
 bool matches(const boost::json::value& matcher, const SlotRow& slot) {
   if (!matcher.is_object()) return false;
@@ -136,16 +152,19 @@ bool matches(const boost::json::value& matcher, const SlotRow& slot) {
     const std::string wanted = model::text_at(object, key);
     return wanted.empty() || wanted == value;
   };
-  return fits("name", slot.name) && fits("database", slot.database) && fits("plugin", slot.plugin) && fits("type", slot.logical ? "logical" : "physical");
+  return fits("name", slot.name) && fits("database", slot.database) && fits("plugin", slot.plugin) &&
+         fits("type", slot.logical ? "logical" : "physical");
 }
 
 bool is_ignored(const model::Settings& settings, const SlotRow& slot) {
   const auto& matchers = settings.dynamic.ignore_slots;
-  return std::any_of(matchers.begin(), matchers.end(), [&](const boost::json::value& matcher) { return matches(matcher, slot); });
+  return std::any_of(matchers.begin(), matchers.end(),
+                     [&](const boost::json::value& matcher) { return matches(matcher, slot); });
 }
 
 bool is_same_kind(const SlotRow& slot, const WantedSlot& wanted) {
-  return slot.logical == wanted.logical && (!slot.logical || (slot.database == wanted.database && slot.plugin == wanted.plugin));
+  return slot.logical == wanted.logical &&
+         (!slot.logical || (slot.database == wanted.database && slot.plugin == wanted.plugin));
 }
 
 bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot* wanted) {
@@ -159,10 +178,12 @@ bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot
   if (wanted != nullptr) return slot.wal_status == "lost";
   // A store that has lost its content tells of no absent member until the leader has written its status again.
   if (in.cluster.status.slots.empty()) return false;
+  if (slot.name == model::kArchiveSlot) return true;
   return in.settings.dynamic.use_slots;  // without slots we made none, so none is ours to drop
 }
 
-void plan_physical(const SlotInputs& in, const std::string& name, const WantedSlot& wanted, const SlotRow* slot, SlotPlan& plan) {
+void plan_physical(const SlotInputs& in, const std::string& name, const WantedSlot& wanted, const SlotRow* slot,
+                   SlotPlan& plan) {
   if (slot == nullptr) {
     plan.create_physical.push_back(name);
     return;
@@ -172,13 +193,16 @@ void plan_physical(const SlotInputs& in, const std::string& name, const WantedSl
     plan.drop.push_back(name);
     return;
   }
-  // Without a position, as of an absent member that is waited for, it stays as it is: the WAL it keeps is all that its owner can go on from.
+  // Without a position, as of an absent member that is waited for, it stays as it is: the WAL it keeps is all that its
+  // owner can go on from.
   if (!wanted.lsn.known() || !positions_are_of_our_wal(in)) return;
   if (wanted.lsn > slot->restart_lsn) plan.advance_physical.emplace_back(name, wanted.lsn);
-  if (slot->has_xmin && in.cluster.leader && (another_leads(in) || in.is_primary)) plan.renew_physical.emplace_back(name, wanted.lsn);
+  if (slot->has_xmin && in.cluster.leader && (another_leads(in) || in.is_primary))
+    plan.renew_physical.emplace_back(name, wanted.lsn);
 }
 
-void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlot& wanted, const SlotRow* slot, model::Lsn replayed, SlotPlan& plan) {
+void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlot& wanted, const SlotRow* slot,
+                  model::Lsn replayed, SlotPlan& plan) {
   if (slot != nullptr && slot->failover) return;  // the servers keep it in step themselves
   if (in.is_primary) {
     if (slot == nullptr) plan.create_logical.push_back(name);
@@ -191,7 +215,10 @@ void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlo
 }
 
 Context make_context(const SlotInputs& inputs) {
-  return {.in = inputs, .me = inputs.settings.name, .own_slot = model::slot_name_of(inputs.settings.name), .nofailover = inputs.settings.tags.nofailover() && another_leads(inputs),
+  return {.in = inputs,
+          .me = inputs.settings.name,
+          .own_slot = model::slot_name_of(inputs.settings.name),
+          .nofailover = inputs.settings.tags.nofailover() && another_leads(inputs),
           .leader_like = is_leader_like(inputs.role)};
 }
 
@@ -203,7 +230,8 @@ bool has_logical(const WantedSlots& wanted) {
 bool has_cascading_members(const model::Cluster& cluster, const MemberName& from) {
   return std::any_of(cluster.members.begin(), cluster.members.end(), [&](const auto& member) {
     const auto upstream = member.second.tags.replicatefrom();
-    return upstream && *upstream == from && !cluster.is_led_by(member.first) && !member.second.tags.nofailover() && !member.second.tags.nostream();
+    return upstream && *upstream == from && !cluster.is_led_by(member.first) && !member.second.tags.nofailover() &&
+           !member.second.tags.nostream();
   });
 }
 
@@ -218,7 +246,8 @@ WantedSlots wanted_slots(const SlotInputs& inputs) {
   return result;
 }
 
-SlotPlan plan_slots(const SlotInputs& inputs, const Wanted& wanted, const std::vector<SlotRow>& existing, model::Lsn replayed) {
+SlotPlan plan_slots(const SlotInputs& inputs, const Wanted& wanted, const std::vector<SlotRow>& existing,
+                    model::Lsn replayed) {
   SlotPlan plan;
   std::map<std::string, const SlotRow*> kept;
   for (const auto& slot : existing) {
@@ -234,23 +263,27 @@ SlotPlan plan_slots(const SlotInputs& inputs, const Wanted& wanted, const std::v
     const auto found = kept.find(name);
     const SlotRow* present = found == kept.end() ? nullptr : found->second;
     if (present != nullptr && !is_same_kind(*present, slot)) continue;
-    if (slot.logical) plan_logical(inputs, name, slot, present, replayed, plan);
-    else plan_physical(inputs, name, slot, present, plan);
+    if (slot.logical)
+      plan_logical(inputs, name, slot, present, replayed, plan);
+    else
+      plan_physical(inputs, name, slot, present, plan);
   }
   return plan;
 }
 
 bool needs_hot_standby_feedback(const SlotInputs& inputs) {
   if (inputs.settings.dynamic.standby_cluster || !slot_towards_primary(inputs.cluster, inputs.settings)) return false;
-  SlotInputs as_replica{.cluster = inputs.cluster, .settings = inputs.settings, .role = model::PostgresRole::kReplica, .version = inputs.version};
+  SlotInputs as_replica{.cluster = inputs.cluster,
+                        .settings = inputs.settings,
+                        .role = model::PostgresRole::kReplica,
+                        .version = inputs.version};
   if (has_logical(wanted_slots(as_replica))) return true;
   const auto& dynamic = inputs.settings.dynamic;
   const bool has_permanent_logical = std::any_of(dynamic.slots.begin(), dynamic.slots.end(), [](const auto& entry) {
     const auto definition = model::read_permanent_slot(entry.value());
     return definition && definition->logical;
   });
-  return dynamic.use_slots && has_permanent_logical &&
-         has_cascading_members(inputs.cluster, inputs.settings.name);
+  return dynamic.use_slots && has_permanent_logical && has_cascading_members(inputs.cluster, inputs.settings.name);
 }
 
 std::optional<std::string> slot_towards_primary(const model::Cluster& cluster, const model::Settings& settings) {

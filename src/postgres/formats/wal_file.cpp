@@ -13,4 +13,9 @@ std::string wal_file_name(model::Timeline timeline, model::Lsn lsn, std::uint64_
   return fmt::format("{:08X}{:08X}{:08X}", timeline.value, segment / per_name, segment % per_name);
 }
 
+model::Lsn start_of_wal_file(const std::string& name, std::uint64_t segment_size) {
+  const auto part = [&](std::size_t at) -> std::uint64_t { return std::stoull(name.substr(at, 8), nullptr, 16); };
+  return {(part(8) << 32) + part(16) * segment_size};
+}
+
 }  // namespace matriarch::postgres

@@ -1,0 +1,278 @@
+#include "postgres/archive_upkeep.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/formats/history_file.hpp"
+#include "postgres/formats/interruptible.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/formats/wal_file.hpp"
+#include "postgres/wal_archive.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::Lsn;
+using model::Milliseconds;
+
+constexpr Milliseconds kForOneQuestion{60'000};
+
+// ---- what the server says ------------------------------------------------------------------------------------------
+
+struct Archiver {
+  std::string command;  // empty: it has an archive_library, or nothing yet
+  bool is_failing = false;
+  std::uint64_t most_kept = 0;  // bytes of WAL that are kept for it
+  std::size_t most_slots = 0;
+  WalFiles wal;
+
+  bool works() const { return !is_failing && !wal.ready.contains(history_file_name(wal.history.timeline)); }
+};
+
+// A standby must not fill its disk together with the primary.
+std::uint64_t most_kept_by(const Site& site, std::optional<std::uint64_t> configured_megabytes) {
+  constexpr std::uint64_t kMegabytes = 8192, kMegabytesWhenNearlyFull = 128;
+  constexpr int kNearlyFull = 90;
+  const std::uint64_t most = configured_megabytes.value_or(kMegabytes);
+  return (site.board.now().disk_used >= kNearlyFull ? std::min(most, kMegabytesWhenNearlyFull) : most) << 20;
+}
+
+asio::awaitable<model::Result<Archiver, std::string>> look_at_archiver(Site& site, model::Timeline timeline) {
+  std::string sql =
+      "SELECT CASE WHEN COALESCE(pg_catalog.current_setting('archive_library', true), '') = '' THEN "
+      "pg_catalog.current_setting('archive_command') END, last_failed_time > COALESCE(last_archived_time, "
+      "'-infinity'), "
+      "NULLIF(pg_catalog.pg_size_bytes(pg_catalog.current_setting('max_slot_wal_keep_size', true)), -1) / 1048576, "
+      "pg_catalog.current_setting('max_replication_slots') FROM pg_catalog.pg_stat_get_archiver()";
+  const auto rows = co_await site.session.query(std::move(sql), deadline_in(Milliseconds(3'000)));
+  if (!rows || rows->empty()) co_return tl::unexpected(rows ? "pg_stat_archiver is empty" : rows.error().what);
+  auto list = [path = site.data_directory(), timeline] { return list_wal_files(path, timeline); };
+  auto wal = co_await on_file_thread(site.files, std::move(list));
+  if (!wal) co_return tl::unexpected(wal.error());
+  const auto& row = rows->front();
+  Archiver archiver{.command = row[0].value_or(""),
+                    .is_failing = row[1] == "t",
+                    .most_kept = most_kept_by(site, to_number<std::uint64_t>(row[2].value_or(""))),
+                    .most_slots = to_number<std::uint64_t>(row[3].value_or("")).value_or(0),
+                    .wal = std::move(*wal)};
+  co_return archiver;
+}
+
+// ---- sending -------------------------------------------------------------------------------------------------------
+
+asio::awaitable<bool> is_archived(Site& site, const Archiver& archiver, std::string file) {
+  if (restore_command_of(site).empty()) co_return false;
+  const ArchiveAnswer answer = co_await ask_archive(site, file, kForOneQuestion);
+  co_return is_wal_file(file) ? answer.size == archiver.wal.segment_size : answer.size > 0;
+}
+
+// Without restore_command nothing tells a file that is there from a command that fails, but that the archiver works.
+bool counts_as_duplicate(const Site& site, const OwedFile& file) {
+  constexpr int kRefusals = 3;
+  return restore_command_of(site).empty() && file.refusals >= kRefusals;
+}
+
+// True: it is owed no more. The archive is asked first, since a command may overwrite a true history file.
+asio::awaitable<bool> settle_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
+  const bool is_primary = debt.as_primary_of.known();
+  const bool is_there = co_await is_archived(site, archiver, file.name);
+  if (site.archive_debt.get() != &debt || !site.is_running()) co_return false;
+  if (!is_there && is_primary && !archiver.works()) co_return false;
+  if (!is_there && archiver.command.empty()) {
+    // Only the server can call a library, and that has to accept a file that it has.
+    if (is_primary) co_await mark_file(site, file.name, ArchiveStatus::kReady);
+    co_return is_primary;
+  }
+  if (!is_there) {
+    if (is_primary && archiver.wal.ready.contains(file.name)) co_return false;  // the archiver is at it
+    const auto sent = co_await send_to_archive(site, archiver.command, file.name);
+    if (sent) {
+      site.info(fmt::format("archived {}, which an earlier primary had left", file.name));
+    } else {
+      ++file.refusals;
+      debt.failure = sent.error().what;
+      if (!counts_as_duplicate(site, file)) co_return false;
+      site.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
+    }
+  }
+  co_await mark_file(site, file.name, ArchiveStatus::kDone);
+  co_return true;
+}
+
+// A file that is refused holds up no WAL behind it, but many in a row mean that the archive is away.
+asio::awaitable<void> send_backlog(std::shared_ptr<Site> site, std::shared_ptr<ArchiveDebt> debt, Archiver archiver) {
+  constexpr std::size_t kMostLeft = 8;
+  auto& files = debt->backlog.files;
+  const std::size_t before = files.size();
+  for (std::size_t at = 0; at < std::min(files.size(), kMostLeft) && site->archive_debt == debt;) {
+    const bool is_settled = co_await settle_file(*site, *debt, archiver, files[at]);
+    if (is_settled)
+      files.erase(files.begin() + static_cast<std::ptrdiff_t>(at));
+    else
+      ++at;
+  }
+  if (!debt->backlog.lost.empty()) {
+    const bool is_there = co_await is_archived(*site, archiver, debt->backlog.lost);
+    if (is_there) debt->backlog.lost.clear();
+  }
+  debt->vain_passes = files.size() < before ? 0 : std::min(debt->vain_passes + 1, 6);
+  debt->next_pass = deadline_in(Milliseconds(250) * (1 << debt->vain_passes));
+  debt->is_being_sent = false;
+}
+
+// ---- what is owed --------------------------------------------------------------------------------------------------
+
+Lsn published_for_archive(const model::Cluster& view) {
+  const auto found = view.status.slots.find(model::kArchiveSlot);
+  return found == view.status.slots.end() ? Lsn{} : found->second;
+}
+
+Lsn kept_for_archive(const model::PostgresNode& node) {
+  const auto slot = std::find_if(node.slots.begin(), node.slots.end(),
+                                 [](const auto& one) { return one.name == model::kArchiveSlot; });
+  return slot == node.slots.end() ? Lsn{} : slot->restart_lsn;
+}
+
+// The slot tells where the store has forgotten. A primary that was lost may have archived beyond our end of WAL.
+Lsn archived_before_us(const model::PostgresNode& node, const model::Cluster& view) {
+  const Lsn published = published_for_archive(view);
+  return std::min(published.known() ? published : kept_for_archive(node), node.lsn);
+}
+
+// A base backup from after a gap does not need what is missing. The server keeps the history file of its last one.
+bool has_backup_after(const WalFiles& wal, const std::string& file) {
+  return std::any_of(wal.names.upper_bound(file + "~"), wal.names.end(),
+                     [](const std::string& name) { return name.ends_with(".backup"); });
+}
+
+void update_debt(Site& site, const model::PostgresNode& node, const model::Cluster& view, const WalFiles& wal) {
+  const model::Timeline role = node.is_primary ? node.timeline : model::Timeline{};
+  auto& debt = site.archive_debt;
+  const bool is_paid = debt && !node.is_primary && !debt->is_being_sent && debt->backlog.files.empty();
+  if (!debt || debt->as_primary_of != role || is_paid) {
+    debt = std::make_shared<ArchiveDebt>(ArchiveDebt{.as_primary_of = role, .since = std::chrono::steady_clock::now()});
+    debt->knows_what_is_owed = archived_before_us(node, view).known();
+    const bool shares_history = view.has_status_of_leader() && !node.may_have_own_wal;
+    if (node.is_primary)
+      debt->backlog = inherited_backlog(wal, archived_before_us(node, view));
+    else if (shares_history && site.observed.archive_mode == "on")
+      debt->backlog = leftover_backlog(wal, published_for_archive(view));
+  }
+  if (debt->is_being_sent) return;
+  std::erase_if(debt->backlog.files, [&](const OwedFile& file) {
+    if (wal.names.contains(file.name)) return false;
+    if (node.is_primary && is_wal_file(file.name)) debt->backlog.lost = std::max(debt->backlog.lost, file.name);
+    return true;
+  });
+  if (has_backup_after(wal, debt->backlog.lost)) debt->backlog.lost.clear();
+}
+
+void send_if_due(const std::shared_ptr<Site>& site, const Archiver& archiver) {
+  ArchiveDebt& debt = *site->archive_debt;
+  const bool owes = !debt.backlog.files.empty() || !debt.backlog.lost.empty();
+  if (!owes || left_until(debt.next_pass).count() > 0 || std::exchange(debt.is_being_sent, true)) return;
+  asio::co_spawn(site->executor, send_backlog(site, site->archive_debt, archiver), asio::detached);
+}
+
+// ---- telling -------------------------------------------------------------------------------------------------------
+
+std::string trouble_with_debt(const ArchiveDebt& debt) {
+  constexpr Milliseconds kSendsWithin{30'000};
+  const bool is_late = left_until(debt.since + kSendsWithin).count() == 0;
+  if (!debt.backlog.lost.empty() && (is_late || debt.vain_passes > 0)) {
+    return fmt::format(
+        "the archive may lack WAL up to {}, which this node does not have: earlier backups cannot be restored past "
+        "that gap; take a new base backup",
+        debt.backlog.lost);
+  }
+  if (!debt.as_primary_of.known() || debt.backlog.files.empty() || !is_late) return {};
+  return fmt::format("files of an earlier primary are not archived yet{}; see whether archive_command works",
+                     debt.failure.empty() ? "" : " (" + debt.failure + ")");
+}
+
+std::string trouble_with_restore_command(const Site& site) {
+  const auto& status = site.observed.status;
+  if (!status || !status->in_recovery || trim(status->restore_command).empty() ||
+      is_interruptible(RecoveryCommand::kRestore, status->restore_command))
+    return {};
+  return "a failover would wait for its restore_command; set that in postgresql.recovery_conf, with at most 800 "
+         "characters, and reload (before PostgreSQL 14: restart)";
+}
+
+void tell_of_archive(Site& site, model::ArchiveState state) {
+  if (state.trouble.empty()) state.trouble = trouble_with_restore_command(site);
+  if (state == site.board.now().archive) return;
+  if (!state.trouble.empty() && state.trouble != site.board.now().archive.trouble) {
+    site.warn(state.trouble);
+    site.journal.event("archive_trouble", {{"reason", state.trouble}});
+  }
+  site.board.change([&](model::PostgresNode& node) { node.archive = std::move(state); });
+}
+
+// ---- keeping -------------------------------------------------------------------------------------------------------
+
+struct Keeping {
+  std::optional<Lsn> from;
+  std::string trouble;
+};
+
+Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::size_t other_slots) {
+  const auto& node = site.board.now();
+  if (!archived.known() || !site.settings->dynamic.use_slots || (site.settings->tags.nofailover() && !node.is_primary))
+    return {};
+  // One more stays free for pg_basebackup.
+  if (other_slots + 2 > archiver.most_slots)
+    return {.trouble = "has no replication slot left to keep WAL until it is archived; raise max_replication_slots"};
+  Keeping kept{.from = archived};
+  for (const OwedFile& file : site.archive_debt->backlog.files) kept.from = std::min(*kept.from, file.position);
+  if (model::bytes_behind(*kept.from, node.lsn) > archiver.most_kept)
+    kept.from = Lsn{node.lsn.value - archiver.most_kept};
+  if (model::bytes_behind(archived, node.lsn) > archiver.most_kept + archiver.wal.segment_size && !node.is_primary) {
+    kept.trouble = fmt::format(
+        "the archive is further behind than the {} MB of WAL that this standby keeps for it: a failover would leave a "
+        "gap; mend archive_command on the primary",
+        archiver.most_kept >> 20);
+  }
+  return kept;
+}
+
+}  // namespace
+
+asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
+                                                    std::shared_ptr<const model::Cluster> view,
+                                                    std::size_t other_slots) {
+  if (site->observed.archive_mode == "off" || site->settings->dynamic.standby_cluster) {
+    site->archive_debt.reset();
+    tell_of_archive(*site, {.is_off = true});
+    co_return std::nullopt;
+  }
+  const auto node = site->board.node();  // from before the files are listed: all WAL up to its position has its mark
+  const auto as_it_is = kept_for_archive(*node).known() ? std::optional(Lsn{}) : std::nullopt;
+  if (node->is_primary != view->is_led_by(site->settings->name) || view->is_unlocked()) co_return as_it_is;
+  const auto archiver = co_await look_at_archiver(*site, node->is_primary ? node->timeline : node->replica_timeline);
+  if (!site->is_running() || site->board.now().is_primary != node->is_primary) co_return as_it_is;
+  if (!archiver) {
+    model::ArchiveState state = node->archive;
+    state.trouble = "how far the archive is could not be found out: " + archiver.error();
+    if (!site->postmaster.end_expected) tell_of_archive(*site, std::move(state));
+    co_return as_it_is;
+  }
+  update_debt(*site, *node, *view, archiver->wal);
+  const ArchiveDebt& debt = *site->archive_debt;
+  model::ArchiveState state{.trouble = trouble_with_debt(debt)};
+  if (node->is_primary) {
+    state.complete_to = archived_up_to(archiver->wal, debt.backlog, node->lsn);
+    state.has_the_rest = debt.knows_what_is_owed && debt.backlog.lost.empty() && kept_for_archive(*node).known();
+  }
+  const Keeping kept =
+      keeping(*site, *archiver, node->is_primary ? state.complete_to : published_for_archive(*view), other_slots);
+  if (state.trouble.empty()) state.trouble = kept.trouble;
+  tell_of_archive(*site, std::move(state));
+  send_if_due(site, *archiver);
+  co_return kept.from;
+}
+
+}  // namespace matriarch::postgres
