@@ -29,7 +29,7 @@ function(matriarch_room name)
   endif()
   target_include_directories(matriarch_${name} ${scope} ${PROJECT_SOURCE_DIR}/src)
   if(sources AND NOT ROOM_ALONE)
-    matriarch_in_batches(matriarch_${name} 8)
+    matriarch_in_batches(matriarch_${name} 16)
   endif()
   foreach(room IN LISTS ROOM_ROOMS)
     target_link_libraries(matriarch_${name} ${scope} matriarch_${room})
@@ -38,6 +38,13 @@ function(matriarch_room name)
   if(NOT ROOM_BARE)
     target_link_libraries(matriarch_${name} ${scope} matriarch_vocabulary)
   endif()
+endfunction()
+
+# For code that waits for people, programs and the network: a third less time to compile than -O2.
+function(matriarch_optimise_for_size)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Os>)
+  endforeach()
 endfunction()
 
 # Test code itself is not optimised: what it tests is.

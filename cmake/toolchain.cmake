@@ -26,6 +26,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(matriarch_warnings INTERFACE -Wno-restrict -Wno-maybe-uninitialized -Wno-dangling-pointer
     # Asio allocates coroutine frames from its own recycler; inlined, the pair looks mismatched (GCC 12).
     $<$<COMPILE_LANGUAGE:CXX>:-Wno-mismatched-new-delete>)
+  # It collects its garbage from 128 MB on, which the headers alone exceed.
+  add_compile_options(--param=ggc-min-heapsize=786432)
 endif()
 
 set(MATRIARCH_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=")

@@ -22,6 +22,7 @@ matriarch_room(settings  ROOMS model LIBRARIES yaml-cpp)
 matriarch_room(setup     ROOMS model settings net system LIBRARIES OpenSSL::Crypto)
 matriarch_room(ctl       ROOMS model ports rules store peers settings setup net system LIBRARIES CLI11::CLI11)
 matriarch_room(tools     ROOMS model net postgres system LIBRARIES CLI11::CLI11 OpenSSL::Crypto)
+matriarch_optimise_for_size(matriarch_ctl matriarch_tools matriarch_setup matriarch_settings matriarch_postgres matriarch_store matriarch_peers)
 
 if(MATRIARCH_BATCHES)
   # A quarter of a rule's time went into parsing these.
@@ -35,7 +36,8 @@ file(GLOB wiring CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/main/*.cpp)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_matriarch.cpp)
   list(FILTER wiring EXCLUDE REGEX "/main_guardian\\.cpp$")
   add_executable(matriarch ${wiring})
-  matriarch_in_batches(matriarch 6)
+  matriarch_in_batches(matriarch 12)
+  matriarch_optimise_for_size(matriarch)
   target_link_libraries(matriarch PRIVATE matriarch_warnings matriarch_agent matriarch_store matriarch_consensus
     matriarch_postgres matriarch_peers matriarch_runtime matriarch_rest matriarch_ctl matriarch_tools matriarch_settings matriarch_setup CLI11::CLI11)
 endif()
