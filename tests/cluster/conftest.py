@@ -13,7 +13,8 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "long: takes minutes; runs in ./check --full cluster")
+    config.addinivalue_line("markers", "smoke: runs in ./check; what has no marker runs in ./check --full cluster")
+    config.addinivalue_line("markers", "long: takes minutes; runs in ./check --full long")
     config.addinivalue_line("markers", "soak: hours under faults; runs in ./check --full soak")
     config.addinivalue_line("markers", "earlier: needs the programs of an earlier commit; runs in ./check --full earlier")
     config.addinivalue_line("markers", "browser: needs Chromium; runs in ./check --full dashboard")
@@ -26,6 +27,15 @@ def pytest_configure(config):
 @pytest.fixture(scope="session")
 def build(request):
     return Path(request.config.getoption("--build")).resolve()
+
+
+@pytest.fixture(autouse=True)
+def shared_clusters_are_quiet(request):
+    """A cluster checks that when it ends; one that several tests share is checked after each of them."""
+    yield
+    for value in request.node.funcargs.values():
+        if hasattr(value, "assert_quiet_if_settled"):
+            value.assert_quiet_if_settled()
 
 
 def pytest_collection_modifyitems(items):

@@ -85,7 +85,7 @@ def main():
     parser.add_argument("--build", required=True, help="directory of the programs")
     parser.add_argument("--once", action="store_true", help="show it, clean up and exit")
     options = parser.parse_args()
-    with Herd(options.build, dynamic={"synchronous_mode": True}, scope="demo") as herd:
+    with Herd(options.build, dynamic={"synchronous_mode": True}, scope="demo", bare=True) as herd:
         code = show(herd)
         if not options.once and code == 0:
             what_next(herd)

@@ -25,11 +25,11 @@ class GuardedHerd(Herd):
         for device in self.devices.values():
             device.start()
 
-    def __exit__(self, kind, error, trace):
+    def clean_up(self, kind, error, trace):
         for device in self.devices.values():
             device.stopping.set()
             device.join(5)
-        super().__exit__(kind, error, trace)
+        super().clean_up(kind, error, trace)
 
     def armed(self):
         return {name for name, device in self.devices.items() if device.is_armed}

@@ -8,23 +8,27 @@ import time
 from pathlib import Path
 
 from . import system
+from .archive import Archive
 from .network import Network
 from .node import Node
+from .quiet import assert_quiet
 
 
 class Herd:
     """Nodes that share a scope. Use as a context manager: everything is stopped and removed at the end.
 
     With `networked`, every node has a network namespace and an address of its own, and can be cut off (as root only).
-    `capabilities` are kept by the nodes when root is dropped.
+    `capabilities` are kept by the nodes when root is dropped. Unless it is `bare`, or its configuration names another, it has an
+    archive.
     """
 
     def __init__(self, build, size=3, dynamic=None, scope="herd", log_level="INFO", fsync="on", keep=False, networked=False,
-                 capabilities=()):
+                 capabilities=(), bare=False):
         self.build, self.scope, self.log_level, self.fsync, self.keep = Path(build), scope, log_level, fsync, keep
         # Short: a Unix socket's path has at most 107 bytes.
         self.work = Path(tempfile.mkdtemp(prefix="herd-", dir="/tmp"))
         self.work.chmod(0o755)
+        self.archive = None if bare else Archive(self.work / "repository")
         self.ports = system.PortPool()
         self.secret = secrets.token_hex(16)
         self.dynamic = {"postgresql": {"use_pg_rewind": True}} | (dynamic or {})
@@ -53,6 +57,22 @@ class Herd:
         return self
 
     def __exit__(self, kind, error, trace):
+        try:
+            if kind is None:
+                self.assert_quiet_if_settled()
+        except TimeoutError:
+            kind = TimeoutError
+            raise
+        finally:
+            self.clean_up(kind, error, trace)
+
+    def assert_quiet_if_settled(self):
+        """A test may also end with a cluster that is broken on purpose."""
+        running = [node for node in self.nodes if node.process is not None and node.process.poll() is None]
+        if running and self.is_healthy():
+            assert_quiet(running)
+
+    def clean_up(self, kind, error, trace):
         for node in self.nodes:
             node.destroy()
         # What somebody started by hand beside us, in a demo.

@@ -85,11 +85,11 @@ class ConsulHerd(Herd):
             raise
         return self
 
-    def __exit__(self, kind, error, trace):
+    def clean_up(self, kind, error, trace):
         for node in self.nodes:
             node.destroy()
         self.consul.kill()
-        return super().__exit__(kind, error, trace)
+        return super().clean_up(kind, error, trace)
 
     def primaries_in_catalogue(self):
         """Ports of those that Consul's DNS would name as primary.SCOPE.service.consul."""

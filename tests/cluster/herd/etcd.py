@@ -145,11 +145,11 @@ class EtcdHerd(Herd):
             raise
         return self
 
-    def __exit__(self, kind, error, trace):
+    def clean_up(self, kind, error, trace):
         for node in self.nodes:
             node.destroy()
         self.etcd.kill()
-        return super().__exit__(kind, error, trace)
+        return super().clean_up(kind, error, trace)
 
     def path(self, suffix):
         return f"/service/{self.scope}/{suffix}"

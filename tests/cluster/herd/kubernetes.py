@@ -162,11 +162,11 @@ class KubernetesHerd(Herd):
             raise
         return self
 
-    def __exit__(self, kind, error, trace):
+    def clean_up(self, kind, error, trace):
         for node in self.nodes:
             node.destroy()
         self.end_kubernetes()
-        return super().__exit__(kind, error, trace)
+        return super().clean_up(kind, error, trace)
 
     def end_kubernetes(self):
         os.environ.pop("KUBECONFIG", None)

@@ -72,6 +72,8 @@ class Node:
                 tree.setdefault(section, {}).update(content)
             else:
                 tree[section] = content
+        if herd.archive and not re.search("archive_mode|restore_command", json.dumps(tree, default=str)):
+            herd.archive.add_to(tree["postgresql"])
         return tree
 
     @property

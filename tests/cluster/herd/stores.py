@@ -89,8 +89,8 @@ class Guarded(Herd):
         self.admit_nodes()
         super().start(deadline_s)
 
-    def __exit__(self, *trouble):
-        super().__exit__(*trouble)
+    def clean_up(self, *trouble):
+        super().clean_up(*trouble)
         self.relay.close()
 
     def key_of(self, name):
@@ -238,9 +238,9 @@ class GuardedConsul(Guarded, ConsulHerd):
             self.kill_servers()
             raise
 
-    def __exit__(self, *trouble):
+    def clean_up(self, *trouble):
         self.kill_servers()
-        super().__exit__(*trouble)
+        super().clean_up(*trouble)
 
     def start_servers(self):
         for server in self.servers:

@@ -38,9 +38,9 @@ class WitnessedHerd(Herd):
         section["embedded"]["peers"] = [f"{other.host}:{other.raft_port}" for other in [*self.voters, self.witness]]
         return section
 
-    def __exit__(self, *trouble):
+    def clean_up(self, *trouble):
         self.witness.destroy()
-        return super().__exit__(*trouble)
+        return super().clean_up(*trouble)
 
     def start(self, deadline_s=60):
         self.witness.start()
@@ -61,10 +61,10 @@ class StoreHerd(Herd):
         section["embedded"]["peers"] = [f"{other.host}:{other.raft_port}" for other in seeds]
         return section
 
-    def __exit__(self, *trouble):
+    def clean_up(self, *trouble):
         for store in [*self.stores, *self.spares]:
             store.destroy()
-        return super().__exit__(*trouble)
+        return super().clean_up(*trouble)
 
     def start(self, deadline_s=30):
         for store in self.stores:

@@ -92,8 +92,8 @@ class ZooKeeperHerd(Herd):
             raise
         return self
 
-    def __exit__(self, kind, error, trace):
+    def clean_up(self, kind, error, trace):
         for node in self.nodes:
             node.destroy()
         self.zookeeper.kill()
-        return super().__exit__(kind, error, trace)
+        return super().clean_up(kind, error, trace)
