@@ -82,6 +82,7 @@ def test_nobody_waits_for_an_archive_that_hangs(build):
         wait_archived(herd, *names, "00000002.history", "00000003.history")
 
 
+@pytest.mark.smoke
 @pytest.mark.parametrize("can_be_read", [True, False], ids=["with restore_command", "without"])
 def test_the_new_primary_archives_what_the_lost_one_had_not(build, can_be_read):
     with Herd(build, size=3, dynamic=keeping_little()) as herd:

@@ -1,5 +1,8 @@
 """The detectors catch known culprits: a test that cannot fail shows nothing."""
+import pytest
 from herd.writer import Ack, Writer, lost_writes, two_writers
+
+pytestmark = pytest.mark.smoke
 
 
 class Recorded:

@@ -8,6 +8,8 @@ from herd.cluster import Herd
 from herd.watch import Canary, DiskCanary, Watch
 from herd.writer import prepare
 
+pytestmark = pytest.mark.smoke
+
 
 @pytest.fixture(scope="module", params=[True, pytest.param(False, marks=pytest.mark.long)], ids=["sync", "async"])
 def herd(build, request):

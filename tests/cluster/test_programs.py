@@ -8,6 +8,8 @@ from herd import system
 from herd.cluster import Herd
 from herd.node import PASSWORDS
 
+pytestmark = pytest.mark.smoke
+
 
 def run(node, *words, name="matriarch", environment=None):
     program = node.directory / name

@@ -2,6 +2,8 @@
 import pytest
 from herd.etcd import EtcdHerd
 
+pytestmark = pytest.mark.smoke
+
 
 @pytest.fixture(scope="module")
 def herd(build):

@@ -7,6 +7,8 @@ from herd import system
 from herd.witness import WitnessedHerd
 from herd.writer import Writer, lost_writes, prepare, two_writers
 
+pytestmark = pytest.mark.smoke
+
 
 def proportional_set_size_kb(pid):
     return int(re.search(r"^Pss:\s+(\d+) kB", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.M).group(1))

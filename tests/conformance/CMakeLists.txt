@@ -15,5 +15,6 @@ add_test(NAME conformance.consul COMMAND sh -c "${PROJECT_SOURCE_DIR}/scripts/fe
 set_tests_properties(conformance.consul PROPERTIES TIMEOUT 300)
 add_test(NAME conformance.zookeeper COMMAND conformance --store=zookeeper --gtest_filter=-ProtectedEtcd.*:FoundEtcd.*:EtcdApi.*)
 set_tests_properties(conformance.zookeeper PROPERTIES TIMEOUT 300)
+set_tests_properties(conformance.etcd conformance.consul conformance.zookeeper PROPERTIES LABELS servers)
 matriarch_quick_to_build(conformance)
 matriarch_in_batches(conformance 5)

@@ -12,7 +12,7 @@ add_executable(test_real_postgres ${sources})
 target_include_directories(test_real_postgres PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(test_real_postgres PRIVATE matriarch_warnings GTest::gmock matriarch_postgres)
 gtest_discover_tests(test_real_postgres TEST_PREFIX "real_postgres." TEST_FILTER "-*TakesMilliseconds*:*ResumesAfterTheReceiverEnded" DISCOVERY_TIMEOUT 60
-  PROPERTIES TIMEOUT 180 LABELS postgres)
+  PROPERTIES TIMEOUT 180 LABELS postgres-servers)
 # Ten rounds with a clone each, and a bound on time; and one that PostgreSQL now and then lets wait for half a minute before its
 # receiver connects again on a loaded machine, for a reason not understood yet: in check --full.
 gtest_discover_tests(test_real_postgres TEST_PREFIX "real_postgres." TEST_FILTER "*TakesMilliseconds*:*ResumesAfterTheReceiverEnded" TEST_LIST real_postgres_timed DISCOVERY_TIMEOUT 60
