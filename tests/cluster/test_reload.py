@@ -22,6 +22,7 @@ from herd.reloading import Spy, change, keys_that_say_reload, own_bin_dir, reloa
 from herd.routers import Pgbouncer
 from herd.stores import GuardedConsul, GuardedEtcd
 from herd.watchdog import StandInDevice
+from herd.witness import StoreHerd
 
 COVERED = {"log.traceback_level"}  # the table says that it changes nothing
 LIBPQ = {"sslmode": "disable", "sslcert": "/new.crt", "sslkey": "/new.key", "sslpassword": "of-the-key", "sslrootcert": "/root.crt", "sslcrl": "/new.crl",
@@ -114,6 +115,17 @@ def test_log(node):
     change(node, "log", file_size=300, file_num=7)
     command(node, "reload")
     see(node, lambda: node.is_leader() and (node.directory / "patroni.log.7").exists())
+
+
+def test_log_of_a_witness(build):
+    with StoreHerd(build) as herd:
+        herd.start()
+        witness = herd.stores[0]
+        change(witness, "log", dir=str(witness.directory))
+        witness.process.send_signal(signal.SIGHUP)
+        see(witness, (witness.directory / "matriarch-store.log").exists)
+        witness.process.terminate()
+        assert witness.process.wait(30) == 0
 
 
 @covers("restapi", "listen connect_address http_extra_headers server_tokens")
