@@ -19,6 +19,7 @@ int run_events(Context& context, Words words) {
   Words names;
   bool as_json = false, follow = false, audit = false;
   std::optional<std::string> since_text;
+  context.allow_unknown_cluster();
   Arguments arguments(context.command("events"), "[CLUSTER_NAME]", "What happened on every Matriarch member, merged by time");
   arguments.option("--since", since_text, "Only the last part, as in 2h").flag("--follow", follow, "Go on with new events").flag("--json", as_json, "One JSON object per line").rest(names);
   arguments.flag("--audit", audit, "Only who asked for a change, from where, with what result; and what changed in the configuration");

@@ -107,7 +107,7 @@ TEST(Context, NamesTheClusterThatIsThere) {
   Desk desk;
   desk.program = "matriarch";
   desk.shelf.cluster = {};
-  for (const char* polled : {"list", "history", "topology", "show-config", "version"}) {
+  for (const char* polled : {"list", "history", "topology", "show-config", "version", "events"}) {
     EXPECT_EQ(desk.run({polled, "order"}), 0) << polled;
     EXPECT_THAT(desk.err, HasSubstr("Warning: there is no cluster \"order\""));
   }
