@@ -6,6 +6,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "consensus/membership/report.hpp"
+
 namespace matriarch::consensus::membership {
 
 namespace asio = boost::asio;
@@ -190,21 +192,17 @@ asio::awaitable<Admission> Readmission::hold_round(std::shared_ptr<Round> round)
 asio::awaitable<void> Readmission::ask(std::shared_ptr<Round> round, std::string address, std::uint64_t id) {
   Report report;
   report.log = own_log();
-  auto bytes = encode(Request(report));
-  auto answered = co_await calls_->call(address, id, std::move(bytes), kTestimonyTime);
+  const auto reply = co_await send_report(*calls_, address, id, report, kTestimonyTime);
   --round->open;
-  const auto reply = answered ? decode_reply(*answered) : std::nullopt;
-  if (reply) {
-    Testimony said{.raft_id = id,
-                   .address = std::move(address)};  // all that is known of a member of an earlier version
-    if (const auto& condition = reply->condition) {
-      said.raft_id = condition->raft_id;
-      said.leads = condition->standing == Standing::kMember && condition->leader_address == condition->address;
-      said.knows_asker = condition->knows_asker;
-      said.leader_address = condition->leader_address;
-      said.known = decode_log_end(reply->outcome).value_or(LogEnd());
-    }
-    round->said.push_back(std::move(said));
+  if (reply && reply->condition) {
+    const Condition& condition = *reply->condition;
+    round->said.push_back(
+        {.raft_id = condition.raft_id,
+         .address = std::move(address),
+         .known = decode_log_end(reply->outcome).value_or(LogEnd()),
+         .leads = condition.standing == Standing::kMember && condition.leader_address == condition.address,
+         .knows_asker = condition.knows_asker,
+         .leader_address = condition.leader_address});
   }
   heard_.ring();
 }

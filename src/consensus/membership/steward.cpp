@@ -7,6 +7,8 @@
 #include <boost/asio/detached.hpp>
 #include <utility>
 
+#include "consensus/membership/report.hpp"
+
 namespace matriarch::consensus::membership {
 
 namespace asio = boost::asio;
@@ -197,14 +199,7 @@ asio::awaitable<std::optional<Reply>> Steward::ask_after(std::uint64_t id, std::
   Report report;
   report.log = log_of(own_id_);
   report.leads = replica_.leads();
-  auto bytes = encode(Request(report));
-  auto answered = co_await calls_->call(address, id, std::move(bytes), kInquiryTime);
-  if (!answered) co_return std::nullopt;
-  auto reply = decode_reply(*answered);
-  if (!reply || reply->condition) co_return reply;
-  bytes = encode(Request(Inquire()));  // a member of an earlier version
-  answered = co_await calls_->call(std::move(address), id, std::move(bytes), kInquiryTime);
-  co_return answered ? decode_reply(*answered) : std::nullopt;
+  return send_report(*calls_, std::move(address), id, report, kInquiryTime);
 }
 
 // As far as it is known to be equal to this leader's.

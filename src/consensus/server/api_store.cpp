@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include "consensus/server/api.hpp"
 #include "consensus/server/call.hpp"
 #include "consensus/server/translate.hpp"
 
