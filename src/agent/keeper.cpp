@@ -18,7 +18,7 @@ Keeper::Keeper(asio::any_io_executor executor, KeeperWorld world, model::MemberN
 
 void Keeper::set_timing(model::Timing timing) {
   asio::post(executor_, [this, timing] {
-    if (timing.ttl != timing_.ttl && state_.session.valid()) wants_new_session_ = true;
+    if (timing.ttl != timing_.ttl) wants_new_session_ = true;  // also without a session: the request for one may be on its way
     timing_ = timing;
     alarm_.ring();
   });
@@ -95,6 +95,7 @@ asio::awaitable<void> Keeper::run() {
 }
 
 asio::awaitable<void> Keeper::ensure_session() {
+  if (!bound_by_a_move_) wants_new_session_ = false;  // this one gets the present ttl
   const Instant sent = world_.clock.now();
   world_.guardian.note_sending();
   auto granted = co_await world_.store.open_session(timing_.ttl, call_timeout());

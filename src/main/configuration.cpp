@@ -14,6 +14,7 @@
 #include "settings/environment.hpp"
 #include "settings/path.hpp"
 #include "settings/support.hpp"
+#include "settings/timing.hpp"
 #include "setup/node_card.hpp"
 
 extern char** environ;  // POSIX: not declared by a header
@@ -108,7 +109,18 @@ tl::expected<std::shared_ptr<const model::Settings>, std::string> Configuration:
     for (const auto& complaint : effective.complaints) warnings_.push_back(settings::to_sentence(complaint));
   }
   settings_ = std::make_shared<const model::Settings>(std::move(effective.settings));
+  if (reread) take_new_adjustments();  // they are among the warnings
   return settings_;
+}
+
+std::vector<std::string> Configuration::take_new_adjustments() {
+  const auto read = settings::read_timing(settings_->dynamic.document, settings::limits_of(settings_->store_kind(), circumstances_.neighbours));
+  if (!read || read->warnings == adjustments_) return {};
+  adjustments_ = read->warnings;
+  const char* because = circumstances_.neighbours == model::Neighbours::kPatroni ? "while a member runs Patroni: " : "";
+  std::vector<std::string> lines;
+  for (const auto& adjustment : adjustments_) lines.push_back(because + settings::to_sentence(adjustment));
+  return lines;
 }
 
 std::vector<std::string> run_directories(const model::Settings& settings) {

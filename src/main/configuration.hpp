@@ -35,6 +35,8 @@ class Configuration {
   tl::expected<std::shared_ptr<const model::Settings>, std::string> make(std::optional<boost::json::object> document, bool reread);
   // For whatever is made from now on.
   void set_neighbours(model::Neighbours neighbours) { circumstances_.neighbours = neighbours; }
+  // How the times in force differ from those that were asked for, as far as that is new since the last call or reading.
+  std::vector<std::string> take_new_adjustments();
 
  private:
   std::vector<std::string> take_cached_document();  // returns what went wrong
@@ -45,6 +47,7 @@ class Configuration {
   settings::DynamicSources dynamic_;
   std::shared_ptr<const model::Settings> settings_;
   std::vector<std::string> warnings_;
+  settings::Complaints adjustments_;
 };
 
 // Where the run directory may be: settings.run_dir, else /run/matriarch/SCOPE-NAME, else beside PGDATA.

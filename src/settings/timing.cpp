@@ -28,6 +28,7 @@ Limits limits_of(TimingLimits limits) {
     case TimingLimits::kEmbedded:
       return {{.ttl = 2s, .loop_wait = 1s, .retry_timeout = 500ms}, {.ttl = 1s, .loop_wait = 100ms, .retry_timeout = 100ms}, true, false};
     case TimingLimits::kMatriarchOnly: return {patronis, {.ttl = 2s, .loop_wait = 100ms, .retry_timeout = 100ms}, true, true};
+    case TimingLimits::kProvisional:
     case TimingLimits::kPatroni: return {patronis, {.ttl = 20s, .loop_wait = 1s, .retry_timeout = 3s}, false, true};
   }
   return {};
@@ -131,14 +132,17 @@ TimingLimits limits_of(model::StoreKind store, model::Neighbours neighbours) {
   using model::Neighbours;
   if (neighbours == Neighbours::kPatroni || store == model::StoreKind::kConsul) return TimingLimits::kPatroni;
   if (store == model::StoreKind::kEmbedded) return TimingLimits::kEmbedded;
-  return neighbours == Neighbours::kMatriarch ? TimingLimits::kMatriarchOnly : TimingLimits::kPatroni;
+  return neighbours == Neighbours::kMatriarch ? TimingLimits::kMatriarchOnly : TimingLimits::kProvisional;
 }
 
 model::Timing default_timing(TimingLimits limits) { return limits_of(limits).defaults; }
 
 tl::expected<AdjustedTiming, Complaints> read_timing(const json::object& document, TimingLimits limits) {
   const Limits found = limits_of(limits);
-  return TimingReader(document, found).read();
+  auto read = TimingReader(document, found).read();
+  if (!read || limits != TimingLimits::kProvisional) return read;
+  if (auto certain = read_timing(document, TimingLimits::kMatriarchOnly)) read->warnings = std::move(certain->warnings);
+  return read;
 }
 
 json::value in_seconds(Milliseconds time) {

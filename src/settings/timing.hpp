@@ -16,9 +16,10 @@ enum class TimingLimits {
   kMatriarchOnly,  // another store, no Python Patroni: defaults 30 / 10 / 10 s, ttl at least 2 s, fractions, the sum rule
   kPatroni,        // a Python Patroni may take part: defaults 30 / 10 / 10 s, whole seconds, its minimums
                    // 20 / 1 / 3 s and the sum rule
+  kProvisional,    // until the members are known: Patroni's times, but no warning of what only a Patroni member would cause
 };
 
-// Before the members are known: Patroni's, except with the embedded store. Always Patroni's with Consul, whose sessions last
+// Before the members are known: provisional, except with the embedded store. Always Patroni's with Consul, whose sessions last
 // ten seconds at least.
 TimingLimits limits_of(model::StoreKind store, model::Neighbours neighbours);
 

@@ -72,10 +72,11 @@ class ManualClock : public ports::Clock {
 };
 
 struct ScriptedStore : ports::LeaseStore {
-  explicit ScriptedStore(asio::io_context& io) : renewal(io), release_gate(io) {}
+  explicit ScriptedStore(asio::io_context& io) : grant(io), renewal(io), release_gate(io) {}
 
   asio::awaitable<StoreResult<SessionGrant>> open_session(Milliseconds ttl, Milliseconds) override {
     granted[++sessions] = ttl;
+    co_await grant.pass();
     if (failure) co_return tl::unexpected(StoreError{*failure, "as the test says"});
     co_return SessionGrant{.session = {sessions}, .ttl_granted = ttl};
   }
@@ -103,7 +104,7 @@ struct ScriptedStore : ports::LeaseStore {
     co_return StoreResult<void>();
   }
 
-  Gate renewal, release_gate;
+  Gate grant, renewal, release_gate;
   std::optional<StoreFailure> failure, acquisition_failure, release_failure;
   std::int64_t sessions = 0, forgotten = 0;  // up to this one
   std::map<std::int64_t, Milliseconds> granted;
@@ -470,6 +471,18 @@ TEST_F(KeeperTest, FailsafeExtendsOnlyWhatIsHeld) {
   keeper.extend(clock.now());
   settle();
   EXPECT_EQ(board.last.valid_until, end_of(clock.now()));
+}
+
+TEST_F(KeeperTest, ATtlThatChangesWhileASessionIsAskedForComesIntoForce) {
+  store.grant.closed = true;
+  settle();
+  keeper.set_timing({.ttl = 6s, .loop_wait = 1s, .retry_timeout = 500ms});
+  settle();
+  store.grant.open();
+  settle();
+  EXPECT_EQ(board.last.ttl_granted, 6s);
+  pass(10s);
+  EXPECT_EQ(store.sessions, 2);
 }
 
 }  // namespace

@@ -101,5 +101,13 @@ TEST(Timing, WhateverIsAcceptedKeepsTheLimits) {
   }));
 }
 
+TEST(Timing, BeforeTheMembersAreKnownOnlyCertainAdjustmentsAreSaid) {
+  const auto limits = limits_of(model::StoreKind::kEtcd, model::Neighbours::kUnknown);
+  EXPECT_EQ(read_timing(times(6, 1, 2), limits)->timing.ttl, 20s);
+  EXPECT_TRUE(read_timing(times(6, 1, 2), limits)->warnings.empty());
+  EXPECT_THAT(read_timing(times(1, 0.5, 0.5), limits)->warnings.at(0).wrong, HasSubstr("smaller than 2,"));
+  EXPECT_FALSE(read_timing(times(6, 1, 2), limits_of(model::StoreKind::kConsul, model::Neighbours::kUnknown))->warnings.empty());
+}
+
 }  // namespace
 }  // namespace matriarch::settings
