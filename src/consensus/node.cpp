@@ -402,6 +402,8 @@ asio::awaitable<void> Node::retire() {
   co_await pending->wait_until(Clock::now() + kHandOverTime);
 }
 
+void Node::withdraw_client_urls() { impl_->settings.client_urls.clear(); }
+
 std::string Node::obstacle() const {
   if (impl_->readmission) return impl_->readmission->obstacle();
   return impl_->entrance ? impl_->entrance->obstacle() : "";

@@ -46,6 +46,9 @@ class Node {
   // Gives leadership to somebody else, if there is somebody, within a short time.
   boost::asio::awaitable<void> retire();
 
+  // Before start(): no client is told where to find this node.
+  void withdraw_client_urls();
+
   // What stands between this node and its cluster; empty: nothing, or it is starting.
   std::string obstacle() const;
 

@@ -118,7 +118,11 @@ Done Program::serve() {
                                 .port = settings.client_listen->port,
                                 .tls = settings.client_tls,
                                 .finds_users = true};
-    if (auto bound = server->listen(listen); !bound) return tl::unexpected(bound.error().what);
+    const auto bound = server->listen(listen);
+    if (bound) return {};
+    if (!settings.client_port_if_free) return tl::unexpected(bound.error().what);
+    node->withdraw_client_urls();
+    settings.log(LogLevel::kInfo, fmt::format("no port for clients of etcd's API ({}); embedded.client_listen can name another", bound.error().what));
   }
   return {};
 }

@@ -16,6 +16,7 @@ struct StoreProgramSettings {
 
   std::string unix_socket;                  // for the agent of this node; empty = none
   std::optional<HostPort> client_listen;    // embedded.client_listen; port 0 = any free one
+  bool client_port_if_free = false;         // where another program has it, the socket alone serves
   // Certificates of the client port; clients then need one of the CA's unless only a certfile is given with a user.
   std::optional<net::TlsServerSettings> client_tls;
   std::optional<server::ClientUser> client_user;

@@ -66,7 +66,7 @@ std::vector<Port> ports_of(const model::Settings& settings) {
   add(ports, "restapi.listen", Ward::kAgent, settings.restapi.listen.host, settings.restapi.listen.port);
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store)) {
     add(ports, "embedded.listen", Ward::kStore, embedded->listen.host, embedded->listen.port);
-    add(ports, "embedded.client_listen", Ward::kStore, embedded->client_listen.host, embedded->client_listen.port);
+    if (!embedded->client_port_if_free) add(ports, "embedded.client_listen", Ward::kStore, embedded->client_listen.host, embedded->client_listen.port);
   }
   return ports;
 }

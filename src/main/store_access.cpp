@@ -36,6 +36,12 @@ tl::expected<store::etcd::ClientSettings, std::string> store_client_settings(con
       client.endpoints.emplace_back(net::UnixEndpoint{store_socket(run_directory)});
       client.prefers_first = true;
     }
+    // The port may lead to the store of another cluster. Only a file that names no node has nothing else.
+    if (embedded->client_port_if_free && !settings.name.empty()) {
+      if (!run_directory.empty()) return client;
+      for (const auto& directory : run_directories(settings)) client.endpoints.emplace_back(net::UnixEndpoint{store_socket(directory)});
+      return client;
+    }
     if (embedded->client_listen.port != 0) {
       const std::string host = embedded->client_listen.host.empty() || embedded->client_listen.host == "*" || embedded->client_listen.host == "0.0.0.0" ? "127.0.0.1" : embedded->client_listen.host;
       client.endpoints.emplace_back(net::TcpEndpoint{.host = host, .port = embedded->client_listen.port, .tls = *context});

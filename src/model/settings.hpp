@@ -191,6 +191,7 @@ struct EmbeddedStoreSettings {
   std::string data_dir;            // default <postgresql.data_dir>.consensus
   HostPort listen, advertise;      // Raft; port 7400
   HostPort client_listen;          // etcd's API; port 7401
+  bool client_port_if_free = false;  // the section `raft` cannot name one: the first node of a host gets it
   std::string client_username, client_password;  // of clients that are neither root nor the service's user; both or none
   std::vector<HostPort> peers;     // seeds; empty: a cluster of one
   std::string peers_file;          // more of them, a line each

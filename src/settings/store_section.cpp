@@ -130,8 +130,11 @@ void read_raft(const json::value& section, const StoreContext& context, model::S
   if (!reader.has("self_addr") && context.runs_store) reader.missing("self_addr");
   if (self) settings.advertise = *self;
   settings.listen = reader.address("bind_addr", 0).value_or(settings.advertise);
-  settings.client_listen = {"127.0.0.1", kClientPort};
   settings.peers = read_hosts(reader, "partner_addrs", kRaftPort);
+  const auto needs_client_port = [&](const model::HostPort& node) { return node.port == kClientPort && (is_loopback(node.host) || node.host == settings.advertise.host); };
+  const bool is_for_raft = settings.listen.port == kClientPort || std::any_of(settings.peers.begin(), settings.peers.end(), needs_client_port);
+  settings.client_listen = {"127.0.0.1", is_for_raft ? std::uint16_t{0} : kClientPort};
+  settings.client_port_if_free = true;
   settings.secret = reader.text("password");
   if (context.runs_store) check_embedded(reader, settings, "password");
 }
