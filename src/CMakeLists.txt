@@ -1,13 +1,12 @@
 # The rooms, and who may enter which: the same table as in docs/architecture.md.
 matriarch_room(system BARE LIBRARIES tl::expected Threads::Threads)
 matriarch_room(model)
-set_source_files_properties(model/version.cpp PROPERTIES COMPILE_DEFINITIONS MATRIARCH_VERSION="${PROJECT_VERSION}")
 matriarch_room(rules     ROOMS model ALONE)  # rows of different tables may share a name, and a touched rule is built in seconds
 matriarch_room(ports     ROOMS model LIBRARIES matriarch_asio)
 matriarch_room(agent     ROOMS model rules ports)
 matriarch_room(net       ROOMS system LIBRARIES matriarch_asio Boost::url OpenSSL::SSL)
 target_compile_definitions(matriarch_net PRIVATE BOOST_ENABLE_ASSERT_HANDLER)  # assertion.cpp
-matriarch_room(store     ROOMS model ports net LIBRARIES PkgConfig::CARES)
+matriarch_room(store     ROOMS model ports net LIBRARIES PkgConfig::CARES PkgConfig::SASL)
 matriarch_room(consensus ROOMS model net system LIBRARIES PkgConfig::RAFT PkgConfig::LIBUV)
 matriarch_room(postgres  ROOMS model ports system LIBRARIES PkgConfig::LIBPQ)
 matriarch_room(peers     ROOMS model ports net)

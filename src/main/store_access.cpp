@@ -85,7 +85,15 @@ tl::expected<store::zookeeper::ClientSettings, std::string> zookeeper_client_set
   store::zookeeper::ClientSettings client;
   for (const auto& host : zookeeper.hosts) client.servers.push_back({.host = host.host, .port = host.port, .tls = *context});
   client.exhibitor = {.hosts = zookeeper.exhibitors, .port = zookeeper.exhibitor_port, .poll_interval = zookeeper.poll_interval, .tls = *context};
-  for (const auto& [scheme, credential] : zookeeper.logins) client.logins.push_back({scheme, credential});
+  for (const auto& [scheme, credential] : zookeeper.logins) {
+    if (scheme == "sasl") {
+      auto login = store::zookeeper::SaslLogin::make(credential);
+      if (!login) return tl::unexpected("auth_data.sasl: " + login.error());
+      client.sasl = std::move(*login);
+    } else {
+      client.logins.push_back({scheme, credential});
+    }
+  }
   if (!zookeeper.access.empty()) client.access.clear();
   for (const auto& one : zookeeper.access) client.access.push_back({.permissions = one.permissions, .scheme = one.scheme, .id = one.id});
   return client;

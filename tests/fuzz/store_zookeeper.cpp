@@ -11,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto frame = frame_in(text)) expect(frame->answer.record.size() + 16 == text.size());
   if (const auto servers = servers_in(text)) expect(!servers->empty());
   expect(event_in(text).size() <= text.size());
+  if (const auto token = sasl_token_in(text)) expect(token->size() + 4 <= text.size());
   if (const auto node = node_in(text)) expect(node->value.size() < text.size());
   if (const auto names = children_in(text)) expect(names->size() * 4 <= text.size());
   if (const auto outcome = outcome_in(text)) {

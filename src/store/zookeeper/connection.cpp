@@ -61,6 +61,18 @@ asio::awaitable<net::NetResult<Greeting>> Connection::greet(Greeting mine) {
       NetError{.failure = NetFailure::kProtocol, .what = server_ + " does not answer as a ZooKeeper"});
 }
 
+asio::awaitable<std::optional<Answer>> Connection::exchange(Request request) {
+  const auto self = shared_from_this();
+  const auto answered = std::make_shared<std::optional<Answer>>();
+  send(request, [answered](const Answer* answer) {
+    if (answer != nullptr) *answered = *answer;
+  });
+  std::string frame;
+  const error_code code = co_await read_frame(frame);
+  if (!code) take(frame);
+  co_return *answered;
+}
+
 void Connection::listen(Listener listener) {
   listener_ = std::move(listener);
   asio::co_spawn(stream_->get_executor(), read_frames(), asio::detached);

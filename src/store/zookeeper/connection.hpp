@@ -31,6 +31,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // The first exchange. close() ends the wait for it.
   boost::asio::awaitable<net::NetResult<Greeting>> greet(Greeting mine);
+  // Between greet() and listen(): one request, and its answer. Nothing: the connection is of no more use.
+  boost::asio::awaitable<std::optional<Answer>> exchange(Request request);
   void listen(Listener listener);
 
   // In this order they are carried out and answered. `on_answer` is called later, exactly once.

@@ -7,6 +7,7 @@
 
 #include "net/endpoint.hpp"
 #include "store/zookeeper/exhibitor.hpp"
+#include "store/zookeeper/sasl.hpp"
 #include "store/zookeeper/wire.hpp"
 
 namespace matriarch::store::zookeeper {
@@ -20,6 +21,7 @@ struct ClientSettings {
   std::vector<Login> logins = {};
   AccessRules access = {AccessRule{}};  // of every node that we create
   ExhibitorSettings exhibitor = {};
+  std::shared_ptr<SaslLogin> sasl = {};
 };
 
 }  // namespace matriarch::store::zookeeper

@@ -27,6 +27,7 @@ constexpr std::chrono::milliseconds kFirstRest = 20ms, kLongestRest = 1'000ms;
 constexpr std::chrono::milliseconds kGoodWhile = 1'000ms;
 // A request that is given less cannot be told from one that is slow.
 constexpr std::chrono::milliseconds kShortestTry = 200ms;
+constexpr std::chrono::milliseconds kRestWhenThrottled = 100ms;
 
 template <typename Duration>
 std::chrono::milliseconds in_ms(Duration time) {
@@ -192,7 +193,15 @@ asio::awaitable<void> Session::greet(std::shared_ptr<Attempt> attempt, Server se
                       .password = ticket_.password};
   const auto theirs = co_await attempt->connection->greet(mine);
   if (!theirs) co_return failed(net::explained(theirs.error(), server.endpoint.tls));
+  StoreResult<void> logged_in;
+  if (settings_.sasl && theirs->timeout_ms > 0) logged_in = co_await settings_.sasl->log_in(attempt->connection);
   if (std::exchange(attempt->is_over, true)) co_return;
+  if (!logged_in) {
+    attempt->give_up();
+    trouble_ = logged_in.error().what;
+    if (logged_in.error().failure == StoreFailure::kRejected) refused(trouble_);
+    co_return wake();
+  }
   attached(attempt->connection, *theirs, asked);
 }
 
@@ -302,7 +311,7 @@ asio::awaitable<std::optional<Answer>> Session::ask(const Request& request, Dead
     connection->close("ZooKeeper did not answer in time");
     waiting->answer.reset();
   }
-  if (waiting->answer) note(asked);
+  if (waiting->answer && waiting->answer->code != Code::kThrottled) note(asked);
   co_return std::move(waiting->answer);
 }
 
@@ -324,6 +333,11 @@ asio::awaitable<StoreResult<Answer>> Session::call(Request request, Deadline dea
     if (answer && answer->code == Code::kSessionExpired) {
       if (connection_) connection_->close("the session has ended");
       ended();
+    } else if (answer && answer->code == Code::kThrottled) {
+      StoreError error = error_of(answer->code, "giving up");
+      if (may_be_done) error.failure = StoreFailure::kUnknown;
+      if (Clock::now() + kRestWhenThrottled >= deadline) co_return tl::unexpected(std::move(error));
+      co_await news(Clock::now() + kRestWhenThrottled);
     } else if (answer) {
       answer->was_repeated = may_be_done;
       co_return std::move(*answer);
@@ -359,6 +373,17 @@ asio::awaitable<StoreResult<Session::Committed>> Session::commit(Multi operation
   }
 }
 
+asio::awaitable<StoreResult<Session::Committed>> Session::reach_leader(std::string path, Deadline deadline,
+                                                                       std::string then_read) {
+  auto committed = co_await commit(Multi().check(path), deadline, std::move(then_read));
+  if (!committed) co_return committed;
+  // Whether there is such a node does not matter: the servers agree on that, too. Any other code may be one server's
+  // own.
+  const Code code = committed->outcome.code;
+  if (code == Code::kDone || code == Code::kNoNode) co_return committed;
+  co_return tl::unexpected(error_of(code, "reading " + path));
+}
+
 // ---- how long a session lasts --------------------------------------------------------------------------------------
 //
 // The leader of the servers ends a session when it has not heard of it for as long as it lasts. It hears of it from the
@@ -391,7 +416,7 @@ void Session::echo() {
     if (cancelled || !self->connection_) return;
     const SinceBoot asked = net::boot_time();
     self->connection_->send(ping(), [self, asked](const Answer* answer) {
-      if (answer != nullptr) self->note(asked);
+      if (answer != nullptr && answer->code == Code::kDone) self->note(asked);
     });
   });
 }
@@ -400,8 +425,7 @@ asio::awaitable<StoreResult<std::optional<Node>>> Session::renew(std::string pat
   const auto self = shared_from_this();
   if (connection_ && !is_known_to_the_leader(net::boot_time()))
     connection_->close("the session is taken to a new connection");
-  // Whether there is such a node does not matter: the servers agree on that, too.
-  auto committed = co_await commit(Multi().check(path), deadline, path);
+  auto committed = co_await reach_leader(path, deadline, path);
   if (!committed) {
     StoreError error = committed.error();
     if (error.failure != StoreFailure::kLost) error.failure = StoreFailure::kUnreachable;

@@ -55,6 +55,9 @@ class Session : public std::enable_shared_from_this<Session> {
   // `then_read`: a node that is looked at after it, not older than what was committed.
   boost::asio::awaitable<ports::StoreResult<Committed>> commit(Multi operations, Deadline deadline,
                                                                std::string then_read = {});
+  // A write that changes nothing. Success proves that it passed the leader of the servers.
+  boost::asio::awaitable<ports::StoreResult<Committed>> reach_leader(std::string path, Deadline deadline,
+                                                                     std::string then_read = {});
   // On the connection of now, in one row with what was sent before.
   void send(const Request& request, Connection::OnAnswer on_answer);
 

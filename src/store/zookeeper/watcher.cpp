@@ -181,7 +181,7 @@ asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> Watcher::rea
   const auto self = shared_from_this();
   while (true) {
     // What the servers agree on after this was asked is as new as the question.
-    const auto agreed = co_await session_->commit(Multi().check(prefix_.substr(0, prefix_.size() - 1)), deadline);
+    const auto agreed = co_await session_->reach_leader(prefix_.substr(0, prefix_.size() - 1), deadline);
     if (!agreed) {
       StoreError error = agreed.error();
       error.failure = StoreFailure::kUnreachable;  // nothing was to be done

@@ -24,6 +24,7 @@ enum Operation : std::int32_t {
   kCheck = 13,
   kMulti = 14,
   kLogIn = 100,
+  kSasl = 102,
   kCloseSession = -11,
   kError = -1,
 };
@@ -127,6 +128,9 @@ Request sync(std::string_view path) {
 Request log_in(std::string_view scheme, std::string_view credential) {
   return {.operation = kLogIn, .record = Writer().number(0).text(scheme).text(credential).take()};
 }
+Request sasl_step(std::string_view token) {
+  return {.operation = kSasl, .record = Writer().text(token).take()};
+}
 Request ping() {
   return {.operation = kPingServer};
 }
@@ -199,6 +203,13 @@ std::string event_in(std::string_view record) {
   return type < 0 ? std::string() : std::string(reader.text());
 }
 
+std::optional<std::string> sasl_token_in(std::string_view record) {
+  Reader reader(record);
+  std::string token(reader.text());
+  if (!reader.is_good()) return std::nullopt;
+  return token;
+}
+
 std::optional<Node> node_in(std::string_view record) {
   Reader reader(record);
   Node node{.value = std::string(reader.text()), .stat = reader.stat()};
@@ -244,6 +255,11 @@ StoreError error_of(Code code, std::string_view doing) {
       return error(StoreFailure::kRejected, "ZooKeeper's access rules forbid it");
     case Code::kAuthFailed:
       return error(StoreFailure::kRejected, "ZooKeeper does not accept the credentials of auth_data");
+    case Code::kSaslRequired:
+      return error(StoreFailure::kRejected,
+                   "ZooKeeper demands a login that it accepts: check auth_data (sasl: USER:PASSWORD)");
+    case Code::kThrottled:
+      return error(StoreFailure::kUnreachable, "ZooKeeper is overloaded and throttles requests");
     case Code::kSessionMoved:
       return error(StoreFailure::kUnreachable, "the session is on another connection");
     case Code::kNoNode:

@@ -28,6 +28,8 @@ enum class Code : std::int32_t {
   kSessionExpired = -112,
   kAuthFailed = -115,
   kSessionMoved = -118,
+  kSaslRequired = -124,
+  kThrottled = -127,  // by the server that we talk to: its leader has not seen the request
 };
 
 struct Greeting {
@@ -82,6 +84,7 @@ Request exists(std::string_view path, bool watch);
 Request get_children(std::string_view path, bool watch = false);
 Request sync(std::string_view path);
 Request log_in(std::string_view scheme, std::string_view credential);
+Request sasl_step(std::string_view token);
 Request ping();
 Request close_session();
 
@@ -113,6 +116,7 @@ std::optional<Frame> frame_in(std::string_view bytes);
 
 // The path of which a watch tells; empty where it tells of the session.
 std::string event_in(std::string_view record);
+std::optional<std::string> sasl_token_in(std::string_view record);
 std::optional<Node> node_in(std::string_view record);
 std::optional<std::vector<std::string>> children_in(std::string_view record);
 

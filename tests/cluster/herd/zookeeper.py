@@ -18,6 +18,7 @@ class ZooKeeper:
         self.ports = [herd.ports.take() for _ in range(servers)]
         self.peers = [(herd.ports.take(), herd.ports.take()) for _ in range(servers)]
         self.extra = [{} for _ in range(servers)]  # more settings of each
+        self.java_options = []
         self.processes = [None] * servers
 
     @property
@@ -42,7 +43,7 @@ class ZooKeeper:
             path.chmod(0o644)
         with open(self.directory / f"{server}.log", "ab") as log:
             self.processes[server] = subprocess.Popen(
-                [*system.unprivileged(), *JAVA, "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(file)],
+                [*system.unprivileged(), *JAVA, *self.java_options, "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(file)],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
 
     def mode(self, server):

@@ -1,5 +1,6 @@
 // ZooKeeper's messages, byte for byte.
 #include <gmock/gmock.h>
+#include <rapidcheck.h>
 
 #include "store/zookeeper/exhibitor.hpp"
 #include "store/zookeeper/wire.hpp"
@@ -129,6 +130,16 @@ TEST(ZooKeeperWire, ErrorsSayWhatTheyMean) {
   EXPECT_EQ(error_of(Code::kNoAuth, "writing /a").failure, StoreFailure::kRejected);
   EXPECT_THAT(error_of(Code::kNoAuth, "writing /a").what, HasSubstr("writing /a: "));
   EXPECT_THAT(error_of(static_cast<Code>(-8), "x").what, HasSubstr("-8"));
+}
+
+TEST(ZooKeeperSasl, ATokenIsReadWholeOrNotAtAll) {
+  EXPECT_EQ(sasl_step("").record, bytes("00000000"));
+  EXPECT_EQ(sasl_token_in(bytes("ffffffff")), "");
+  EXPECT_TRUE(rc::check([](const std::string& token) {
+    const std::string record = sasl_step(token).record;
+    RC_ASSERT(sasl_token_in(record).value() == token);
+    RC_ASSERT(!sasl_token_in(record.substr(0, record.size() - 1)));
+  }));
 }
 
 }  // namespace

@@ -1,0 +1,31 @@
+// Logging in to ZooKeeper with SASL's DIGEST-MD5 (RFC 2831), through Cyrus SASL.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <memory>
+#include <string>
+
+#include "ports/store.hpp"
+
+namespace matriarch::store::zookeeper {
+
+class Connection;
+
+class SaslLogin {
+ public:
+  // `credential`: "USER:PASSWORD". Loads the library's modules, and may wait for the name service.
+  static model::Result<std::shared_ptr<SaslLogin>, std::string> make(const std::string& credential);
+  SaslLogin(const std::string& user, const std::string& password);
+  ~SaslLogin();
+  SaslLogin(const SaslLogin&) = delete;
+  SaslLogin& operator=(const SaslLogin&) = delete;
+
+  // Right after the greeting, on any thread. Closing the connection ends the wait. kRejected: for the operator.
+  boost::asio::awaitable<ports::StoreResult<void>> log_in(std::shared_ptr<Connection> connection);
+
+ private:
+  class Contexts;
+  std::unique_ptr<Contexts> contexts_;
+};
+
+}  // namespace matriarch::store::zookeeper
