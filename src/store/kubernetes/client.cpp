@@ -97,7 +97,8 @@ std::string Client::authorization() {
   if (!token_read_at_ || now - *token_read_at_ > kTokenIsFreshFor) {
     token_read_at_ = now;
     std::ifstream file(settings_.token_file);
-    std::string token{std::istreambuf_iterator<char>(file), {}};
+    std::string token(64u << 10, '\0');  // no token is longer; a wrong file may be
+    token.resize(static_cast<std::size_t>(file.read(token.data(), std::ssize(token)).gcount()));
     while (!token.empty() && std::isspace(static_cast<unsigned char>(token.back()))) token.pop_back();
     if (!token.empty()) token_ = std::move(token);
   }
