@@ -13,7 +13,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create, get, list, patch, watch, deletecollection]
-  # With use_endpoints: the service that keeps SCOPE-config from being removed.
+  # With use_endpoints: the services that keep SCOPE-config, SCOPE-sync and SCOPE-failover from being removed.
   # - apiGroups: [""]
   #   resources: [services]
   #   verbs: [create]

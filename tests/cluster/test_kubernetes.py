@@ -5,6 +5,7 @@ import time
 from contextlib import contextmanager
 
 import pytest
+import yaml
 from herd import system
 from herd.days import fail_over_both_ways, hand_over_both_ways, live_through_its_days
 from herd.kubernetes import PROJECT, TOKEN, KubernetesHerd, PodsHerd
@@ -32,6 +33,29 @@ def test_a_cluster_lives_through_its_days(build, use_endpoints):
         wait_called_primary(herd, herd.leader())
         herd.configure(maximum_lag_on_failover=2000000)
         assert herd.ctl("list", herd.scope).stdout.count("streaming") == 2
+
+
+@pytest.mark.parametrize("kept_by", ["annotation", "service"])
+def test_the_controller_manager_leaves_the_records(build, kept_by):
+    """Each of the two must do alone: a site may forbid services, and Patroni writes no such annotation."""
+    dynamic = {"ttl": 30, "loop_wait": 2, "retry_timeout": 10, "synchronous_mode": True}
+    with KubernetesHerd(build, size=2, scope="kept", dynamic=dynamic, use_endpoints=True, networked=True) as herd:
+        kubernetes, records = herd.kubernetes, {"kept-config", "kept-sync", "kept-failover"}
+        if kept_by == "annotation":
+            role = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles/matriarch"
+            rules = [rule for rule in kubernetes.request("GET", role)[1]["rules"] if rule["resources"] != ["services"]]
+            assert kubernetes.request("PATCH", role, {"rules": rules})[0] == 200
+        herd.start(90)
+        done = herd.ctl("switchover", herd.scope, "--candidate", herd.candidate().name, "--scheduled", "2099-01-01T00:00+00:00", "--force")
+        assert done.returncode == 0, done.stdout + done.stderr
+        served = records if kept_by == "service" else set()
+        system.wait_until(lambda: records & kubernetes.objects("services").keys() == served, 20, f"the services are {served}")
+        for node in herd.nodes:
+            node.kill_everything()  # nobody writes them anew
+        for name in served:
+            kubernetes.change("PATCH", f"endpoints/{name}", {"metadata": {"annotations": {"control-plane.alpha.kubernetes.io/leader": None}}})
+        kubernetes.sweep_endpoints()
+        assert records <= kubernetes.objects("endpoints").keys()
 
 
 def test_it_is_shared_with_patroni(build):
@@ -182,3 +206,17 @@ def test_the_manifests_are_taken(build):
             rendered = rendered.replace("apiVersion: policy/v1\n", "apiVersion: policy/v1beta1\n")  # the same fields; 1.21 renamed it
         made = kubectl("apply", "-f", "-", given=rendered)
         assert made.count("created") == 10 and "statefulset.apps/main created" in made, made
+
+
+def test_the_pods_pass_pod_security_restricted(build):
+    with KubernetesHerd(build, size=0, scope="restricted") as herd:
+        kubernetes = herd.kubernetes
+        if int(kubernetes.request("GET", "/version")[1]["minor"]) < 25:
+            pytest.skip("this Kubernetes is older than PodSecurity")
+        assert kubernetes.request("PATCH", "/api/v1/namespaces/default", {"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})[0] == 200
+        pod = yaml.safe_load((PROJECT / "packaging/kubernetes/base/nodes.yaml").read_text())["spec"]["template"]
+        pod["metadata"]["name"] = "main-0"
+        pod["spec"]["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "data-main-0"}})
+        lax = pod | {"spec": pod["spec"] | {"securityContext": {}}}
+        system.wait_until(lambda: kubernetes.request("POST", "/api/v1/namespaces/default/pods?dryRun=All", lax)[0] == 403, 20, "the policy is enforced")
+        kubernetes.change("POST", "pods", pod)

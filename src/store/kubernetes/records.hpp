@@ -23,6 +23,8 @@ namespace matriarch::store::kubernetes {
 inline constexpr std::string_view kSession = "matriarch-session";
 inline constexpr std::string_view kBootstrap = "matriarch-bootstrap";
 inline constexpr std::string_view kClaimedTimeline = "matriarch-timeline";
+// The version that a write of P-sync replaced. Kubernetes keeps the version of an object in which nothing changes.
+inline constexpr std::string_view kReplaces = "matriarch-replaces";
 
 // The two kinds that are watched: Pods, and the ConfigMaps or Endpoints.
 enum class Kind { kPods, kObjects };

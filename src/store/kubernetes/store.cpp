@@ -17,12 +17,16 @@ using ports::StoreError;
 using ports::StoreFailure;
 using ports::StoreResult;
 
+// When the controller manager starts it deletes all Endpoints that have neither a service of their name nor this
+// annotation (checkLeftoverEndpoints). The leader's must not get it: no EndpointSlice would be made of them.
+constexpr std::string_view kNoLeftover = "control-plane.alpha.kubernetes.io/leader";
 constexpr std::chrono::seconds kPatienceForService{10};
 
 // One that is there already is as good; without the right to make one the operator has made it, or is told.
-asio::awaitable<void> create_service(std::shared_ptr<Client> client, Call call, std::shared_ptr<bool> is_there) {
+asio::awaitable<void> create_service(std::shared_ptr<Client> client, Call call, std::string name,
+                                     std::shared_ptr<std::set<std::string>> asked_for) {
   const auto answer = co_await client->call(std::move(call), Clock::now() + kPatienceForService);
-  *is_there = answer || answer.error().failure == StoreFailure::kRejected;
+  if (!answer && answer.error().failure != StoreFailure::kRejected) asked_for->erase(name);
 }
 
 }  // namespace
@@ -45,6 +49,7 @@ Store::~Store() {
 void Store::on_change(std::function<void()> callback) {
   watcher_->on_change([this, callback = std::move(callback)] {
     follow_role();
+    keep_endpoints();
     callback();
   });
 }
@@ -203,15 +208,14 @@ RecordStore::Written Store::write_object(Change change, Deadline deadline) {
       if (is_claim) free = co_await begin_bootstrap(seen, session, deadline);
       if (!free) co_return tl::unexpected(free.error());
       if (!*free) co_return did_not(change, may_be_ours);
-      const Fields fields = fields_of(change);
+      Fields fields = fields_of(change);
+      if (name == names_.sync && seen) fields.annotations[kReplaces] = std::to_string(seen->version);
+      if (place_.use_endpoints && name != names_.leader) fields.annotations[kNoLeftover] = "{}";
       auto call = seen ? change_of(place_.objects() + "/" + name, fields, change.expected ? seen->version : 0)
                        : creation_of(place_.objects(), name, place_, fields);
       const auto answer = co_await client_->call(std::move(call), deadline);
       if (!answer) co_return tl::unexpected(answer.error());
-      if (answer->is_good()) {
-        if (name == names_.config) keep_config();
-        co_return took_effect(Kind::kObjects, change, answer->body);
-      }
+      if (answer->is_good()) co_return took_effect(Kind::kObjects, change, answer->body);
       may_be_ours = may_be_ours || answer->was_repeated;
       if (answer->status != 404 && answer->status != 409) co_return tl::unexpected(refusal_of(*answer));
     }
@@ -247,12 +251,15 @@ asio::awaitable<StoreResult<bool>> Store::begin_bootstrap(std::optional<Object> 
   co_return true;
 }
 
-// Kubernetes removes Endpoints without a service of their name; those of the leader have the cluster's own.
-void Store::keep_config() {
-  if (!place_.use_endpoints || std::exchange(*config_is_kept_, true)) return;
-  auto call = creation_of("namespaces/" + place_.name_space + "/services", names_.config, place_, {});
-  call.body.insert(call.body.size() - 1, R"(,"spec":{"clusterIP":"None"})");
-  asio::co_spawn(client_->executor(), create_service(client_, std::move(call), config_is_kept_), asio::detached);
+// For Endpoints that Patroni or an earlier version wrote, which lack the annotation.
+void Store::keep_endpoints() {
+  if (!place_.use_endpoints || !labels_) return;
+  for (const std::string& name : {names_.config, names_.sync, names_.failover}) {
+    if (watcher_->cache().find(Kind::kObjects, name) == nullptr || !services_->insert(name).second) continue;
+    auto call = creation_of("namespaces/" + place_.name_space + "/services", name, place_, {});
+    call.body.insert(call.body.size() - 1, R"(,"spec":{"clusterIP":"None"})");
+    asio::co_spawn(client_->executor(), create_service(client_, std::move(call), name, services_), asio::detached);
+  }
 }
 
 }  // namespace matriarch::store::kubernetes

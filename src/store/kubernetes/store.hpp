@@ -3,6 +3,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "store/kubernetes/client.hpp"
@@ -40,7 +41,7 @@ class Store final : public RecordStore {
   Written write_object(Change change, Deadline deadline);
   boost::asio::awaitable<ports::StoreResult<bool>> begin_bootstrap(std::optional<Object> config,
                                                                    model::SessionToken session, Deadline deadline);
-  void keep_config();
+  void keep_endpoints();
   Fields fields_of(const Change& change) const;
   ports::StoreResult<model::Revision> took_effect(Kind kind, const Change& change, const std::string& body);
   ports::StoreResult<model::Revision> did_not(const Change& change, bool may_be_ours) const;
@@ -53,7 +54,7 @@ class Store final : public RecordStore {
   std::shared_ptr<Client> client_;
   std::shared_ptr<Watcher> watcher_;
   std::shared_ptr<RoleLabels> labels_;  // of a member that has told of itself
-  std::shared_ptr<bool> config_is_kept_ = std::make_shared<bool>(false);
+  std::shared_ptr<std::set<std::string>> services_ = std::make_shared<std::set<std::string>>();  // asked for
 };
 
 }  // namespace matriarch::store::kubernetes

@@ -1,6 +1,6 @@
 """A real kube-apiserver, fetched by scripts/fetch-kube-apiserver, and herds that keep their cluster there.
 
-No kubelet and no controller runs: the nodes are processes as anywhere, and each has a Pod of its name for its labels.
+No kubelet runs, and a controller only on demand: the nodes are processes as anywhere, and each has a Pod of its name for its labels.
 """
 import json
 import os
@@ -31,6 +31,7 @@ class KubeApiserver:
     def __init__(self, herd, etcd_servers=1):
         done = subprocess.run([PROJECT / "scripts/fetch-kube-apiserver"], check=True, text=True, stdout=subprocess.PIPE)
         self.program = shutil.copy(done.stdout.strip(), herd.programs)
+        self.controller_manager = Path(done.stdout.strip()).with_name("kube-controller-manager")
         self.directory = system.owned_directory(herd.work / "kubernetes")
         self.etcd, self.port = Etcd(herd, etcd_servers), herd.ports.take()
         self.host = f"{herd.network.prefix}.254" if herd.network else "127.0.0.1"
@@ -119,6 +120,24 @@ class KubeApiserver:
         self.change("POST", "pods", pod)
         if address:
             self.change("PATCH", f"pods/{name}/status", {"status": {"podIP": address, "podIPs": [{"ip": address}]}})
+
+    def sweep_endpoints(self):
+        """Runs a controller manager until it has deleted the Endpoints that it takes for left over."""
+        config = yaml.safe_load(self.kubeconfig.read_text())
+        config["users"] = [{"name": "test", "user": {"token": TOKEN}}]
+        publish(self.directory / "admin", yaml.safe_dump(config).encode())
+        self.change("POST", "endpoints", {"metadata": {"name": "left-over"}})
+        with open(self.directory / "controller.log", "ab") as log:
+            manager = subprocess.Popen([self.controller_manager, f"--kubeconfig={self.file('admin')}", "--controllers=endpoint", "--leader-elect=false",
+                                        "--secure-port=0", "--concurrent-endpoint-syncs=1"], stdout=log, stderr=log)
+        try:
+            system.wait_until(lambda: "left-over" not in self.objects("endpoints"), 90, f"the sweep begins: see {log.name}")
+            # Its one worker comes to this after all that it found at its start.
+            self.change("POST", "services", {"metadata": {"name": "last"}, "spec": {"clusterIP": "None", "selector": {"no": "pod"}}})
+            system.wait_until(lambda: "last" in self.objects("endpoints"), 30, f"the sweep ends: see {log.name}")
+        finally:
+            manager.kill()
+            manager.wait(10)
 
     def freeze(self):
         system.send([self.process.pid], signal.SIGSTOP)
