@@ -98,11 +98,22 @@ TEST_F(Records, SyncChangesAreChained) {
   EXPECT_TRUE(store_->view()->sync.revision.absent());
 }
 
+TEST_F(Records, TheSameSyncRecordAgainMakesALateWriteFail) {
+  model::WriteSync same{.leader = kMe};
+  for (int round = 0; round < 3; ++round) {
+    const model::WriteSync late{.leader = kMe, .voters = {kOther}, .expected = same.expected};
+    const auto revision = wait(store_->write_sync(same, kBudget));
+    ASSERT_THAT(revision, Succeeded());
+    EXPECT_THAT(wait(store_->write_sync(late, kBudget)), FailedWith(StoreFailure::kConflict));
+    same.expected = *revision;
+  }
+}
+
 TEST_F(Records, TwoClientsCompareAndSwapAndOneWins) {
   auto rival = a_store();
   Revision expected;
   for (int round = 0; round < 20; ++round) {
-    const std::set<MemberName> voters{MemberName("r" + std::to_string(round))};  // Consul keeps the version of what stays the same
+    const std::set<MemberName> voters{MemberName("r" + std::to_string(round))};
     model::WriteSync mine{.leader = kMe, .voters = voters, .expected = expected}, others{.leader = kOther, .voters = voters, .expected = expected};
     std::optional<ports::StoreResult<Revision>> first, second;
     boost::asio::co_spawn(loop_.context(), store_->write_sync(mine, kBudget), [&](std::exception_ptr, auto result) { first = result; });

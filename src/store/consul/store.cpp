@@ -102,7 +102,9 @@ boost::json::array Store::operations_for(const Change& change) const {
   };
   if (change.expected) must_be(name, change.expected->value);
   if (change.led_by) must_be(key(layout::kLeader), known(layout::kLeader)->mod_revision);
-  if (!change.value || is_in_the_way(change)) operations.push_back(remove_key(name));
+  // Consul keeps the version of a key that is set to what it is.
+  const bool needs_new_version = change.name == layout::kSync;
+  if (!change.value || needs_new_version || is_in_the_way(change)) operations.push_back(remove_key(name));
   if (change.value && change.session != 0) {
     operations.push_back(lock_key(name, *change.value, sessions_->uuid_of({change.session})));
   } else if (change.value) {
