@@ -15,7 +15,13 @@ spec:
     spec:
       serviceAccountName: main
       terminationGracePeriodSeconds: 900  # it hands over first; then PostgreSQL writes a checkpoint
-      securityContext: {runAsUser: 10001, runAsGroup: 0, fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 0
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -25,6 +31,9 @@ spec:
       containers:
         - name: matriarch
           image: localhost/matriarch
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
           ports:
             - {name: postgresql, containerPort: 5432}
             - {name: store, containerPort: 7400}
