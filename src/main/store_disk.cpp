@@ -29,6 +29,16 @@ boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_direc
 
 }  // namespace
 
+boost::asio::awaitable<rest::OwnStore> ask_own_store(std::string run_directory) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  net::Endpoint store = net::UnixEndpoint{store_socket(run_directory)};
+  net::HttpClient client(executor, std::move(store));
+  net::HttpRequest request{.method = "GET", .target = "/health"};
+  const auto answered = co_await client.request(std::move(request), kPatience);
+  if (!answered) co_return rest::OwnStore::kSilent;
+  co_return answered->status == 200 ? rest::OwnStore::kTakesPart : rest::OwnStore::kWithoutLeader;
+}
+
 boost::asio::awaitable<std::optional<rest::StoreDisk>> ask_for_store_disk(std::string run_directory) {
   const boost::json::object status = co_await ask_for_status(std::move(run_directory));
   const auto* times = status.if_contains("fsync_ms");

@@ -1,4 +1,4 @@
-// What the embedded store of this node says of its disk and its members.
+// What the embedded store of this node says of its health, its disk and its members.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -6,9 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "rest/health.hpp"
 #include "rest/metrics.hpp"
 
 namespace matriarch::main {
+
+// Asked directly: the agent's own client goes on through other nodes while this one's store hangs.
+boost::asio::awaitable<rest::OwnStore> ask_own_store(std::string run_directory);
 
 // Nothing while it does not answer within half a second.
 boost::asio::awaitable<std::optional<rest::StoreDisk>> ask_for_store_disk(std::string run_directory);

@@ -130,9 +130,10 @@ unsigned liveness_code(const Reading& reading, model::Instant started_at) {
   return code(next_look + timing.ttl * (serves ? 1 : 2) > reading.now);
 }
 
-unsigned readiness_code(const Reading& reading, const NodeStatus& status, const Target& target) {
-  if (status.shutting_down) return kBad;
-  if (status.holds_lease) return kGood;
+unsigned readiness_code(const Reading& reading, const NodeStatus& status, const Target& target, OwnStore store) {
+  if (status.shutting_down || store == OwnStore::kSilent) return kBad;
+  if (status.holds_lease) return kGood;  // in failsafe mode it outlasts the store's majority, and must stay in its service
+  if (store == OwnStore::kWithoutLeader) return kBad;
   if (status.state != "running" || status.replication_state != "streaming") return kBad;
   if (!status.store_available && !reading.postgres->latest_end.known()) return code(status.failsafe_active);
   const auto lag = target.parameter("lag");

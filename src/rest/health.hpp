@@ -15,7 +15,10 @@ bool needs_the_server(const Target& target);
 // GET /liveness: does the agent's loop still turn? `started_at` counts before the first decision.
 unsigned liveness_code(const Reading& reading, model::Instant started_at);
 
-// GET /readiness: does the node hold the lease, or follow closely?
-unsigned readiness_code(const Reading& reading, const NodeStatus& status, const Target& target);
+// The node's member of the embedded store.
+enum class OwnStore { kNone, kSilent, kWithoutLeader, kTakesPart };
+
+// GET /readiness: does the node hold the lease, or follow closely? And may a disruption budget count on its vote in the store?
+unsigned readiness_code(const Reading& reading, const NodeStatus& status, const Target& target, OwnStore store = OwnStore::kNone);
 
 }  // namespace matriarch::rest

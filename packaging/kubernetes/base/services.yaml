@@ -6,6 +6,7 @@ metadata:
   labels: {application: matriarch, cluster-name: main}
 spec:
   selector: {application: matriarch, cluster-name: main, role: primary}
+  publishNotReadyAddresses: true  # a primary whose store hangs is not ready, and serves while it has its lease
   ports: [{name: postgresql, port: 5432}]
 ---
 apiVersion: v1

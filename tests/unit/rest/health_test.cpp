@@ -189,6 +189,20 @@ TEST(Readiness, MeasuresWhatItIsAskedTo) {
   EXPECT_EQ(readiness(replica, "/readiness?lag=rubbish&mode=write"), 200u);
 }
 
+TEST(Readiness, NeedsTheNodesOwnStore) {
+  const auto codes = [](const Situation& situation) {
+    const auto reading = situation.reading();
+    std::string found;
+    for (const auto store : {OwnStore::kSilent, OwnStore::kWithoutLeader, OwnStore::kTakesPart}) {
+      found += readiness_code(reading, status_of(reading), parse_target("/readiness"), store) == 200 ? '2' : '5';
+    }
+    return found;
+  };
+  Situation replica, primary;
+  EXPECT_EQ(codes(replica.as_replica()), "552");
+  EXPECT_EQ(codes(primary.as_primary().with_lease()), "522");
+}
+
 TEST(Readiness, WithoutStoreTrustsTheStreamOrFailsafe) {
   Situation replica;
   replica.as_replica().without_store();
