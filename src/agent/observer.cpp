@@ -29,6 +29,8 @@ model::Observation Observer::observe(Tasks& tasks, const Writer& writer, const D
   seen.store.fresh = seen.lease.term != 0 && fresh_term_ == seen.lease.term;
   seen.store.under_way = writer.under_way();
   seen.postgres = *world_.postgres.node();
+  seen.store.sync_is_in_doubt = !writer.has_written_sync_in(seen.lease.term);
+  if (const auto warning = last_sync_.fill_in(seen)) world_.journal.log(ports::Level::kWarning, *warning);
   seen.peers = peers_;
   seen.peers_asked_at = peers_asked_at_;
   seen.peers_complete = peers_complete_;

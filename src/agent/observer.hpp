@@ -10,6 +10,7 @@
 #include <string>
 
 #include "agent/desk.hpp"
+#include "agent/last_sync.hpp"
 #include "agent/tasks.hpp"
 #include "agent/world.hpp"
 #include "agent/writer.hpp"
@@ -67,6 +68,7 @@ class Observer {
   bool checkpoint_running_ = false;
   model::LeaseState lease_;
   std::uint64_t fresh_term_ = 0;
+  LastSync last_sync_;
   std::string leader_;
   std::map<model::MemberName, std::string> addresses_;  // where each member is, or was before the store forgot it
   model::Instant addresses_count_until_{};

@@ -85,7 +85,9 @@ void Writer::spawn(WriteKind kind, std::string what, Write write) {
 
 asio::awaitable<void> Writer::carry_out(WriteKind kind, std::string what, Write write) {
   const auto began = world_.clock.now();
+  const auto term = world_.keeper.state().term;
   auto written = co_await std::move(write);
+  if (kind == WriteKind::kSync) sync_written_in_ = written ? std::optional(term) : std::nullopt;
   if (written) {
     failures_.erase(kind);
   } else {

@@ -22,6 +22,8 @@ class Writer {
 
   void apply(std::shared_ptr<const model::Settings> settings) { settings_ = std::move(settings); }
   const std::set<model::WriteKind>& under_way() const { return under_way_; }
+  // The last write of /sync was sent in this term of the lease, and succeeded.
+  bool has_written_sync_in(std::uint64_t term) const { return sync_written_in_ == term; }
 
   // Each returns at once; a write of a kind that is under way is dropped (the rules see it in under_way()).
   void write(const model::CreateInitialize& action);
@@ -51,6 +53,7 @@ class Writer {
   std::shared_ptr<const model::Settings> settings_;
   std::set<model::WriteKind> under_way_;
   std::map<model::WriteKind, std::int64_t> failures_;  // in a row
+  std::optional<std::uint64_t> sync_written_in_;
   std::int64_t refused_session_ = 0;  // under which a key that lives as long could not be written
   model::Instant again_at_{};
 };

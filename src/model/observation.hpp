@@ -28,6 +28,8 @@ struct StoreView {
   bool reachable = false;                  // the watch is alive, or a read succeeded within retry_timeout
   bool fresh = false;                      // read linearizably after the lease's acquisition (design: arm, read again)
   std::set<WriteKind> under_way;
+  // A write of /sync may still arrive: one that got no answer, or one of an earlier agent or leader. A new version makes it fail.
+  bool sync_is_in_doubt = false;
 };
 
 // An operator's wish, accepted by the REST room and waiting for the loop.

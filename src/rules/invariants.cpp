@@ -117,6 +117,8 @@ class Checker {
 
   void operator()(const WriteSync& write) {
     if (write.leader != seen_.me() || !seen_.lease.holds(seen_.now)) broken("S7", "/sync is written by a node that does not lead");
+    const SyncKey& recorded = seen_.cluster().sync;
+    if (write.leader == recorded.leader && write.voters == recorded.voters && write.quorum == recorded.quorum) return;  // only its version changes
     const int voters = static_cast<int>(write.voters.size());
     if (write.quorum < 0 || (write.quorum > 0 && write.quorum >= voters)) broken("S26", "/sync gets a quorum that other members cannot read");
     if (std::any_of(write.voters.begin(), write.voters.end(), [](const MemberName& name) { return name.text.find(',') != std::string::npos; })) {

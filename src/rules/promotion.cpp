@@ -177,7 +177,7 @@ Plan await_sync_write(const Situation&) { return {.says = "writing /sync before 
 bool sync_must_be_written(const Situation& s) {
   if (!sync_requested(s)) return false;
   const SyncPlan planned = sync_plan(s);
-  return !sync_is_ours(s) || cluster(s).sync.voters != planned.voters || cluster(s).sync.quorum != planned.quorum;
+  return s.seen.store.sync_is_in_doubt || !sync_is_ours(s) || cluster(s).sync.voters != planned.voters || cluster(s).sync.quorum != planned.quorum;
 }
 Plan write_sync(const Situation& s) {
   const SyncPlan planned = sync_plan(s);

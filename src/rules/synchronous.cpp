@@ -91,6 +91,11 @@ Plan claim_record(const Situation& s) {
                                       cluster(s).sync.leader, me(s)));
 }
 
+// A write that arrives late was good under the names of its time only. Where commits wait for nobody no change weakens them, and strict
+// mode must not need the store to make them wait.
+bool late_write_may_land(const Situation& s) { return s.seen.store.sync_is_in_doubt && !names_in_effect(s).empty(); }
+Plan write_record_again(const Situation& s) { return record(s, cluster(s).sync.voters, cluster(s).sync.quorum, ""); }
+
 bool names_are_awaited(const Situation& s) { return !names_are_settled(s) && s.seen.now < s.memory.sync.asked_at + kReloadTakes; }
 
 // ---- strict mode without a standby ---------------------------------------------------------------------------------
@@ -212,6 +217,8 @@ Table synchronous_table() {
               {"sync-off", is_off, nothing, "Synchronous mode is off."},
               {"sync-record-missing", record_is_missing, enable, "Begin: only this leader may be promoted without losing a commit."},
               {"sync-record-of-another", record_names_another, claim_record, "The record names another leader: only this one may be promoted from now on."},
+              {"sync-record-in-doubt", late_write_may_land, write_record_again,
+               "An earlier write of /sync may still arrive: give the record a new version before the names change (S9)."},
               {"sync-names-awaited", names_are_awaited, look_again, "New names were written and are not in effect yet: look again."},
               {"strict-block", must_block_commits, block_commits, "Strict mode and nobody can confirm: commits wait (the record stays)."},
               {"strict-wait", nobody_can_confirm, nothing, "Strict mode and nobody can confirm: commits wait until somebody comes."},

@@ -31,7 +31,8 @@ void Monitors::decided(NodeId node, const model::Observation& seen, const model:
   if (std::any_of(decision.actions.begin(), decision.actions.end(), asks_for_lock)) raced_without_record_[node] = !seen.cluster().sync.active();
   if (!promotion_in(decision) || seen.postgres.role == model::PostgresRole::kPromoted) return;  // a signal that is given again has its grounds
   const auto& request = seen.cluster().failover;
-  const auto& record = seen.cluster().sync.revision;
+  model::SyncKey record = seen.cluster().sync;
+  record.revision = {};  // each try writes it again
   // The choice stands while the record does and no try has come to anything.
   const bool was_asked_for = (request && request->candidate == seen.me() && !request->is_switchover()) || grounds_[node].chosen_with == record;
   promotes(node, {.may_lose = !seen.dynamic().synchronous() || raced_without_record_[node] || was_asked_for,

@@ -23,7 +23,7 @@ class Monitors {
     bool may_lose = false;            // an operator took it on himself, or no promise is made in this mode
     bool checks_timeline = false;
     bool is_barred = false;           // tagged nofailover, and nobody asked for it
-    std::optional<model::Revision> chosen_with;  // /sync as it was when an operator chose this node
+    std::optional<model::SyncKey> chosen_with;  // /sync as it was when an operator chose this node
   };
   void promotes(NodeId node, Ground ground) { grounds_[node] = ground; }
 

@@ -199,6 +199,20 @@ void leaderless_by_bytes(Act& act) {
   act.measure(act.until_another_writes(primary, Milliseconds(10'000)));
 }
 
+void sync_record_vanishes(Act& act) {
+  SimNode& primary = act.primary();
+  SimNode& complete = act.standby(true);
+  act.pass(Milliseconds(1'000));
+  complete.hang_agent(true);
+  primary.power_cut();
+  act.scene.write_by_hand("sync", std::nullopt);
+  act.pass(Milliseconds(10'000));
+  act.expect(!act.scene.leader() || act.scene.leader() == &complete, "a standby leads that commits did not wait for");
+  complete.hang_agent(false);
+  act.until_another_writes(primary, Milliseconds(10'000));
+  act.expect(act.scene.leader() == &complete, "the synchronous standby does not lead");
+}
+
 void dead_sync_standby(Act& act) {
   act.primary();
   SimNode& standby = act.standby(true);
@@ -319,6 +333,7 @@ const std::vector<Script>& scars() {
       {"stuck_starting", "a standby that starts for days harms nobody, and can be copied anew", nullptr, stuck_starting},
       {"second_clone_wipes_first", "copies that are asked for twice end as one", nullptr, second_clone_wipes_first},
       {"data_gone_after_rewind", "failovers and failed repairs leave two copies at least", nullptr, data_gone_after_rewind},
+      {"sync_record_vanishes", "who was outside the synchronous record stays outside when it is deleted", synchronous, sync_record_vanishes},
       {"dead_sync_standby", "commits do not hang on a synchronous standby whose machine is gone", synchronous, dead_sync_standby},
       {"cancelled_sync_wait", "waits that clients gave up take no confirmed commit with them", synchronous, cancelled_sync_wait},
       {"three_primaries_after_partition", "one member is called primary", five_nodes, three_primaries_after_partition},

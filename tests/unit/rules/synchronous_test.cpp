@@ -401,5 +401,35 @@ TEST(Quorum, NobodyOutsideTheSetLeads) {
   EXPECT_THAT(decided(scene), FiredRule("votes-missing"));
 }
 
+// ---- a write that may still arrive ---------------------------------------------------------------------------------
+
+// The write that adds n2 got no answer, and n2 is gone: commits would stop waiting for one whom it then lets lead.
+TEST(LateWrite, TheRecordGetsANewVersionBeforeTheNamesChange) {
+  for (const auto mode : {SynchronousMode::kOn, SynchronousMode::kQuorum}) {
+    auto scene = a_synchronous_leader({}, mode == SynchronousMode::kOn ? "n2" : "ANY 1 (n2)");
+    scene.settings.dynamic.synchronous_mode = mode;
+    disconnect(scene, "n2");
+    EXPECT_TRUE(has<SetSyncNames>(decided(scene)));
+    scene.seen.store.sync_is_in_doubt = true;
+    EXPECT_FALSE(has<SetSyncNames>(decided(scene)));
+    EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
+  }
+}
+
+TEST(LateWrite, DoesNotKeepCommitsFromBeginningToWait) {
+  auto scene = a_synchronous_leader({}, "");
+  scene.seen.store.sync_is_in_doubt = true;
+  EXPECT_TRUE(has<SetSyncNames>(decided(scene)));
+}
+
+TEST(LateWrite, WhoLeadsAgainWritesTheSameRecordBeforeItsPromotion) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+  scene.seen.store.sync_is_in_doubt = true;
+  EXPECT_THAT(decided(scene), FiredRule("write-sync-first"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing

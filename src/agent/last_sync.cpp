@@ -1,0 +1,48 @@
+#include "agent/last_sync.hpp"
+
+#include <fmt/format.h>
+
+namespace matriarch::agent {
+namespace {
+
+bool is_another_cluster(const model::Cluster& now, const model::Cluster& before) {
+  return now.initialize && before.initialize && now.initialize != before.initialize;
+}
+
+std::string warning_of_vanished(const model::SyncKey& sync) {
+  std::string names = sync.leader.text;
+  for (const auto& voter : sync.voters) names += ", " + voter.text;
+  return fmt::format(
+      "/sync has vanished from the store. It named {}: any other member may lack confirmed commits, and leads only if "
+      "a failover names it",
+      names);
+}
+
+}  // namespace
+
+std::optional<std::string> LastSync::fill_in(model::Observation& seen) {
+  const auto view = seen.store.cluster;
+  if (!view) return std::nullopt;
+  const bool is_void = !seen.dynamic().synchronous() || (with_record_ && is_another_cluster(*view, *with_record_));
+  if (is_void || view->sync.active()) {
+    *this = {};
+    if (!is_void) with_record_ = view;
+    return std::nullopt;
+  }
+  // A primary must see that the record is missing, to begin a new one.
+  if (!with_record_ || (seen.postgres.is_running && seen.postgres.is_primary)) return std::nullopt;
+
+  const bool is_news = !filled_;
+  if (view != lacking_) {
+    auto filled = std::make_shared<model::Cluster>(*view);
+    filled->sync = with_record_->sync;
+    filled->sync.revision = view->sync.revision;
+    filled_ = std::move(filled);
+    lacking_ = view;
+  }
+  seen.store.cluster = filled_;
+  seen.store.sync_is_in_doubt = true;  // the winner writes it, even if it would stay the same
+  return is_news ? std::optional(warning_of_vanished(filled_->sync)) : std::nullopt;
+}
+
+}  // namespace matriarch::agent

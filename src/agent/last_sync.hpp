@@ -1,0 +1,26 @@
+// The synchronous record outlives its key.
+//
+// Without a record every standby may lead, as in a cluster that has just turned synchronous mode on. But a record that
+// was deleted, or lost with the store, has left confirmed commits behind. So the rules of a standby go on seeing the
+// last one until a leader writes another (docs/invariants.md S10).
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "model/observation.hpp"
+
+namespace matriarch::agent {
+
+class LastSync {
+ public:
+  // Notes the record, or puts it into a view that lacks it. Returns a warning when it does that for the first time.
+  std::optional<std::string> fill_in(model::Observation& seen);
+
+ private:
+  std::shared_ptr<const model::Cluster> with_record_;
+  std::shared_ptr<const model::Cluster> lacking_, filled_;  // the rules know an unchanged view by its address
+};
+
+}  // namespace matriarch::agent
