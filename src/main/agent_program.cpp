@@ -164,6 +164,7 @@ class AgentProgram {
                       .events_after = [this](std::uint64_t id) { return journal_.events_after(id); },
                       .store_disk = settings_->uses_embedded_store() ? [this] { return ask_for_store_disk(run_directory_); }
                                                                      : std::function<asio::awaitable<std::optional<rest::StoreDisk>>()>(),
+                      .own_store = [this] { return ask_own_store(run_directory_); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
@@ -219,6 +220,7 @@ class AgentProgram {
       auto made = configuration_.make(std::move(document), reread);
       if (!made && reread) journal_.event("reload_refused", {{"reason", "the file has a mistake, the old settings stay in force: see this node's log"}});
       if (!made) return tl::unexpected(made.error());
+      for (const auto& adjustment : configuration_.take_new_adjustments()) journal_.log(Level::kWarning, adjustment);
       if (is_dynamic) to_cache_ = *made;
       if (is_dynamic) tell_of_change(before->dynamic.document, **made);
       if (reread) {

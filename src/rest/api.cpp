@@ -257,7 +257,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kMetrics && world_.store_disk) counters_.store_disk = co_await world_.store_disk();
     if (routed.route == Route::kMetrics) count_certificates();
     if (routed.route == Route::kMetrics && world_.events_after) counters_.failovers.take(world_.events_after(counters_.failovers.seen()));
-    co_return co_await reads_.answer(routed.route, std::move(target), counters_);
+    OwnStore store = OwnStore::kNone;
+    if (routed.route == Route::kReadiness && world_.own_store && settings_->uses_embedded_store()) store = co_await world_.own_store();
+    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store);
   }
 
   asio::awaitable<Answer> what_if(std::string member) {

@@ -11,6 +11,7 @@
 #include "ports/board.hpp"
 #include "ports/journal.hpp"
 #include "ports/peers.hpp"
+#include "rest/health.hpp"
 #include "rest/metrics.hpp"
 #include "rest/actions.hpp"
 #include "rest/courier.hpp"
@@ -36,6 +37,7 @@ struct World {
   FreshStatus fresh_status;  // empty: positions are those of the agent's last beat
   EventsAfter events_after;  // empty: no events
   std::function<boost::asio::awaitable<std::optional<StoreDisk>>()> store_disk;  // asked for /metrics; empty: no embedded store
+  std::function<boost::asio::awaitable<OwnStore>()> own_store = {};              // asked for /readiness, with the embedded store
   RefuseConfig refuse_config = {};  // empty: any document may be stored
   std::string process = {};  // names this run of the program
   Admission admission = {};

@@ -82,14 +82,14 @@ void Reads::warn_of_unreadable_limit(const Target& target) {
   }
 }
 
-asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCounters& counters) {
+asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCounters& counters, OwnStore store) {
   warn_of_unreadable_limit(target);
   const Reading reading = co_await reading_for(route, target);
   switch (route) {
     case Route::kHealth: co_return get_health(reading, target, true);
     case Route::kHealthStatus: co_return get_health(reading, target, false);
     case Route::kLiveness: co_return status_only(liveness_code(reading, started_at_));
-    case Route::kReadiness: co_return status_only(readiness_code(reading, status_of(reading), target));
+    case Route::kReadiness: co_return status_only(readiness_code(reading, status_of(reading), target, store));
     case Route::kPatroni: co_return document(200, node_document(reading, status_of(reading)));
     case Route::kCluster: co_return reading.cluster() ? document(200, cluster_document(*reading.cluster(), reading.settings->scope)) : no_store();
     case Route::kHistory: co_return reading.cluster() ? document(200, history_document(*reading.cluster())) : no_store();

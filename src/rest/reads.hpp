@@ -6,6 +6,7 @@
 
 #include "ports/journal.hpp"
 #include "rest/answer.hpp"
+#include "rest/health.hpp"
 #include "rest/metrics.hpp"
 #include "rest/readings.hpp"
 #include "rest/routes.hpp"
@@ -16,8 +17,8 @@ namespace matriarch::rest {
 class Reads {
  public:
   Reads(Readings& readings, ports::Journal& journal, model::Instant started_at) : readings_(readings), journal_(journal), started_at_(started_at) {}
-  // `route` is one of those that answer GET; `counters` are for /metrics.
-  boost::asio::awaitable<Answer> answer(Route route, Target target, const ApiCounters& counters);
+  // `route` is one of those that answer GET; `counters` are for /metrics, `store` is for /readiness.
+  boost::asio::awaitable<Answer> answer(Route route, Target target, const ApiCounters& counters, OwnStore store);
 
  private:
   boost::asio::awaitable<Reading> reading_for(Route route, const Target& target);
