@@ -53,6 +53,7 @@ consensus::StoreProgramSettings store_settings(const model::Settings& settings, 
   member.heartbeat = embedded.heartbeat;
   if (embedded.client_listen.port != 0) {
     program.client_listen = to_address(embedded.client_listen);
+    program.client_port_if_free = embedded.client_port_if_free;
     member.client_urls = consensus::client_urls(to_address(embedded.client_listen), to_address(embedded.advertise), embedded.tls.enabled());
   }
   if (embedded.tls.enabled()) {
