@@ -9,7 +9,7 @@ pytest.register_assert_rewrite("herd")  # a failed assertion there says what it 
 
 def pytest_addoption(parser):
     parser.addoption("--build", default="build/release", help="directory of the programs")
-    parser.addoption("--earlier", default="", help="directory of the programs of an earlier commit")
+    parser.addoption("--earlier", action="append", default=[], help="directory of the programs of an earlier commit; may be repeated")
 
 
 def pytest_configure(config):
