@@ -54,12 +54,12 @@ std::string_view value_of(const Conninfo& conninfo, const std::string& keyword) 
 
 // Of the first "keyword = value" in the text.
 std::size_t length_of_pair(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\n\v\f\r";
+  constexpr std::string_view kBetweenPairs = " \t\n\v\f\r";
   const auto equals = text.find('=');
-  auto at = equals == std::string_view::npos ? equals : text.find_first_not_of(kSpace, equals + 1);
+  auto at = equals == std::string_view::npos ? equals : text.find_first_not_of(kBetweenPairs, equals + 1);
   if (at == std::string_view::npos) return text.size();
   const bool is_quoted = text[at] == '\'';
-  const std::string_view ends = is_quoted ? "'" : kSpace;
+  const std::string_view ends = is_quoted ? "'" : kBetweenPairs;
   if (is_quoted) ++at;
   while (at < text.size() && ends.find(text[at]) == std::string_view::npos) at += text[at] == '\\' ? 2u : 1u;
   return std::min(at + 1, text.size());
