@@ -26,6 +26,7 @@
 #include "main/kubernetes_access.hpp"
 #include "main/last_words.hpp"
 #include "main/programs.hpp"
+#include "main/reload.hpp"
 #include "main/open_store.hpp"
 #include "main/own_commands.hpp"
 #include "main/store_disk.hpp"
@@ -184,7 +185,7 @@ class AgentProgram {
   // Not beside a data directory, which others have no business to look into.
   void show_card() {
     if (run_directory_ == settings_->postgresql.data_dir + ".run") return;
-    const auto written = setup::write_card(run_directory_, *settings_);
+    const auto written = setup::write_card(run_directory_, *configuration_.settings());
     if (!written) journal_.log(Level::kWarning, "ordinary users of this host cannot look at the cluster: " + written.error());
   }
 
@@ -224,8 +225,8 @@ class AgentProgram {
       if (is_dynamic) to_cache_ = *made;
       if (is_dynamic) tell_of_change(before->dynamic.document, **made);
       if (reread) {
-        for (const auto& warning : configuration_.warnings()) journal_.log(Level::kWarning, warning);
-        if (auto applied = journal_.apply((*made)->log); !applied) journal_.log(Level::kError, "log: " + applied.error());
+        finish_reload(configuration_, journal_);
+        show_card();
         api_->reload_certificates();
       }
       peers_->apply_settings(*made);
