@@ -431,6 +431,7 @@ void Guardian::on_signals() {
         break;
       case SIGHUP:
         agent_.signal(SIGHUP);
+        store_.signal(SIGURG);  // for its log; SIGHUP would end one that is starting, or of an earlier version
         break;
       case SIGUSR2:
         try_successor();

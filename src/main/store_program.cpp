@@ -14,6 +14,7 @@
 #include "main/last_words.hpp"
 #include "main/peers_file.hpp"
 #include "main/programs.hpp"
+#include "main/reload.hpp"
 #include "runtime/journal.hpp"
 #include "setup/former_server.hpp"
 
@@ -80,6 +81,7 @@ int run(const Configuration& configuration, const std::string& socket, bool is_w
     return kCannotWork;
   }
   runtime::Journal journal(settings->log, "matriarch-store.log");
+  const LogReloader reloader(configuration, journal);
   if (!is_witness) tell_of_shared_disk(embedded->data_dir, settings->postgresql.data_dir, journal);
   auto program = store_settings(*settings, *embedded, socket);
   program.member.is_witness = is_witness;
@@ -103,6 +105,7 @@ bool has_permit(const model::Settings& settings) {
 }  // namespace
 
 int run_store(const std::string& file, const std::string& run_directory, bool forms_alone) {
+  LogReloader::reserve_signals();
   auto configuration = Configuration::read(file, settings::Purpose::kNode);
   if (!configuration) {
     std::fprintf(stderr, "%s\n", configuration.error().c_str());
@@ -120,6 +123,7 @@ int run_store(const std::string& file, const std::string& run_directory, bool fo
 }
 
 int run_witness(const std::string& file) {
+  LogReloader::reserve_signals();
   auto configuration = Configuration::read(file, settings::Purpose::kWitness);
   if (!configuration) {
     std::fprintf(stderr, "%s\n", configuration.error().c_str());
