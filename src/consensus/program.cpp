@@ -10,6 +10,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <cstdlib>
 #include <cstring>
 
@@ -18,6 +20,7 @@
 #include "consensus/raft/bridge.h"
 #include "consensus/server/api.hpp"
 #include "net/http_server.hpp"
+#include "system/notify.hpp"
 #include "system/realtime.hpp"
 #include "system/resident.hpp"
 #include "system/signals.hpp"
@@ -142,6 +145,16 @@ asio::awaitable<void> Program::run() {
                                             node->id(), node->cluster_id()));
 }
 
+// WatchdogSec= of a witness, which has no guardian to do this. Four times an interval, so that one may be lost.
+asio::awaitable<void> keep_service_alive(std::chrono::microseconds interval) {
+  asio::steady_timer timer(co_await asio::this_coro::executor);
+  while (true) {
+    system::feed_service_watchdog();
+    timer.expires_after(interval / 4);
+    co_await timer.async_wait(asio::use_awaitable);
+  }
+}
+
 int exit_code_of(Node::End end) {
   switch (end) {
     case Node::End::kFailure: return 1;
@@ -166,6 +179,7 @@ int run(const StoreProgramSettings& settings) {
       program.fail(std::string("the store cannot start: ") + error.what());
     }
   });
+  if (const auto interval = system::service_watchdog_interval()) asio::co_spawn(program.loop, keep_service_alive(*interval), asio::detached);
   program.loop.run();
   program.server.reset();
   return program.exit_code;
