@@ -237,7 +237,7 @@ void add_zookeeper(Keys& keys, std::string_view section) {
   add("key_password", "string", "password of that key", secret(ZOOKEEPER(tls.keyfile_password)), {.check = is_string()});
   add("set_acls.*", "list of permissions", "who may do what with the nodes that are created: [SCHEME:]CREDENTIAL, the scheme is x509 if none is named; CREATE, READ, WRITE, DELETE, ADMIN or ALL", {},
       {.default_text = "everybody everything", .check = is_mapping()});
-  add("auth_data.*", "string", "credentials to log in with, by scheme: digest: USER:PASSWORD", mapping(ZOOKEEPER(logins)), {.check = is_mapping()});
+  add("auth_data.*", "string", "credentials to log in with, by scheme: USER:PASSWORD for digest or sasl", mapping(ZOOKEEPER(logins)), {.check = is_mapping()});
 }
 
 void add_kubernetes(Keys& keys) {
