@@ -120,7 +120,7 @@ def test_the_address_follows_the_lease(way, fault):
     assert lost_writes([client], herd.wait_healthy(90)) == []
 
 
-@pytest.mark.parametrize("fault", [switch_over, pytest.param(kill_node, marks=pytest.mark.long)])
+@pytest.mark.parametrize("fault", [stop, pytest.param(kill_node, marks=pytest.mark.long)])
 def test_the_hosts_own_address_stays_when_the_virtual_one_came_first(way, fault):
     """As after a DHCP client has set the host's address anew. The guardian removes ours, or else the kernel."""
     leader = way.herd.wait_healthy(90)
