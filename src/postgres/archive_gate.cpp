@@ -11,7 +11,7 @@
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/wal_file.hpp"
-#include "postgres/process/startup_process.hpp"
+#include "postgres/process/server_process.hpp"
 #include "postgres/wal_archive.hpp"
 #include "system/file.hpp"
 
@@ -51,7 +51,8 @@ asio::awaitable<void> urge_on(Site& site) {
   ArchiveGate& gate = site.archive_gate;
   std::string furthest;
   while (is_to_skip(site) && !site.closed) {
-    if (const auto startup = StartupProcess::of(site.postmaster.process->pid)) {
+    interrupt_cleanup(site);
+    if (const auto startup = ServerProcess::startup_of(site.postmaster.process->pid)) {
       if (startup->interrupt(RecoveryCommand::kRestore))
         site.info("ended restore_command: the archive is not waited for now");
       startup->wake();
@@ -151,6 +152,13 @@ asio::awaitable<void> allow_archive(std::shared_ptr<Site> site) {
 
 void leave_archive_allowed(Site& site) {
   if (site.archive_gate.is_skipping) site.files.post([path = skip_file(site)] { ::unlink(path.c_str()); });
+}
+
+void interrupt_cleanup(Site& site) {
+  const auto checkpointer =
+      site.is_running() ? ServerProcess::checkpointer_of(site.postmaster.process->pid) : std::nullopt;
+  if (checkpointer && checkpointer->interrupt(RecoveryCommand::kCleanup))
+    site.info("ended archive_cleanup_command: the archive is not waited for now");
 }
 
 void look_for_timelines(const std::shared_ptr<Site>& site, Milliseconds unless_within) {

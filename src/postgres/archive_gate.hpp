@@ -13,6 +13,9 @@ asio::awaitable<void> allow_archive(std::shared_ptr<Site> site);
 // The same for an agent that ends, and may leave the server running.
 void leave_archive_allowed(Site& site);
 
+// An archive_cleanup_command holds up the checkpointer, which promotions and stops need. The next one does its work.
+void interrupt_cleanup(Site& site);
+
 // A promotion that skips the archive must still pass over its timelines, as that of a trial restore. Looks for them in
 // the background, unless the last look is younger than this; the result goes to site.archive_gate.
 void look_for_timelines(const std::shared_ptr<Site>& site, model::Milliseconds unless_within);

@@ -95,7 +95,7 @@ std::vector<std::string> needed_directories(const Site& site, const Values& valu
 void make_interruptible(Values& recovery) {
   for (auto& [name, value] : recovery) {
     if (name == "restore_command") value = interruptible(RecoveryCommand::kRestore, value);
-    if (name == "recovery_end_command") value = interruptible(RecoveryCommand::kRecoveryEnd, value);
+    if (name == "recovery_end_command" || name == "archive_cleanup_command") value = interruptible(RecoveryCommand::kCleanup, value);
   }
 }
 

@@ -27,6 +27,7 @@ asio::awaitable<Outcome> await_waiting(std::shared_ptr<Site> site) {
   do {
     (void)co_await query_status(site, deadline);  // its failure shows in node()
     if (!site->board.now().sync_names_pending) co_return Outcome();
+    interrupt_cleanup(*site);
     co_await sleep_for(model::Milliseconds(10));
   } while (site->is_running() && std::chrono::steady_clock::now() < deadline);
   co_return failure("the checkpointer or a WAL sender has not read synchronous_standby_names yet (a checkpoint in haste, or a process that does not run): "

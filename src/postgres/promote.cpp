@@ -15,7 +15,7 @@
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/text.hpp"
-#include "postgres/process/startup_process.hpp"
+#include "postgres/process/server_process.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
@@ -159,6 +159,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
     const Recovery recovery = co_await ask_recovery(*site, deadline);
     if (!site->is_running()) co_return failure("PostgreSQL ended while it was being promoted; its log tells why");
     if (recovery.is_over) {
+      interrupt_cleanup(*site);
       note_primary(*site);
       (void)co_await query_status(site, deadline);  // its failure shows in node(); that recovery is over stands
       site->board.tell("promoted");
@@ -174,8 +175,8 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
 }
 
 void interrupt_recovery_end(Site& site) {
-  const auto startup = site.is_running() ? StartupProcess::of(site.postmaster.process->pid) : std::nullopt;
-  if (startup && startup->interrupt(RecoveryCommand::kRecoveryEnd)) site.warn("ended recovery_end_command: it holds up the promotion, and nobody else can lead");
+  const auto startup = site.is_running() ? ServerProcess::startup_of(site.postmaster.process->pid) : std::nullopt;
+  if (startup && startup->interrupt(RecoveryCommand::kCleanup)) site.warn("ended recovery_end_command: it holds up the promotion, and nobody else can lead");
 }
 
 }  // namespace matriarch::postgres

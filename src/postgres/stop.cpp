@@ -6,6 +6,7 @@
 #include <boost/asio/detached.hpp>
 #include <fmt/format.h>
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/process/backends.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/process/fence.hpp"
@@ -104,6 +105,14 @@ asio::awaitable<void> follow_control_file(std::shared_ptr<Site> site, ProcessId 
 asio::awaitable<void> follow_clients(std::shared_ptr<Site> site, ProcessId process, std::shared_ptr<StopProgress> progress) {
   while (site->postmaster.is(process) && has_client_backends(process.pid)) co_await sleep_for(model::Milliseconds(10));
   if (!site->closed) tell_no_clients(*progress);
+}
+
+// Each restartpoint of a standby's stop calls it anew.
+asio::awaitable<void> keep_cleanup_short(std::shared_ptr<Site> site, std::shared_ptr<StopProgress> progress) {
+  while (!progress->is_over && !site->closed) {
+    interrupt_cleanup(*site);
+    co_await sleep_for(model::Milliseconds(1000));
+  }
 }
 
 Deadline limit_from_now(const ports::StopRequest& request) {
@@ -218,6 +227,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   }
   if (site->postmaster.file.single_user) co_return failure("a single-user backend works on the data directory: it cannot be stopped");
 
+  if (!site->board.now().is_primary) asio::co_spawn(site->executor, keep_cleanup_short(site, progress), asio::detached);
   const bool hides_unconfirmed = options.request.hides_unconfirmed && site->board.now().is_primary && !site->board.now().is_starting();
   if (hides_unconfirmed && options.request.mode == ports::StopMode::kFast) {
     const bool hang = co_await commits_hang(*site);

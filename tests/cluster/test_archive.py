@@ -206,3 +206,19 @@ def test_a_promotion_that_hangs_is_ended(build, ended_by):
             assert done.returncode == 0, done.stdout + done.stderr
         assert next_primary(herd, old, 40) is (stuck if ended_by == "the end of the command" else other)
         herd.wait_healthy(60)
+
+
+def test_a_cleanup_that_hangs_holds_up_no_promotion(build):
+    with Herd(build, dynamic=STRICT | {"postgresql": {"use_pg_rewind": True, "recovery_conf": {"archive_cleanup_command": "sleep 1000"}}}) as herd:
+        herd.start(90)
+        old, new = herd.leader(), herd.candidate()
+
+        def cleans_up():
+            execute(old, "CHECKPOINT")
+            system.run(["timeout", "1", str(system.POSTGRES_BIN / "psql"), new.dsn(), "-c", "CHECKPOINT"])
+            return new.find("sleep 1000")
+
+        system.wait_until(cleans_up, 30, "the checkpointer waits for the command")
+        old.kill_everything()
+        assert next_primary(herd, old) is new
+        execute(herd.wait_healthy(), "SET statement_timeout = '20s'; CHECKPOINT")

@@ -14,7 +14,8 @@ namespace matriarch::postgres {
 // While it is in the data directory, restore_command finds nothing. Backup tools and pg_rewind leave such names out.
 inline constexpr const char* kSkipArchiveFile = "pgsql_tmp.skip_archive";
 
-enum class RecoveryCommand { kRestore, kRecoveryEnd };
+// kCleanup: archive_cleanup_command and recovery_end_command, of whose failure PostgreSQL only warns.
+enum class RecoveryCommand { kRestore, kCleanup };
 
 // One that is empty, has this form already, or would get too long for PostgreSQL stays as it is.
 std::string interruptible(RecoveryCommand kind, std::string_view command);

@@ -82,7 +82,7 @@ TEST(Interruptible, TheShellMakesTheSameOfTheCommand) {
                               "exec sh -c 'exit 5'", "x=6; exit $x;", "exit 127"}) {
     const std::string wrapped = interruptible(RecoveryCommand::kRestore, command);
     EXPECT_TRUE(is_interruptible(RecoveryCommand::kRestore, wrapped));
-    EXPECT_FALSE(is_interruptible(RecoveryCommand::kRecoveryEnd, wrapped));
+    EXPECT_FALSE(is_interruptible(RecoveryCommand::kCleanup, wrapped));
     EXPECT_EQ(interruptible(RecoveryCommand::kRestore, wrapped), wrapped);
     EXPECT_EQ(std::system(wrapped.c_str()), std::system(command)) << wrapped;
   }

@@ -1,4 +1,4 @@
-#include "postgres/process/startup_process.hpp"
+#include "postgres/process/server_process.hpp"
 
 #include <csignal>
 #include <vector>
@@ -33,14 +33,14 @@ void kill_all_below(pid_t shell) {
 
 }  // namespace
 
-std::optional<StartupProcess> StartupProcess::of(pid_t postmaster) {
+std::optional<ServerProcess> ServerProcess::find(pid_t postmaster, std::string_view in_title) {
   system::ProcessTree tree(64);  // it is among the first children
   for (const system::ProcessStat& child : tree.children(postmaster)) {
     const auto arguments = system::process_arguments(child.pid);
     if (!arguments || arguments->empty()) continue;
     const std::string title = arguments->front() + " ";
-    if (is_client_backend(title) || title.find(": startup ") == std::string::npos) continue;
-    StartupProcess found;
+    if (is_client_backend(title) || title.find(in_title) == std::string::npos) continue;
+    ServerProcess found;
     found.process_ = child;
     for (const std::string_view word : split(title, ' ')) {
       if (is_wal_file(word)) found.segment_ = word.substr(8);
@@ -51,21 +51,25 @@ std::optional<StartupProcess> StartupProcess::of(pid_t postmaster) {
 }
 
 // It also reads the configuration again, which is as it was (StartupProcSigHupHandler).
-void StartupProcess::wake() const {
+void ServerProcess::wake() const {
   signal_process(process_, SIGHUP);
 }
 
-bool StartupProcess::interrupt(RecoveryCommand kind) const {
-  system::ProcessTree shells(8), subshells(8);
-  for (const system::ProcessStat& shell : shells.children(process_.pid)) {
+std::optional<system::ProcessStat> ServerProcess::awaited(RecoveryCommand kind) const {
+  system::ProcessTree tree(8);
+  for (const system::ProcessStat& shell : tree.children(process_.pid)) {
     const auto arguments = system::process_arguments(shell.pid);
-    if (!arguments || arguments->empty() || !is_interruptible(kind, arguments->back())) continue;
-    // Only one that has forked is sure to have set its trap.
-    if (subshells.children(shell.pid).empty() || !signal_process(shell, SIGUSR1)) continue;
-    kill_all_below(shell.pid);
-    return true;
+    if (arguments && !arguments->empty() && is_interruptible(kind, arguments->back())) return shell;
   }
-  return false;
+  return std::nullopt;
+}
+
+bool ServerProcess::interrupt(RecoveryCommand kind) const {
+  const auto shell = awaited(kind);
+  // Only one that has forked is sure to have set its trap.
+  if (!shell || system::ProcessTree(8).children(shell->pid).empty() || !signal_process(*shell, SIGUSR1)) return false;
+  kill_all_below(shell->pid);
+  return true;
 }
 
 }  // namespace matriarch::postgres

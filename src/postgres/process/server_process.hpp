@@ -1,0 +1,36 @@
+// The processes of a standby that call the site's commands. Found in /proc, so also while it takes no connections.
+#pragma once
+
+#include <sys/types.h>
+
+#include <optional>
+#include <string>
+
+#include "postgres/formats/interruptible.hpp"
+#include "system/proc.hpp"
+
+namespace matriarch::postgres {
+
+class ServerProcess {
+ public:
+  // Nothing: recovery is over, or has not begun.
+  static std::optional<ServerProcess> startup_of(pid_t postmaster) { return find(postmaster, ": startup "); }
+  static std::optional<ServerProcess> checkpointer_of(pid_t postmaster) { return find(postmaster, ": checkpointer "); }
+
+  // Ends the startup process's sleep of wal_retrieve_retry_interval.
+  void wake() const;
+  // The shell that it waits for, if that runs an interruptible command of this kind.
+  std::optional<system::ProcessStat> awaited(RecoveryCommand kind) const;
+  // Makes that command fail. True if there was one.
+  bool interrupt(RecoveryCommand kind) const;
+  // The name of the WAL file that it was at when it was found, without the timeline; empty: its title does not tell.
+  const std::string& segment() const { return segment_; }
+
+ private:
+  static std::optional<ServerProcess> find(pid_t postmaster, std::string_view in_title);
+
+  system::ProcessStat process_;
+  std::string segment_;
+};
+
+}  // namespace matriarch::postgres
