@@ -112,9 +112,13 @@ asio::awaitable<void> await_search(Site& site, Deadline at_least_until) {
 
 // ---- WAL -----------------------------------------------------------------------------------------------------------
 
+std::string silence_of(Milliseconds patience) {
+  return fmt::format("it did not answer within {} s", patience.count() / 1000);
+}
+
 void give_up_archive(Site& site, model::Lsn at, const std::string& why) {
-  site.warn(fmt::format("the promotion goes on without the archive, because {}: commits that it has after {} are lost",
-                        why, at));
+  site.warn(fmt::format(
+      "the promotion goes on without the archive, because {}: commits that it may have after {} are lost", why, at));
   site.journal.event("archive_given_up", {{"reason", why}, {"lsn", model::format_lsn(at)}});
 }
 
@@ -126,9 +130,14 @@ asio::awaitable<bool> archive_is_ahead(Site& site, Milliseconds patience) {
   const model::Timeline timeline = site.board.now().replica_timeline;
   const model::Lsn end = site.board.now().lsn;
   if (size == 0 || !timeline.known()) co_return true;  // the server will find out
-  const ArchiveAnswer answer = co_await ask_archive(site, wal_file_name(timeline, end, size), patience);
-  if (answer.timed_out) {
-    give_up_archive(site, end, fmt::format("it did not answer within {} s", patience.count() / 1000));
+  const std::string file = wal_file_name(timeline, end, size);
+  ArchiveAnswer answer = co_await ask_archive(site, file, patience);
+  while (answer.has_failed && left_until(deadline) > Milliseconds(1'000)) {
+    co_await sleep_for(Milliseconds(500));
+    answer = co_await ask_archive(site, file, left_until(deadline));
+  }
+  if (answer.has_failed) {
+    give_up_archive(site, end, silence_of(patience));
     co_return false;
   }
   co_await await_search(site, deadline);
@@ -187,15 +196,15 @@ asio::awaitable<void> consult_archive(std::shared_ptr<Site> site, model::Archive
 
 void pace_archive(const std::shared_ptr<Site>& site, model::Lsn replayed) {
   auto& reading = site->archive_gate.reading;
-  if (!reading) return skip_archive(site);
-  if (replayed > reading->replayed) {
-    reading->replayed = replayed;
-    reading->next_by = deadline_in(reading->patience);
-  }
-  if (!has_passed(std::min(reading->until, reading->next_by))) return;
-  give_up_archive(*site, reading->replayed,
-                  has_passed(reading->until) ? "reading it takes too long"
-                                             : fmt::format("no WAL came for {} s", reading->patience.count() / 1000));
+  if (!reading || !site->is_running()) return skip_archive(site);
+  // Only the time in one call counts: replay also stands still for readers, and for long records.
+  const auto startup = ServerProcess::startup_of(site->postmaster.process->pid);
+  const auto shell = startup ? startup->awaited(RecoveryCommand::kRestore) : std::nullopt;
+  if (!shell) return;
+  if (shell->pid != std::exchange(reading->shell, shell->pid)) reading->answer_by = deadline_in(reading->patience);
+  if (!has_passed(std::min(reading->until, reading->answer_by))) return;
+  give_up_archive(*site, replayed,
+                  has_passed(reading->until) ? "reading it takes too long" : silence_of(reading->patience));
   reading.reset();
 }
 

@@ -126,8 +126,8 @@ struct Upkeep {
 struct ArchiveGate {
   struct Reading {
     model::Milliseconds patience{0};
-    Deadline until = kNever, next_by = kNever;      // for all of it; for getting beyond `replayed`
-    model::Lsn replayed;
+    Deadline until = kNever, answer_by = kNever;    // for all of it; for the call that `shell` makes
+    pid_t shell = 0;
   };
   Deadline skips_until{};
   bool is_skipping = false;

@@ -59,6 +59,12 @@ asio::awaitable<Outcome> run_in_shell(Site& site, ChildRequest request, std::str
   co_return failure(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
 }
 
+// Most commands have one code for "not there" and for their failures. Above 125 it is the shell's, or ssh's.
+bool tells_nothing(const std::string& command, const ChildOutcome& outcome) {
+  const int highest_for_absent = command.find("pgbackrest") != std::string::npos ? 1 : 125;
+  return outcome.timed_out || outcome.status.by_signal || outcome.status.value > highest_for_absent;
+}
+
 // Empty: the server does not archive.
 asio::awaitable<std::string> command_in_force(Site& site) {
   const std::string mode = co_await configured(site, "archive_mode");
@@ -160,7 +166,8 @@ asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::
     return missing ? 0 : size;
   };
   const std::uint64_t size = co_await on_file_thread(site.files, std::move(measure));
-  co_return ArchiveAnswer{.size = outcome && outcome->success() ? size : 0, .timed_out = outcome && outcome->timed_out};
+  co_return ArchiveAnswer{.size = outcome && outcome->success() ? size : 0,
+                          .has_failed = !outcome || tells_nothing(restore_command_of(site), *outcome)};
 }
 
 asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file) {

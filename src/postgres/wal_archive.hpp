@@ -28,8 +28,8 @@ asio::awaitable<void> mark_file(Site& site, std::string file, ArchiveStatus stat
 std::string restore_command_of(const Site& site);
 
 struct ArchiveAnswer {
-  std::uint64_t size = 0;  // 0: it is not there, or the command failed
-  bool timed_out = false;
+  std::uint64_t size = 0;   // 0: it was not found
+  bool has_failed = false;  // it may be there all the same
 };
 // Whether restore_command finds the file. Nothing is kept.
 asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::Milliseconds limit);
