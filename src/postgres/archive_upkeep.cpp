@@ -19,6 +19,7 @@ using model::Lsn;
 using model::Milliseconds;
 
 constexpr Milliseconds kForOneQuestion{60'000};
+constexpr int kRefusals = 3;  // then it is no passing failure
 
 // ---- what the server says ------------------------------------------------------------------------------------------
 
@@ -63,40 +64,49 @@ asio::awaitable<model::Result<Archiver, std::string>> look_at_archiver(Site& sit
 
 // ---- sending -------------------------------------------------------------------------------------------------------
 
-asio::awaitable<bool> is_archived(Site& site, const Archiver& archiver, std::string file) {
-  if (restore_command_of(site).empty()) co_return false;
+enum class Presence { kThere, kMissing, kCutOff, kUnknown };
+
+asio::awaitable<Presence> presence_of(Site& site, const Archiver& archiver, std::string file) {
+  if (restore_command_of(site).empty()) co_return Presence::kMissing;
   const ArchiveAnswer answer = co_await ask_archive(site, file, kForOneQuestion);
-  co_return is_wal_file(file) ? answer.size == archiver.wal.segment_size : answer.size > 0;
+  if (answer.size == 0) co_return answer.has_failed ? Presence::kUnknown : Presence::kMissing;
+  co_return is_wal_file(file) && answer.size != archiver.wal.segment_size ? Presence::kCutOff : Presence::kThere;
 }
 
 // Without restore_command nothing tells a file that is there from a command that fails, but that the archiver works.
 bool counts_as_duplicate(const Site& site, const OwedFile& file) {
-  constexpr int kRefusals = 3;
   return restore_command_of(site).empty() && file.refusals >= kRefusals;
+}
+
+asio::awaitable<bool> send_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
+  const auto sent = co_await send_to_archive(site, archiver.command, file.name);
+  if (sent) {
+    site.info(fmt::format("archived {}, which an earlier primary had left", file.name));
+    co_return true;
+  }
+  ++file.refusals;
+  debt.failure = sent.error().what;
+  if (!counts_as_duplicate(site, file)) co_return false;
+  site.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
+  co_return true;
 }
 
 // True: it is owed no more. The archive is asked first, since a command may overwrite a true history file.
 asio::awaitable<bool> settle_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
-  const bool is_primary = debt.as_primary_of.known();
-  const bool is_there = co_await is_archived(site, archiver, file.name);
+  const Presence presence = co_await presence_of(site, archiver, file.name);
   if (site.archive_debt.get() != &debt || !site.is_running()) co_return false;
-  if (!is_there && is_primary && !archiver.works()) co_return false;
-  if (!is_there && archiver.command.empty()) {
-    // Only the server can call a library, and that has to accept a file that it has.
-    if (is_primary) co_await mark_file(site, file.name, ArchiveStatus::kReady);
-    co_return is_primary;
-  }
-  if (!is_there) {
-    if (is_primary && archiver.wal.ready.contains(file.name)) co_return false;  // the archiver is at it
-    const auto sent = co_await send_to_archive(site, archiver.command, file.name);
-    if (sent) {
-      site.info(fmt::format("archived {}, which an earlier primary had left", file.name));
-    } else {
-      ++file.refusals;
-      debt.failure = sent.error().what;
-      if (!counts_as_duplicate(site, file)) co_return false;
-      site.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
+  if (presence != Presence::kThere) {
+    if (!file.is_leftover && (!archiver.works() || archiver.wal.ready.contains(file.name))) co_return false;
+    if (presence == Presence::kUnknown && !is_wal_file(file.name) && ++file.refusals <= kRefusals) co_return false;
+    // Libraries and pgBackRest accept a file that they have, so these cannot block the archiver.
+    if (archiver.command.empty() || (serves_only_ready_files(archiver.command) && !file.is_leftover)) {
+      co_await mark_file(site, file.name, ArchiveStatus::kReady);
+      co_return debt.as_primary_of.known();
     }
+    const bool is_sent = co_await send_file(site, debt, archiver, file);
+    if (!is_sent && presence == Presence::kCutOff)
+      debt.failure = fmt::format("the archive has only a part of {}: remove it there", file.name);
+    if (!is_sent) co_return false;
   }
   co_await mark_file(site, file.name, ArchiveStatus::kDone);
   co_return true;
@@ -115,8 +125,8 @@ asio::awaitable<void> send_backlog(std::shared_ptr<Site> site, std::shared_ptr<A
       ++at;
   }
   if (!debt->backlog.lost.empty()) {
-    const bool is_there = co_await is_archived(*site, archiver, debt->backlog.lost);
-    if (is_there) debt->backlog.lost.clear();
+    const Presence presence = co_await presence_of(*site, archiver, debt->backlog.lost);
+    if (presence == Presence::kThere) debt->backlog.lost.clear();
   }
   debt->vain_passes = files.size() < before ? 0 : std::min(debt->vain_passes + 1, 6);
   debt->next_pass = deadline_in(Milliseconds(250) * (1 << debt->vain_passes));

@@ -44,13 +44,10 @@ bool is_common(const std::string& file, std::uint64_t size, const Remote& leader
   return !left_at || file.substr(0, 24) < wal_file_name(timeline, *left_at, size);
 }
 
-// As the server runs it: in the data directory, with a path from there. pgBackRest's asynchronous mode would serve only
-// the files that the server has marked as ready.
+// As the server runs it: in the data directory, with a path from there.
 ChildRequest call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
   const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
-  return {.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
-          .environment = {"PGBACKREST_ARCHIVE_ASYNC=n"},
-          .working_directory = site.directory.real_path};
+  return {.argv = {"/bin/sh", "-c", fill_placeholders(command, values)}, .working_directory = site.directory.real_path};
 }
 
 asio::awaitable<Outcome> run_in_shell(Site& site, ChildRequest request, std::string what) {
@@ -133,8 +130,13 @@ asio::awaitable<void> archive_to_the_end(Site& site) {
                                              last));
 }
 
+bool serves_only_ready_files(const std::string& command) {
+  return command.find("--archive-async") != std::string::npos || command.find("--spool-path") != std::string::npos;
+}
+
 asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
   ChildRequest call = call_of(site, command, file, file);
+  if (!serves_only_ready_files(command)) call.environment = {"PGBACKREST_ARCHIVE_ASYNC=n"};
   co_return co_await run_in_shell(site, std::move(call), "archive_command for " + file);
 }
 

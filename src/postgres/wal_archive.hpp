@@ -19,6 +19,9 @@ asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader);
 // Of a server that was a primary and stopped: what waits, then the file that its shutdown checkpoint is in.
 asio::awaitable<void> archive_to_the_end(Site& site);
 
+// pgBackRest's asynchronous mode sends what is marked as ready, whichever file it is given. Our calls turn that mode
+// off, but cannot where the command itself has its options.
+bool serves_only_ready_files(const std::string& command);
 // One file of pg_wal, by this archive_command.
 asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file);
 // A failure is logged.

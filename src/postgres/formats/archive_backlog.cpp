@@ -56,8 +56,8 @@ void add_segments(const WalFiles& wal, model::Lsn archived, Backlog& backlog) {
 }  // namespace
 
 Backlog inherited_backlog(const WalFiles& wal, model::Lsn archived) {
-  Backlog backlog;
-  if (wal.history.lines.empty()) return backlog;
+  if (wal.history.lines.empty()) return {};
+  Backlog backlog = leftover_backlog(wal, segment_start(wal, std::min(archived, wal.history.lines.back().lsn)));
   add_history_files(wal, segment_start(wal, archived), backlog);
   if (archived.known()) add_segments(wal, archived, backlog);
   return backlog;
@@ -67,12 +67,13 @@ Backlog leftover_backlog(const WalFiles& wal, model::Lsn archived) {
   Backlog backlog;
   for (std::size_t at = 0; at < wal.history.lines.size(); ++at) {
     const std::string name = history_file_name(timeline_after(wal.history, at));
-    if (wal.history.lines[at].lsn < archived && wal.ready.contains(name)) backlog.files.push_back({name, archived});
+    if (wal.history.lines[at].lsn < archived && wal.ready.contains(name))
+      backlog.files.push_back({name, archived, true});
   }
   for (const std::string& name : wal.ready) {
     if (!is_wal_file(name)) continue;
     const model::Lsn start = start_of_wal_file(name, wal.segment_size);
-    if (start < archived && name == complete_file_at(wal, start)) backlog.files.push_back({name, start});
+    if (start < archived && name == complete_file_at(wal, start)) backlog.files.push_back({name, start, true});
   }
   return backlog;
 }

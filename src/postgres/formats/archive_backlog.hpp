@@ -23,8 +23,9 @@ struct WalFiles {
 
 struct OwedFile {
   std::string name;
-  model::Lsn position;  // without it the archive is complete up to here at most
-  int refusals = 0;     // by archive_command
+  model::Lsn position;       // without it the archive is complete up to here at most
+  bool is_leftover = false;  // marked for the archiver, although a leader has said that the archive is past it
+  int refusals = 0;          // by archive_command
   bool operator==(const OwedFile&) const = default;
 };
 
@@ -33,8 +34,8 @@ struct Backlog {
   std::string lost;             // the newest WAL file that is owed too, and is not here; empty: none
 };
 
-// Of a primary, if the archive is known to be complete up to `archived`. 0: nothing is known; then only the history
-// files of skipped timelines are owed.
+// Of a primary, its leftovers included, if the archive is known to be complete up to `archived`. 0: nothing is known;
+// then only the history files of skipped timelines are owed.
 Backlog inherited_backlog(const WalFiles& wal, model::Lsn archived);
 
 // Of a standby: what is marked for the archiver, from its time as a primary or by pg_rewind, although the leader is

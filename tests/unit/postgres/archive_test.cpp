@@ -69,6 +69,12 @@ TEST(ArchiveBacklog, AStandbySendsNeitherAbandonedWalNorWhatTheLeaderIsStillAt) 
               testing::ElementsAre("00000002.history", segment_file(1, 4), segment_file(2, 5)));
 }
 
+TEST(ArchiveBacklog, APrimaryThatIsBackSoonClearsItsOldMarks) {
+  WalFiles wal = after_two_promotions();
+  wal.ready = {segment_file(1, 4), segment_file(5, 7), "00000005.history"};
+  EXPECT_THAT(owed_names(inherited_backlog(wal, {8 * kSegment})), testing::ElementsAre(segment_file(1, 4)));
+}
+
 TEST(ArchiveBacklog, NamesAndPositionsAgreeForEverySizeOfSegment) {
   std::mt19937_64 random(7);
   for (int round = 0; round < 1000; ++round) {
