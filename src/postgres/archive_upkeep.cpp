@@ -37,7 +37,8 @@ struct Archiver {
 std::uint64_t most_kept_by(const Site& site, std::optional<std::uint64_t> configured_megabytes) {
   constexpr std::uint64_t kMegabytes = 8192, kMegabytesWhenNearlyFull = 128;
   constexpr int kNearlyFull = 90;
-  const std::uint64_t most = configured_megabytes.value_or(kMegabytes);
+  // At max_slot_wal_keep_size itself the server would invalidate the slot, and keep nothing.
+  const std::uint64_t most = configured_megabytes ? *configured_megabytes * 3 / 4 : kMegabytes;
   return (site.board.now().disk_used >= kNearlyFull ? std::min(most, kMegabytesWhenNearlyFull) : most) << 20;
 }
 
@@ -229,6 +230,13 @@ struct Keeping {
   std::string trouble;
 };
 
+// The slot of a new copy begins a little ahead, until the leader's next word.
+bool has_let_go(const Archiver& archiver, Lsn archived, const model::PostgresNode& node) {
+  const std::uint64_t segment = archiver.wal.segment_size;
+  return model::bytes_behind(archived, node.lsn) > archiver.most_kept + segment ||
+         model::bytes_behind(archived, kept_for_archive(node)) > 8 * segment;
+}
+
 Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::size_t other_slots) {
   const auto& node = site.board.now();
   if (!archived.known() || !site.settings->dynamic.use_slots || (site.settings->tags.nofailover() && !node.is_primary))
@@ -236,13 +244,18 @@ Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::s
   // One more stays free for pg_basebackup.
   if (other_slots + 2 > archiver.most_slots)
     return {.trouble = "has no replication slot left to keep WAL until it is archived; raise max_replication_slots"};
-  Keeping kept{.from = archived};
-  for (const OwedFile& file : site.archive_debt->backlog.files) kept.from = std::min(*kept.from, file.position);
-  if (model::bytes_behind(*kept.from, node.lsn) > archiver.most_kept)
+  const auto& owed = site.archive_debt->backlog.files;
+  // The leader's position says nothing about WAL that may have gone another way.
+  Keeping kept{.from = node.is_primary || !node.may_have_own_wal ? archived : Lsn{}};
+  for (const OwedFile& file : owed) kept.from = std::min(*kept.from, file.position);
+  // A primary keeps all later WAL for its archiver anyway. It gives up only files that a working archive refuses.
+  const bool is_bounded = !node.is_primary || (archiver.works() && !owed.empty() && owed.front().refusals > kRefusals);
+  if (is_bounded && model::bytes_behind(*kept.from, node.lsn) > archiver.most_kept)
     kept.from = Lsn{node.lsn.value - archiver.most_kept};
-  if (model::bytes_behind(archived, node.lsn) > archiver.most_kept + archiver.wal.segment_size && !node.is_primary) {
+  if (!node.is_primary && has_let_go(archiver, archived, node)) {
     kept.trouble = fmt::format(
-        "the archive is further behind than the {} MB of WAL that this standby keeps for it: a failover would leave a "
+        "the archive is further behind than the WAL that this standby keeps for it (up to {} MB): a failover would "
+        "leave a "
         "gap; mend archive_command on the primary",
         archiver.most_kept >> 20);
   }

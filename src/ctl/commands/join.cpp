@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/new_node.hpp"
 #include "ctl/vacancy.hpp"
+#include "model/archive.hpp"
 #include "model/json_text.hpp"
 #include "net/http_client.hpp"
 #include "settings/address.hpp"
@@ -17,6 +18,7 @@
 #include "setup/node_card.hpp"
 #include "setup/slips.hpp"
 #include "setup/tls_names.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -266,6 +268,14 @@ bool was_always_alone(const model::Settings& settings) {
   return embedded != nullptr && embedded->peers.empty() && !std::filesystem::exists(embedded->peers_file);
 }
 
+// Without an agent to advance it, it would keep all WAL.
+void remove_archive_slot(Context& context, const std::string& data_dir) {
+  const std::string slot = fmt::format("{}/pg_replslot/{}", data_dir, model::kArchiveSlot);
+  if (!system::exists(slot) || (!system::exists(data_dir + "/postmaster.pid") && system::remove_tree(slot))) return;
+  fmt::print(context.out(), "A slot is left that keeps all WAL. Remove it: SELECT pg_drop_replication_slot('{}')\n",
+             model::kArchiveSlot);
+}
+
 // A server that `create --from` took over goes on as before it.
 bool give_server_back(const model::Settings& settings) {
   const auto debian = setup::debian_cluster_on(settings.postgresql.data_dir);
@@ -311,6 +321,7 @@ int run_leave(Context& context, Words words) {
   const bool may_go_back = !is_witness && (is_last || (!cluster && was_always_alone(settings)));
   value_of(setup::run({"systemctl", "disable", "--now", service_of(settings.scope)}));
   forget(settings);
+  if (!is_witness) remove_archive_slot(context, settings.postgresql.data_dir);
   const bool goes_back = may_go_back && give_server_back(settings);
   fmt::print(context.out(), "{} has left {}\n", settings.name.text, settings.scope);
   if (goes_back)

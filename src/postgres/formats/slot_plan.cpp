@@ -172,13 +172,14 @@ bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot
     // The server synchronises these. One that it did not make itself is of our time as a primary and stands in its way.
     return another_leads(in) && !slot.synced;
   }
+  if (slot.name == model::kArchiveSlot)
+    return slot.wal_status == "lost" || (wanted == nullptr && !in.cluster.status.slots.empty());
   if (is_ignored(in.settings, slot)) return false;
   if (wanted != nullptr && !is_same_kind(slot, *wanted)) return true;
   if (in.settings.dynamic.pause) return false;
   if (wanted != nullptr) return slot.wal_status == "lost";
   // A store that has lost its content tells of no absent member until the leader has written its status again.
   if (in.cluster.status.slots.empty()) return false;
-  if (slot.name == model::kArchiveSlot) return true;
   return in.settings.dynamic.use_slots;  // without slots we made none, so none is ours to drop
 }
 
@@ -195,7 +196,7 @@ void plan_physical(const SlotInputs& in, const std::string& name, const WantedSl
   }
   // Without a position, as of an absent member that is waited for, it stays as it is: the WAL it keeps is all that its
   // owner can go on from.
-  if (!wanted.lsn.known() || !positions_are_of_our_wal(in)) return;
+  if (!wanted.lsn.known() || (!positions_are_of_our_wal(in) && name != model::kArchiveSlot)) return;
   if (wanted.lsn > slot->restart_lsn) plan.advance_physical.emplace_back(name, wanted.lsn);
   if (slot->has_xmin && in.cluster.leader && (another_leads(in) || in.is_primary))
     plan.renew_physical.emplace_back(name, wanted.lsn);
