@@ -312,7 +312,10 @@ std::optional<ports::Source> Tasks::source_of(const model::MemberName& name) con
   const auto view = world_.store.view();
   const model::Member* member = view ? view->find(name) : nullptr;
   if (!member || member->conn_url.empty()) return std::nullopt;
-  return ports::Source{.name = name, .conn_url = member->conn_url, .is_leader = view->is_led_by(name), .completes_archive = member->completes_archive()};
+  ports::Source source{.name = name, .conn_url = member->conn_url, .is_leader = view->is_led_by(name)};
+  const auto archived = view->status.slots.find(model::kArchiveSlot);
+  if (member->completes_archive() && archived != view->status.slots.end()) source.archives_from = archived->second;
+  return source;
 }
 
 std::vector<ports::Source> Tasks::sources_for(const TaskRequest& request) const {

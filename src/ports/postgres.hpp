@@ -58,7 +58,7 @@ struct Source {
   bool is_leader = true;
   bool remote = false;
   bool basebackup_only = false;  // clone: no other replica method
-  bool completes_archive = false;  // rewind: what this node had not archived is left to it
+  std::optional<model::Lsn> archives_from;  // rewind: what this node had not archived is left to it, from there on
 };
 
 

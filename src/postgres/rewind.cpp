@@ -167,7 +167,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   const auto leader = co_await ask_leader(*site, source, {}, site->tool_deadline());
   if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
   co_await make_room_to_start(*site);
-  if (!source.completes_archive) co_await archive_leftovers(*site, *leader);
+  co_await archive_leftovers(*site, *leader, source.archives_from);
   if (hides_its_timeline(*site)) {
     const auto recovered = co_await recover_single_user(site);
     if (!recovered) co_return failure("before the rewind: " + recovered.error().what);

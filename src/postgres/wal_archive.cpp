@@ -78,14 +78,16 @@ asio::awaitable<bool> archive_file(Site& site, std::string command, std::string 
   co_return sent.has_value();
 }
 
-asio::awaitable<void> archive_ready(Site& site, std::string command, std::optional<Remote> leader) {
-  auto list = [path = site.data_directory(), leader = std::move(leader)] {
+asio::awaitable<void> archive_ready(Site& site, std::string command, std::optional<Remote> leader,
+                                    std::optional<model::Lsn> below) {
+  auto list = [path = site.data_directory(), leader = std::move(leader), below] {
     auto files = ready_files(path);
     if (leader) {
       std::erase_if(files, [&](const std::string& file) {
         std::error_code failed;
         const std::uintmax_t size = fs::file_size(path + "/pg_wal/" + file, failed);
-        return failed || size == 0 || !is_common(file, size, *leader);  // an empty one would be worth nothing
+        if (failed || size == 0) return true;  // an empty one would be worth nothing
+        return !is_common(file, size, *leader) || (below && start_of_wal_file(file.substr(0, 24), size) >= *below);
       });
     }
     return files;
@@ -104,9 +106,9 @@ asio::awaitable<std::string> configured(Site& site, std::string name) {
   co_return outcome && outcome->success() ? std::string(trim(outcome->output)) : std::string{};
 }
 
-asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader) {
+asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader, std::optional<model::Lsn> below) {
   std::string command = co_await command_in_force(site);
-  if (!command.empty()) co_await archive_ready(site, std::move(command), leader);
+  if (!command.empty()) co_await archive_ready(site, std::move(command), leader, below);
 }
 
 asio::awaitable<void> archive_to_the_end(Site& site) {
@@ -118,7 +120,7 @@ asio::awaitable<void> archive_to_the_end(Site& site) {
     site.info("Not archiving latest checkpoint WAL file. Archiving is not configured.");
     co_return;
   }
-  co_await archive_ready(site, command, std::nullopt);
+  co_await archive_ready(site, command, std::nullopt, std::nullopt);
   for (int attempt = 1; attempt <= kTries; ++attempt) {
     const bool archived = co_await archive_file(site, command, last);
     if (archived) co_return site.info(fmt::format("archived {}, which has the shutdown checkpoint", last));

@@ -14,7 +14,8 @@ asio::awaitable<std::string> configured(Site& site, std::string name);
 
 // What the server had not archived yet and a rewind would lose. Not what lies behind the point where `leader` left its
 // timeline: a standby that restores from the archive would replay it and go another way than the leader.
-asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader);
+// `below`: from there on the leader sees to it.
+asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader, std::optional<model::Lsn> below);
 
 // Of a server that was a primary and stopped: what waits, then the file that its shutdown checkpoint is in.
 asio::awaitable<void> archive_to_the_end(Site& site);
