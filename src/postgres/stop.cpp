@@ -120,10 +120,10 @@ Deadline limit_from_now(const ports::StopRequest& request) {
 }
 
 // The file under way gets some time, because a command that is cut off may leave half a file behind.
-asio::awaitable<void> end_archiving(Site& site, ProcessId process, const char* why) {
-  constexpr model::Milliseconds kForOneFile{5000};
+asio::awaitable<void> end_archiving(Site& site, ProcessId process, bool holds_up_commits, const char* why) {
+  const model::Milliseconds for_one_file{holds_up_commits ? 5'000 : 30'000};
   if (site.postmaster.is(process)) dismiss_archiver(process.pid);
-  const bool ended = co_await await_end(site, deadline_in(kForOneFile));
+  const bool ended = co_await await_end(site, deadline_in(for_one_file));
   if (ended) co_return;
   site.warn(fmt::format("PostgreSQL has written its last checkpoint, but still waits for archive_command or a standby: ending it, {}", why));
   (void)signal_postmaster(site, SIGQUIT);  // that it has ended is seen by the caller
@@ -140,7 +140,7 @@ asio::awaitable<void> leave_archiving_for_later(Site& site, ProcessId process) {
     const auto control = co_await read_control_data(site);
     is_shut_down = control && site.board.now().control->cluster_state.starts_with("shut down");
   }
-  co_await end_archiving(site, process, "so that the restart goes on");
+  co_await end_archiving(site, process, true, "so that the restart goes on");
 }
 
 // The next primary may need this node as its synchronous standby.
@@ -149,7 +149,7 @@ asio::awaitable<void> leave_archiving_to_another(Site& site, ProcessId process, 
     const bool ended = co_await await_end(site, std::min(deadline, deadline_in(model::Milliseconds(200))));
     if (ended || site.closed || left_until(deadline).count() == 0) co_return;
   }
-  co_await end_archiving(site, process, "since the new primary archives the rest");
+  co_await end_archiving(site, process, site.settings->dynamic.synchronous_mode_strict, "since the new primary archives the rest");
 }
 
 // The signal, then harder ones as time passes. Nobody waits for ever for a process that SIGKILL cannot end.

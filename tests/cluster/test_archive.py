@@ -113,7 +113,7 @@ def test_what_a_former_primary_left_does_not_block_its_archiver(build):
         herd.archive.hang()
         name = fill_a_file(first)
         second = switch_over(herd)
-        herd.wait_healthy(30)
+        herd.wait_healthy(60)
         herd.archive.mend()
         wait_archived(herd, name)
         assert herd.ctl("switchover", "--candidate", first.name, "--force").returncode == 0
