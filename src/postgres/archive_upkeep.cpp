@@ -190,7 +190,7 @@ void send_if_due(const std::shared_ptr<Site>& site, const Archiver& archiver) {
 
 // ---- telling -------------------------------------------------------------------------------------------------------
 
-std::string trouble_with_debt(const ArchiveDebt& debt) {
+std::string trouble_with_debt(const ArchiveDebt& debt, const Archiver& archiver) {
   constexpr Milliseconds kSendsWithin{30'000};
   const bool is_late = left_until(debt.since + kSendsWithin).count() == 0;
   if (!debt.backlog.lost.empty() && (is_late || debt.vain_passes > 0)) {
@@ -198,6 +198,12 @@ std::string trouble_with_debt(const ArchiveDebt& debt) {
         "the archive may lack WAL up to {}, which this node does not have: earlier backups cannot be restored past "
         "that gap; take a new base backup",
         debt.backlog.lost);
+  }
+  if (const auto own = history_file_name(debt.as_primary_of); archiver.is_failing && archiver.wal.ready.contains(own)) {
+    return fmt::format(
+        "archive_command fails for {}; mend it, or if the archive has another timeline of that number, remove that one "
+        "there",
+        own);
   }
   if (!debt.as_primary_of.known() || debt.backlog.files.empty() || !is_late) return {};
   return fmt::format("files of an earlier primary are not archived yet{}; see whether archive_command works",
@@ -285,7 +291,7 @@ asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
   }
   update_debt(*site, *node, *view, archiver->wal);
   const ArchiveDebt& debt = *site->archive_debt;
-  model::ArchiveState state{.trouble = trouble_with_debt(debt)};
+  model::ArchiveState state{.trouble = trouble_with_debt(debt, *archiver)};
   if (node->is_primary) {
     state.complete_to = archived_up_to(archiver->wal, debt.backlog, node->lsn);
     state.has_the_rest = debt.knows_what_is_owed && debt.backlog.lost.empty() && kept_for_archive(*node).known();
