@@ -176,7 +176,7 @@ asio::awaitable<Outcome> promote_server(std::shared_ptr<Site> site, model::Timel
 
 void interrupt_recovery_end(Site& site) {
   const auto startup = site.is_running() ? ServerProcess::startup_of(site.postmaster.process->pid) : std::nullopt;
-  if (startup && startup->interrupt(RecoveryCommand::kCleanup)) site.warn("ended recovery_end_command: it holds up the promotion, and nobody else can lead");
+  if (startup && startup->interrupt(RecoveryCommand::kCleanup)) site.warn("ended recovery_end_command: it holds up the promotion");
 }
 
 }  // namespace matriarch::postgres

@@ -72,6 +72,17 @@ std::string standstill(const Situation& s) {
   return fmt::format("the promotion has made no progress for {} s", promotion_limit(s).count() / 1000);
 }
 
+// Then the lead would only go round: all members have the same command, or this one has given way before.
+bool next_would_hang_too(const Situation& s) {
+  const auto* postgresql = s.seen.dynamic().document.if_contains("postgresql");
+  const auto has = [&](const char* path) {
+    boost::system::error_code absent;
+    return postgresql != nullptr && postgresql->find_pointer(path, absent) != nullptr;
+  };
+  return has("/recovery_conf/recovery_end_command") || has("/parameters/recovery_end_command") ||
+         s.memory.abstain_until > s.memory.leads_since;
+}
+
 bool promotion_can_be_given_up(const Situation& s) {
   return promotion_is_overdue(s) && somebody_else_can(s);
 }
@@ -81,12 +92,16 @@ Plan give_up_promotion(const Situation& s) {
 
 bool promotion_must_succeed(const Situation& s) {
   return promotion_is_overdue(s) && !s.memory.promotion->was_interrupted &&
-         successors(s, false).answer == Successors::Answer::kNo;
+         (next_would_hang_too(s) || successors(s, false).answer == Successors::Answer::kNo);
 }
 Plan interrupt_command(const Situation& s) {
   return {.actions = {model::InterruptRecoveryEnd{}},
-          .memory = remembering(s, [](Memory& memory) { memory.promotion->was_interrupted = true; }),
-          .warnings = {standstill(s) + ", and nobody else can lead; a failover to another member ends it"}};
+          .memory = remembering(s,
+                                [&](Memory& memory) {
+                                  memory.promotion->was_interrupted = true;
+                                  memory.promotion->since = s.seen.now;
+                                }),
+          .warnings = {standstill(s) + ", and nobody else would do better; a failover to another member ends it"}};
 }
 
 // ---- an operator's failover ----------------------------------------------------------------------------------------
@@ -125,6 +140,8 @@ bool step_is_overdue(const Situation& s) {
 bool stop_is_overdue(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool stops = node.state == model::PostgresState::kStopping || node.state == model::PostgresState::kRestarting;
+  // A site that follows by the archive needs all of it, and no client of this cluster waits.
+  if (s.seen.task->request.demote == DemoteMode::kCluster) return false;
   return node.is_running && stops && step_is_overdue(s) && s.seen.task->phase != TaskPhase::kHandedOver;
 }
 Plan stop_at_once(const Situation& s) {
@@ -168,7 +185,7 @@ std::vector<Rule> deadline_duties() {
       {"holder-is-late", may_have_to_give_way, ask_who_could,
        "The lock holder does not serve, and its time is up or an operator wants another: ask who could lead."},
       {"promotion-overdue-alone", promotion_must_succeed, interrupt_command,
-       "The promotion is overdue and nobody else can lead: end its recovery_end_command, and go on waiting."},
+       "The promotion is overdue and nobody else would do better: end its recovery_end_command, and wait once more."},
   };
 }
 

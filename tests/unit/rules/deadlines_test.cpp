@@ -49,6 +49,16 @@ TEST(Deadlines, WithoutASuccessorTheCommandIsEndedAndTheServerStays) {
   EXPECT_THAT(decided(scene), FiredRule("lease-during-task"));
 }
 
+TEST(Deadlines, ACommandThatAllShareIsEndedBeforeTheLeadGoesRound) {
+  Scene scene = a_promotion_that_stands_for(20s);
+  scene.settings.dynamic.document["postgresql"] =
+      boost::json::parse(R"({"recovery_conf": {"recovery_end_command": "x"}})");
+  EXPECT_TRUE(has<InterruptRecoveryEnd>(decided(scene)));
+  EXPECT_THAT(decided(scene), FiredRule("lease-during-task"));
+  scene.memory.promotion->was_interrupted = true;
+  EXPECT_THAT(decided(scene), FiredRule("promotion-overdue"));
+}
+
 TEST(Deadlines, AStopThatNeverEndsIsEndedUnlessTheClusterIsPaused) {
   const auto restart_of = [](Milliseconds age) {
     Scene scene =
