@@ -30,6 +30,7 @@ class Agent {
 
   // Before run(): the scheduled restart that the last agent left, or null for none.
   void inherit_restart(boost::json::value restart) { inherited_restart_ = std::move(restart); }
+  void inherit_sync(const boost::json::value& note) { observer_.inherit_sync(note); }  // LastSync::note_of
 
   // Runs until the node is to exit; returns the process's exit code. Spawn it on the agent's executor.
   boost::asio::awaitable<int> run();

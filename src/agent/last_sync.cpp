@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "model/json_text.hpp"
+
 namespace matriarch::agent {
 namespace {
 
@@ -43,6 +45,27 @@ std::optional<std::string> LastSync::fill_in(model::Observation& seen) {
   seen.store.cluster = filled_;
   seen.store.sync_is_in_doubt = true;  // the winner writes it, even if it would stay the same
   return is_news ? std::optional(warning_of_vanished(filled_->sync)) : std::nullopt;
+}
+
+boost::json::value LastSync::note_of(const model::Observation& seen) {
+  const auto& view = seen.store.cluster;
+  if (!view || !view->sync.active() || view->sync.is_leader_or_voter(seen.settings->name)) return nullptr;
+  boost::json::array voters;
+  for (const auto& voter : view->sync.voters) voters.emplace_back(voter.text);
+  return boost::json::object{
+      {"initialize", view->initialize.value_or("")}, {"leader", view->sync.leader.text}, {"voters", voters}};
+}
+
+void LastSync::inherit(const boost::json::value& note) {
+  const auto* voters = note.is_object() ? note.get_object().if_contains("voters") : nullptr;
+  if (voters == nullptr || !voters->is_array()) return;
+  auto before = std::make_shared<model::Cluster>();
+  if (auto id = model::text_at(note.get_object(), "initialize"); !id.empty()) before->initialize = std::move(id);
+  before->sync.leader = model::MemberName(model::text_at(note.get_object(), "leader"));
+  for (const auto& voter : voters->get_array()) {
+    if (voter.is_string()) before->sync.voters.emplace(std::string(voter.get_string()));
+  }
+  if (before->sync.active()) with_record_ = std::move(before);
 }
 
 }  // namespace matriarch::agent

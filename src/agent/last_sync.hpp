@@ -18,6 +18,10 @@ class LastSync {
   // Notes the record, or puts it into a view that lacks it. Returns a warning when it does that for the first time.
   std::optional<std::string> fill_in(model::Observation& seen);
 
+  // For the next agent: the record, if it leaves this node out; else null. One that names it proves nothing later on.
+  static boost::json::value note_of(const model::Observation& seen);
+  void inherit(const boost::json::value& note);
+
  private:
   std::shared_ptr<const model::Cluster> with_record_;
   std::shared_ptr<const model::Cluster> lacking_, filled_;  // the rules know an unchanged view by its address

@@ -25,6 +25,7 @@ class Observer {
       : executor_(std::move(executor)), world_(world), notify_(std::move(notify)), started_at_(world.clock.now()) {}
 
   void apply(std::shared_ptr<const model::Settings> settings) { settings_ = std::move(settings); }
+  void inherit_sync(const boost::json::value& note) { last_sync_.inherit(note); }
 
   model::Observation observe(Tasks& tasks, const Writer& writer, const Desk& desk, std::string last_event);
   // Starts to fetch what a decision misses; each arrival is an event.

@@ -42,7 +42,7 @@
 #include "runtime/guardian_client.hpp"
 #include "runtime/inbox.hpp"
 #include "runtime/journal.hpp"
-#include "runtime/restart_file.hpp"
+#include "runtime/note_file.hpp"
 #include "runtime/watchdog.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/cache_writer.hpp"
@@ -277,8 +277,13 @@ class AgentProgram {
     board_.on_publish([this] { pgbouncers_.follow_board(); });
     agent_ = std::make_unique<agent::Agent>(main_.get_executor(), world, agent::Judge::rules(), settings_, settings_maker());
     if (auto left = restart_file_.read()) agent_->inherit_restart(std::move(*left));
+    if (const auto left = sync_file_.read()) agent_->inherit_sync(*left);
     board_.on_publish([this] {
-      if (const auto snapshot = board_.latest()) restart_file_.keep(snapshot->decision.memory.scheduled_restart);
+      const auto snapshot = board_.latest();
+      if (!snapshot) return;
+      const auto& restart = snapshot->decision.memory.scheduled_restart;
+      restart_file_.keep(restart ? boost::json::value(model::to_json(*restart)) : nullptr);
+      sync_file_.keep(agent::LastSync::note_of(snapshot->seen));
     });
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
       if (thrown) {
@@ -367,7 +372,7 @@ class AgentProgram {
   std::shared_ptr<const model::Settings> to_cache_;  // of the main thread: not written yet
   runtime::Journal journal_;
   settings::CacheWriter cache_{settings_->postgresql.data_dir, [this](const auto& complaint) { journal_.log(Level::kWarning, settings::to_text(complaint)); }};
-  runtime::RestartFile restart_file_{run_directory_, journal_};
+  runtime::NoteFile restart_file_{run_directory_ + "/scheduled_restart.json", journal_}, sync_file_{run_directory_ + "/last_sync.json", journal_};
   runtime::Board board_;
   asio::io_context main_{1};
   Loop keeping_, api_loop_;

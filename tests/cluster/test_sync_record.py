@@ -28,6 +28,10 @@ def test_who_was_outside_leads_only_by_a_failover(build, mode):
         rule = "[votes-missing]" if mode == "quorum" else "[outside-sync]"
         system.wait_until(lambda: rule in outside.log.read_text(), 30, lambda: f"it stands back{herd.diagnosis}")
         assert "/sync has vanished" in outside.log.read_text() and not outside.is_leader()
+        outside.kill_everything()
+        outside.log.unlink()
+        outside.start()
+        system.wait_until(lambda: rule in outside.log.read_text(), 30, lambda: f"so does its next agent{herd.diagnosis}")
         assert f"failover {herd.scope} --candidate {outside.name}" in herd.ctl("status", herd.scope).stdout
         done = herd.ctl("failover", herd.scope, "--candidate", outside.name, "--force")
         assert done.returncode == 0, done.stdout + done.stderr

@@ -1,0 +1,35 @@
+#include "runtime/note_file.hpp"
+
+#include <utility>
+
+#include "system/file.hpp"
+
+namespace matriarch::runtime {
+
+std::optional<boost::json::value> NoteFile::read() {
+  if (!system::exists(path_)) return std::nullopt;
+  boost::system::error_code damaged;
+  auto written = boost::json::parse(system::read_file(path_, 1 << 16).value_or(""), damaged);
+  if (damaged) {
+    journal_.log(ports::Level::kWarning, path_ + " cannot be read: what the last agent noted there is lost");
+    return std::nullopt;
+  }
+  kept_ = written;
+  return written;
+}
+
+void NoteFile::keep(const boost::json::value& note) {
+  if (note == kept_) return;
+  kept_ = note;
+  std::string text = boost::json::serialize(note);
+  auto write = [this, text = std::move(text), earlier = std::exchange(written_, {})]() mutable {
+    if (earlier.valid()) earlier.get();
+    const auto written = system::write_atomically(path_, text);
+    if (!written)
+      journal_.log(ports::Level::kWarning,
+                   "a note for the next agent could not be written: " + written.error().message());
+  };
+  written_ = std::async(std::launch::async, std::move(write));
+}
+
+}  // namespace matriarch::runtime

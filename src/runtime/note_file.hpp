@@ -1,0 +1,30 @@
+// What one agent leaves for the next, in a file of the run directory. It need not outlive a reboot.
+#pragma once
+
+#include <boost/json.hpp>
+#include <future>
+#include <optional>
+#include <string>
+
+#include "ports/journal.hpp"
+
+namespace matriarch::runtime {
+
+// For one thread.
+class NoteFile {
+ public:
+  NoteFile(std::string path, ports::Journal& journal) : path_(std::move(path)), journal_(journal) {}
+
+  // What the last agent left: null if it had taken its note back, nothing if it left no word.
+  std::optional<boost::json::value> read();
+  // Returns at once: the run directory may be on a disk that hangs.
+  void keep(const boost::json::value& note);
+
+ private:
+  std::string path_;
+  ports::Journal& journal_;
+  boost::json::value kept_;
+  std::future<void> written_;
+};
+
+}  // namespace matriarch::runtime
