@@ -34,7 +34,7 @@ def shared_clusters_are_quiet(request):
     """A cluster checks that when it ends; one that several tests share is checked after each of them."""
     yield
     for value in request.node.funcargs.values():
-        if hasattr(value, "assert_quiet_if_settled"):
+        if hasattr(type(value), "assert_quiet_if_settled"):
             value.assert_quiet_if_settled()
 
 

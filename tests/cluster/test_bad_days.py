@@ -161,7 +161,7 @@ def test_a_wrong_password_for_replication_is_told(living):
     replica.extra = {"postgresql": {"authentication": {**replica.settings()["postgresql"]["authentication"],
                                                        "replication": {"username": "replication", "password": "mistyped"}}}}
     replica.start()
-    says = f"{replica.name} has no source of WAL (it cannot compare itself with the leader: "
+    says = f"{replica.name} is in archive recovery (it cannot compare itself with the leader: "
     report = system.wait_until(lambda: next((text for text in [living.ctl("status").stdout] if says in text and "password authentication failed" in text), None),
                                60, "status names the password")
     assert "mistyped" not in report
