@@ -209,7 +209,9 @@ def test_a_promotion_that_hangs_is_ended(build, ended_by):
 
 
 def test_a_cleanup_that_hangs_holds_up_no_promotion(build):
-    with Herd(build, dynamic=STRICT | {"postgresql": {"use_pg_rewind": True, "recovery_conf": {"archive_cleanup_command": "sleep 1000"}}}) as herd:
+    with Herd(build, dynamic=STRICT) as herd:
+        for node in herd.nodes:
+            node.extra["postgresql"] = {"recovery_conf": {"archive_cleanup_command": "sleep 1000"}}
         herd.start(90)
         old, new = herd.leader(), herd.candidate()
 
