@@ -94,13 +94,17 @@ asio::awaitable<bool> send_file(Site& site, ArchiveDebt& debt, const Archiver& a
 
 // True: it is owed no more. The archive is asked first, since a command may overwrite a true history file.
 asio::awaitable<bool> settle_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
-  const Presence presence = co_await presence_of(site, archiver, file.name);
+  const bool is_archivers_job =
+      archiver.command.empty() || (serves_only_ready_files(archiver.command) && !file.is_leftover);
+  Presence presence = Presence::kMissing;
+  if (!is_archivers_job || file.is_leftover || !is_wal_file(file.name))
+    presence = co_await presence_of(site, archiver, file.name);
   if (site.archive_debt.get() != &debt || !site.is_running()) co_return false;
   if (presence != Presence::kThere) {
     if (!file.is_leftover && (!archiver.works() || archiver.wal.ready.contains(file.name))) co_return false;
     if (presence == Presence::kUnknown && !is_wal_file(file.name) && ++file.refusals <= kRefusals) co_return false;
     // Libraries and pgBackRest accept a file that they have, so these cannot block the archiver.
-    if (archiver.command.empty() || (serves_only_ready_files(archiver.command) && !file.is_leftover)) {
+    if (is_archivers_job) {
       co_await mark_file(site, file.name, ArchiveStatus::kReady);
       co_return debt.as_primary_of.known();
     }

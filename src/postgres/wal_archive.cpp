@@ -47,7 +47,11 @@ bool is_common(const std::string& file, std::uint64_t size, const Remote& leader
 // As the server runs it: in the data directory, with a path from there.
 ChildRequest call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
   const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
-  return {.argv = {"/bin/sh", "-c", fill_placeholders(command, values)}, .working_directory = site.directory.real_path};
+  ChildRequest call{.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
+                    .working_directory = site.directory.real_path};
+  // Also for questions: an asynchronous one takes a lock that the server's archiver then misses.
+  if (!serves_only_ready_files(command)) call.environment = {"PGBACKREST_ARCHIVE_ASYNC=n"};
+  return call;
 }
 
 asio::awaitable<Outcome> run_in_shell(Site& site, ChildRequest request, std::string what) {
@@ -138,7 +142,6 @@ bool serves_only_ready_files(const std::string& command) {
 
 asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
   ChildRequest call = call_of(site, command, file, file);
-  if (!serves_only_ready_files(command)) call.environment = {"PGBACKREST_ARCHIVE_ASYNC=n"};
   co_return co_await run_in_shell(site, std::move(call), "archive_command for " + file);
 }
 
