@@ -203,11 +203,8 @@ std::string trouble_with_debt(const ArchiveDebt& debt, const Archiver& archiver)
         "that gap; take a new base backup",
         debt.backlog.lost);
   }
-  if (const auto own = history_file_name(debt.as_primary_of); archiver.is_failing && archiver.wal.ready.contains(own)) {
-    return fmt::format(
-        "archive_command fails for {}; mend it, or if the archive has another timeline of that number, remove that one "
-        "there",
-        own);
+  if (debt.as_primary_of.known() && archiver.is_failing && !archiver.wal.ready.empty()) {
+    return "cannot archive its WAL, which fills its disk; PostgreSQL's log has the error of archive_command";
   }
   if (!debt.as_primary_of.known() || debt.backlog.files.empty() || !is_late) return {};
   return fmt::format("files of an earlier primary are not archived yet{}; see whether archive_command works",

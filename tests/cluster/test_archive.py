@@ -130,6 +130,7 @@ def test_status_tells_of_the_bound_and_of_the_gap(build):
         herd.archive.refuse_files()
         fill_and_recycle(herd, 5)
         system.wait_until(lambda: "a failover would leave a gap" in herd.ctl("status").stdout, 20, "status names the bound")
+        assert f"{old.name} cannot archive its WAL" in herd.ctl("status").stdout
         old.kill_everything()
         herd.archive.mend()
         next_primary(herd, old)
