@@ -196,6 +196,7 @@ asio::awaitable<bool> Keeper::refresh_session() {
 }
 
 asio::awaitable<void> Keeper::do_acquire(model::AcquireLease guards) {
+  key_stays_until_.reset();  // a release that failed after this was asked for must not take the new key
   if (!co_await refresh_session()) {
     state_.acquiring = false;
     publish(true);
