@@ -152,10 +152,10 @@ Plan write_mark(const Situation& s, const MemberName& name, std::string says) {
 bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(s) && !is_marked(s, cluster(s).sync.leader); }
 Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sync.leader, "writing how far the leader of before was"); }
 
-// Without a record a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
+// Without a record, or by an operator's failover, a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
 // So too if only this agent's memory speaks for it, which a restart takes away.
 bool own_lag_is_unmarked(const Situation& s) {
-  if (!sync_requested(s) || cluster(s).sync.active() || is_marked(s, me(s))) return false;
+  if (!sync_requested(s) || (cluster(s).sync.active() && !was_asked_for(s)) || is_marked(s, me(s))) return false;
   const Lsn mine = s.seen.postgres.lsn, published = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime);
   return has_gone_back(s, me(s), mine) || !model::reaches(mine, published);
 }
@@ -235,7 +235,7 @@ Table promotion_table() {
               {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,
                "The leader of before stays in the synchronous set: publish that it had all that is here, so that an older copy of it never leads (S10)."},
               {"mark-own-position", own_lag_is_unmarked, mark_own_position,
-               "This node begins the synchronous record, and lags as far as is allowed without one: publish its position, or it would count as an older copy."},
+               "This node lags, as is allowed without a synchronous record or in a failover: publish its position, or it would count as an older copy."},
               {"sync-on-its-way", sync_write_is_under_way, await_sync_write, "The new synchronous record is on its way to the store."},
               {"write-sync-first", sync_must_be_written, write_sync, "The new primary leads the synchronous set before its first commit (S7')."},
               {"lease-too-short", lease_is_short, await_renewal, "Too little of the lease is left to promote within it (S4')."},
