@@ -367,6 +367,21 @@ TEST_F(KeeperTest, ALeaseThatIsWantedAgainIsNotReleasedAnyMore) {
   EXPECT_EQ(store.releases, releases);
 }
 
+TEST_F(KeeperTest, NorIfTheReleaseFailsOnlyAfterItIsWantedAgain) {
+  lead();
+  store.release_failure = StoreFailure::kUnknown;
+  store.release_gate.closed = true;
+  keeper.release([] {});
+  settle();
+  keeper.acquire({});
+  settle();
+  store.release_gate.open();
+  settle();
+  EXPECT_EQ(board.last.outcome, LeaseOutcome::kHeld);
+  for (int i = 0; i < 5; ++i) pass(100ms);
+  EXPECT_EQ(store.releases, 1);
+}
+
 // Asked for when the agent was told to stop: nobody released it, since nobody knew that it was won.
 TEST_F(KeeperTest, TheEndOfTheSessionEndsALeaseThatWasJustWon) {
   lead();
