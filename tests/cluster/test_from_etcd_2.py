@@ -1,13 +1,10 @@
 """A site of Patroni on version 2 of etcd's API moves its keys, as docs/migrating-from-patroni.md says, and goes on."""
-import re
-from pathlib import Path
-
 import pytest
 from herd import system
+from herd.guide import follow, steps
 from herd.patroni import SiteHerd
 
 pytestmark = pytest.mark.long
-MANUAL = (Path(__file__).resolve().parents[2] / "docs/migrating-from-patroni.md").read_text()
 
 
 class OldSite(SiteHerd):
@@ -22,18 +19,17 @@ def test_the_keys_move_while_postgresql_goes_on(build):
         site.start()
         primary, servers = site.leader(), [node.postmaster() for node in site.nodes]
         primary.query("CREATE TABLE kept AS SELECT 1 AS a; SELECT 1")
-        site.ask("patronictl", "pause", site.scope, "--wait")
+        follow(site, "E1", primary)
         for node in site.nodes:
-            node.kill_service()
-        command = re.search(r"^    (for key in .*)$", MANUAL, re.MULTILINE)[1]
+            follow(site, "E2", node)
+        [command] = steps()["E3"]
         moved = system.run(["bash", "-c", command.replace("ENDPOINT", f"http://{site.etcd.endpoint}").replace("SCOPE", site.scope)])
         assert moved.stdout.count("OK") >= 2, moved.stdout + moved.stderr
         site.section = "etcd3"
         for node in site.nodes:
-            node.runs = "matriarch"
-            node.start()
+            follow(site, "E4", node)
         site.wait_leader(60)
-        site.ask("matriarch", "resume", site.scope, "--wait")
+        follow(site, "E5", primary)
         site.wait_healthy(60)
         assert site.leader() is primary
         assert [node.postmaster() for node in site.nodes] == servers, "PostgreSQL was not restarted"
