@@ -11,6 +11,7 @@
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "postgres/wal_archive.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -117,9 +118,29 @@ asio::awaitable<bool> settle_file(Site& site, ArchiveDebt& debt, const Archiver&
   co_return true;
 }
 
+// The first thing that a new primary's archiver sends. Until the stand-ins have followed it, no restore finds it.
+asio::awaitable<void> await_own_history(Site& site, Archiver& archiver) {
+  const Deadline deadline = deadline_in(Milliseconds(10'000));
+  const std::string name = history_file_name(archiver.wal.history.timeline);
+  const std::string marks = site.data_directory() + "/pg_wal/archive_status/";
+  const auto changed = std::make_shared<Event>();
+  auto notify = [changed] { changed->notify_all(); };
+  const Watching watch = co_await watch_file(site.files, marks, std::move(notify));
+  for (bool is_in_time = true; is_in_time && archiver.wal.ready.contains(name);) {
+    const std::uint64_t seen = changed->count();
+    auto look = [path = marks + name + ".done"] { return system::exists(path); };
+    const bool is_sent = co_await on_file_thread(site.files, std::move(look));
+    if (is_sent)
+      archiver.wal.ready.erase(name);
+    else
+      is_in_time = co_await changed->wait_beyond(seen, deadline);
+  }
+}
+
 // A file that is refused holds up no WAL behind it, but many in a row mean that the archive is away.
 asio::awaitable<void> send_backlog(std::shared_ptr<Site> site, std::shared_ptr<ArchiveDebt> debt, Archiver archiver) {
   constexpr std::size_t kMostLeft = 8;
+  if (debt->as_primary_of.known() && !archiver.is_failing) co_await await_own_history(*site, archiver);
   auto& files = debt->backlog.files;
   const std::size_t before = files.size();
   for (std::size_t at = 0; at < std::min(files.size(), kMostLeft) && site->archive_debt == debt;) {
