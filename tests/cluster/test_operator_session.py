@@ -394,7 +394,7 @@ def difference(patroni, matriarch):
 @pytest.fixture(scope="module")
 def sites(build):
     """(all Patroni, all Matriarch), the first node of each leads, both at rest."""
-    with SiteHerd(build, ["patroni"] * 3) as patroni, SiteHerd(build, ["matriarch"] * 3) as matriarch:
+    with SiteHerd(build, ["patroni"] * 3, bare=True) as patroni, SiteHerd(build, ["matriarch"] * 3, bare=True) as matriarch:
         both = (patroni, matriarch)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(start, both))

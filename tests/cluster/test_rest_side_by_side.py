@@ -499,7 +499,7 @@ INTENDED: tuple[Intended, ...] = (
 @pytest.fixture(scope="module")
 def sites(build):
     """(all Patroni, all Matriarch)"""
-    with SiteHerd(build, ["patroni"] * 3, dynamic={"ttl": TTL_S}) as patroni, SiteHerd(build, ["matriarch"] * 3, dynamic={"ttl": TTL_S}) as matriarch:
+    with SiteHerd(build, ["patroni"] * 3, dynamic={"ttl": TTL_S}, bare=True) as patroni, SiteHerd(build, ["matriarch"] * 3, dynamic={"ttl": TTL_S}, bare=True) as matriarch:
         for herd in (patroni, matriarch):
             for node in herd.nodes:
                 node.extra = {"tags": TAGS[node.name], "postgresql": {
