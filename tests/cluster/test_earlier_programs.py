@@ -76,7 +76,10 @@ def test_a_cluster_goes_over_and_comes_back(build, earlier, kind):
 def upgrade_in_place(node, build):
     """As the package does it: PostgreSQL goes on, and the programs are replaced one by one."""
     def is_new(pids, program):
-        return any(Path(f"/proc/{pid}/exe").resolve() == node.programs / program for pid in pids)
+        try:
+            return any(Path(f"/proc/{pid}/exe").readlink() == node.programs / program for pid in pids)
+        except (FileNotFoundError, ProcessLookupError):  # the old one has just ended
+            return False
 
     for program in node.programs.iterdir():
         program.unlink()
