@@ -6,10 +6,12 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "postgres/configure.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/interruptible.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
+#include "postgres/observe.hpp"
 #include "postgres/wal_archive.hpp"
 #include "system/file.hpp"
 
@@ -241,6 +243,15 @@ std::string trouble_with_restore_command(const Site& site) {
          "characters, and reload (before PostgreSQL 14: restart)";
 }
 
+// A server that was taken over runs with the configuration of Patroni, or of an earlier version.
+asio::awaitable<void> fit_gate(std::shared_ptr<Site> site) {
+  const bool lacks_it = !trouble_with_restore_command(*site).empty() && !site->settings->dynamic.pause;
+  if (!lacks_it || std::exchange(site->archive_gate.was_fitted, true)) co_return;
+  auto done = co_await reload_configuration(site, false);
+  if (done) done = co_await query_status(site, site->tool_deadline());
+  if (!done) site->warn("restore_command: " + done.error().what);
+}
+
 void tell_of_archive(Site& site, model::ArchiveState state) {
   if (state.trouble.empty()) state.trouble = trouble_with_restore_command(site);
   if (state == site.board.now().archive) return;
@@ -295,6 +306,8 @@ Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::s
 asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
                                                     std::shared_ptr<const model::Cluster> view,
                                                     std::size_t other_slots) {
+  // In a standby cluster the command comes with the upstream, which the rules set.
+  if (!site->settings->dynamic.standby_cluster) co_await fit_gate(site);
   if (site->observed.archive_mode == "off" || site->settings->dynamic.standby_cluster) {
     site->archive_debt.reset();
     tell_of_archive(*site, {.is_off = true});

@@ -130,6 +130,7 @@ struct ArchiveGate {
     pid_t shell = 0;
   };
   Deadline skips_until{};
+  bool was_fitted = false;                          // to a server that ran without it
   bool is_skipping = false;
   std::optional<Reading> reading;                   // by the promotion under way
   model::Timeline newest_timeline;                  // with a history file there
