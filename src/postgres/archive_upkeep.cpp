@@ -313,9 +313,13 @@ asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
     tell_of_archive(*site, {.is_off = true});
     co_return std::nullopt;
   }
+  // A promotion is known a moment before its timeline, without which nothing would seem to be owed.
+  const auto lacks_timeline = [](const model::PostgresNode& one) { return one.is_primary && !one.timeline.known(); };
+  if (lacks_timeline(site->board.now())) (void)co_await query_status(site, site->tool_deadline());  // seen below
   const auto node = site->board.node();  // from before the files are listed: all WAL up to its position has its mark
   const auto as_it_is = kept_for_archive(*node).known() ? std::optional(Lsn{}) : std::nullopt;
-  if (node->is_primary != view->is_led_by(site->settings->name) || view->is_unlocked()) co_return as_it_is;
+  if (lacks_timeline(*node) || node->is_primary != view->is_led_by(site->settings->name) || view->is_unlocked())
+    co_return as_it_is;
   const auto archiver = co_await look_at_archiver(*site, node->is_primary ? node->timeline : node->replica_timeline);
   if (!site->is_running() || site->board.now().is_primary != node->is_primary) co_return as_it_is;
   if (!archiver) {
