@@ -50,7 +50,7 @@ Verdict judge(const NodeStatus& status, const Target& target) {
     verdict.leader = verdict.primary || verdict.standby_leader;
   } else if (status.holds_lease) {
     verdict.leader = true;
-    verdict.is_promoted = !status.standby_cluster && (status.has_positions ? !status.is_primary : status.role == "replica" || status.role == "demoted");
+    verdict.is_promoted = !status.standby_cluster && (status.has_positions ? !status.is_primary : status.role == "replica" || status.role == "promoted" || status.role == "demoted");
     verdict.primary = !status.standby_cluster && !verdict.is_promoted;
     verdict.standby_leader = status.standby_cluster && (status.role == "replica" || status.role == "standby_leader");
     verdict.replica = verdict.replica && !status.standby_cluster;
