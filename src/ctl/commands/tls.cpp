@@ -80,7 +80,9 @@ void tell_postgresql(Context& context) {
                    {"user", postgresql.superuser.username},
                    {"password", postgresql.superuser.password},
                    {"dbname", "postgres"}});
-  const auto told = context.run_statement(std::move(conninfo), "SELECT pg_reload_conf()", std::nullopt);
+  const auto told = context.run_statement(
+      std::move(conninfo), "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.pg_reload_conf()",
+      std::nullopt);
   if (!told)
     throw Failure{
         fmt::format("the certificates are renewed, but PostgreSQL was not told: {}. Run there: SELECT pg_reload_conf()",
