@@ -135,6 +135,7 @@ struct Memory {
   Instant checkpoint_asked_at{};                    // the one after a promotion; 0: not asked for
   bool role_event_seen = false;                     // some start/stop/role event was processed by this process
   SyncProgress sync;
+  int sync_overrides_answered = 0;  // of PostgresNode::sync_overrides_ended
   std::optional<ScheduledRestart> scheduled_restart;
   std::map<std::string, Instant> retained_slots;    // slot -> last time its member was seen
   Instant copies_slots_since{};                     // when this standby began to await its turn to copy logical slots; 0: it lacks none

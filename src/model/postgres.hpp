@@ -92,6 +92,7 @@ struct PhysicalOrLogicalSlot {
   Lsn restart_lsn, confirmed_flush_lsn;
   bool active = false;
   bool has_xmin = false;
+  bool failover = false;  // from version 17: synchronised by the servers themselves
   bool operator==(const PhysicalOrLogicalSlot&) const = default;
 };
 
@@ -162,6 +163,8 @@ struct PostgresNode {
   std::optional<ManualWork> manual_work; // a server that runs for it does not count as running
   SyncNames sync_names;
   bool sync_names_pending = false;       // shown as in effect, but commits may not wait for them yet
+  bool sync_names_overridden = false;    // by ALTER SYSTEM, now or at the next reload
+  int sync_overrides_ended = 0;          // on a primary, since the agent began: each may have let commits pass unseen
   std::string synchronous_commit = "on";
   Instant commits_hang_since{};          // since when commits have waited and no standby confirmed anything; 0: they do not hang
   std::vector<WalSender> wal_senders;

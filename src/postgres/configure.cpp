@@ -17,6 +17,7 @@
 #include "postgres/formats/setting_text.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
+#include "postgres/overrides.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::postgres {
@@ -101,7 +102,8 @@ void make_interruptible(Values& recovery) {
 
 void fill_recovery(Site& site, ConfigFiles& files, std::vector<std::string>& complaints) {
   const Configuration& configuration = site.configuration;
-  files.cleans_auto_conf = !configuration.keeps_recovery_settings;
+  // Where take_out_overrides() does nothing, a standby still has to follow whom it is told to.
+  files.cleans_auto_conf = !configuration.keeps_recovery_settings && (configuration.custom_bootstrap || site.settings->dynamic.pause);
   if (!configuration.is_standby) {
     // Lines that disappear at a promotion would be reported as changes that wait for a restart.
     if (configuration.recovery.empty() && !configuration.keeps_recovery_settings) files.conf.recovery = no_recovery_target();
@@ -235,6 +237,8 @@ asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site
   auto write = [files = std::move(files)] { return write_config(files); };
   const auto written = co_await on_file_thread(site.files, std::move(write));
   if (!written) co_return tl::unexpected(written.error());
+  const auto taken_out = co_await take_out_overrides(site, role);
+  if (!taken_out) co_return tl::unexpected(taken_out.error().what);
   result.changed = *written;
   co_return result;
 }

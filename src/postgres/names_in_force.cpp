@@ -76,6 +76,12 @@ void tell_whether_pending(Site& site) {
 
 }  // namespace
 
+void have_names_read_again(Site& site) {
+  site.names_to_read = have_senders_read(site);
+  site.names_to_read->by_checkpointer = true;
+  tell_whether_pending(site);
+}
+
 asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<Site> site, std::string before,
                                                        Deadline deadline) {
   const model::SyncNames& names = site->board.now().sync_names;

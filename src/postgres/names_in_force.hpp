@@ -10,4 +10,7 @@ namespace matriarch::postgres {
 asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<Site> site, std::string before,
                                                        Deadline deadline);
 
+// For when other names may have been in force between two status queries.
+void have_names_read_again(Site& site);
+
 }  // namespace matriarch::postgres

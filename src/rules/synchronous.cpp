@@ -64,6 +64,27 @@ Plan nothing(const Situation&) { return {}; }
 const std::string& names_in_effect(const Situation& s) { return s.seen.postgres.sync_names.text; }
 bool names_are_settled(const Situation& s) { return s.memory.sync.asked_at == Instant{} || s.memory.sync.asked == names_in_effect(s); }
 
+// ---- ALTER SYSTEM --------------------------------------------------------------------------------------------------
+
+// Whether an override was ever in force cannot be known: it may have come and gone between two looks.
+bool names_are_overridden(const Situation& s) { return s.seen.postgres.sync_names_overridden; }
+bool override_has_ended(const Situation& s) { return s.seen.postgres.sync_overrides_ended != s.memory.sync_overrides_answered; }
+
+bool override_voids_record(const Situation& s) {
+  return (names_are_overridden(s) || override_has_ended(s)) && (!cluster(s).sync.voters.empty() || s.seen.store.sync_is_in_doubt);
+}
+Plan void_record(const Situation& s) {
+  return record(s, {}, 0, "ALTER SYSTEM has set synchronous_standby_names: no standby counts as synchronous until it has caught up again");
+}
+Plan prove_anew(const Situation& s) {
+  return {.wake_at = s.seen.now + kLookAgainAfter, .memory = remembering(s, [&](Memory& memory) {
+            memory.sync_overrides_answered = s.seen.postgres.sync_overrides_ended;
+            memory.sync.changed_at = s.seen.now;
+            memory.sync.flush_at_change = {};
+            memory.sync.ready.clear();
+          })};
+}
+
 // ---- common --------------------------------------------------------------------------------------------------------
 
 bool standbys_are_unknown(const Situation& s) { return s.seen.postgres.query_failed; }
@@ -75,8 +96,9 @@ Plan delete_record(const Situation& s) {
   return {.actions = {model::DeleteSync{cluster(s).sync.revision}}, .notes = {"Disabled synchronous replication"}};
 }
 bool names_are_left_over(const Situation& s) {
-  const bool asked_lately = s.memory.sync.asked == own_sync_names(s) && s.memory.sync.asked_at != Instant{} && s.seen.now < s.memory.sync.asked_at + kReloadTakes;
-  return !sync_requested(s) && names_in_effect(s) != own_sync_names(s) && !asked_lately;
+  const bool has_asked = s.memory.sync.asked == own_sync_names(s) && s.memory.sync.asked_at != Instant{};
+  const bool is_in_vain = has_asked && (s.seen.now < s.memory.sync.asked_at + kReloadTakes || names_are_overridden(s));
+  return !sync_requested(s) && names_in_effect(s) != own_sync_names(s) && !is_in_vain;
 }
 Plan set_own_names(const Situation& s) { return set_names(s, own_sync_names(s)); }
 bool is_off(const Situation& s) { return !sync_requested(s); }
@@ -217,6 +239,10 @@ Table synchronous_table() {
               {"sync-off", is_off, nothing, "Synchronous mode is off."},
               {"sync-record-missing", record_is_missing, enable, "Begin: only this leader may be promoted without losing a commit."},
               {"sync-record-of-another", record_names_another, claim_record, "The record names another leader: only this one may be promoted from now on."},
+              {"sync-record-overridden", override_voids_record, void_record,
+               "ALTER SYSTEM has set the names, so commits may have waited for nobody: all standbys leave the record (S5)."},
+              {"sync-names-overridden", names_are_overridden, nothing, "The override is still there, as in a pause: new names would have no effect."},
+              {"sync-override-ended", override_has_ended, prove_anew, "The override is gone: who has everything must be proven anew (S6)."},
               {"sync-record-in-doubt", late_write_may_land, write_record_again,
                "An earlier write of /sync may still arrive: give the record a new version before the names change (S9)."},
               {"sync-names-awaited", names_are_awaited, look_again, "New names were written and are not in effect yet: look again."},

@@ -103,7 +103,7 @@ model::Result<bool, std::string> write_config(const ConfigFiles& files) {
   wanted.push_back({paths.conf(), render(conf), mode_for(paths.conf(), paths.data_directory)});
   if (files.hba) wanted.push_back({paths.hba(), render_lines(*files.hba), mode_for(paths.hba(), paths.data_directory)});
   if (files.ident) wanted.push_back({paths.ident(), render_lines(*files.ident), mode_for(paths.ident(), paths.data_directory)});
-  const std::string auto_conf = paths.data_directory + "/postgresql.auto.conf";
+  const std::string auto_conf = paths.auto_conf();
   if (files.cleans_auto_conf) {
     if (const auto content = system::read_file(auto_conf, kMaxConfigFile)) {
       if (auto cleaned = without_recovery_settings(*content)) wanted.push_back({auto_conf, *cleaned, file_mode_in(paths.data_directory)});
@@ -117,6 +117,16 @@ model::Result<bool, std::string> write_config(const ConfigFiles& files) {
     changed = changed || *written;
   }
   return changed;
+}
+
+std::string read_config(const std::string& path) { return system::read_file(path, kMaxConfigFile).value_or(""); }
+
+FileResult remove_from_auto_conf(const ConfigPaths& paths, const std::set<std::string>& names) {
+  const auto content = system::read_file(paths.auto_conf(), kMaxConfigFile);
+  if (!content) return tl::unexpected("could not " + content.error().message());
+  const auto written = write_if_changed(paths.auto_conf(), without_settings(*content, names), file_mode_in(paths.data_directory));
+  if (!written) return tl::unexpected(written.error());
+  return {};
 }
 
 FileResult save_config_backups(const ConfigPaths& paths) {

@@ -15,6 +15,7 @@ struct ConfigPaths {
   std::string data_directory, config_directory, base_name, custom_conf;
   std::string conf() const { return config_directory + "/" + base_name + ".conf"; }
   std::string base_conf() const { return config_directory + "/" + base_name + ".base.conf"; }
+  std::string auto_conf() const { return data_directory + "/postgresql.auto.conf"; }
   std::string hba() const { return config_directory + "/pg_hba.conf"; }
   std::string ident() const { return config_directory + "/pg_ident.conf"; }
 };
@@ -30,6 +31,10 @@ struct ConfigFiles {
 // Each file atomically, and only if its content differs. A postgresql.conf that we have not written is first renamed to
 // postgresql.base.conf and included. True when something was written.
 model::Result<bool, std::string> write_config(const ConfigFiles& files);
+
+// Empty where it cannot be read: that is the server's to complain of.
+std::string read_config(const std::string& path);
+FileResult remove_from_auto_conf(const ConfigPaths& paths, const std::set<std::string>& names);
 
 // Copies beside the data, so that a base backup carries configuration that lives elsewhere, and back where one is
 // missing after a clone (then pg_ident.conf is made empty if there is no copy).

@@ -93,18 +93,27 @@ std::set<std::string> recovery_settings_in(std::string_view conf) {
   return names;
 }
 
-std::optional<std::string> without_recovery_settings(std::string_view auto_conf) {
-  std::string kept;
-  bool removed = false;
-  for (const auto line : lines_of(auto_conf)) {
-    const auto name = assigned_name(line);
-    if (!name.empty() && model::is_recovery_guc(name)) {
-      removed = true;
-    } else {
-      kept.append(line).append("\n");
-    }
-  }
-  return removed ? std::optional(std::move(kept)) : std::nullopt;
+std::set<std::string> settings_in(std::string_view conf) {
+  std::set<std::string> names;
+  for (const auto line : lines_of(conf)) names.insert(to_lower(assigned_name(line)));
+  names.erase("");
+  return names;
 }
+
+std::string without_settings(std::string_view conf, const std::set<std::string>& names) {
+  std::string kept;
+  for (const auto line : lines_of(conf)) {
+    if (!names.contains(to_lower(assigned_name(line)))) kept.append(line).append("\n");
+  }
+  return kept;
+}
+
+std::optional<std::string> without_recovery_settings(std::string_view auto_conf) {
+  auto names = settings_in(auto_conf);
+  std::erase_if(names, [](const std::string& name) { return !model::is_recovery_guc(name); });
+  return names.empty() ? std::nullopt : std::optional(without_settings(auto_conf, names));
+}
+
+bool is_rendered(std::string_view conf) { return conf.starts_with(kHeader); }
 
 }  // namespace matriarch::postgres

@@ -25,6 +25,13 @@ std::string written_parameter(std::string_view conf, std::string_view name);
 // pg_hba.conf, pg_ident.conf: the header and the lines as they are.
 std::string render_lines(const std::vector<std::string>& lines);
 
+// It comes from render().
+bool is_rendered(std::string_view conf);
+
+// The names that a file assigns to, in lower case; and the file without the lines for such names.
+std::set<std::string> settings_in(std::string_view conf);
+std::string without_settings(std::string_view conf, const std::set<std::string>& names);
+
 // postgresql.auto.conf without the lines that assign settings of a standby (pg_basebackup -R and ALTER SYSTEM write
 // them, and they would win over ours); nothing when there are none.
 std::optional<std::string> without_recovery_settings(std::string_view auto_conf);

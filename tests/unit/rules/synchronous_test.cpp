@@ -271,6 +271,31 @@ TEST(Priority, StrictModeKeepsTheDeadStandbyOnRecord) {
   EXPECT_FALSE(has<SetSyncNames>(decision));
 }
 
+TEST(Priority, AnOverrideThatNoLookHasSeenVoidsRecordAndProof) {
+  auto scene = a_synchronous_leader({"n2"}, "n2");
+  scene.seen.postgres.sync_overrides_ended = 1;
+  EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
+  scene.cluster.sync.voters.clear();
+  scene.seen.postgres.lsn = Lsn{0x6000000};
+  for (int look = 0; look < 3; ++look) {
+    const auto decision = decided(scene);
+    EXPECT_FALSE(has<WriteSync>(decision));
+    scene.memory = decision.memory;
+    scene.seen.postgres.observed_at = scene.seen.now += 200ms;
+  }
+  scene.seen.postgres.wal_senders.front().flush = scene.seen.postgres.lsn;
+  EXPECT_THAT(decided(scene), FiredRule("add-voters"));
+}
+
+TEST(Priority, WithoutTheModeAnOverrideIsNotFoughtByReloads) {
+  auto scene = a_healthy_leader();
+  scene.seen.postgres.sync_names = parse_sync_names("barman");
+  scene.seen.postgres.sync_names_overridden = true;
+  scene.memory = decided(scene).memory;
+  scene.seen.now += 2s;
+  EXPECT_FALSE(has<SetSyncNames>(decided(scene)));
+}
+
 TEST(Priority, ANosyncStandbyIsNeverWaitedFor) {
   auto scene = a_synchronous_leader({}, "");
   scene.member("n2").tags.custom["nosync"] = true;
