@@ -44,7 +44,7 @@ class EtcdStore final : public OpenStore {
         records_(place.records, client, settings.key_prefix(), silence_bound(settings), place.report),
         leases_(place.leases, client, settings.key_prefix(), place.report, records_.progress()) {}
 
-  ports::Store& records() override { return records_; }
+  store::RecordStore& records() override { return records_; }
   ports::LeaseStore& leases() override { return leases_; }
   void apply(const Settings& settings) override {
     records_.set_silence_bound(silence_bound(settings));
@@ -84,7 +84,7 @@ class ConsulStore final : public OpenStore {
     records_.register_service(service_of(settings, std::get<model::ConsulSettings>(settings.store)));
   }
 
-  ports::Store& records() override { return records_; }
+  store::RecordStore& records() override { return records_; }
   ports::LeaseStore& leases() override { return leases_; }
   void apply(const Settings& settings) override {
     records_.set_silence_bound(silence_bound(settings));
@@ -146,7 +146,7 @@ class ZooKeeperStore final : public OpenStore {
         records_(place.records, client, zookeeper_prefix(settings), silence_bound(settings), sessions_, place.report),
         leases_(place.leases, client, zookeeper_prefix(settings), sessions_, place.report) {}
 
-  ports::Store& records() override { return records_; }
+  store::RecordStore& records() override { return records_; }
   ports::LeaseStore& leases() override { return leases_; }
   void apply(const Settings& settings) override { records_.set_silence_bound(silence_bound(settings)); }
 
@@ -167,7 +167,7 @@ class KubernetesStore final : public OpenStore {
         records_(place.records, client, place_of(settings), silence_bound(settings), node_, place.report),
         leases_(place.leases, client, place_of(settings), node_, place.report) {}
 
-  ports::Store& records() override { return records_; }
+  store::RecordStore& records() override { return records_; }
   ports::LeaseStore& leases() override { return leases_; }
   void apply(const Settings& settings) override {
     records_.set_silence_bound(silence_bound(settings));

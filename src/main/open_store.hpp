@@ -8,7 +8,7 @@
 #include <tl/expected.hpp>
 
 #include "model/settings.hpp"
-#include "ports/store.hpp"
+#include "store/record_store.hpp"
 
 namespace matriarch::main {
 
@@ -16,7 +16,7 @@ namespace matriarch::main {
 class OpenStore {
  public:
   virtual ~OpenStore() = default;
-  virtual ports::Store& records() = 0;
+  virtual store::RecordStore& records() = 0;
   virtual ports::LeaseStore& leases() = 0;
   // Credentials and times that were read again. On the agent's executor.
   virtual void apply(const model::Settings& settings) = 0;

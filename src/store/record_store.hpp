@@ -44,6 +44,11 @@ class RecordStore : public ports::Store {
   Written write_history(std::vector<model::HistoryLine> lines, model::Milliseconds timeout) final;
   Written claim_timeline(model::Timeline timeline, model::MemberName leader, model::Milliseconds timeout) final;
 
+  // Sends a write of the kind that takes the leader key, made so that it changes nothing. kRejected: the store would
+  // refuse the real one, for want of space or rights.
+  using Rehearsed = boost::asio::awaitable<ports::StoreResult<void>>;
+  virtual Rehearsed rehearse_write(model::Milliseconds timeout) = 0;
+
  protected:
   // What was found where a condition did not hold; `present` and `leader` are null where there is no such key.
   struct Found {

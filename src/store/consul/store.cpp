@@ -38,6 +38,18 @@ asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> Store::read(
   return watcher_->read(Clock::now() + timeout);
 }
 
+// Consul checks rights before the conditions, which contradict each other.
+RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
+  const std::string leader = key(layout::kLeader);
+  boost::json::array operations;
+  operations.push_back(check_absent(leader));
+  operations.push_back(check_version(leader, 1));
+  operations.push_back(set_key(leader, "nobody"));
+  const auto answer = co_await client_->transaction(std::move(operations), Clock::now() + timeout);
+  if (!answer) co_return tl::unexpected(answer.error());
+  co_return StoreResult<void>();
+}
+
 asio::awaitable<StoreResult<void>> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   Call call{.method = "DELETE", .path = path_of_key(prefix_), .parameters = {"recurse"}};

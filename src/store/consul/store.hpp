@@ -38,6 +38,7 @@ class Store final : public RecordStore {
   boost::asio::awaitable<ports::StoreResult<std::shared_ptr<const model::Cluster>>> read(
       model::Milliseconds timeout) override;
   boost::asio::awaitable<ports::StoreResult<void>> delete_cluster(model::Milliseconds timeout) override;
+  Rehearsed rehearse_write(model::Milliseconds timeout) override;
 
  private:
   Written make(Change change, model::Milliseconds timeout) override;

@@ -28,6 +28,18 @@ asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> Store::read(
   return watcher_->read(Clock::now() + timeout);
 }
 
+// etcd checks alarms and rights before the conditions, which contradict each other.
+RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
+  const std::string leader = key(layout::kLeader);
+  Transaction transaction;
+  transaction.compare.emplace_back(is_absent(leader));
+  transaction.compare.emplace_back(has_mod_revision(leader, 1));
+  transaction.success.emplace_back(op_put(put(leader, "nobody")));
+  const auto answer = co_await commit(client_, std::move(transaction), Clock::now() + timeout);
+  if (!answer) co_return tl::unexpected(answer.error());
+  co_return StoreResult<void>();
+}
+
 asio::awaitable<StoreResult<void>> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   Request request{.path = "/kv/deleterange", .body = model::write_json(delete_prefix(prefix_)), .repeatable = true};

@@ -58,6 +58,15 @@ asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> Store::read(
   return watcher_->read(Clock::now() + timeout);
 }
 
+// A dry run meets rights and admission. An etcd without space needs no rehearsal here: it ends the renewals.
+RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
+  const Fields nothing;
+  auto call = change_of(place_.objects() + "/" + names_.leader + "?dryRun=All", nothing, 0);
+  const auto answer = co_await client_->call(std::move(call), Clock::now() + timeout);
+  if (!answer) co_return tl::unexpected(answer.error());
+  co_return StoreResult<void>();
+}
+
 // What the members said of themselves is on their Pods, and goes with them.
 asio::awaitable<StoreResult<void>> Store::delete_cluster(Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;

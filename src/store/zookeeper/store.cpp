@@ -59,6 +59,18 @@ asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> Store::read(
   return watcher_->read(Clock::now() + timeout);
 }
 
+// The creation meets the access rules and quotas. A new node has version 0, so the check undoes it.
+RecordStore::Rehearsed Store::rehearse_write(Milliseconds timeout) {
+  const std::string node = key("rehearsal");
+  Multi operations;
+  operations.create(node, "nobody", session_->access(), Lifetime::kSession).check(node, 1);
+  const auto answer = co_await session_->commit(std::move(operations), Clock::now() + timeout);
+  if (!answer) co_return tl::unexpected(answer.error());
+  const StoreError error = error_of(answer->outcome.code, "creating a node in " + prefix_);
+  if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
+  co_return StoreResult<void>();
+}
+
 // ---- one change ----------------------------------------------------------------------------------------------------
 
 std::optional<KeyValue> Store::known(std::string_view name) const {

@@ -258,6 +258,8 @@ StoreError error_of(Code code, std::string_view doing) {
     case Code::kSaslRequired:
       return error(StoreFailure::kRejected,
                    "ZooKeeper demands a login that it accepts: check auth_data (sasl: USER:PASSWORD)");
+    case Code::kQuotaExceeded:
+      return error(StoreFailure::kRejected, "ZooKeeper's quota leaves no space");
     case Code::kThrottled:
       return error(StoreFailure::kUnreachable, "ZooKeeper is overloaded and throttles requests");
     case Code::kSessionMoved:

@@ -29,6 +29,7 @@ enum class Code : std::int32_t {
   kAuthFailed = -115,
   kSessionMoved = -118,
   kSaslRequired = -124,
+  kQuotaExceeded = -125,
   kThrottled = -127,  // by the server that we talk to: its leader has not seen the request
 };
 
