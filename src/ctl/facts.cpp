@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "ctl/output.hpp"
+#include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {
@@ -35,6 +36,17 @@ void read_positions(const json::object& xlog, Answered& answer) {
   answer.in_recovery = !answer.location.known() && answer.role != "primary" && answer.role != "master";
 }
 
+std::vector<model::PhysicalOrLogicalSlot> read_logical_slots(const json::array& rows) {
+  std::vector<model::PhysicalOrLogicalSlot> slots;
+  for (const auto& row : rows) {
+    const auto* slot = row.if_object();
+    if (slot == nullptr) continue;
+    slots.push_back({.name = model::text_at(*slot, "name"), .logical = true, .database = model::text_at(*slot, "database"),
+                     .plugin = model::text_at(*slot, "plugin"), .active = flag_of(*slot, "active"), .failover = flag_of(*slot, "failover")});
+  }
+  return slots;
+}
+
 // What only a Matriarch tells.
 void read_postgres(const json::object& postgres, Answered& answer) {
   answer.cannot_compare = model::text_at(postgres, "cannot_compare");
@@ -43,6 +55,8 @@ void read_postgres(const json::object& postgres, Answered& answer) {
   answer.needs_copy = flag_of(postgres, "needs_copy");
   answer.disk_trouble = model::text_at(postgres, "disk_trouble");
   answer.archive_trouble = model::text_at(postgres, "archive_trouble");
+  answer.sync_names_overridden = flag_of(postgres, "synchronous_standby_names_overridden");
+  if (const auto* slots = postgres.if_contains("logical_slots"); slots && slots->is_array()) answer.logical_slots = read_logical_slots(slots->get_array());
   answer.disk_used = number_of(postgres, "disk_used_percent");
   const auto* silence = postgres.if_contains("takes_no_connections_for_seconds");
   if (silence && silence->is_double()) answer.takes_no_connections_for = silence->get_double();
@@ -93,6 +107,7 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.pending_restart = flag_of(patroni, "pending_restart");
   answer.failsafe = flag_of(patroni, "failsafe_mode_is_active");
   if (const auto* postgres = answer.own.if_contains("postgres"); postgres && postgres->is_object()) read_postgres(postgres->get_object(), answer);
+  if (const auto* store = answer.own.if_contains("store"); store && store->is_object()) answer.write_refusal = model::text_at(store->get_object(), "write_refusal");
   return answer;
 }
 
@@ -102,6 +117,11 @@ const MemberFacts* Facts::find(const std::string& name) const {
 }
 
 const MemberFacts* Facts::leader() const { return cluster.leader ? find(cluster.leader->name.text) : nullptr; }
+
+const MemberFacts* Facts::refused_writer() const {
+  const auto found = std::find_if(members.begin(), members.end(), [](const MemberFacts& member) { return !member.live.write_refusal.empty(); });
+  return found == members.end() ? nullptr : &*found;
+}
 
 model::Cluster only_this_node(const model::Settings& settings) {
   model::Cluster cluster;
@@ -131,6 +151,7 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
   }
   ask_members(context, facts, probe_timeout);
   if (context.asks_member()) facts.store_kind = store_kind_told_by(facts.members);
+  facts.unkept_slots = find_unkept_slots(facts);
   facts.at = context.wall_now();
   return facts;
 }

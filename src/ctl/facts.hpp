@@ -10,6 +10,7 @@
 
 #include "ctl/context.hpp"
 #include "model/member_view.hpp"
+#include "model/postgres.hpp"
 
 namespace matriarch::ctl {
 
@@ -26,6 +27,9 @@ struct Answered {
   bool needs_copy = false;                      // pg_rewind cannot repair it
   std::string disk_trouble;
   std::string archive_trouble;
+  std::string write_refusal;                    // why the store takes no writes of this member
+  bool sync_names_overridden = false;           // by ALTER SYSTEM
+  std::optional<std::vector<model::PhysicalOrLogicalSlot>> logical_slots;  // nothing: it does not tell
   std::uint64_t disk_used = 0;                  // percent
   std::optional<double> takes_no_connections_for;  // seconds
   model::Lsn location, received, replayed;
@@ -44,6 +48,12 @@ struct MemberFacts {
   Answered live;
 };
 
+// A logical slot in use on the primary that the next one would not have.
+struct UnkeptSlot {
+  std::string name, says;
+  std::string remedy;  // the command that keeps it, without the program
+};
+
 struct Facts {
   std::string cluster_name;
   model::WallTime at{};
@@ -53,9 +63,11 @@ struct Facts {
   std::optional<StoreMembers> store_members;    // of the embedded store
   model::Cluster cluster;
   std::vector<MemberFacts> members;     // sorted by name
+  std::vector<UnkeptSlot> unkept_slots;
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   const MemberFacts* leader() const;    // holder of the leader key
+  const MemberFacts* refused_writer() const;  // one whose writes the store refuses
   // By the leader key; without a store by its own word.
   bool leads(const MemberFacts& member) const { return store_answered() ? cluster.is_led_by(member.stored.name) : member.live.runs_as_primary(); }
 };

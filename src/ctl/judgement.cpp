@@ -65,6 +65,7 @@ Candidate examine(const Facts& facts, const MemberFacts& member) {
   add_sync_gate(facts, member, candidate);
   if (!member.live.there) return candidate;
   gates.push_back(gate("running", member.live.has_positions, member.live.has_positions ? "PostgreSQL runs" : state_of(member)));
+  if (!member.live.write_refusal.empty()) gates.push_back(gate("store", false, "could not write the leader key: " + member.live.write_refusal));
   if (member.live.watchdog_failed) gates.push_back(gate("watchdog", false, "its watchdog is required and not usable"));
   if (!member.live.disk_trouble.empty()) gates.push_back(gate("disk", false, "its disk: " + member.live.disk_trouble));
   if (member.live.replay_paused) gates.push_back(gate("replay", false, "replay is paused"));
@@ -158,6 +159,7 @@ class Findings {
 
   void store() {
     if (!facts_.store_answered()) add(Verdict::kRisk, "store_unreachable", "", fmt::format("{} {}: {}", facts_.store_kind, facts_.store_refuses ? "refuses" : "does not answer", facts_.store_error));
+    else if (const auto* refused = facts_.refused_writer()) add(Verdict::kRisk, "store_takes_no_writes", refused->name, fmt::format("cannot write to {}: {}", facts_.store_kind, refused->live.write_refusal));
     if (!facts_.store_members) return;
     const auto& members = *facts_.store_members;
     if (members.answered && !members.silent_voters.empty()) add(Verdict::kRisk, "store_voter_silent", "", describe(members));
@@ -209,6 +211,9 @@ class Findings {
     disk_of(member);
     if (!member.live.archive_trouble.empty()) add(Verdict::kWarn, "archive_trouble", member.name, member.live.archive_trouble);
     if (refuses_a_setting(member)) add(Verdict::kRisk, "setting_refused", member.name, member.live.complaint);
+    if (member.live.sync_names_overridden && modes_.synchronous != SynchronousMode::kOff) {
+      add(Verdict::kRisk, "sync_overridden", member.name, "may confirm commits that no standby has: run ALTER SYSTEM RESET synchronous_standby_names there");
+    }
     if (member.live.pending_restart) add(Verdict::kWarn, "pending_restart", member.name, "needs a restart to take changed settings over");
     if (leads || !member.live.there) return;
     if (member.live.state != "running") add(Verdict::kWarn, "member_not_running", member.name, state_of(member) + complaint_of(member));
@@ -257,6 +262,7 @@ class Findings {
 
   void cluster_warnings() {
     locked_commands();
+    for (const auto& slot : facts_.unkept_slots) add(Verdict::kWarn, "slot_not_kept", "", slot.says);
     if (modes_.paused) add(Verdict::kWarn, "paused", "", "automatic failover is off (paused" + to_text(settings_.pause_note) + ")");
     for (const auto& [name, note] : settings_.maintenance) add(Verdict::kWarn, "maintenance", name.text, "in maintenance" + to_text(note));
     for (const auto& member : facts_.members) {
@@ -331,6 +337,7 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   };
   const auto& name = facts.cluster_name;
   if (judgement.verdict == Verdict::kSplit) steps.push_back("keep clients away from all but the one that holds the leader key, then stop the others");
+  if (has("store_takes_no_writes")) steps.push_back(fmt::format("give {} space, or the members their right to write        (docs/stores.md, \"A store that takes no writes\")", facts.store_kind));
   // Members share their settings: a failover or a restart would make it worse.
   const auto has_wrong_setting = [](const MemberFacts& member) { return refuses_a_setting(member) || keeps_its_agent_out(member); };
   const bool is_misconfigured = std::any_of(facts.members.begin(), facts.members.end(), has_wrong_setting);
@@ -373,6 +380,8 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   if (std::any_of(facts.members.begin(), facts.members.end(), is_kept_out)) {
     steps.push_back(fmt::format("{} edit-config {}        (or the nodes' files and reload: postgresql.pg_hba needs a line for replication)", program, name));
   }
+  for (const auto& slot : facts.unkept_slots) steps.push_back(fmt::format("{} {}", program, slot.remedy));
+  steps.erase(std::unique(steps.begin(), steps.end()), steps.end());
   if (has("lacks_slots")) steps.push_back(fmt::format("{} events {}        (the slots are copied by themselves; slot_copy_failed tells what keeps that up)", program, name));
   if (facts.store_refuses) {
     steps.push_back(fmt::format("mend the login or token for {} in the configuration, or its rights        (docs/stores.md says which are needed)", facts.store_kind));

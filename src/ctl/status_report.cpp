@@ -44,7 +44,7 @@ std::string head_line(const Facts& facts, const Judgement& judgement) {
   const std::string who = facts.cluster.leader ? fmt::format("{} {}{}", model::modes_of(facts.cluster).standby_cluster ? "standby leader" : "primary", facts.cluster.leader->name, since_text(facts))
                           : facts.store_answered() ? std::string("no leader")
                                                    : std::string("leader not known");
-  const std::string store = facts.store_answered() ? fmt::format("{} ok {} ms", facts.store_kind, facts.store_milliseconds) : fmt::format("{} {}", facts.store_kind, facts.store_refuses ? "refuses" : "unreachable");
+  const std::string store = facts.store_answered() ? fmt::format("{} {} {} ms", facts.store_kind, facts.refused_writer() ? "refuses writes" : "ok", facts.store_milliseconds) : fmt::format("{} {}", facts.store_kind, facts.store_refuses ? "refuses" : "unreachable");
   return fmt::format("{}  {:<7}  {}   PostgreSQL {}   TL {}   {}\n", facts.cluster_name, to_text(judgement.verdict), who, postgres_text(facts),
                      timeline ? fmt::format("{}", *timeline) : "?", store);
 }

@@ -259,7 +259,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kMetrics && world_.events_after) counters_.failovers.take(world_.events_after(counters_.failovers.seen()));
     OwnStore store = OwnStore::kNone;
     if (routed.route == Route::kReadiness && world_.own_store && settings_->uses_embedded_store()) store = co_await world_.own_store();
-    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store);
+    std::string write_refusal;
+    if (routed.route == Route::kStatus && world_.write_refusal) write_refusal = co_await world_.write_refusal();
+    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal));
   }
 
   asio::awaitable<Answer> what_if(std::string member) {

@@ -68,6 +68,7 @@ json::object store_object(const Reading& reading, const NodeStatus& status) {
   const auto* cluster = reading.last_known_cluster();
   store["leader"] = cluster && cluster->leader ? name_or_null(cluster->leader->name) : json::value(nullptr);
   store["revision"] = cluster ? json::value(cluster->revision.value) : json::value(nullptr);
+  if (!reading.write_refusal.empty()) store["write_refusal"] = reading.write_refusal;
   return store;
 }
 
@@ -77,6 +78,15 @@ json::value why_it_cannot_compare(const Reading& reading) {
   const auto* report = is_due && reading.snapshot->seen.divergence ? &*reading.snapshot->seen.divergence : nullptr;
   if (!report || report->verdict != model::DivergenceReport::Verdict::kUnknown) return nullptr;
   return json::value(report->says);
+}
+
+json::array logical_slot_rows(const model::PostgresNode& node) {
+  json::array rows;
+  for (const auto& slot : node.slots) {
+    if (!slot.logical) continue;
+    rows.push_back(json::object{{"name", slot.name}, {"database", slot.database}, {"plugin", slot.plugin}, {"active", slot.active}, {"failover", slot.failover}});
+  }
+  return rows;
 }
 
 json::object postgres_object(const Reading& reading, const NodeStatus& status) {
@@ -92,6 +102,8 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["upstream"] = node.upstream ? name_or_null(node.upstream->name) : json::value(nullptr);
   postgres["positions_age_seconds"] = status.has_positions ? json::value(seconds(reading.now - node.observed_at)) : json::value(nullptr);
   postgres["synchronous_standby_names"] = node.sync_names.text;
+  postgres["synchronous_standby_names_overridden"] = node.sync_names_overridden;
+  postgres["logical_slots"] = logical_slot_rows(node);
   postgres["cannot_compare"] = why_it_cannot_compare(reading);
   postgres["complaint"] = node.complaint.empty() ? json::value(nullptr) : json::value(node.complaint);
   postgres["upstream_lacks_wal"] = node.upstream_lacks_wal;

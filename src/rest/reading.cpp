@@ -42,6 +42,7 @@ model::PostgresNode with_live_positions(model::PostgresNode known, const model::
   known.wal_came_at = live.wal_came_at;
   known.replay_paused = live.replay_paused;
   known.wal_senders = live.wal_senders;
+  known.slots = live.slots;
   known.postmaster_start_time = live.postmaster_start_time;
   known.observed_at = live.observed_at;
   return known;

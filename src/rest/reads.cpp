@@ -82,9 +82,10 @@ void Reads::warn_of_unreadable_limit(const Target& target) {
   }
 }
 
-asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCounters& counters, OwnStore store) {
+asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCounters& counters, OwnStore store, std::string write_refusal) {
   warn_of_unreadable_limit(target);
-  const Reading reading = co_await reading_for(route, target);
+  Reading reading = co_await reading_for(route, target);
+  reading.write_refusal = std::move(write_refusal);
   switch (route) {
     case Route::kHealth: co_return get_health(reading, target, true);
     case Route::kHealthStatus: co_return get_health(reading, target, false);

@@ -12,6 +12,7 @@
 #include "ctl/output.hpp"
 #include "ctl/schedule_time.hpp"
 #include "ctl/tally.hpp"
+#include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
 #include "model/letter_case.hpp"
 #include "model/member_view.hpp"
@@ -172,7 +173,8 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
 
 json::object details_of(const Cluster& cluster, const Handover& order, const std::optional<model::WrittenTime>& time) {
   return {{"old_leader", or_null(leader_of(cluster))}, {"new_leader", nullptr}, {"candidate", or_null(order.candidate.value_or(""))},
-          {"scheduled_at", time ? json::value(model::format_timestamp(time->at, *time->offset)) : json::value(nullptr)}, {"written_to_store", false}};
+          {"scheduled_at", time ? json::value(model::format_timestamp(time->at, *time->offset)) : json::value(nullptr)}, {"written_to_store", false},
+          {"unkept_slots", json::array()}};
 }
 
 int hand_over(Context& context, Tally& tally, const std::string& cluster_name, Handover order) {
@@ -183,6 +185,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   if (!tally.is_dry_run()) confirm_asynchronous(context, *cluster, order);
   const auto time = choose_time(context, *cluster, order);
   tally.details = details_of(*cluster, order, time);
+  if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, gather(context, cluster_name, kProbe));
   if (!tally.is_dry_run()) confirm_handover(context, *cluster, cluster_name, order, time);
   say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));

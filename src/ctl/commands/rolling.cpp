@@ -9,6 +9,7 @@
 #include "ctl/facts.hpp"
 #include "ctl/interrupt.hpp"
 #include "ctl/tally.hpp"
+#include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 
@@ -129,6 +130,7 @@ const MemberFacts* next(const Rolling& rolling, const Facts& facts, const std::s
 int roll(Rolling rolling) {
   Facts facts = await_whole(rolling, "the first look");
   rolling.look_first(facts);
+  warn_of_unkept_slots(rolling.context, facts);
   const auto running = facts.leader()->live.server_version;
   if (rolling.up_to != 0 && rolling.up_to / 10000 != running / 10000)
     throw Failure{fmt::format("this cluster runs PostgreSQL {}: another major version is no restart", running / 10000)};

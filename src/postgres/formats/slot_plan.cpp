@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/ignored_slots.hpp"
 #include "model/permanent_slot.hpp"
 #include "postgres/formats/text.hpp"
 
@@ -145,23 +145,6 @@ void add_permanent_slots(const Context& context, WantedSlots& result) {
 // ---- what exists
 // -----------------------------------------------------------------------------------------------------
 
-bool matches(const boost::json::value& matcher, const SlotRow& slot) {
-  if (!matcher.is_object()) return false;
-  const auto& object = matcher.get_object();
-  const auto fits = [&](std::string_view key, std::string_view value) {
-    const std::string wanted = model::text_at(object, key);
-    return wanted.empty() || wanted == value;
-  };
-  return fits("name", slot.name) && fits("database", slot.database) && fits("plugin", slot.plugin) &&
-         fits("type", slot.logical ? "logical" : "physical");
-}
-
-bool is_ignored(const model::Settings& settings, const SlotRow& slot) {
-  const auto& matchers = settings.dynamic.ignore_slots;
-  return std::any_of(matchers.begin(), matchers.end(),
-                     [&](const boost::json::value& matcher) { return matches(matcher, slot); });
-}
-
 bool is_same_kind(const SlotRow& slot, const WantedSlot& wanted) {
   return slot.logical == wanted.logical &&
          (!slot.logical || (slot.database == wanted.database && slot.plugin == wanted.plugin));
@@ -174,7 +157,7 @@ bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot
   }
   if (slot.name == model::kArchiveSlot)
     return slot.wal_status == "lost" || (wanted == nullptr && !in.cluster.status.slots.empty());
-  if (is_ignored(in.settings, slot)) return false;
+  if (model::is_ignored(slot, in.settings.dynamic)) return false;
   if (wanted != nullptr && !is_same_kind(slot, *wanted)) return true;
   if (in.settings.dynamic.pause) return false;
   if (wanted != nullptr) return slot.wal_status == "lost";

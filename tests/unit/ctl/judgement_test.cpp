@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "ctl/status_report.hpp"
+#include "ctl/unkept_slots.hpp"
 #include "model/timestamp.hpp"
 #include "unit/ctl/desk.hpp"
 
@@ -31,6 +32,33 @@ std::string verdict(const Facts& facts) {
   return std::string(to_text(judgement.verdict)) + (judgement.causes.empty() ? "" : " " + judgement.causes.front().code);
 }
 
+TEST(UnkeptSlots, AreThoseThatNobodyCopies) {
+  model::PhysicalOrLogicalSlot slot{.name = "feed", .logical = true, .database = "shop", .plugin = "pgoutput", .active = true};
+  Facts facts = healthy();
+  const auto remedy = [&](const char* configuration) {
+    facts.cluster.config->document = object(configuration);
+    member(facts, "pg-a").live.logical_slots = std::vector{slot};
+    const auto unkept = find_unkept_slots(facts);
+    return unkept.empty() ? "" : unkept.front().remedy;
+  };
+  EXPECT_EQ(remedy("{}"), R"(edit-config orders -s 'slots.feed={type: logical, database: "shop", plugin: "pgoutput"}')");
+  EXPECT_EQ(remedy(R"({"slots":{"feed":{"database":"shop","plugin":"pgoutput"}}})"), "");
+  EXPECT_NE(remedy(R"({"slots":{"feed":{"database":"other","plugin":"pgoutput"}}})"), "");
+  EXPECT_EQ(remedy(R"({"ignore_slots":[{"plugin":"pgoutput"}]})"), "");
+  EXPECT_THAT(remedy(R"({"permanent_slots":{"barman":{}}})"), HasSubstr("'permanent_slots.feed="));
+  slot.name = "pg_16390_sync_16384_7405219873312204410";
+  EXPECT_EQ(remedy("{}"), "");
+  slot.name = "feed";
+  slot.active = false;
+  EXPECT_EQ(remedy("{}"), "");
+  EXPECT_THAT(remedy(R"({"postgresql":{"use_slots":false}})"), HasSubstr("use_slots=true -s 'slots.feed="));
+  slot.failover = true;
+  member(facts, "pg-b").live.logical_slots.emplace();
+  EXPECT_THAT(remedy("{}"), HasSubstr("sync_replication_slots=on"));
+  member(facts, "pg-b").live.logical_slots->push_back(slot);
+  EXPECT_EQ(remedy("{}"), "");
+}
+
 TEST(Judgement, NamesTheWorstFirst) {
   struct {
     const char* expected;
@@ -44,6 +72,8 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"DOWN leader_in_recovery", [](Facts& f) { member(f, "pg-a").live.in_recovery = true; }},
       {"RISK no_candidate", [](Facts& f) { for (const char* name : {"pg-b", "pg-c"}) member(f, name).stored.tags.custom["nofailover"] = true; }},
       {"RISK store_unreachable", [](Facts& f) { f.store_error = "refused"; }},
+      {"RISK store_takes_no_writes", [](Facts& f) { member(f, "pg-b").live.write_refusal = "database space exceeded"; }},
+      {"WARN slot_not_kept", [](Facts& f) { f.unkept_slots.emplace_back(); }},
       {"RISK system_identifiers_differ", [](Facts& f) { member(f, "pg-b").live.system_id = "1"; }},
       {"RISK store_voter_silent", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3, .silent_voters = {"pg-c (h:7400)"}}; }},
       {"WARN store_few_voters", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1}; }},
