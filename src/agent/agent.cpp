@@ -213,6 +213,7 @@ void Agent::perform(const model::Action& action, const model::Observation& seen)
     void operator()(const model::FollowByReload& a) const { spawn(world().postgres.follow_by_reload(a.upstream), "follow"); }
     void operator()(const model::SyncSlots& a) const { spawn(world().postgres.sync_slots(a.view), "slots"); }
     void operator()(const model::Reconnect&) const { world().postgres.reconnect(); }
+    void operator()(const model::FreeReplay& a) const { world().postgres.free_replay(a.reason); }
     void operator()(const model::InterruptRecoveryEnd&) const { world().postgres.interrupt_recovery_end(); }
     void operator()(const model::ResumeReplay&) const { spawn(world().postgres.resume_replay(), "resume replay"); }
     void operator()(const model::ForgetOwnWal&) const { spawn(world().postgres.forget_own_wal(), "own WAL"); }

@@ -78,6 +78,7 @@ struct SyncSlots {  // the postgres room reconciles with this view
 };
 struct Reconnect { bool operator==(const Reconnect&) const = default; };                            // to the upstream, past the archive
 struct InterruptRecoveryEnd { bool operator==(const InterruptRecoveryEnd&) const = default; };      // recovery_end_command fails now
+struct FreeReplay { std::string reason; bool operator==(const FreeReplay&) const = default; };      // the sessions that hold it up are ended
 struct ResumeReplay { bool operator==(const ResumeReplay&) const = default; };
 struct ForgetOwnWal { bool operator==(const ForgetOwnWal&) const = default; };                      // its history and the leader's are one
 struct StartCheckpoint { bool operator==(const StartCheckpoint&) const = default; };
@@ -102,7 +103,7 @@ using Action = std::variant<AcquireLease, ReleaseLease, GrantPermit, ExtendLease
                             WriteConfig, PublishMember, WriteStatus, WriteFailsafe, WriteSync, DeleteSync, ClearFailover, WriteHistory,
                             SetSyncNames, FollowByReload, SyncSlots, Reconnect, ResumeReplay, ForgetOwnWal, StartCheckpoint, SetRole, SetStopped, MarkCrashed,
                             RunCallback, FencePostgres, StartTask, CancelTask, AnswerWish, ActivateWatchdog, DisableWatchdog,
-                            InterruptRecoveryEnd, RecordEvent, Exit>;
+                            FreeReplay, InterruptRecoveryEnd, RecordEvent, Exit>;
 
 // Inputs that are missing. Their arrival is an event that causes a new decision; nothing waits for them inside a rule.
 struct Needs {

@@ -65,6 +65,14 @@ struct PromotionProgress {
   bool operator==(const PromotionProgress&) const = default;
 };
 
+// The time that a switchover gives its candidates.
+struct CatchUp {
+  Revision request;
+  Instant since{};
+  std::optional<Lsn> goal;        // the leader's position just after that
+  bool operator==(const CatchUp&) const = default;
+};
+
 // What says that another attempt to stream may succeed, when it changes.
 struct UpstreamState {
   MemberName name;
@@ -146,6 +154,7 @@ struct Memory {
   Instant leads_since{};                            // when that term began
   Revision request_seen_on;                         // version of the last /failover that this leader saw...
   Instant request_seen_at{};                        // ...and when it first did
+  std::optional<CatchUp> catch_up;
   Instant leaving_sync_since{};                     // when this standby began to ask for its release; 0: it does not
   Instant left_sync_at{};                           // when that was granted
   Rhythm rhythm;

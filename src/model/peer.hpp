@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "model/cluster.hpp"
+#include "model/replay.hpp"
 
 namespace matriarch::model {
 
@@ -20,6 +21,7 @@ struct PeerStatus {
   std::string error;                // when not reachable
   bool silent = false;              // when not reachable: no sign of the machine either; whoever refuses a connection gives one
   Instant asked_at{};
+  std::optional<Replay> replay;     // of a standby
   bool operator==(const PeerStatus&) const = default;
 };
 

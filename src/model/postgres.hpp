@@ -13,6 +13,7 @@
 #include "model/cluster.hpp"
 #include "model/lsn.hpp"
 #include "model/names.hpp"
+#include "model/replay.hpp"
 #include "model/time.hpp"
 
 namespace matriarch::model {
@@ -155,6 +156,8 @@ struct PostgresNode {
   ReplicationState replication_state = ReplicationState::kNone;
   Instant wal_came_at{};                 // standby: when it last streamed or got further, as seen by the status query; 0: not seen yet
   bool replay_paused = false;
+  ReplayHold replay_hold = ReplayHold::kNothing;
+  std::vector<ClientSession> replay_blockers;  // with kSessions: those who may be the cause, in the order in which they would be ended
   Instant replay_busy_at{};              // standby: when replay last got further, or waited for something else than WAL
   bool has_recovery_signal = false;      // standby.signal or recovery.signal
   // It was a primary, or went another way than the leader, since it last streamed from one. Kept in the data directory.

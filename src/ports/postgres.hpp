@@ -31,6 +31,8 @@ enum class StopMode { kSmart, kFast, kImmediate };
 struct ShutdownPositions {
   model::Lsn checkpoint;  // of the shutdown checkpoint
   model::Lsn last;        // end of WAL as standbys see it: a preceding WAL switch, else the checkpoint
+  // The primary was fenced, because a session did not end. It has no shutdown checkpoint; `last` is where its WAL ends, if that can be told.
+  bool was_fenced = false;
 };
 
 struct StopRequest {
@@ -115,6 +117,8 @@ class Postgres {
   // For model::kReconnectFor a standby skips its archive, also a request under way, and does not pause between attempts to stream. A start and
   // follow_by_reload() include this.
   virtual void reconnect() = 0;
+  // For model::kFreeReplayFor a standby ends the sessions that hold up its replay. `reason` is for the event that names them.
+  virtual void free_replay(std::string reason) = 0;
   virtual void interrupt_recovery_end() = 0;  // a recovery_end_command that runs fails, and the promotion goes on
   virtual void set_role(model::PostgresRole role) = 0;
   virtual void set_state(model::PostgresState state) = 0;

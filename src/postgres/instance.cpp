@@ -20,6 +20,7 @@
 #include "postgres/refresh.hpp"
 #include "postgres/postmaster.hpp"
 #include "postgres/promote.hpp"
+#include "postgres/replay_blockers.hpp"
 #include "postgres/rewind.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/server_parameters.hpp"
@@ -246,7 +247,10 @@ asio::awaitable<Outcome> Instance::set_data_aside(std::string suffix) { return g
 
 asio::awaitable<Outcome> Instance::follow_by_reload(model::Upstream upstream) { return postgres::follow_by_reload(site_, std::move(upstream)); }
 asio::awaitable<Outcome> Instance::set_sync_names(std::string text) { return postgres::set_sync_names(site_, std::move(text)); }
-asio::awaitable<Outcome> Instance::sync_slots(std::shared_ptr<const model::Cluster> view) { return postgres::sync_slots(site_, std::move(view)); }
+asio::awaitable<Outcome> Instance::sync_slots(std::shared_ptr<const model::Cluster> view) {
+  site_->cluster = view;
+  return postgres::sync_slots(site_, std::move(view));
+}
 asio::awaitable<Outcome> Instance::resume_replay() { return postgres::resume_replay(site_); }
 asio::awaitable<Outcome> Instance::forget_own_wal() { return postgres::forget_own_wal(site_); }
 asio::awaitable<Outcome> Instance::reload() { return reload_now(site_); }
@@ -254,6 +258,7 @@ void Instance::reconnect() {
   skip_archive(site_);
   look_for_timelines(site_, model::Milliseconds(500));  // a promotion may be next
 }
+void Instance::free_replay(std::string reason) { postgres::free_replay(site_, std::move(reason)); }
 void Instance::interrupt_recovery_end() { postgres::interrupt_recovery_end(*site_); }
 void Instance::set_role(model::PostgresRole role) {
   const bool is_other = role_suffix(role) != role_suffix(site_->board.now().role);

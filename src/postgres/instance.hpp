@@ -55,6 +55,7 @@ class Instance final : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> forget_own_wal() override;
   boost::asio::awaitable<ports::PostgresResult<void>> reload() override;
   void reconnect() override;
+  void free_replay(std::string reason) override;
   void interrupt_recovery_end() override;
   void set_role(model::PostgresRole role) override;
   void set_state(model::PostgresState state) override;

@@ -13,6 +13,7 @@
 #include "postgres/complaint.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/names_in_force.hpp"
+#include "postgres/replay_blockers.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/process.hpp"
 
@@ -159,6 +160,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   co_await learn_whether_names_are_in_force(site, std::move(names_before), deadline);
   if (was_in_recovery && !status->in_recovery) site->board.tell("left recovery");
   if (status->in_recovery) co_await learn_upstream(*site, *status, deadline);
+  if (site->board.now().replay_hold == model::ReplayHold::kSessions) co_await learn_replay_blockers(*site, deadline);
   if (!site->of_configuration.refused.empty()) co_await learn_what_it_refuses(*site, deadline);  // it may be mended by hand
   if (status->in_recovery && receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
   else if (site->postmaster.process == process) forget_complaint(*site);

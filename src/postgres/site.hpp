@@ -152,6 +152,12 @@ struct ArchiveDebt {
   std::string failure;                              // the last one
 };
 
+// The order to end the sessions that hold up replay: `replay_blockers` carries it out.
+struct FreeingReplay {
+  std::string reason;
+  Deadline until{};
+};
+
 // The user's scripts, and which of them is due: `start` decides, `postmaster` and `configure` call.
 struct DueCallbacks {
   Callbacks scripts;
@@ -188,6 +194,8 @@ struct Site : std::enable_shared_from_this<Site> {
   Upkeep of_configuration, of_slots;                // by `configure` and `slots`
   ArchiveGate archive_gate;
   std::shared_ptr<ArchiveDebt> archive_debt;        // a new one ends the work on the one before
+  std::optional<FreeingReplay> freeing_replay;
+  std::shared_ptr<const model::Cluster> cluster;    // as the slots were last compared with; may be null
   DueCallbacks callbacks;
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started

@@ -6,6 +6,7 @@
 #include "rules/facts.hpp"
 #include "rules/failsafe.hpp"
 #include "rules/member_document.hpp"
+#include "rules/replay.hpp"
 #include "rules/rewind.hpp"
 #include "rules/standbys.hpp"
 #include "rules/tables.hpp"
@@ -202,6 +203,7 @@ Plan note_protected(const Situation& s) {
 Table epilogue_table() {
   std::vector<Rule> duties = wish_duties();
   for (const Rule& rule : reconnecting_duties()) duties.push_back(rule);
+  for (const Rule& rule : replay_duties()) duties.push_back(rule);
   for (const Rule& rule : std::vector<Rule>{
            {"adopted", adopted, welcome, "PostgreSQL was running already when the agent started: it is taken over as it is."},
            {"sync-slots", slots_are_due, sync_slots, "Replication slots are compared with the members, once a loop_wait or when these change."},

@@ -72,7 +72,7 @@ void SimInstance::stop_fast(std::function<void()> stopped) {
 
 // The shutdown checkpoint reaches every standby that is connected before the postmaster ends.
 void SimInstance::finish_stop() {
-  if (troubles_.disk_stalls) return after(Milliseconds(50), Milliseconds(100), [this] { finish_stop(); });
+  if (troubles_.disk_stalls || troubles_.consumer_holds_stop || troubles_.session_is_stuck) return after(Milliseconds(50), Milliseconds(100), [this] { finish_stop(); });
   if (!in_recovery_) disk_.position.lsn += kCheckpointBytes;
   disk_.control_timeline = wal_.branch(disk_.position.branch).timeline;
   for (const auto& [standby, sender] : senders_) {
@@ -134,6 +134,8 @@ void SimInstance::sigkill_postmaster() {
 
 // WAL senders and waiting clients go with the last backend.
 void SimInstance::drop_connections() {
+  troubles_.reader_holds_replay_at.reset();
+  troubles_.consumer_holds_stop = troubles_.session_is_stuck = false;
   waiters_.clear();
   senders_.clear();
   for (auto& other : all_) {
@@ -163,6 +165,14 @@ void SimInstance::freeze(bool frozen) {
   if (process_ == Process::kRunning && in_recovery_ && streaming_from_ < 0) try_to_stream();
 }
 
+void SimInstance::hold_replay() {
+  if (accepts_connections() && in_recovery_ && !replay_is_held()) troubles_.reader_holds_replay_at = disk_.position.lsn;
+}
+
+void SimInstance::free_replay() {
+  if (replay_is_held()) after(Milliseconds(10), Milliseconds(60), [this] { troubles_.reader_holds_replay_at.reset(); });
+}
+
 void SimInstance::promote(std::uint32_t timeline) {
   if (process_ != Process::kRunning || !in_recovery_ || promoting_) return;
   promoting_ = true;
@@ -172,7 +182,7 @@ void SimInstance::promote(std::uint32_t timeline) {
 }
 
 void SimInstance::end_recovery(std::uint32_t timeline) {
-  if (troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
+  if (replay_is_held() || troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
   promoting_ = false;
   in_recovery_ = false;
   leave_upstream(Milliseconds(1));
@@ -243,7 +253,7 @@ bool SimInstance::waits_for_archive() {
 bool SimInstance::may_connect() {
   constexpr Milliseconds kRetryInterval{5'000};  // wal_retrieve_retry_interval
   const bool sleeps = world_.now() >= skips_archive_until_ && world_.now() < connected_at_ + kRetryInterval;
-  if (sleeps || waits_for_archive()) return false;
+  if (replay_is_held() || sleeps || waits_for_archive()) return false;
   connected_at_ = world_.now();
   return true;
 }

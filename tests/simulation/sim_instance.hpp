@@ -41,6 +41,9 @@ struct Troubles {
   bool pre_promote_fails = false;   // the site's script says no
   bool pre_promote_is_slow = false;
   bool replay_is_paused = false;    // by the server itself, because of a parameter
+  std::optional<std::uint64_t> reader_holds_replay_at;  // until it is ended: no promotion ends, and no receiver starts
+  bool consumer_holds_stop = false; // until it is ended
+  bool session_is_stuck = false;    // it takes no signal but SIGKILL
   bool needs_restart = false;       // a parameter was changed that only a restart brings into force
   bool data_is_gone = false;        // somebody removed it under the server
   bool data_is_unreadable = false;  // the directory cannot be opened
@@ -101,6 +104,8 @@ class SimInstance {
   bool commits_hang() const { return commits_hang_; }  // they have waited, and nothing was confirmed
   bool is_streaming() const { return streaming_from_ >= 0; }
   bool is_promoting() const { return promoting_; }
+  bool replay_is_held() const { return in_recovery_ && troubles_.reader_holds_replay_at; }
+  model::Lsn replayed() const { return {replay_is_held() ? *troubles_.reader_holds_replay_at : disk_.position.lsn}; }
   NodeId node() const { return node_; }
 
   void replay_slowly() { replays_slowly_ = true; }
@@ -125,6 +130,8 @@ class SimInstance {
   void skip_archive(Milliseconds time) { skips_archive_until_ = world_.now() + time; }  // and make no pause between attempts to stream
   void freeze(bool frozen);              // SIGSTOP of all its processes
   void power_cut();
+  void hold_replay();                    // a reader does, from here on
+  void free_replay();                    // ends it
 
   // One commit by a client that is connected to it. Acknowledged when it is durable here and confirmed as configured.
   void client_commit();

@@ -310,10 +310,12 @@ model::PeerStatus SimNode::status_for_peers() const {
   status.in_recovery = instance.in_recovery();
   status.lsn = instance.in_recovery() ? model::Lsn{instance.disk().position.lsn} : model::Lsn{};
   status.timeline = {stage_.wal.branch(instance.disk().position.branch).timeline};
+  if (instance.in_recovery()) status.replay = {.position = instance.replayed()};
   if (patroni_) {
     status.tags.custom = tags_;
     return status;
   }
+  if (instance.replay_is_held()) status.replay->hold = model::ReplayHold::kSessions;
   status.tags = process_->settings->tags;
   if (instance.troubles().disk_is_full) status.disk_trouble = "no room is left";
   status.watchdog_failed = !process_->watchdog.is_healthy();

@@ -126,9 +126,11 @@ void SimPostgres::look() {
     const bool is_asked_in_vain = world_.random().chance(0.01);
     node->replica_timeline = node->is_primary || is_asked_in_vain ? model::Timeline{} : timeline;
     node->received_timeline = instance().is_streaming() ? timeline : model::Timeline{};
-    node->replayed = node->is_primary ? model::Lsn{} : model::Lsn{disk.position.lsn};
+    node->replayed = node->is_primary ? model::Lsn{} : instance().replayed();
+    node->replay_hold = instance().replay_is_held() ? model::ReplayHold::kSessions : model::ReplayHold::kNothing;
+    if (instance().replay_is_held()) node->replay_busy_at = clock_.now();
     const bool has_streamed = instance().is_streaming() || node->received.known();
-    node->received = has_streamed ? node->replayed : model::Lsn{};
+    node->received = has_streamed && !node->is_primary ? node->lsn : model::Lsn{};
     node->replication_state = instance().is_streaming()                             ? model::ReplicationState::kStreaming
                               : troubles.archive_is_late > Milliseconds(0) ? model::ReplicationState::kInArchiveRecovery
                                                                              : model::ReplicationState::kNone;
@@ -369,7 +371,17 @@ asio::awaitable<PostgresResult<ports::ShutdownPositions>> SimPostgres::stop(port
     instance().stop_fast([] {});
   }
   const Milliseconds limit = request.limit.value_or(Milliseconds(3'600'000));
-  bool stopped = co_await until([this] { return !instance().has_backends(); }, limit);
+  const Instant began = clock_.now();
+  bool was_fenced = false;
+  std::function<bool()> has_stopped = [&] {
+    if (clock_.now() >= began + Milliseconds(100)) instance().troubles().consumer_holds_stop = false;
+    if (instance().troubles().session_is_stuck && clock_.now() >= began + model::kSessionEndsWithin) {
+      was_fenced = instance().is_primary();
+      instance().sigkill_all();
+    }
+    return !instance().has_backends();
+  };
+  bool stopped = co_await until(std::move(has_stopped), limit);
   if (!stopped && request.limit) {
     instance().sigkill_all();
     stopped = true;
@@ -383,6 +395,7 @@ asio::awaitable<PostgresResult<ports::ShutdownPositions>> SimPostgres::stop(port
   read_control();
   ports::ShutdownPositions positions;
   if (instance().disk().clean_shutdown && !instance().disk().is_standby) positions = {.checkpoint = {instance().disk().position.lsn}, .last = {instance().disk().position.lsn}};
+  if (was_fenced) positions = {.last = {world_.random().chance(0.8) ? instance().disk().position.lsn : 0}, .was_fenced = true};
   co_return positions;
 }
 

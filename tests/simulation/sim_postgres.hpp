@@ -69,6 +69,7 @@ class SimPostgres : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> sync_slots(std::shared_ptr<const model::Cluster> view) override;
   boost::asio::awaitable<void> consult_archive(model::ArchiveReading reading) override;
   void interrupt_recovery_end() override { instance().troubles().recovery_end_hangs = false; }
+  void free_replay(std::string) override { instance().free_replay(); }
   void reconnect() override { instance().skip_archive(model::kReconnectFor); }
   boost::asio::awaitable<ports::PostgresResult<void>> resume_replay() override;
   boost::asio::awaitable<ports::PostgresResult<void>> forget_own_wal() override;

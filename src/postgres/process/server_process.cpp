@@ -55,6 +55,11 @@ void ServerProcess::wake() const {
   signal_process(process_, SIGHUP);
 }
 
+bool ServerProcess::is_busy() const {
+  const auto now = system::process_stat(process_.pid);
+  return now && (now->state == 'R' || now->state == 'D');
+}
+
 std::optional<system::ProcessStat> ServerProcess::awaited(RecoveryCommand kind) const {
   system::ProcessTree tree(8);
   for (const system::ProcessStat& shell : tree.children(process_.pid)) {

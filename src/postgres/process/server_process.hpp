@@ -19,6 +19,8 @@ class ServerProcess {
 
   // Ends the startup process's sleep of wal_retrieve_retry_interval.
   void wake() const;
+  // It runs, or waits for a processor or a disk.
+  bool is_busy() const;
   // The shell that it waits for, if that runs an interruptible command of this kind.
   std::optional<system::ProcessStat> awaited(RecoveryCommand kind) const;
   // Makes that command fail. True if there was one.

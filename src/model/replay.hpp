@@ -1,0 +1,36 @@
+// A standby's replay, and the sessions that hold it up.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "model/lsn.hpp"
+#include "model/time.hpp"
+
+namespace matriarch::model {
+
+struct ClientSession {
+  int pid = 0;
+  std::string user, application, database;
+  bool operator==(const ClientSession&) const = default;
+};
+// For people, on one line: "user ann, application psql, database shop (pid 7); ...". A long list is cut.
+std::string to_text(const std::vector<ClientSession>& sessions);
+
+// What keeps a standby from applying WAL that it has. A promotion ends a pause and a delay by itself.
+enum class ReplayHold { kNothing, kSessions, kPause, kDelay };
+
+// As another member tells it.
+struct Replay {
+  Lsn position;
+  ReplayHold hold = ReplayHold::kNothing;
+  std::string sessions;  // in words
+  bool operator==(const Replay&) const = default;
+};
+
+// For how long one order to free the replay holds.
+inline constexpr Milliseconds kFreeReplayFor{500};
+// How long a session may take to end, once it was told to.
+inline constexpr Milliseconds kSessionEndsWithin{5'000};
+
+}  // namespace matriarch::model
