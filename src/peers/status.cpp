@@ -46,6 +46,15 @@ const json::object& section(const json::object& document, std::string_view name)
   return value && value->is_object() ? value->as_object() : none;
 }
 
+model::Replay replay_of(model::Lsn position, const json::object& positions, const json::object& own) {
+  model::Replay replay{.position = position, .sessions = model::text_at(own, "replay_blockers")};
+  const auto* paused = positions.if_contains("paused");
+  if (!replay.sessions.empty()) replay.hold = model::ReplayHold::kSessions;
+  else if (paused && *paused == true) replay.hold = model::ReplayHold::kPause;
+  else if (own.contains("replay_delayed")) replay.hold = model::ReplayHold::kDelay;
+  return replay;
+}
+
 }  // namespace
 
 model::PeerStatus parse_status(std::string_view body) {
@@ -65,6 +74,7 @@ model::PeerStatus parse_status(std::string_view body) {
     const auto replayed = to_position(*positions, "replayed_location");
     if (!received && !replayed) return unreachable("the answer has no positions");
     status.lsn = {std::max(received.value_or(0), replayed.value_or(0))};
+    if (replayed) status.replay = replay_of({*replayed}, *positions, section(document, "matriarch"));
   }
   if (const auto timeline = to_position(document, "timeline")) status.timeline = {static_cast<std::uint32_t>(*timeline)};
   if (const auto* tags = document.if_contains("tags"); tags && tags->is_object()) status.tags.custom = tags->as_object();

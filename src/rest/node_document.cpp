@@ -84,6 +84,8 @@ json::object own_version(const Reading& reading) {
   json::object own{{"version", model::kVersion}};
   if (reading.snapshot) own["rule"] = reading.snapshot->decision.rule;
   if (!reading.postgres->disk_trouble.empty()) own["disk_trouble"] = reading.postgres->disk_trouble;
+  if (reading.postgres->replay_hold == model::ReplayHold::kDelay) own["replay_delayed"] = true;
+  if (!reading.postgres->replay_blockers.empty()) own["replay_blockers"] = model::to_text(reading.postgres->replay_blockers);
   return own;
 }
 

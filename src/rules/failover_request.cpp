@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "rules/catch_up.hpp"
 #include "rules/facts.hpp"
 #include "rules/failsafe.hpp"
 #include "rules/race.hpp"
@@ -83,15 +84,26 @@ Plan ask(const Situation& s) {
 bool are_being_asked(const Situation& s) { return answer_is(s, Successors::Answer::kWait); }
 Plan await_answers(const Situation&) { return {}; }
 
-bool nobody_can(const Situation& s) { return answer_is(s, Successors::Answer::kNo); }
-Plan drop_impossible(const Situation& s) {
-  std::vector<std::string> notes = successors(s, false).notes;
-  notes.push_back(fmt::format("{}: no healthy members found, {} is not possible", action_name(s), verb(s)));
+Plan refuse_request(const Situation& s, const std::vector<std::string>& notes) {
   Plan plan = drop(s, notes);
   boost::json::array reasons;
   for (const std::string& note : notes) reasons.emplace_back(note);
   plan.actions.emplace_back(model::RecordEvent{"request_refused", {{"action", std::string(verb(s))}, {"reasons", reasons}}});
   return plan;
+}
+
+Plan drop_overdue(const Situation& s) {
+  std::vector<std::string> notes = successors(s, false).notes;
+  for (std::string& why : why_candidates_are_behind(s)) notes.push_back(std::move(why));
+  notes.emplace_back("nothing was stopped: try again when it has caught up, or choose another candidate");
+  return refuse_request(s, notes);
+}
+
+bool nobody_can(const Situation& s) { return answer_is(s, Successors::Answer::kNo); }
+Plan drop_impossible(const Situation& s) {
+  std::vector<std::string> notes = successors(s, false).notes;
+  notes.push_back(fmt::format("{}: no healthy members found, {} is not possible", action_name(s), verb(s)));
+  return refuse_request(s, notes);
 }
 
 Plan nothing(const Situation&) { return {}; }
@@ -100,7 +112,7 @@ Plan nothing(const Situation&) { return {}; }
 
 bool request_can_be_met(const Situation& s) {
   if (!request_is_in_force(s) || names_another_leader(s) || asks_for_me(s) || names_nobody_in_pause(s)) return false;
-  return !members_are_bound(s) && !standbys_are_connecting(s) && answer_is(s, Successors::Answer::kYes);
+  return !members_are_bound(s) && !standbys_are_connecting(s) && !candidates_must_catch_up(s) && answer_is(s, Successors::Answer::kYes);
 }
 
 Table failover_request_table() {
@@ -119,6 +131,8 @@ Table failover_request_table() {
                "The members agreed lately to a primary without store, and would not take over yet: wait for a ttl at most."},
               {"request-asks-members", must_be_asked, ask, "Ask the candidates whether they can lead."},
               {"request-awaits-members", are_being_asked, await_answers, "Wait for the candidates' answers."},
+              {"request-not-caught-up", catch_up_is_overdue, drop_overdue, "No candidate of the switchover has caught up within 10 s: drop the request and record why."},
+              {"request-awaits-catch-up", candidates_must_catch_up, await_catch_up, "A candidate of the switchover has WAL to receive or replay: serve on, and ask it again."},
               {"request-impossible", nobody_can, drop_impossible, "Nobody can take over: drop the request and record why."},
               {"request-awaits-stream", standbys_are_connecting, await_stream,
                "This primary has just come up, and its successor does not stream yet: wait up to 6 s, or the last WAL would stay here."},

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "rules/catch_up.hpp"
 #include "rules/facts.hpp"
 #include "rules/history.hpp"
 #include "rules/disk.hpp"
@@ -243,7 +244,8 @@ Plan promote_again(const Situation& s) {
 }  // namespace
 
 Table leader_table() {
-  std::vector<Rule> duties = {
+  std::vector<Rule> duties = catch_up_duties();
+  duties.insert(duties.end(), {
       {"activate-watchdog", watchdog_sleeps, wake_watchdog, "The lock holder's watchdog is not active: activate it."},
       {"write-initialize", initialize_is_invalid, write_initialize, "The store has no valid system identifier: write ours."},
       {"write-config", config_is_missing, write_config, "The store has no valid configuration: write the one in force."},
@@ -253,7 +255,7 @@ Table leader_table() {
       {"failover-request", request_is_pending, hand_over, "An operator asked this leader to give way: see whether that is possible.", "failover-request"},
       unresponsive_duty(),
       stalled_disk_duty(),
-  };
+  });
   for (const Rule& rule : standby_duties()) duties.push_back(rule);
   duties.insert(duties.end(), {
       {"synchronous-replication", keeps_standbys, hand_over, "Keep /sync and synchronous_standby_names as configured.", "synchronous"},

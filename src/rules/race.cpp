@@ -264,8 +264,6 @@ bool votes_suffice(const Situation& s, const Contest& contest) {
 
 // ---- may the leader give way? --------------------------------------------------------------------------------------
 
-namespace {
-
 Names candidates(const Situation& s, bool exclude_candidate) {
   const auto& request = cluster(s).failover;
   const MemberName wanted = request ? request->candidate : MemberName();
@@ -281,6 +279,8 @@ Names candidates(const Situation& s, bool exclude_candidate) {
   }
   return names;
 }
+
+namespace {
 
 // Empty: it could take over.
 std::string refusal_of(const Situation& s, const MemberName& name, const PeerStatus* answer) {

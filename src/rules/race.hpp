@@ -58,6 +58,8 @@ struct Successors {
   Names ask;                      // kAsk: whom
   std::vector<std::string> notes; // why members were refused
 };
+// Those of whom that is asked.
+Names candidates(const Situation& s, bool exclude_candidate);
 // Could somebody lead if I gave the lease up? `exclude_candidate`: the requested one is known to be unable.
 Successors successors(const Situation& s, bool exclude_candidate);
 

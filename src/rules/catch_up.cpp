@@ -1,0 +1,121 @@
+#include "rules/catch_up.hpp"
+
+#include <fmt/format.h>
+
+#include "rules/facts.hpp"
+#include "rules/race.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Memory;
+using model::Milliseconds;
+using model::ReplayHold;
+
+// The REST API waits 20 s for the outcome.
+constexpr Milliseconds kCatchUpWithin{10'000};
+// Where no candidate is named, any of them may win.
+constexpr Milliseconds kForAllCandidates{1'000}, kForAllAnswers{100};
+constexpr Milliseconds kBetweenQuestions{25};
+// Replayed in a fraction of a second.
+constexpr std::uint64_t kSmallBacklog = std::uint64_t{16} << 20U;
+
+bool switchover_is_due(const Situation& s) {
+  return request_is_in_force(s) && cluster(s).failover->is_switchover();
+}
+// A primary that has started again begins anew.
+bool catch_up_is_timed(const Situation& s) {
+  const auto& known = s.memory.catch_up;
+  return known && known->request == cluster(s).failover->revision && known->since >= s.seen.postgres.state_since;
+}
+
+bool catch_up_begins(const Situation& s) {
+  return switchover_is_due(s) && !catch_up_is_timed(s);
+}
+Plan note_beginning(const Situation& s) {
+  return {.needs = {.fresh_positions = true}, .memory = remembering(s, [&](Memory& memory) {
+                                                memory.catch_up = {.request = cluster(s).failover->revision,
+                                                                   .since = s.seen.now};
+                                              })};
+}
+
+bool goal_was_measured(const Situation& s) {
+  if (!switchover_is_due(s) || !catch_up_is_timed(s) || s.memory.catch_up->goal) return false;
+  return s.seen.postgres.observed_at >= s.memory.catch_up->since || s.seen.postgres.query_failed;
+}
+Plan note_goal(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  return {.memory = remembering(
+              s, [&](Memory& memory) { memory.catch_up->goal = node.is_primary ? node.lsn : node.replayed; })};
+}
+
+// Empty: it has caught up. A member that reads the archive gets the last WAL only by the stop.
+std::string why_behind(const model::CatchUp& catch_up, const model::PeerStatus& answer) {
+  if (!answer.replay) return {};
+  if (!catch_up.goal || answer.asked_at < catch_up.since) return "its position is not known";
+  const model::Replay& replay = *answer.replay;
+  const model::Lsn goal = answer.tags.nostream() ? answer.lsn : *catch_up.goal;
+  const std::uint64_t backlog = model::bytes_behind(replay.position, answer.lsn);
+  if (replay.hold == ReplayHold::kSessions) return "its replay is held up by sessions: " + replay.sessions;
+  if (!model::reaches(answer.lsn, goal))
+    return fmt::format("it has not received the last {} bytes of WAL", model::bytes_behind(answer.lsn, goal));
+  const bool waits_on_purpose = replay.hold != ReplayHold::kNothing;
+  if (backlog <= kSmallBacklog && (waits_on_purpose || model::reaches(replay.position, goal))) return {};
+  const char* cause = replay.hold == ReplayHold::kPause   ? "is paused; pg_wal_replay_resume() ends that"
+                      : replay.hold == ReplayHold::kDelay ? "waits for recovery_min_apply_delay"
+                                                          : "is too slow, or stands still";
+  return fmt::format("it has {} bytes of WAL left to replay, and its replay {}", backlog, cause);
+}
+
+struct CandidatesProgress {
+  bool one_is_ready = false;
+  std::vector<std::string> behind;
+};
+CandidatesProgress progress_of_candidates(const Situation& s) {
+  CandidatesProgress progress;
+  for (const model::MemberName& name : candidates(s, false)) {
+    const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
+    if (!limitation_of(answer).empty() || !answer->disk_trouble.empty()) continue;
+    const std::string why = why_behind(*s.memory.catch_up, *answer);
+    if (why.empty())
+      progress.one_is_ready = true;
+    else
+      progress.behind.push_back(
+          fmt::format("Member {} has not caught up within {} s: {}", name, kCatchUpWithin.count() / 1000, why));
+  }
+  return progress;
+}
+
+}  // namespace
+
+std::vector<Rule> catch_up_duties() {
+  return {
+      {"catch-up-begins", catch_up_begins, note_beginning,
+       "A switchover is due: its candidates have 10 s from now to catch up."},
+      {"catch-up-goal", goal_was_measured, note_goal, "They have to replay what this leader has now."},
+  };
+}
+
+bool candidates_must_catch_up(const Situation& s) {
+  if (!switchover_is_due(s) || !catch_up_is_timed(s)) return false;
+  const CandidatesProgress progress = progress_of_candidates(s);
+  if (!progress.one_is_ready) return !progress.behind.empty();
+  const bool answers_are_coming = poll_is_under_way(s, s.seen.now - kForAllAnswers);
+  return (answers_are_coming || !progress.behind.empty()) && s.seen.now < s.memory.catch_up->since + kForAllCandidates;
+}
+
+Plan await_catch_up(const Situation& s) {
+  Plan plan{.needs = {.fresh_positions = !s.memory.catch_up->goal}, .wake_at = s.seen.now + kBetweenQuestions};
+  if (s.seen.now >= s.seen.peers_asked_at + kBetweenQuestions) plan.needs.poll_peers = candidates(s, false);
+  return plan;
+}
+
+bool catch_up_is_overdue(const Situation& s) {
+  return candidates_must_catch_up(s) && s.seen.now >= s.memory.catch_up->since + kCatchUpWithin;
+}
+
+std::vector<std::string> why_candidates_are_behind(const Situation& s) {
+  return progress_of_candidates(s).behind;
+}
+
+}  // namespace matriarch::rules
