@@ -46,11 +46,23 @@ asio::awaitable<FinishedTask> StepDown::perform(TaskRequest request, Watcher wat
   co_return failed(request, "unknown demotion");
 }
 
-// The checkpoint is done while clients are still served, so that the stop itself is short.
+// While clients are still served, so that the stop itself is short. What they write during one checkpoint is left to
+// the next, so it is repeated while that pays.
+asio::awaitable<void> StepDown::write_dirty_buffers() {
+  constexpr Milliseconds kShortEnough{100};
+  auto before = model::Instant::duration::max();
+  while (true) {
+    const auto began = world_.clock.now();
+    const auto done = co_await world_.postgres.checkpoint();
+    if (!done)
+      world_.journal.log(ports::Level::kWarning, "checkpoint before the switchover failed: " + done.error().what);
+    const auto took = world_.clock.now() - began;
+    if (!done || took < kShortEnough || took > std::exchange(before, took) / 2) co_return;
+  }
+}
+
 asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher watcher) {
-  auto checkpointed = co_await world_.postgres.checkpoint();
-  if (!checkpointed)
-    world_.journal.log(ports::Level::kWarning, "checkpoint before the switchover failed: " + checkpointed.error().what);
+  co_await write_dirty_buffers();
   const bool has_successor = request.demote == DemoteMode::kGraceful && !settings_->dynamic.standby_cluster;
   if (world_.poolers != nullptr && has_successor && !watcher.is_cancelled()) co_await world_.poolers->hold_clients();
   if (watcher.is_cancelled()) co_return failed(request, "cancelled before the stop");
@@ -58,7 +70,14 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
   CleanStop how{.hands_over = request.demote == DemoteMode::kGraceful,
                 .archives_last_wal = request.demote == DemoteMode::kCluster,
                 .handed_over = [watcher] { watcher.enter(TaskPhase::kHandedOver); }};
+  bool keeps_lease = false;
+  how.keeps_lease = [&keeps_lease] { keeps_lease = true; };
   const auto stopped = co_await stop_cleanly(std::move(how));
+  // In a synchronous mode the rules know who has all confirmed commits, as after a crash.
+  const bool starts_again = keeps_lease && !settings_->dynamic.synchronous() && !watcher.is_cancelled() &&
+                            world_.keeper.state().holds(world_.clock.now());
+  if (starts_again) co_return co_await watcher.start_again();
+  if (keeps_lease) request.demote = DemoteMode::kInPlace;
   co_return judged(request, stopped);
 }
 
@@ -128,6 +147,16 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
   }
   under_way->has_stopped = true;
   if (!stopped) co_return tl::unexpected(stopped.error());
+  if (stopped->was_fenced && how.hands_over && how.keeps_lease) {
+    bool is_proven = stopped->last.known();
+    if (is_proven) is_proven = co_await a_successor_has(stopped->last);
+    if (!is_proven) {
+      world_.journal.log(ports::Level::kWarning,
+                         "the candidate is not known to have all WAL: going on as after a crash");
+      how.keeps_lease();
+      co_return ports::PostgresResult<void>();
+    }
+  }
   serve_no_more();
   how.writes_no_more();
   if (under_way->gives_back)

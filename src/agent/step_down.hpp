@@ -30,6 +30,8 @@ class StepDown {
   struct Watcher {
     std::function<void(model::TaskPhase)> enter;
     std::function<bool()> is_cancelled;
+    std::function<boost::asio::awaitable<model::FinishedTask>()>
+        start_again;  // the task becomes the start of a primary
   };
   boost::asio::awaitable<model::FinishedTask> perform(model::TaskRequest request, Watcher watcher);
   // The planned end of this node, whether it leads or not.
@@ -50,6 +52,7 @@ class StepDown {
     bool archives_last_wal = false;
     std::function<void()> writes_no_more = [] {};
     std::function<void()> handed_over = [] {};
+    std::function<void()> keeps_lease = {};  // given: after a fence the lease goes back only if a successor has all WAL
   };
   struct HandOver {
     HandOver(boost::asio::any_io_executor executor, ports::Clock& clock, CleanStop its)
@@ -60,6 +63,7 @@ class StepDown {
     bool has_stopped = false;  // or the stop has failed, or was called off
   };
   boost::asio::awaitable<Outcome> hand_over(model::TaskRequest request, Watcher watcher);
+  boost::asio::awaitable<void> write_dirty_buffers();
   boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
   boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last);
   boost::asio::awaitable<Successors> ask_successors();

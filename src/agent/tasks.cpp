@@ -147,7 +147,8 @@ asio::awaitable<FinishedTask> Tasks::perform(TaskRequest request) {
     case TaskKind::kDemote: {
       const auto serial = serial_;
       StepDown::Watcher watcher{.enter = [this, serial](TaskPhase phase) { if (serial == serial_) enter(phase); },
-                                .is_cancelled = [this, serial] { return is_called_off(serial); }};
+                                .is_cancelled = [this, serial] { return is_called_off(serial); },
+                                .start_again = [this] { return become_start_of_primary(); }};
       co_return co_await step_down_.perform(std::move(request), std::move(watcher));
     }
     case TaskKind::kCopySlots: {
@@ -158,6 +159,14 @@ asio::awaitable<FinishedTask> Tasks::perform(TaskRequest request) {
     }
   }
   co_return failed(request, "unknown task");
+}
+
+asio::awaitable<FinishedTask> Tasks::become_start_of_primary() {
+  const TaskRequest start{.kind = TaskKind::kStart, .name = "starting the primary again", .role = PostgresRole::kPrimary,
+                          .timeout = model::task_limit(settings_->dynamic.primary_start_timeout)};
+  running_ = model::RunningTask{.request = start, .started_at = world_.clock.now()};
+  enter(TaskPhase::kStarting);
+  return perform(start);
 }
 
 // ---- bringing up ---------------------------------------------------------------------------------------------------

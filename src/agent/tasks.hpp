@@ -47,6 +47,7 @@ class Tasks {
   boost::asio::awaitable<Outcome> follow(model::TaskRequest request);
   boost::asio::awaitable<Outcome> promote(model::TaskRequest request);
   boost::asio::awaitable<ports::PostgresResult<model::Timeline>> claim_timeline();
+  boost::asio::awaitable<Outcome> become_start_of_primary();
   boost::asio::awaitable<Outcome> rewind(model::TaskRequest request);
   void disown();
   bool is_called_off(std::uint64_t serial) const;

@@ -12,6 +12,8 @@
 #include "postgres/process/fence.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/postmaster.hpp"
+#include "postgres/single_user.hpp"
+#include "postgres/stop_blockers.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/wal_archive.hpp"
 #include "postgres/formats/waldump.hpp"
@@ -183,6 +185,22 @@ asio::awaitable<bool> commits_hang(Site& site) {
   co_return !waiting || !waiting->empty();
 }
 
+asio::awaitable<ports::ShutdownPositions> positions_after_fence(std::shared_ptr<Site> site, ports::StopRequest request, model::Timeline timeline) {
+  ports::ShutdownPositions positions{.was_fenced = true};
+  if (request.archives_last_wal) {  // only a shutdown checkpoint tells which file is the last
+    auto recovered = co_await recover_single_user(site);
+    if (recovered) recovered = co_await read_control_data(*site);
+    if (!recovered) site->warn("the last WAL file cannot be archived: " + recovered.error().what);
+  }
+  const auto control = site->board.now().control;
+  if (!request.on_shutdown_checkpoint || !control || control->checkpoint_timeline != timeline) co_return positions;
+  std::vector<std::string> arguments{"--quiet", "-t", fmt::format("{}", control->checkpoint_timeline.value), "-s", model::format_lsn(control->checkpoint_lsn)};
+  std::vector<std::string> environment{"LANG=C", "LC_ALL=C", "PGDATA=" + site->data_directory()};
+  const auto dumped = co_await run_tool(*site, "pg_waldump", std::move(arguments), std::move(environment), deadline_in(model::Milliseconds(2000)));
+  if (dumped) positions.last = parse_end_of_wal(dumped->errors).value_or(model::Lsn{});
+  co_return positions;
+}
+
 void finish(Site& site, const StopOptions& options, StopProgress& progress) {
   if (options.is_restart) return;
   site.set_state(model::PostgresState::kStopped);
@@ -227,7 +245,9 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   }
   if (site->postmaster.file.single_user) co_return failure("a single-user backend works on the data directory: it cannot be stopped");
 
-  if (!site->board.now().is_primary) asio::co_spawn(site->executor, keep_cleanup_short(site, progress), asio::detached);
+  const bool was_primary = site->board.now().is_primary;
+  const model::Timeline timeline = site->board.now().timeline;
+  if (!was_primary) asio::co_spawn(site->executor, keep_cleanup_short(site, progress), asio::detached);
   const bool hides_unconfirmed = options.request.hides_unconfirmed && site->board.now().is_primary && !site->board.now().is_starting();
   if (hides_unconfirmed && options.request.mode == ports::StopMode::kFast) {
     const bool hang = co_await commits_hang(*site);
@@ -241,6 +261,10 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   if (!options.is_restart) site->set_state(model::PostgresState::kStopping);
   const bool gives_way = mode == ports::StopMode::kImmediate && site->board.now().disk_stalls;
   if (!gives_way) co_await run_before_stop(site, limit_from_now(options.request));  // even to start it may wait for the disk
+  const auto blockers = std::make_shared<StopBlockers>(StopBlockers{.another_site_takes_over = options.request.archives_last_wal});
+  if (mode == ports::StopMode::kFast) {
+    blockers->clients = co_await connected_clients(*site, std::min(limit_from_now(options.request), deadline_in(model::Milliseconds(300))));
+  }
 
   if (!site->is_running()) {
     finish(*site, options, *progress);
@@ -251,7 +275,10 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   if (options.request.on_shutdown_checkpoint && mode != ports::StopMode::kImmediate) {
     asio::co_spawn(site->executor, follow_control_file(site, process, progress), asio::detached);
   }
-  const auto ended = co_await end_postmaster(site, options);
+  if (mode == ports::StopMode::kFast) asio::co_spawn(site->executor, keep_stop_free(site, process, blockers), asio::detached);
+  auto ended = co_await end_postmaster(site, options);
+  // Backends may outlive the postmaster.
+  if (ended && blockers->was_fenced) ended = co_await kill_server(process, site->directory.real_path, deadline_in(model::Milliseconds(5000)));
   if (!ended) {
     if (site->is_running()) site->postmaster.end_expected = false;
     site->set_state(model::PostgresState::kStopFailed);
@@ -263,6 +290,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   if (mode == ports::StopMode::kImmediate && site->board.now().disk_stalls) co_return result;  // the lease must not wait for it
   const auto control = co_await read_control_data(*site);
   if (control) result = (co_await shutdown_positions(*site)).value_or(result);
+  if (blockers->was_fenced && was_primary && !result.last.known()) result = co_await positions_after_fence(site, options.request, timeline);
   if (options.request.on_shutdown_checkpoint) co_await site->callbacks.scripts.give_head_start(kHeadStartOfOnStop);
   if (options.request.archives_last_wal) co_await archive_to_the_end(*site);
   co_return result;

@@ -23,7 +23,8 @@ std::optional<model::Lsn> lsn_after(std::string_view line, std::string_view labe
 bool WalRecord::is_shutdown_checkpoint() const {
   const std::string text = to_lower(description);
   // "CHECKPOINT_SHUTDOWN redo ..." today; older releases put the word last: "checkpoint: redo ...; shutdown".
-  return resource_manager == "XLOG" && text.starts_with("checkpoint") && (text.starts_with("checkpoint_shutdown") || text.ends_with("shutdown"));
+  return resource_manager == "XLOG" && text.starts_with("checkpoint") &&
+         (text.starts_with("checkpoint_shutdown") || text.ends_with("shutdown"));
 }
 
 bool WalRecord::is_switch() const {
@@ -54,7 +55,11 @@ std::optional<model::Lsn> parse_end_of_record(std::string_view output, std::stri
   const auto complaints = lines_of(trim(errors));
   if (complaints.size() != 1) return std::nullopt;
   if (lsn_after(complaints.front(), "error in WAL record at ") != checkpoint) return std::nullopt;
-  return lsn_after(complaints.front(), ": invalid record length at ");
+  return parse_end_of_wal(complaints.front());
+}
+
+std::optional<model::Lsn> parse_end_of_wal(std::string_view errors) {
+  return lsn_after(errors, ": invalid record length at ");
 }
 
 std::optional<bool> parse_has_record_from(std::string_view output, std::string_view errors, model::Lsn from) {
@@ -63,7 +68,8 @@ std::optional<bool> parse_has_record_from(std::string_view output, std::string_v
     if (record && record->lsn >= from) return true;
   }
   // The second and third: there is no such file of this timeline.
-  for (const std::string_view none : {"could not find a valid record after", "could not find file \"", "could not locate WAL file \""}) {
+  for (const std::string_view none :
+       {"could not find a valid record after", "could not find file \"", "could not locate WAL file \""}) {
     if (errors.find(none) != std::string_view::npos) return false;
   }
   return std::nullopt;

@@ -1,8 +1,8 @@
 #include "postgres/process/backends.hpp"
 
 #include <algorithm>
-#include <csignal>
 #include <array>
+#include <csignal>
 
 #include "system/proc.hpp"
 #include "system/process.hpp"
@@ -11,13 +11,40 @@
 namespace matriarch::postgres {
 namespace {
 
-constexpr std::array<std::string_view, 34> kOwn = {
-    "archiver", "startup", "autovacuum launcher", "autovacuum worker", "checkpointer", "logger", "stats collector", "wal receiver", "wal writer",
-    "writer", "syslogger", "walreceiver", "wal sender process", "walsender", "walwriter", "background writer", "logical replication launcher",
-    "logical replication worker for subscription", "logical replication tablesync worker for subscription",
-    "logical replication parallel apply worker for subscription", "logical replication apply worker for subscription", "slotsync worker",
-    "walsummarizer", "io worker", "datachecksums launcher", "datachecksums worker", "bgworker:", "stats collector process", "archiver process",
-    "checkpointer process", "startup process", "logger process", "wal writer process", "writer process"};
+constexpr std::array<std::string_view, 34> kOwn = {"archiver",
+                                                   "startup",
+                                                   "autovacuum launcher",
+                                                   "autovacuum worker",
+                                                   "checkpointer",
+                                                   "logger",
+                                                   "stats collector",
+                                                   "wal receiver",
+                                                   "wal writer",
+                                                   "writer",
+                                                   "syslogger",
+                                                   "walreceiver",
+                                                   "wal sender process",
+                                                   "walsender",
+                                                   "walwriter",
+                                                   "background writer",
+                                                   "logical replication launcher",
+                                                   "logical replication worker for subscription",
+                                                   "logical replication tablesync worker for subscription",
+                                                   "logical replication parallel apply worker for subscription",
+                                                   "logical replication apply worker for subscription",
+                                                   "slotsync worker",
+                                                   "walsummarizer",
+                                                   "io worker",
+                                                   "datachecksums launcher",
+                                                   "datachecksums worker",
+                                                   "bgworker:",
+                                                   "stats collector process",
+                                                   "archiver process",
+                                                   "checkpointer process",
+                                                   "startup process",
+                                                   "logger process",
+                                                   "wal writer process",
+                                                   "writer process"};
 
 bool begins_with_own_name(std::string_view text) {
   return std::any_of(kOwn.begin(), kOwn.end(), [&](std::string_view name) {
@@ -45,12 +72,31 @@ bool has_client_backends(pid_t postmaster) {
   });
 }
 
+Backends backends_of(pid_t postmaster) {
+  Backends backends;
+  system::ProcessTree tree;
+  for (const system::ProcessStat& child : tree.children(postmaster)) {
+    const auto arguments = system::process_arguments(child.pid);
+    if (child.has_ended() || !arguments || arguments->empty()) continue;
+    const std::string& title = arguments->front();
+    const auto is = [&](std::string_view kind) { return title.find(kind) != std::string::npos; };
+    if (is_client_backend(title) || is(": autovacuum worker") || is(" worker for subscription"))
+      backends.sessions.push_back({child, title});
+    else if (is(": walsender "))
+      backends.senders.push_back({child, title});
+  }
+  return backends;
+}
+
 void dismiss_archiver(pid_t postmaster) {
   system::ProcessTree tree(1024);
   for (const system::ProcessStat& child : tree.children(postmaster)) {
     const auto arguments = system::process_arguments(child.pid);
-    if (!arguments || arguments->empty() || is_client_backend(arguments->front()) || arguments->front().find(": archiver") == std::string::npos) continue;
-    if (const auto pidfd = system::open_pidfd_of(child)) (void)system::send_signal(*pidfd, SIGTERM);  // ESRCH: it is through
+    if (!arguments || arguments->empty() || is_client_backend(arguments->front()) ||
+        arguments->front().find(": archiver") == std::string::npos)
+      continue;
+    if (const auto pidfd = system::open_pidfd_of(child))
+      (void)system::send_signal(*pidfd, SIGTERM);  // ESRCH: it is through
   }
 }
 

@@ -1,8 +1,12 @@
 // Client backends, told from PostgreSQL's own processes by their titles.
 #pragma once
 
-#include <string_view>
 #include <sys/types.h>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "system/proc.hpp"
 
 namespace matriarch::postgres {
 
@@ -10,6 +14,18 @@ namespace matriarch::postgres {
 bool is_client_backend(std::string_view title);
 // Among the children of a postmaster, from /proc.
 bool has_client_backends(pid_t postmaster);
+
+// The children of a postmaster that its stop waits for, and that others have a hand in.
+struct Backend {
+  system::ProcessStat process;
+  std::string title;
+};
+struct Backends {
+  std::vector<Backend> sessions;  // of clients, and workers that run their code
+  std::vector<Backend> senders;
+};
+Backends backends_of(pid_t postmaster);
+
 // It ends after the file that it is at (pgarch_ArchiverCopyLoop); its archive_command gets no signal.
 void dismiss_archiver(pid_t postmaster);
 
