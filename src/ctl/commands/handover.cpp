@@ -11,6 +11,7 @@
 #include "ctl/member_listing.hpp"
 #include "ctl/output.hpp"
 #include "ctl/schedule_time.hpp"
+#include "ctl/sessions_in_the_way.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
@@ -190,7 +191,10 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));
   say_on_interrupt(nullptr);
-  if (!sent) return 0;
+  if (!sent) {
+    tally.details["would_end"] = tell_sessions_in_the_way(context, *cluster, order.candidate.value_or(""));
+    return 0;
+  }
   const auto& answer = *sent;
   if (answer) return show_answer(context, tally, cluster_name, order, *answer);
   const bool may_go_on = answer.error().failure == net::NetFailure::kTimedOut && answer.error().may_have_been_processed;
