@@ -118,6 +118,52 @@ void archive_is_given_up(Act& act) {
   silence_at_most(act, Milliseconds(8'500));
 }
 
+void strict(Modes& modes) { modes.dynamic["synchronous_mode"] = modes.dynamic["synchronous_mode_strict"] = true; }
+void quorum(Modes& modes) { modes.dynamic["synchronous_mode"] = "quorum"; }
+
+template <void (*play)(Act&)>
+void beside_clients(Act& act) {
+  act.scene.instance_of(act.primary()).troubles().consumer_holds_stop = true;
+  for (auto& instance : act.scene.instances) instance->hold_replay();
+  play(act);
+}
+void strict_machine_lost(Act& act) {
+  SimNode& primary = act.primary();
+  act.mark();
+  primary.power_cut();
+  act.pass(Milliseconds(10'000));
+  silence_at_most(act, Milliseconds(5'000));
+}
+void session_does_not_end(Act& act) {
+  SimNode& primary = act.primary();
+  act.scene.instance_of(primary).troubles().session_is_stuck = true;
+  act.mark();
+  primary.ask({.kind = Kind::kWriteFailover, .body = {{"leader", primary.name()}}});
+  act.until_another_writes(primary, Milliseconds(15'000));
+  silence_at_most(act, Milliseconds(7'500));
+}
+void candidate_misses_the_end(Act& act) {
+  SimNode& primary = act.primary();
+  SimInstance& server = act.scene.instance_of(primary);
+  server.troubles().session_is_stuck = true;
+  primary.ask({.kind = Kind::kWriteFailover, .body = {{"leader", primary.name()}}});
+  act.until("the stop begins", Milliseconds(5'000), [&] { return server.process() == SimInstance::Process::kStopping; });
+  server.disk().position.lsn += 200;  // a last commit that was never sent
+  const Position last = server.disk().position;
+  act.until_another_writes(primary, Milliseconds(20'000));
+  act.expect(act.scene.wal.includes(act.scene.instance_of(*act.scene.leader()).disk().position, last), "the last commit is lost");
+}
+void candidate_does_not_catch_up(Act& act) {
+  SimNode& primary = act.primary();
+  for (auto& instance : act.scene.instances) instance->troubles().receives_late = Milliseconds(14'000);
+  act.pass(Milliseconds(1'000));
+  act.mark();
+  primary.ask({.kind = Kind::kWriteFailover, .body = {{"leader", primary.name()}}});
+  act.pass(Milliseconds(12'000));
+  act.expect(act.scene.leader() == &primary && !act.scene.raft.cluster()->failover, "it was not refused");
+  silence_at_most(act, Milliseconds(500));
+}
+
 }  // namespace
 
 const std::vector<Script>& bounds() {
@@ -134,6 +180,13 @@ const std::vector<Script>& bounds() {
       {"machine_lost_beside_hanging_archive", "a synchronous standby does not wait for it", synchronous, beside_hanging_archive<machine_lost>},
       {"switchover_beside_hanging_archive", "nor does a switchover", nullptr, beside_hanging_archive<switchover>},
       {"archive_is_given_up", "an asynchronous standby waits 5 s for it", asynchronous, beside_hanging_archive<archive_is_given_up>},
+      {"machine_lost_beside_clients", "no reader holds up a failover", nullptr, beside_clients<machine_lost>},
+      {"strict_machine_lost_beside_clients", "nor on the standby that has to confirm", strict, beside_clients<strict_machine_lost>},
+      {"switchover_beside_clients", "no reader or consumer holds up a switchover", nullptr, beside_clients<switchover>},
+      {"quorum_switchover_beside_clients", "nor with a quorum", quorum, beside_clients<switchover>},
+      {"session_does_not_end", "it holds a switchover for 5 s", nullptr, session_does_not_end},
+      {"candidate_misses_the_end", "after such a fence the old primary starts again, and loses nothing", asynchronous, candidate_misses_the_end},
+      {"candidate_does_not_catch_up", "the switchover is refused, and nobody notices", asynchronous, candidate_does_not_catch_up},
   };
   return all;
 }

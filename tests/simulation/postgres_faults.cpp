@@ -126,6 +126,26 @@ void paused_replay(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.some_node(dice), "the server pauses replay", [](Troubles& t) { t.replay_is_paused = true; }, [](Troubles& t) { t.replay_is_paused = false; });
 }
 
+// They matter only when the primary changes.
+void move_the_primary(Scene& scene, Random& dice) {
+  SimNode* leader = scene.leader();
+  if (!leader || !leader->answers_peers()) return;
+  if (dice.chance(0.3)) return leader->kill_postmaster();
+  leader->ask({.kind = ports::Request::Kind::kWriteFailover, .body = {{"leader", leader->name()}}});
+}
+void held_replay(Scene& scene, Random& dice) {
+  for (auto& node : scene.nodes) {
+    if (dice.chance(0.3)) continue;
+    trouble(scene, dice, *node, "a reader holds up replay", [&](Troubles&) { scene.instance_of(*node).hold_replay(); }, [](Troubles& t) { t.reader_holds_replay_at.reset(); });
+  }
+  move_the_primary(scene, dice);
+}
+void held_stop(Scene& scene, Random& dice) {
+  const auto who = dice.chance(0.5) ? &Troubles::consumer_holds_stop : &Troubles::session_is_stuck;
+  trouble(scene, dice, scene.target(dice), "a client would hold up a stop", [who](Troubles& t) { t.*who = true; }, [who](Troubles& t) { t.*who = false; });
+  move_the_primary(scene, dice);
+}
+
 // What is removed can be copied from the others, as long as they are complete.
 void removed_data(Scene& scene, Random& dice) {
   SimNode& node = scene.target(dice);
@@ -212,6 +232,8 @@ const std::vector<Fault>& postgres_faults() {
       {"unreaped postmaster", unreaped_postmaster},
       {"refused rewind", refused_rewind},
       {"paused replay", paused_replay},
+      {"held replay", held_replay},
+      {"held stop", held_stop},
       {"removed data", removed_data},
       {"unreadable data", unreadable_data},
       {"unreadable control file", unreadable_control},
