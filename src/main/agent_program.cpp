@@ -50,6 +50,7 @@
 #include "settings/what_changed.hpp"
 #include "setup/node_card.hpp"
 #include "store/kubernetes/signpost.hpp"
+#include "store/write_check.hpp"
 #include "system/notify.hpp"
 #include "system/realtime.hpp"
 #include "system/resident.hpp"
@@ -150,6 +151,7 @@ class AgentProgram {
     auto opened = open_store(*settings_, {.records = main_.get_executor(), .leases = keeping_.executor(), .run_directory = run_directory_, .report = report});
     if (!opened) return opened.error();
     store_ = std::move(*opened);
+    write_check_.emplace(main_.get_executor(), store_->records());
     return std::nullopt;
   }
 
@@ -166,6 +168,7 @@ class AgentProgram {
                       .store_disk = settings_->uses_embedded_store() ? [this] { return ask_for_store_disk(run_directory_); }
                                                                      : std::function<asio::awaitable<std::optional<rest::StoreDisk>>()>(),
                       .own_store = [this] { return ask_own_store(run_directory_); },
+                      .write_refusal = [this] { return asio::co_spawn(main_, write_check_->refusal(), asio::use_awaitable); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
@@ -384,6 +387,7 @@ class AgentProgram {
   std::unique_ptr<runtime::GuardedPostmaster> postmaster_;
   std::unique_ptr<GuardedLauncher> launcher_;
   std::unique_ptr<OpenStore> store_;
+  std::optional<store::WriteCheck> write_check_;
   Admission admission_{{.executor = api_loop_.executor(), .board = board_, .journal = journal_, .wall_now = [this] { return main_clock_.wall_now(); },
                         .source = configuration_.source(), .run_directory = run_directory_}};
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;
