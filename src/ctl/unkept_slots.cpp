@@ -16,11 +16,6 @@ namespace {
 
 using LiveSlot = model::PhysicalOrLogicalSlot;
 
-// pg_16390_sync_16384_7405219873312204410: a subscription makes it for the first copy of a table, and drops it.
-bool copies_a_table(const LiveSlot& slot) {
-  return slot.name.starts_with("pg_") && slot.name.find("_sync_") == slot.name.find_first_not_of("0123456789", 3);
-}
-
 // An idle slot that the primary does not drop may have a consumer that comes now and then.
 bool is_in_use(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
   return slot.active || slot.failover || !dynamic.use_slots || dynamic.pause;
@@ -76,7 +71,7 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
   const auto& dynamic = accepted->settings;
   auto slots = *leader->live.logical_slots;
   std::erase_if(slots, [&](const LiveSlot& slot) {
-    return !is_in_use(slot, dynamic) || model::is_ignored(slot, dynamic) || copies_a_table(slot);
+    return !is_in_use(slot, dynamic) || model::is_ignored(slot, dynamic) || model::copies_a_table(slot);
   });
 
   std::vector<UnkeptSlot> unkept;

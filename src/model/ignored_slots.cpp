@@ -18,4 +18,10 @@ bool is_ignored(const PhysicalOrLogicalSlot& slot, const DynamicSettings& dynami
   });
 }
 
+bool copies_a_table(const PhysicalOrLogicalSlot& slot) {
+  std::string without_digits = slot.name;
+  std::erase_if(without_digits, [](char c) { return c >= '0' && c <= '9'; });
+  return slot.logical && without_digits == "pg__sync__";
+}
+
 }  // namespace matriarch::model

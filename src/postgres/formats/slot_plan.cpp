@@ -150,6 +150,14 @@ bool is_same_kind(const SlotRow& slot, const WantedSlot& wanted) {
          (!slot.logical || (slot.database == wanted.database && slot.plugin == wanted.plugin));
 }
 
+// It is idle while the table is copied. Without a slot of the subscription itself it is left over, and only keeps WAL.
+bool serves_a_subscription(const SlotInputs& in, const SlotRow& slot, const std::vector<SlotRow>& existing) {
+  if (!model::copies_a_table(slot) || another_leads(in)) return false;
+  return std::any_of(existing.begin(), existing.end(), [&](const SlotRow& other) {
+    return other.logical && other.database == slot.database && !model::copies_a_table(other);
+  });
+}
+
 bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot* wanted) {
   if (in.version >= 170000 && slot.logical && slot.failover) {
     // The server synchronises these. One that it did not make itself is of our time as a primary and stands in its way.
@@ -236,7 +244,8 @@ SlotPlan plan_slots(const SlotInputs& inputs, const Wanted& wanted, const std::v
   std::map<std::string, const SlotRow*> kept;
   for (const auto& slot : existing) {
     const auto found = wanted.find(slot.name);
-    if (must_be_dropped(inputs, slot, found == wanted.end() ? nullptr : &found->second)) {
+    if (!serves_a_subscription(inputs, slot, existing) &&
+        must_be_dropped(inputs, slot, found == wanted.end() ? nullptr : &found->second)) {
       plan.drop.push_back(slot.name);
       if (slot.active) kept.emplace(slot.name, &slot);  // it cannot go now, so that its name is not free
     } else {

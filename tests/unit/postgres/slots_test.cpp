@@ -104,6 +104,15 @@ TEST_F(Slots, NameCollisionsAreTold) {
   EXPECT_EQ(wanted_slots(primary()).complaints.size(), 1u);
 }
 
+TEST_F(Slots, TheCopyOfATableKeepsItsSlotWhileASubscriptionIsThere) {
+  settings.dynamic.ignore_slots = boost::json::parse(R"([{"name": "feed"}])").get_array();
+  auto copy = row("pg_16417_sync_16384_7723895783990245254"), feed = row("feed");
+  copy.logical = feed.logical = true;
+  EXPECT_THAT(plan_slots(primary(), {}, {copy, feed}, {}).drop, IsEmpty());
+  EXPECT_THAT(plan_slots(primary(), {}, {copy}, {}).drop, ElementsAre(copy.name));
+  EXPECT_THAT(plan_slots(replica("node-2"), {}, {copy, feed}, {}).drop, ElementsAre(copy.name));
+}
+
 TEST_F(Slots, StrangersAreDroppedUnlessTheyAreIgnored) {
   settings.dynamic.ignore_slots = boost::json::parse(R"([{"name": "mine"}, {"type": "logical", "plugin": "x"}])").get_array();
   auto logical = row("l");
