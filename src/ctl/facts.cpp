@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "ctl/output.hpp"
-#include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {
@@ -151,7 +150,6 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
   }
   ask_members(context, facts, probe_timeout);
   if (context.asks_member()) facts.store_kind = store_kind_told_by(facts.members);
-  facts.unkept_slots = find_unkept_slots(facts);
   facts.at = context.wall_now();
   return facts;
 }

@@ -48,12 +48,6 @@ struct MemberFacts {
   Answered live;
 };
 
-// A logical slot in use on the primary that the next one would not have.
-struct UnkeptSlot {
-  std::string name, says;
-  std::string remedy;  // the command that keeps it, without the program
-};
-
 struct Facts {
   std::string cluster_name;
   model::WallTime at{};
@@ -63,7 +57,6 @@ struct Facts {
   std::optional<StoreMembers> store_members;    // of the embedded store
   model::Cluster cluster;
   std::vector<MemberFacts> members;     // sorted by name
-  std::vector<UnkeptSlot> unkept_slots;
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   const MemberFacts* leader() const;    // holder of the leader key

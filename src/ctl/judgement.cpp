@@ -6,6 +6,7 @@
 #include <set>
 
 #include "ctl/output.hpp"
+#include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "settings/dynamic.hpp"
@@ -262,7 +263,7 @@ class Findings {
 
   void cluster_warnings() {
     locked_commands();
-    for (const auto& slot : facts_.unkept_slots) add(Verdict::kWarn, "slot_not_kept", "", slot.says);
+    for (const auto& slot : find_unkept_slots(facts_)) add(Verdict::kWarn, "slot_not_kept", "", slot.says);
     if (modes_.paused) add(Verdict::kWarn, "paused", "", "automatic failover is off (paused" + to_text(settings_.pause_note) + ")");
     for (const auto& [name, note] : settings_.maintenance) add(Verdict::kWarn, "maintenance", name.text, "in maintenance" + to_text(note));
     for (const auto& member : facts_.members) {
@@ -380,7 +381,7 @@ std::vector<std::string> next_steps(const Facts& facts, const Judgement& judgeme
   if (std::any_of(facts.members.begin(), facts.members.end(), is_kept_out)) {
     steps.push_back(fmt::format("{} edit-config {}        (or the nodes' files and reload: postgresql.pg_hba needs a line for replication)", program, name));
   }
-  for (const auto& slot : facts.unkept_slots) steps.push_back(fmt::format("{} {}", program, slot.remedy));
+  for (const auto& slot : find_unkept_slots(facts)) steps.push_back(fmt::format("{} {}", program, slot.remedy));
   steps.erase(std::unique(steps.begin(), steps.end()), steps.end());
   if (has("lacks_slots")) steps.push_back(fmt::format("{} events {}        (the slots are copied by themselves; slot_copy_failed tells what keeps that up)", program, name));
   if (facts.store_refuses) {

@@ -5,6 +5,12 @@
 
 namespace matriarch::ctl {
 
+// A logical slot in use on the primary that the next one would not have.
+struct UnkeptSlot {
+  std::string name, says;
+  std::string remedy;  // the command that keeps it, without the program
+};
+
 // Pure. Not the permanent ones that a standby has yet to copy: its member key tells of those.
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts);
 
