@@ -4,6 +4,8 @@ import json
 from manual import answers_to, blocks, join_lines, until
 
 AUTHORITY = "/etc/matriarch/main/authority.crt"
+TTL_S = 2  # the default with the embedded store
+BOUNDS_S = {"power cut": TTL_S + 0.5, "switchover": 0.5}  # of the time without a commit
 
 
 class Cluster:
@@ -29,6 +31,10 @@ class Cluster:
 
     def members(self):
         return {row["Member"]: row for row in json.loads(self.type("matriarch list --format json", may_fail=True, quiet=True) or "[]")}
+
+    def synchronous_standby(self):
+        members = self.members()
+        return next(host for host in self.running() if members[host.name]["Role"] == "Sync Standby")
 
     def settle(self):
         """Waits until every host that is on leads or streams, one of them synchronously. Returns the primary's."""

@@ -23,7 +23,7 @@ def repository(cluster):
     """Has the first backup, and gets the cluster's WAL."""
     repository = Repository(host_without_server(cluster.site, "backup"), cluster)
     # One restart for all.
-    cluster.configure(Repository.SETTINGS + " -p logging_collector=on -p log_destination=csvlog -p log_directory=/var/log/postgresql")
+    cluster.configure(f"{Repository.SETTINGS} {Residents.SETTINGS} -p logging_collector=on -p log_destination=csvlog -p log_directory=/var/log/postgresql")
     repository.take_first_backup()
     return repository
 
@@ -37,9 +37,10 @@ def app(cluster):
 
 
 @pytest.fixture(scope="module")
-def residents(cluster, repository, app):
+def residents(request, cluster, repository, app):
     """They come after the first backup, so all that they write must come back from the archive."""
-    return Residents(app, cluster)
+    [warehouse] = cluster.site.begin("warehouse")
+    return Residents(app, warehouse, cluster, without=getattr(request.module, "WITHOUT", ()))
 
 
 def pytest_terminal_summary(terminalreporter):

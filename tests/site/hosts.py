@@ -15,7 +15,7 @@ from manual import blocks, until
 HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
 # db1 is 10.0.0.1, as in the manual and the packaged samples.
-NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "image": 30}
+NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "warehouse": 21, "image": 30}
 
 
 class Host:
@@ -112,9 +112,10 @@ class Host:
             assert count, f"{path} has no {pattern}"
         self.write(path, text)
 
-    def serve(self, name, command, user="root"):
-        """A service that runs from now on, also after a boot."""
-        self.write(f"/etc/systemd/system/{name}.service", f"[Service]\nUser={user}\nExecStart={command}\n[Install]\nWantedBy=multi-user.target\n")
+    def serve(self, name, command, user="root", again_after_s=None):
+        """A service that runs from now on, also after a boot. With `again_after_s` it is started anew whenever it has ended."""
+        again = f"Restart=always\nRestartSec={again_after_s}\n[Unit]\nStartLimitIntervalSec=0\n" if again_after_s else ""
+        self.write(f"/etc/systemd/system/{name}.service", f"[Service]\nUser={user}\nExecStart={command}\n{again}[Install]\nWantedBy=multi-user.target\n")
         self.type(f"systemctl -q enable --now {name}")
 
     def journal(self):

@@ -1,61 +1,51 @@
-"""Who uses the database while a story goes on. Each is a service on the applications' host."""
+"""Who uses the database while a story goes on."""
 import math
-import shlex
 import time
 from contextlib import contextmanager
 
 from manual import until, within
+from readers import Readers
+from receivers import LateConsumer, ReceiveWal, Subscriber, admit
 from routers import LOGIN, ROUTERS, VERIFIED
-
-
-class Writer:
-    """programs/writer, into a table of its name."""
-
-    def __init__(self, host, name, dsns):
-        self.host, self.name, self.dsns, self.record = host, name, dsns, f"/run/confirmed-{name}"
-
-    def start(self, primary):
-        primary.ask(f"CREATE TABLE {self.name} (number bigint PRIMARY KEY); GRANT INSERT ON {self.name} TO app")
-        self.host.write(self.record, "")
-        self.host.serve(f"writer-{self.name}", shlex.join(["/src/programs/writer", self.name, self.record, *self.dsns]))
-
-    def stop(self):
-        self.host.type(f"systemctl stop writer-{self.name}")
-
-    def confirmed(self):
-        """Each row's number, and when its commit returned."""
-        return {int(number): float(at) for number, at in map(str.split, self.host.read(self.record).split("\n")[:-1])}
-
-    def writes_since(self, moment):
-        return sum(at > moment for at in self.confirmed().values()) >= 50
-
-    def longest_stop_since(self, moment):
-        """In seconds between two commits."""
-        times = sorted(self.confirmed().values())
-        return max((later - earlier for earlier, later in zip(times, times[1:]) if later > moment), default=math.inf)
-
-    def check(self, server):
-        confirmed = set(self.confirmed())
-        lost = confirmed - set(map(int, server.ask(f"SELECT number FROM {self.name}", quiet=True).split()))
-        assert confirmed and not lost, f"{server.name} lacks {len(lost)} of the {len(confirmed)} confirmed rows of {self.name}"
+from writers import Maintenance, Pgbench, Writer
 
 
 class Residents:
-    def __init__(self, host, cluster):
+    """Services on the applications' host, and a subscriber on `warehouse`. `without` names those that stay away."""
+
+    SETTINGS = "-p wal_level=logical"
+
+    def __init__(self, host, warehouse, cluster, without=()):
+        self.cluster = cluster
         # With a session on every node, so that its stops are the cluster's own and no client's timeouts.
         self.direct = Writer(host, "direct", [f"host={node.name}.example.org {VERIFIED} {LOGIN}" for node in cluster.hosts])
         self.writers = [self.direct, *(Writer(host, name, [dsn]) for name, dsn in ROUTERS.items())]
-        self.all = [*self.writers]
+        self.readers, self.receivewal = Readers(host, cluster), ReceiveWal(host, cluster)
+        tables = [*(writer.name for writer in self.writers), *Pgbench.AMOUNTS]
+        receivers = [Subscriber(warehouse, cluster, tables), LateConsumer(host, cluster, self.writers), self.receivewal]
+        optional = [Maintenance(host, cluster), *receivers, self.readers]
+        assert set(without) <= {one.name for one in optional}, f"not all of {without} can stay away"
+        self.all = [*self.writers, Pgbench(host, cluster), *(one for one in optional if one.name not in without)]
+        admit([one for one in receivers if one in self.all], cluster)
         primary = cluster.settle()
+        primary.ask("GRANT CREATE ON SCHEMA public TO app")
         for resident in self.all:
             resident.start(primary)
+        self.settle()
+
+    def settle(self):
+        """Waits until the cluster has settled and all are at work in it. Returns the primary's host."""
+        primary = self.cluster.settle()
+        for resident in self.all:
+            until(lambda: resident.is_at_work(primary), 90, f"{resident.name} at work, with {primary.name} as the primary", every_s=1)
+        return primary
 
     def stop(self):
         for resident in self.all:
             resident.stop()
 
     def check(self, server):
-        """That host's PostgreSQL has all that they were promised."""
+        """After `stop`: that host's PostgreSQL has all that was confirmed, and the receivers have the same."""
         for resident in self.all:
             resident.check(server)
 

@@ -5,6 +5,18 @@ from manual import until
 LOGIN = "user=app password=secret dbname=postgres"  # the README's
 VERIFIED = "sslmode=verify-full sslrootcert=/etc/authority.crt"
 ROUTERS = {"haproxy": f"host=app.example.org port=5000 {VERIFIED} {LOGIN}", "pgbouncer": f"host=app.example.org port=6432 {LOGIN}"}
+# A host without power sends no reset.
+TIMEOUTS = "connect_timeout=2 keepalives_idle=2 keepalives_interval=1 tcp_user_timeout=4000"
+
+
+def dsn_of(nodes, user, application):
+    """Past the routers."""
+    hosts = ",".join(f"{node.name}.example.org" for node in nodes)
+    return f"host={hosts} {VERIFIED} {TIMEOUTS} user={user} password=secret dbname=postgres application_name={application}"
+
+
+def dsn_of_primary(cluster, user, application):
+    return f"{dsn_of(cluster.hosts, user, application)} target_session_attrs=primary"
 
 
 def start_routers(host, cluster):

@@ -3,12 +3,12 @@ import math
 import re
 
 import pytest
-from cluster import AUTHORITY
+from cluster import AUTHORITY, BOUNDS_S
 from manual import blocks, until
 from routers import ROUTERS, wait_for_answer
 
-TTL_S = 2  # the default with the embedded store
-BOUNDS_S = {"power cut": TTL_S + 0.5, "switchover": 0.5}
+# Power is cut while the standbys still receive a switched segment. A subscriber is then ahead of them: see README.md.
+WITHOUT = ["subscriber"]
 
 
 def test_the_readme_works_beside_debians_own_cluster(cluster):
@@ -43,7 +43,8 @@ def test_a_full_repository_stops_no_write(cluster, repository, residents):
 @pytest.fixture(scope="module", params=["slow", "hanging"])
 def bad_day(request, cluster, repository, residents):
     """The trouble, and for each event how long each writer stopped. The lost host stays off."""
-    primary, stops = cluster.heal(), {}
+    cluster.heal()
+    primary, stops = residents.settle(), {}
     with getattr(repository, request.param)():
         residents.wait_for_writes()
         primary.ask("SELECT pg_switch_wal()")  # a segment that this host will not get into the archive
@@ -70,12 +71,12 @@ def test_writes_stop_briefly(bad_day, event, record_property):
 
 
 def test_no_confirmed_row_is_lost(cluster, residents):
+    residents.stop()
     residents.check(cluster.settle())
 
 
 def test_the_first_backup_restores_every_confirmed_row(repository, residents, app, record_property):
     """Before the lost host is back, which might bring WAL that the archive lacks."""
-    residents.stop()
     repository.catch_up()
     repository.restore_first_backup(app)
     residents.check(app)
