@@ -36,6 +36,7 @@
 #include "postgres/instance.hpp"
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/pgbouncers.hpp"
+#include "postgres/process/libpq_environment.hpp"
 #include "rest/api.hpp"
 #include "runtime/board.hpp"
 #include "runtime/clock.hpp"
@@ -411,6 +412,7 @@ int run_agent(const std::string& file, const std::string& run_directory) {
     return kCannotWork;
   }
   configuration->clear_environment();
+  postgres::set_libpq_variables_aside();
   const auto& service = configuration->settings()->postgresql.krbsrvname;
   if (!service.empty()) ::setenv("PGKRBSRVNAME", service.c_str(), 1);  // for scripts: what we start ourselves is told by its connection string
   AgentProgram program(std::move(*configuration), run_directory);

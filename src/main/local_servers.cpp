@@ -11,6 +11,8 @@
 
 #include "postgres/connection/statement.hpp"
 #include "postgres/formats/postmaster_file.hpp"
+#include "postgres/formats/session_options.hpp"
+#include "postgres/process/libpq_environment.hpp"
 #include "postgres/users.hpp"
 #include "settings/parameters.hpp"
 #include "system/file.hpp"
@@ -63,10 +65,12 @@ model::Result<postgres::Conninfo, std::string> socket_of(const std::string& data
         fmt::format("no server runs on {}: start it, so that it can be asked for its settings", data_dir));
   if (file->socket_directory.empty())
     return tl::unexpected(fmt::format("the server on {} has no Unix socket (unix_socket_directories)", data_dir));
+  postgres::set_libpq_variables_aside();
   return postgres::Conninfo{{"host", file->socket_directory},
                             {"port", std::to_string(file->port)},
                             {"user", kUser},
                             {"dbname", "postgres"},
+                            {"options", postgres::session_options({.is_superuser = true})},
                             {"connect_timeout", "5"}};
 }
 
@@ -107,7 +111,9 @@ model::Result<setup::FormerServer, std::string> describe(const std::string& data
   const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
   if (!conninfo) return tl::unexpected(conninfo.error());
-  auto server = ask_server(*conninfo, postgres::AccessFiles::kAnywhere);
+  postgres::Conninfo plain = *conninfo;
+  plain.erase("options");  // they would hide settings that are asked for
+  auto server = ask_server(std::move(plain), postgres::AccessFiles::kAnywhere);
   if (!server) return tl::unexpected(server.error());
   auto settings = file_settings(*conninfo);
   if (!settings) return tl::unexpected(settings.error());

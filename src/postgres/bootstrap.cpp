@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "postgres/configure.hpp"
+#include "postgres/formats/session_options.hpp"
 #include "postgres/handed_conninfo.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/observe.hpp"
@@ -164,7 +165,7 @@ asio::awaitable<Outcome> run_post_bootstrap_script(std::shared_ptr<Site> site, s
   if (!handed) co_return failure(handed.error());
   words->push_back(handed->text);
   ChildRequest request{.argv = *words, .environment = handed->environment, .captures_output = false, .grace = model::Milliseconds(1000)};
-  request.environment.emplace_back("PGOPTIONS=-c synchronous_commit=local -c statement_timeout=0");
+  request.environment.push_back(std::string("PGOPTIONS=") + kPostBootstrapOptions);
   const auto outcome = co_await run_child(site->files, std::move(request), kNever);
   if (!outcome) co_return failure("post_bootstrap script could not be started: " + outcome.error());
   if (!outcome->success()) co_return failure("post_bootstrap script " + outcome->describe());

@@ -64,7 +64,7 @@ std::function<void(std::string_view)> reporter(Progress progress) {
 asio::awaitable<Outcome> run_basebackup(Site& site, CopyPlan plan, Conninfo conninfo, Progress progress) {
   ChildRequest request{.argv = {site.program("pg_basebackup"), "--pgdata=" + plan.target, "-X", "stream", "--progress", "--no-password"},
                        .environment = {"LC_ALL=C"}, .on_error_line = reporter(std::move(progress))};
-  const auto handed = co_await hand_over(site, std::move(conninfo));
+  const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return failure(handed.error());
   request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
   request.argv.push_back("--dbname=" + handed->text);

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "postgres/formats/session_options.hpp"
+#include "postgres/process/libpq_environment.hpp"
 #include "postgres/process/waiting.hpp"
 
 namespace matriarch::postgres {
@@ -35,6 +37,15 @@ asio::awaitable<model::Result<HandedConninfo, std::string>> hand_over(Site& site
     handed.files.push_back(*made);
   }
   handed.text = render(conninfo, site.version());
+  co_return handed;
+}
+
+asio::awaitable<model::Result<HandedConninfo, std::string>> hand_to_tool(Site& site, Conninfo conninfo) {
+  std::vector<std::string> changes = unwelcome_libpq_variables();
+  if (conninfo.contains("password")) changes.emplace_back("PGPASSWORD");  // it would win over the password file
+  changes.push_back("PGOPTIONS=" + session_options({.version = site.version()}));
+  auto handed = co_await hand_over(site, std::move(conninfo));
+  if (handed) handed->environment.insert(handed->environment.end(), changes.begin(), changes.end());
   co_return handed;
 }
 

@@ -19,5 +19,7 @@ struct HandedConninfo {
 };
 
 asio::awaitable<model::Result<HandedConninfo, std::string>> hand_over(Site& site, Conninfo conninfo);
+// For pg_rewind and pg_basebackup, whose sessions are ours: with our options, and without the site's variables.
+asio::awaitable<model::Result<HandedConninfo, std::string>> hand_to_tool(Site& site, Conninfo conninfo);
 
 }  // namespace matriarch::postgres

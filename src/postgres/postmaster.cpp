@@ -103,6 +103,7 @@ asio::awaitable<void> read_file_of_postmaster(Site& site, ProcessId process) {
     for (const auto& [name, value] : parse_postmaster_options(system::read_file(path + "/postmaster.opts", 1 << 20).value_or(""))) {
       if (told && name == "listen_addresses") told->listen_addresses = value;
     }
+    if (told) told->major_version = look_at(path).major_version;
     return told;
   };
   const auto file = co_await on_file_thread(site.files, std::move(read));

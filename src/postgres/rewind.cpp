@@ -53,7 +53,7 @@ std::vector<std::string> restore_options(const Site& site, const std::string& re
 using HasBegun = std::shared_ptr<bool>;
 
 asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site, Conninfo conninfo, const std::vector<std::string>& restore, HasBegun has_begun) {
-  const auto handed = co_await hand_over(site, std::move(conninfo));
+  const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return tl::unexpected(handed.error());
   ChildRequest request{.argv = {site.program("pg_rewind"), "--progress", "-D", site.data_directory(), "--source-server", handed->text}};
   request.argv.insert(request.argv.end(), restore.begin(), restore.end());
@@ -62,7 +62,7 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site,
   request.on_error_line = [has_begun](std::string_view line) { *has_begun = *has_begun || is_point_of_no_return(line); };
   const Found found = co_await look_for_postmaster(site);  // pg_rewind recovers a server that died, by starting it
   request.environment = environment_despite(found);
-  request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C", "PGOPTIONS=-c statement_timeout=0"});
+  request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C"});
   request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
   auto outcome = co_await run_child(site.files, std::move(request), kNever);
   if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));

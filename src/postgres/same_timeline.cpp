@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "postgres/formats/history_file.hpp"
+#include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
 
@@ -107,7 +108,7 @@ asio::awaitable<Shown> leaders_bytes(Site& site, const ports::Source& leader, st
   auto conninfo = source_conninfo(*site.settings, leader, rewind_user(site));
   (*conninfo)["target_session_attrs"] = "read-write";
   (*conninfo)["connect_timeout"] = "3";
-  (*conninfo)["options"] = "-c statement_timeout=2000 -c search_path=pg_catalog";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
   const auto connection = co_await Connection::open(*conninfo, deadline);
   if (!connection && connection.error().timed_out) co_return std::nullopt;
   if (!connection) {

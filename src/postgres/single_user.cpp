@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "postgres/disk.hpp"
+#include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/postmaster.hpp"
 #include "system/file.hpp"
@@ -24,6 +25,8 @@ Prepared prepare_single_user(const std::string& data_directory, int major_versio
   if (const auto content = system::read_file(data_directory + "/postmaster.opts", 1 << 20)) {
     for (const auto& [name, value] : parse_postmaster_options(*content)) settings[name] = value;
   }
+  for (const auto& [name, value] : session_settings({.version = major_version, .is_superuser = true}))
+    settings[name] = value;
   settings["archive_mode"] = "on";
   settings["archive_command"] = "false";
   // The checkpoint at its end would recycle what is archived or was streamed, and pg_rewind may have to read that.

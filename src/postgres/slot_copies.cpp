@@ -10,6 +10,7 @@
 
 #include "model/names.hpp"
 #include "postgres/files/data_directory.hpp"
+#include "postgres/formats/session_options.hpp"
 #include "postgres/observe.hpp"
 #include "postgres/slot_wal.hpp"
 #include "postgres/source_server.hpp"
@@ -27,7 +28,7 @@ asio::awaitable<model::Result<std::unique_ptr<Connection>, std::string>> connect
   if (!conninfo)
     co_return tl::unexpected(fmt::format("the connection URL of {} cannot be read: {}", leader.name, leader.conn_url));
   (*conninfo)["connect_timeout"] = "3";
-  (*conninfo)["options"] = "-c statement_timeout=10000 -c search_path=pg_catalog";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = std::chrono::seconds(10)});
   auto connection = co_await Connection::open(*conninfo, site.tool_deadline());
   if (!connection) co_return tl::unexpected(connection.error().what);
   co_return std::move(*connection);

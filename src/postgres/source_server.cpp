@@ -4,6 +4,7 @@
 
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/formats/history_file.hpp"
+#include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
@@ -17,6 +18,7 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> replication_connection
   (*conninfo)["replication"] = "1";
   (*conninfo)["target_session_attrs"] = "read-write";
   (*conninfo)["connect_timeout"] = "3";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
   conninfo->erase("dbname");
   co_return co_await Connection::open(*conninfo, deadline);
 }
@@ -54,7 +56,7 @@ asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& si
     co_return tl::unexpected(fmt::format("the connection URL of {} cannot be read: {}", leader.name, leader.conn_url));
   (*conninfo)["target_session_attrs"] = "read-write";
   (*conninfo)["connect_timeout"] = "3";
-  (*conninfo)["options"] = "-c statement_timeout=2000 -c search_path=pg_catalog";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
   const auto connection = co_await Connection::open(*conninfo, deadline);
   if (!connection) co_return tl::unexpected(connection.error().what);
   std::string sql = "SELECT pg_catalog.pg_is_in_recovery()";
@@ -70,8 +72,8 @@ asio::awaitable<model::Result<bool, std::string>> is_in_recovery(Site& site, con
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   if (!conninfo) co_return tl::unexpected("its connection URL cannot be read: " + source.conn_url);
   (*conninfo)["replication"] = "1";
-  (*conninfo)["dbname"] = "replication";                            // what a password file is searched for
-  (*conninfo)["options"] = "-c default_transaction_read_only=off";  // then only recovery makes it read-only
+  (*conninfo)["dbname"] = "replication";                                  // what a password file is searched for
+  (*conninfo)["options"] = session_options({.version = site.version()});  // then only recovery makes it read-only
   const auto connection = co_await Connection::open(*conninfo, deadline);
   if (!connection) co_return tl::unexpected(connection.error().what);
   std::string show = "SHOW transaction_read_only";
@@ -84,6 +86,7 @@ asio::awaitable<model::Result<void, std::string>> checkpoint_at(Site& site, cons
                                                                 Deadline deadline) {
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().superuser);
   (*conninfo)["target_session_attrs"] = "read-write";  // of several hosts the primary
+  (*conninfo)["options"] = session_options({.version = site.version()});
   (*conninfo)["connect_timeout"] = "3";
   const auto connection = co_await Connection::open(*conninfo, deadline);
   if (!connection) co_return tl::unexpected(connection.error().what);

@@ -31,12 +31,14 @@ bool starts_with_any(std::string_view text, std::initializer_list<std::string_vi
 }
 
 // Ours without what is meant for us alone.
-std::vector<std::string> postmaster_environment(const Found& found) {
+std::vector<std::string> postmaster_environment(const Found& found, const std::string& replication_password) {
   constexpr std::string_view kArenaMax = "PG_MALLOC_ARENA_MAX=";
   std::vector<std::string> environment = environment_despite(found);
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view text(*entry);
     if (starts_with_any(text, {"NOTIFY_SOCKET=", "PATRONI_", "KUBERNETES_", "MATRIARCH_"})) continue;
+    // The WAL receiver would prefer it to its password file.
+    if (text.starts_with("PGPASSWORD=") && !replication_password.empty() && text != "PGPASSWORD=" + replication_password) continue;
     environment.emplace_back(text.starts_with(kArenaMax) ? text.substr(3) : text);
   }
   return environment;
@@ -118,7 +120,7 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
 
 asio::awaitable<model::Result<ProcessId, std::string>> launch(std::shared_ptr<Site> site, std::vector<std::string> arguments, Found found) {
   LaunchRequest request{.argv = {site->program("postgres"), "-D", site->data_directory(), "--config-file=" + site->paths().conf()},
-                        .environment = postmaster_environment(found), .working_directory = site->directory.real_path};
+                        .environment = postmaster_environment(found, site->postgresql().replication.password), .working_directory = site->directory.real_path};
   request.argv.insert(request.argv.end(), arguments.begin(), arguments.end());
   const auto birth = std::make_shared<Birth>();
   const Expecting expecting{birth};

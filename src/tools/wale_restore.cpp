@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "postgres/connection/connection.hpp"
+#include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
@@ -119,8 +120,9 @@ class Restore {
   }
 
   static boost::asio::awaitable<model::Result<model::Lsn, std::string>> ask_position(std::string connstring) {
-    const auto conninfo = postgres::parse_conninfo(connstring);
+    auto conninfo = postgres::parse_conninfo(connstring);
     if (!conninfo) co_return tl::unexpected(std::string("the connection string cannot be read"));
+    (*conninfo)["options"] = postgres::session_options({});
     const auto deadline = postgres::deadline_in(kQueryLimit);
     const auto connection = co_await postgres::Connection::open(*conninfo, deadline);
     if (!connection) co_return tl::unexpected(connection.error().what);

@@ -49,7 +49,8 @@ class Inquiry {
   Inquiry(Connection& connection, AccessFiles files, Deadline deadline) : connection_(connection), files_(files), deadline_(deadline) {}
 
   asio::awaitable<model::Result<ServerDescription, std::string>> run(std::function<bool(std::string_view)> wanted) {
-    auto super = co_await connection_.query("SELECT pg_catalog.current_setting('is_superuser')", deadline_);
+    // A standby refuses serializable. Options of the session would hide the settings that are asked for.
+    auto super = co_await connection_.query("BEGIN ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.current_setting('is_superuser')", deadline_);
     if (!super) co_return tl::unexpected(super.error().what);
     if (super->at(0).at(0) != "on") co_return tl::unexpected(std::string("The provided user does not have superuser privilege"));
     auto rows = co_await connection_.query(kParameters, deadline_);

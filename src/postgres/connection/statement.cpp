@@ -62,7 +62,7 @@ model::Result<StatementResult, StatementError> run_statement(const Conninfo& con
   const Handle connection = connect(conninfo);
   if (PQstatus(connection.get()) != CONNECTION_OK) return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
   if (in_recovery) {
-    const Answer state(PQexec(connection.get(), "SELECT pg_catalog.pg_is_in_recovery()"), PQclear);
+    const Answer state(PQexec(connection.get(), "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.pg_is_in_recovery()"), PQclear);
     if (!gives_rows(state.get())) return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
     const bool recovers = std::string_view(PQgetvalue(state.get(), 0, 0)) == "t";
     if (recovers != *in_recovery) return tl::unexpected(StatementError{.wrong_state = true, .what = recovers ? "it is in recovery" : "it is not in recovery"});

@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
 namespace {
-
-constexpr const char* kHurried = "-c statement_timeout=2000 -c search_path=pg_catalog";
-constexpr const char* kUnhurried = "-c statement_timeout=0 -c search_path=pg_catalog";
 
 bool is_any_or_loopback(std::string_view address) {
   return address == "*" || address == "localhost" || address == "0.0.0.0" || address == "127.0.0.1";
@@ -30,7 +28,9 @@ std::string tcp_host(std::string_view listen_addresses) {
 std::string_view listens_on(const model::Settings& settings, const PostmasterFile& file) {
   if (!file.listen_addresses.empty()) return file.listen_addresses;
   const std::string& configured = settings.postgresql.listen_addresses;
-  return file.listen_address.empty() || trim(split(configured, ',').front()) == file.listen_address ? configured : file.listen_address;
+  return file.listen_address.empty() || trim(split(configured, ',').front()) == file.listen_address
+             ? configured
+             : file.listen_address;
 }
 
 std::string configured_socket_directory(const model::Settings& settings) {
@@ -82,14 +82,15 @@ Conninfo local_conninfo(const model::Settings& settings, const PostmasterFile& f
   Conninfo conninfo = superuser_conninfo(settings, file);
   conninfo["application_name"] = "Matriarch " + purpose;
   conninfo["connect_timeout"] = "3";
-  conninfo["options"] = fmt::format("{} -c pg_stat_statements.track=none", kHurried);
+  conninfo["options"] =
+      session_options({.version = file.major_version, .statement_timeout = kShortStatement, .is_superuser = true});
   return conninfo;
 }
 
 Conninfo unhurried_conninfo(const model::Settings& settings, const PostmasterFile& file, const std::string& database) {
   Conninfo conninfo = superuser_conninfo(settings, file);
   conninfo["application_name"] = "Matriarch";
-  conninfo["options"] = kUnhurried;
+  conninfo["options"] = session_options({.version = file.major_version, .is_superuser = true});
   if (!database.empty()) conninfo["dbname"] = database;
   return conninfo;
 }
@@ -101,7 +102,7 @@ Conninfo local_replication_conninfo(const model::Settings& settings, const Postm
   if (!settings.postgresql.krbsrvname.empty()) conninfo["krbsrvname"] = settings.postgresql.krbsrvname;
   conninfo["replication"] = "1";
   conninfo["connect_timeout"] = "3";
-  conninfo["options"] = "-c statement_timeout=2000";
+  conninfo["options"] = session_options({.version = file.major_version, .statement_timeout = kShortStatement});
   return conninfo;
 }
 

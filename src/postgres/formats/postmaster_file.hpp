@@ -23,6 +23,7 @@ struct PostmasterFile {
   std::string socket_directory;  // empty: no Unix socket
   std::string listen_address;    // "*", an address or a name; empty: no TCP
   PostmasterStatus status = PostmasterStatus::kUnknown;
+  int major_version = 0;         // from PG_VERSION beside it; 0: not read
   std::string listen_addresses;  // all of them, from postmaster.opts; empty: they were not on its command line
   bool operator==(const PostmasterFile&) const = default;
 };

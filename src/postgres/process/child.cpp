@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 
 #include "postgres/formats/text.hpp"
+#include "postgres/process/libpq_environment.hpp"
 #include "system/process_tree.hpp"
 
 extern char** environ;  // NOLINT: as POSIX declares it
@@ -253,12 +254,14 @@ std::vector<std::string> environment_with(const std::vector<std::string>& change
   std::vector<std::string> result;
   const auto name_of = [](std::string_view entry) { return entry.substr(0, entry.find('=')); };
   for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text(*entry);
+    const std::string_view text = with_original_name(*entry);
     bool replaced = false;
     for (const auto& change : changes) replaced = replaced || name_of(change) == name_of(text);
     if (!replaced) result.emplace_back(text);
   }
-  result.insert(result.end(), changes.begin(), changes.end());
+  for (const auto& change : changes) {
+    if (change != name_of(change)) result.push_back(change);
+  }
   return result;
 }
 

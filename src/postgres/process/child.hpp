@@ -17,7 +17,7 @@ inline constexpr std::size_t kMaxOutput = 1 << 20;
 
 struct ChildRequest {
   std::vector<std::string> argv;
-  std::vector<std::string> environment;    // "NAME=value", over ours
+  std::vector<std::string> environment;    // "NAME=value", over ours; "NAME" alone takes it out
   std::string working_directory;           // empty: ours
   bool captures_output = true;             // false: the child writes where we do
   std::function<void(std::string_view line)> on_error_line;  // as it comes, ended by \n or \r
@@ -38,7 +38,7 @@ struct ChildOutcome {
 // killed with every process below it, and reaped; a cancelled coroutine then throws.
 asio::awaitable<model::Result<ChildOutcome, std::string>> run_child(FileThreads& threads, ChildRequest request, Deadline deadline);
 
-// Our environment with these on top.
+// The environment that we were started in, with these on top.
 std::vector<std::string> environment_with(const std::vector<std::string>& changes);
 
 }  // namespace matriarch::postgres

@@ -1,0 +1,21 @@
+// libpq completes every login from the environment, which is often made for psql. Variables for TLS, Kerberos and
+// passwords are welcome. Those that lead to another server or change the session are not, and some of them cannot be
+// overruled by a keyword.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace matriarch::postgres {
+
+// Renames the unwelcome variables of this process. What PGSERVICE says about authentication stays in force.
+// REQUIRES: no other thread uses the environment.
+void set_libpq_variables_aside();
+
+// An entry of our environment under the name that the site gave it, for the site's scripts.
+std::string_view with_original_name(std::string_view entry);
+
+std::vector<std::string> unwelcome_libpq_variables();
+
+}  // namespace matriarch::postgres
