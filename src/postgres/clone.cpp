@@ -13,6 +13,7 @@
 #include "postgres/files/side_directory.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/tool_options.hpp"
+#include "postgres/transfer.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -61,8 +62,8 @@ std::function<void(std::string_view)> reporter(Progress progress) {
   };
 }
 
-asio::awaitable<Outcome> run_basebackup(Site& site, CopyPlan plan, Conninfo conninfo, Progress progress) {
-  ChildRequest request{.argv = {site.program("pg_basebackup"), "--pgdata=" + plan.target, "-X", "stream", "--progress", "--no-password"},
+asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source, CopyPlan plan, Conninfo conninfo, Progress progress) {
+  ChildRequest request{.argv = {site.program("pg_basebackup"), "--pgdata=" + plan.target, "-X", "stream", "--progress", "--verbose", "--no-password"},
                        .environment = {"LC_ALL=C"}, .on_error_line = reporter(std::move(progress))};
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return failure(handed.error());
@@ -72,9 +73,9 @@ asio::awaitable<Outcome> run_basebackup(Site& site, CopyPlan plan, Conninfo conn
   if (!has_option(options, "checkpoint") && !has_option(options, "c")) request.argv.push_back("--checkpoint=fast");
   if (!plan.wal_directory.empty() && !has_option(options, "waldir")) request.argv.push_back("--waldir=" + plan.wal_directory);
   request.argv.insert(request.argv.end(), options.begin(), options.end());
-  const auto outcome = co_await run_child(site.files, std::move(request), kNever);
+  const auto outcome = co_await run_transfer(site, "the copy", source, std::move(request));
   if (!outcome) co_return failure("could not run pg_basebackup: " + outcome.error());
-  if (!outcome->success()) co_return failure("pg_basebackup " + outcome->describe());
+  if (!outcome->success()) co_return failure("pg_basebackup " + (outcome->timed_out ? kStalled : outcome->describe()));
   co_return Outcome();
 }
 
@@ -86,7 +87,7 @@ asio::awaitable<Outcome> discard(Site& site, CopyPlan plan) {
 }
 
 // One attempt: copy beside the old data, then exchange. A cancelled copy is removed by the next attempt, or at the end.
-asio::awaitable<Outcome> copy_once(Site& site, Conninfo conninfo, Progress progress) {
+asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conninfo conninfo, Progress progress) {
   auto prepare = [path = site.data_directory()] { return prepare_copy(path); };
   const auto plan = co_await on_file_thread(site.files, std::move(prepare));
   if (!plan) co_return failure(plan.error());
@@ -96,7 +97,7 @@ asio::awaitable<Outcome> copy_once(Site& site, Conninfo conninfo, Progress progr
   bool cancelled = false;
   Outcome copied;
   try {
-    copied = co_await run_basebackup(site, *plan, std::move(conninfo), std::move(progress));
+    copied = co_await run_basebackup(site, source, *plan, std::move(conninfo), std::move(progress));
   } catch (const boost::system::system_error&) {
     cancelled = true;
   }
@@ -127,8 +128,9 @@ asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& so
   const auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   if (!conninfo) co_return failure(fmt::format("the connection URL of {} cannot be read: {}", source.name, source.conn_url));
   auto outcome = co_await may_replace_data(site, source);
-  if (outcome) outcome = co_await copy_once(site, *conninfo, progress);
+  if (outcome) outcome = co_await copy_once(site, source, *conninfo, progress);
   if (outcome || outcome.error().impossible) co_return outcome;
+  if (outcome.error().what.ends_with(kStalled)) co_return outcome;  // the next method or source comes first
   site.warn(fmt::format("copy from {} failed, trying once more: {}", source.name, outcome.error().what));
   co_await look_at_directory(site);
   const bool is_in_the_way = found_no_room_here(outcome.error().what) && site.directory.state == model::DataDirectory::kPresent;
@@ -141,7 +143,7 @@ asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& so
     const auto removed = co_await on_file_thread(site.files, std::move(remove));
     if (!removed) co_return failure(removed.error());
   }
-  co_return co_await copy_once(site, *conninfo, progress);
+  co_return co_await copy_once(site, source, *conninfo, progress);
 }
 
 // ---- the user's methods --------------------------------------------------------------------------------------------
@@ -276,7 +278,7 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
   if (found.postmaster) co_return failure("a server that was started by hand works on the data: stop it before the data is replaced");
   const auto known = co_await learn_version_of_program(*site);
   if (!known) co_return impossible(known.error());
-  site->set_state(model::PostgresState::kCreatingReplica);
+  begin_transfer(*site, model::PostgresState::kCreatingReplica);
   site->board.change([](model::PostgresNode& node) {
     node.control.reset();
     node.system_id.reset();

@@ -17,6 +17,7 @@
 #include "postgres/source_server.hpp"
 #include "postgres/stop.hpp"
 #include "postgres/formats/tool_options.hpp"
+#include "postgres/transfer.hpp"
 #include "postgres/wal_archive.hpp"
 
 namespace matriarch::postgres {
@@ -52,7 +53,8 @@ std::vector<std::string> restore_options(const Site& site, const std::string& re
 // Told of by pg_rewind's own output. Shared: who is cancelled wants to know it too.
 using HasBegun = std::shared_ptr<bool>;
 
-asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site, Conninfo conninfo, const std::vector<std::string>& restore, HasBegun has_begun) {
+asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo,
+                                                                     const std::vector<std::string>& restore, HasBegun has_begun) {
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return tl::unexpected(handed.error());
   ChildRequest request{.argv = {site.program("pg_rewind"), "--progress", "-D", site.data_directory(), "--source-server", handed->text}};
@@ -64,18 +66,18 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site,
   request.environment = environment_despite(found);
   request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C"});
   request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
-  auto outcome = co_await run_child(site.files, std::move(request), kNever);
+  auto outcome = co_await run_transfer(site, "the rewind", source, std::move(request));
   if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));
   co_return outcome;
 }
 
 // Repeats pg_rewind while the archive has what it lacks.
-asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_with_archive(Site& site, Conninfo conninfo, HasBegun has_begun) {
+asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_with_archive(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
   const std::string restore_command = co_await configured(site, "restore_command");
   const auto options = restore_options(site, restore_command);
   std::string last;
   for (int attempt = 0;; ++attempt) {
-    auto outcome = co_await run_rewind(site, conninfo, options, has_begun);
+    auto outcome = co_await run_rewind(site, source, conninfo, options, has_begun);
     if (!outcome || outcome->success() || !options.empty() || restore_command.empty() || attempt >= kMaxFetches) co_return outcome;
     std::string missing = missing_wal_file(outcome->errors);
     if (missing.empty()) missing = missing_wal_file(outcome->output);
@@ -87,14 +89,14 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_with_archive(Si
 }
 
 // Marked as half rewound while pg_rewind runs. Who is cancelled, or fails, before the first file is changed leaves the data as it was.
-asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_under_mark(Site& site, Conninfo conninfo, HasBegun has_begun) {
+asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_under_mark(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
   auto mark = [path = site.data_directory()] { return mark_rewinding(path); };
   const auto marked = co_await on_file_thread(site.files, std::move(mark));
   if (!marked) co_return tl::unexpected("a rewind that is interrupted could not be known: " + marked.error());
   model::Result<ChildOutcome, std::string> outcome;
   std::exception_ptr cancelled;
   try {
-    outcome = co_await rewind_with_archive(site, std::move(conninfo), has_begun);
+    outcome = co_await rewind_with_archive(site, source, std::move(conninfo), has_begun);
   } catch (const boost::system::system_error&) {
     cancelled = std::current_exception();
   }
@@ -154,6 +156,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
     const auto stopped = co_await stop_server(site, std::move(stop));
     if (!stopped) co_return failure(stopped.error().what);
   }
+  begin_transfer(*site, model::PostgresState::kStopped);
   co_await look_at_directory(*site);
   (void)co_await read_control_data(*site);  // can_rewind() sees whether it is there
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
@@ -176,7 +179,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   (*conninfo)["target_session_attrs"] = "read-write";
   MemberSlots slots = co_await read_member_slots(*site, source);
   const auto has_begun = std::make_shared<bool>(false);
-  const auto outcome = co_await rewind_under_mark(*site, *conninfo, has_begun);
+  const auto outcome = co_await rewind_under_mark(*site, source, *conninfo, has_begun);
   co_await look_at_directory(*site);
   const auto control = co_await read_control_data(*site);
   if (outcome && outcome->success()) {
@@ -185,10 +188,13 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
     if (!copied) site->warn(fmt::format("the replication slots of {} could not be copied, a member that is away may find no WAL here later: {}", source.name, copied.error().what));
     co_return Outcome();
   }
-  const std::string what = outcome ? "pg_rewind " + outcome->describe() : outcome.error();
+  const bool stalled = outcome && outcome->timed_out;
+  const std::string what = outcome ? "pg_rewind " + (stalled ? kStalled : outcome->describe()) : outcome.error();
   if (*has_begun) co_return co_await give_up_half_rewound(*site, what);
   site->log(ports::Level::kError, what);
   if (!control) co_return impossible(what + " (the control file cannot be read any more)");
+  const bool may_copy = site->postgresql().remove_data_directory_on_rewind_failure || site->postgresql().remove_data_directory_on_diverged_timelines;
+  if (stalled && !may_copy) co_return failure(what);  // a new connection may do: no need for the long pause
   healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());
   if (healthy) co_return impossible(what);
   co_return failure(what);

@@ -164,6 +164,25 @@ asio::awaitable<Waited> wait_for_end(Running& running, Deadline deadline) {
   co_return waited;
 }
 
+asio::awaitable<Waited> supervise(Running& running, const ChildRequest& request, Deadline deadline) {
+  if (!request.may_go_on) co_return co_await wait_for_end(running, deadline);
+  for (;;) {
+    const Deadline next = std::min(deadline, deadline_in(model::Milliseconds(1000)));
+    Waited waited = co_await wait_for_end(running, next);
+    if (waited.ended || waited.cancelled || next == deadline) co_return waited;
+    bool goes_on = false;
+    try {
+      goes_on = co_await request.may_go_on(running.child().pid);
+    } catch (const boost::system::system_error& error) {
+      if (error.code() != asio::error::operation_aborted) throw;
+      waited.cancelled = true;
+    }
+    const auto state = co_await asio::this_coro::cancellation_state;
+    if (state.cancelled() != asio::cancellation_type::none) waited.cancelled = true;
+    if (waited.cancelled || !goes_on) co_return waited;
+  }
+}
+
 // SIGTERM, the grace, then SIGKILL to the tree. A second cancellation cuts the grace short.
 asio::awaitable<void> end(Running& running, model::Milliseconds grace) {
   if (grace.count() > 0) {
@@ -238,7 +257,7 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> run_child(FileThreads&
   Waited waited;
   const auto state = co_await asio::this_coro::cancellation_state;
   waited.cancelled = state.cancelled() != asio::cancellation_type::none;
-  if (!waited.cancelled) waited = co_await wait_for_end(running, deadline);
+  if (!waited.cancelled) waited = co_await supervise(running, *work, deadline);
   if (!waited.ended) co_await end(running, work->grace);
   co_await asio::this_coro::throw_if_cancelled(true);
 

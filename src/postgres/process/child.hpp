@@ -22,6 +22,7 @@ struct ChildRequest {
   bool captures_output = true;             // false: the child writes where we do
   std::function<void(std::string_view line)> on_error_line;  // as it comes, ended by \n or \r
   model::Milliseconds grace{0};            // between SIGTERM and SIGKILL when it has to end; 0: SIGKILL at once
+  std::function<asio::awaitable<bool>(pid_t)> may_go_on = nullptr;  // asked every second; false: as at the deadline
 };
 
 struct ChildOutcome {

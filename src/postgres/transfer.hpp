@@ -1,0 +1,21 @@
+// Runs pg_rewind or pg_basebackup for as long as it makes progress. Neither has a timeout, and TCP notices only a host
+// that is gone, not a process or a proxy that has fallen silent.
+#pragma once
+
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+// The state and the complaint of a start that failed before are no longer what the operator has to know.
+void begin_transfer(Site& site, model::PostgresState state);
+
+// As run_child(). `what` is "the rewind" or "the copy": node().complaint tells of it while it stands still.
+// pg_basebackup has to run with --verbose, which tells its phases.
+asio::awaitable<model::Result<ChildOutcome, std::string>> run_transfer(Site& site, const char* what,
+                                                                       const ports::Source& source,
+                                                                       ChildRequest request);
+
+// What to say of a tool whose outcome is `timed_out`.
+inline constexpr const char* kStalled = "made no progress and was ended: look at its source and at the network";
+
+}  // namespace matriarch::postgres
