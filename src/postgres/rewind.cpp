@@ -11,6 +11,7 @@
 #include "postgres/disk.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/handed_conninfo.hpp"
+#include "postgres/lock_files.hpp"
 #include "postgres/postmaster.hpp"
 #include "postgres/single_user.hpp"
 #include "postgres/slot_copies.hpp"
@@ -169,6 +170,8 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: leader has not run a checkpoint yet: {}", source.name, healthy.error()));
   const auto leader = co_await ask_leader(*site, source, {}, site->tool_deadline());
   if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
+  const auto unlocked = co_await clear_lock_files(*site);
+  if (!unlocked) co_return unlocked;
   co_await make_room_to_start(*site);
   co_await archive_leftovers(*site, *leader, source.archives_from);
   if (hides_its_timeline(*site)) {

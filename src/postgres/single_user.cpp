@@ -8,6 +8,7 @@
 #include "postgres/disk.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/lock_files.hpp"
 #include "postgres/postmaster.hpp"
 #include "system/file.hpp"
 
@@ -47,6 +48,9 @@ Prepared prepare_single_user(const std::string& data_directory, int major_versio
 asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
   if (site->is_running()) co_return failure("PostgreSQL is running");
   co_await look_at_directory(*site);
+  const Found found = co_await look_for_postmaster(*site);
+  const auto unlocked = co_await clear_lock_files(*site);
+  if (!unlocked) co_return unlocked;
   co_await make_room_to_start(*site);
   auto prepare = [path = site->data_directory(), version = site->major_version()] {
     return prepare_single_user(path, version);
@@ -55,7 +59,6 @@ asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
   if (!prepared.error.empty()) co_return failure(prepared.error);
   site->board.change([](model::PostgresNode& node) { node.has_recovery_signal = false; });
 
-  const Found found = co_await look_for_postmaster(*site);
   std::vector<std::string> arguments{"--single", "-D", site->data_directory()},
       environment = environment_despite(found);
   environment.emplace_back("LC_ALL=C");

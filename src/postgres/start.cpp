@@ -10,6 +10,7 @@
 #include "postgres/complaint.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/disk.hpp"
+#include "postgres/lock_files.hpp"
 #include "postgres/manual_work.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/postmaster.hpp"
@@ -92,6 +93,13 @@ asio::awaitable<std::string> why_it_did_not_start(std::shared_ptr<Site> shared, 
   co_return outcome && !outcome->success() ? ": " + std::string(trim(outcome->errors)) : "; its log tells why";
 }
 
+// Only the server knows what its other files, or its build, say of sockets. Asking takes a process: a start that works does without.
+asio::awaitable<void> clear_locks_for_next_start(Site& site) {
+  std::vector<std::string> ask{"-D", site.data_directory(), "-C", "unix_socket_directories", "--config-file=" + site.paths().conf()}, environment;
+  const auto told = co_await run_tool(site, "postgres", std::move(ask), std::move(environment), site.tool_deadline());
+  if (told && told->success()) (void)co_await clear_lock_files(site, told->output);  // a failure shows in node()
+}
+
 // A process that is being made cannot be called back.
 struct Birth {
   std::optional<model::Result<ProcessId, std::string>> outcome;
@@ -141,6 +149,8 @@ bool can_start_without_archive(const Site& site, const StartRequest& request) {
 asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const StartRequest& request) {
   co_await look_at_directory(*site);
   if (site->major_version() == 0) co_return failure(fmt::format("{} holds no database: PG_VERSION is missing or cannot be read", site->data_directory()));
+  const auto unlocked = co_await clear_lock_files(*site);
+  if (!unlocked) co_return unlocked;
   co_await make_room_to_start(*site);
   const auto known = co_await learn_version(*site);
   if (!known) co_return failure(known.error());
@@ -176,7 +186,9 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
     const auto how = site->launcher.exit_of(*launched);
     outcome = failure(fmt::format("PostgreSQL ended at once ({})", how.value_or("its exit status is not known")));
   }
-  if (!outcome && !outcome.error().still_starting) outcome.error().what += co_await why_it_did_not_start(site, written->arguments);
+  if (outcome || outcome.error().still_starting) co_return outcome;
+  outcome.error().what += co_await why_it_did_not_start(site, written->arguments);
+  co_await clear_locks_for_next_start(*site);
   co_return outcome;
 }
 

@@ -1,0 +1,15 @@
+// PostgreSQL replaces a lock file whose process is gone. It refuses one that is empty or garbled, as a crash can leave
+// it, and one whose number another process has got since (miscinit.c, CreateLockFile).
+#pragma once
+
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+// Removes such files: postmaster.pid, and the locks of our port in `socket_directories` (as unix_socket_directories
+// lists them). Fails, also into node().complaint, when a server may be using one.
+asio::awaitable<Outcome> clear_lock_files(Site& site, std::string socket_directories);
+// With the directories that our own settings name.
+asio::awaitable<Outcome> clear_lock_files(Site& site);
+
+}  // namespace matriarch::postgres
