@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "postgres/configure.hpp"
+#include "postgres/copied_tablespaces.hpp"
 #include "postgres/handed_conninfo.hpp"
 #include "postgres/postmaster.hpp"
 #include "postgres/slot_copies.hpp"
@@ -79,8 +80,14 @@ asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source,
   co_return Outcome();
 }
 
-asio::awaitable<Outcome> discard(Site& site, CopyPlan plan) {
-  auto remove = [plan = std::move(plan)] { return discard_copy(plan); };
+asio::awaitable<Outcome> discard(Site& site, CopyPlan plan, std::vector<std::string> tablespaces) {
+  auto remove = [plan = std::move(plan), tablespaces = std::move(tablespaces)] {
+    FileResult discarded = discard_copy(plan);
+    for (const auto& directory : tablespaces) {
+      if (const auto gone = system::remove_tree(directory); !gone) discarded = tl::unexpected(gone.error().message());
+    }
+    return discarded;
+  };
   const auto removed = co_await on_file_thread(site.files, std::move(remove));
   if (!removed) co_return failure(removed.error());
   co_return Outcome();
@@ -96,19 +103,21 @@ asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conn
   }
   bool cancelled = false;
   Outcome copied;
+  std::vector<std::string> tablespaces;
   try {
+    tablespaces = co_await tablespaces_to_be_made(site, source);
     copied = co_await run_basebackup(site, source, *plan, std::move(conninfo), std::move(progress));
   } catch (const boost::system::system_error&) {
     cancelled = true;
   }
   if (cancelled) {
     co_await asio::this_coro::throw_if_cancelled(false);
-    (void)co_await discard(site, *plan);  // what cannot be removed now is removed before the next attempt
+    (void)co_await discard(site, *plan, tablespaces);  // what cannot be removed now is removed before the next attempt
     co_await asio::this_coro::throw_if_cancelled(true);
     throw boost::system::system_error(asio::error::operation_aborted);
   }
   if (!copied) {
-    const auto removed = co_await discard(site, *plan);
+    const auto removed = co_await discard(site, *plan, tablespaces);
     if (!removed) site.warn(removed.error().what);
     co_return copied;
   }

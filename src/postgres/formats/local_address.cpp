@@ -28,9 +28,7 @@ std::string tcp_host(std::string_view listen_addresses) {
 std::string_view listens_on(const model::Settings& settings, const PostmasterFile& file) {
   if (!file.listen_addresses.empty()) return file.listen_addresses;
   const std::string& configured = settings.postgresql.listen_addresses;
-  return file.listen_address.empty() || trim(split(configured, ',').front()) == file.listen_address
-             ? configured
-             : file.listen_address;
+  return file.listen_address.empty() || trim(split(configured, ',').front()) == file.listen_address ? configured : file.listen_address;
 }
 
 std::string configured_socket_directory(const model::Settings& settings) {
