@@ -72,6 +72,9 @@ asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source,
   request.argv.push_back("--dbname=" + handed->text);
   const auto options = user_options(site);
   if (!has_option(options, "checkpoint") && !has_option(options, "c")) request.argv.push_back("--checkpoint=fast");
+  // Nobody reads the manifest, and the source writes it under its temp_file_limit, which only a superuser can lift.
+  const bool wants_manifest = has_option(options, "manifest-checksums") || has_option(options, "manifest-force-encode");
+  if (site.program_facts.version >= 130000 && !wants_manifest) request.argv.push_back("--no-manifest");
   if (!plan.wal_directory.empty() && !has_option(options, "waldir")) request.argv.push_back("--waldir=" + plan.wal_directory);
   request.argv.insert(request.argv.end(), options.begin(), options.end());
   const auto outcome = co_await run_transfer(site, "the copy", source, std::move(request));
