@@ -58,6 +58,11 @@ bool is_client_backend(std::string_view title) {
   constexpr std::string_view kPrefix = "postgres: ";
   if (!title.starts_with(kPrefix)) return false;  // forked, not yet named: the next look tells
   title.remove_prefix(kPrefix.size());
+  // A role may be called "writer", too. Of the server's own processes only a WAL sender has a client's address.
+  const bool has_address =
+      title.find(" [local]") != std::string_view::npos || title.find(") ") != std::string_view::npos;
+  if (has_address)
+    return title.find("walsender ") == std::string_view::npos && title.find("wal sender ") == std::string_view::npos;
   if (begins_with_own_name(title)) return false;
   const auto colon = title.find(": ");
   return colon == std::string_view::npos || !begins_with_own_name(title.substr(colon + 2));
