@@ -17,6 +17,7 @@ namespace {
 
 // The times of docs/operating.md, "Whose sessions are ended".
 constexpr model::Milliseconds kForConsumer{100}, kForReceiver{1'000}, kForReceiverAtMost{5'000}, kForOtherSite{10'000};
+constexpr model::Milliseconds kForMemberAtMost{30'000};
 
 enum class StopStage { kSessionsEnd, kSendersFinish, kCheckpoint, kCheckpointIsSent };
 
@@ -27,34 +28,52 @@ class StopWatch {
 
   // Returns those who were told to end and have had their time.
   asio::awaitable<std::vector<model::ClientSession>> look(Backends backends) {
+    checkpoint_moved_at_ = note(backends.checkpointer).moved_at;
+    bool member_catches_up = false;
+    for (const Backend& sender : backends.senders)
+      member_catches_up |= age_of(note(sender).moved_at) < kForReceiver && is_of_member(sender);
     std::erase_if(backends.senders, [&](const Backend& sender) { return is_of_member(sender); });
     if (backends.sessions.empty() && !backends.senders.empty()) {
       co_await learn_stage();
       end_late_senders(backends.senders);
     }
     std::vector<model::ClientSession> stuck;
-    const auto judge = [&](const Backend& backend, std::optional<Deadline> told_at) {
-      // No signal ends a wait for the disk.
-      if (told_at && age_of(*told_at) >= model::kSessionEndsWithin && backend.process.state != 'D')
-        stuck.push_back(client_of(backend).session);
-    };
-    for (const Backend& session : backends.sessions) judge(session, session_seen_at(session));
-    for (const Backend& sender : backends.senders) judge(sender, senders_[sender.process.pid].told_at);
+    for (const Backend& session : backends.sessions) {
+      // Each by itself: a connection that is being turned away lives for a moment, too.
+      Watched& watched = note(session);
+      if (!watched.told_at) watched.told_at = now();
+      if (has_had_its_time(watched)) stuck.push_back(client_of(session).session);
+    }
+    for (const Backend& sender : backends.senders) {
+      if (has_had_its_time(note(sender))) stuck.push_back(client_of(sender).session);
+    }
+    if (member_catches_up && age_of(stage_since_) < kForMemberAtMost) stuck.clear();
     co_return stuck;
   }
 
  private:
-  struct Sender {
-    std::string title;  // shows how far a physical one has sent
-    Deadline moved_at{};
+  struct Watched {
+    std::string progress;
+    Deadline moved_at{}, awaited_disk_at{};
     std::optional<Deadline> told_at;
   };
   static Deadline now() { return std::chrono::steady_clock::now(); }
   static Deadline::duration age_of(Deadline moment) { return now() - moment; }
 
-  // Each by itself: a connection that is being turned away lives for a moment, too.
-  Deadline session_seen_at(const Backend& session) {
-    return sessions_.try_emplace(session.process.pid, now()).first->second;
+  Watched& note(const Backend& backend) {
+    Watched& watched = watched_[backend.process.pid];
+    if (backend.process.state == 'D') watched.moved_at = watched.awaited_disk_at = now();
+    if (std::exchange(watched.progress, backend.progress) != backend.progress) watched.moved_at = now();
+    return watched;
+  }
+
+  // No signal ends a wait for the disk, and one that removes its files is ending already.
+  bool has_had_its_time(const Watched& watched) const {
+    const model::DynamicSettings& dynamic = site_.settings->dynamic;
+    const auto time = std::max(model::kSessionEndsWithin,
+                               dynamic.synchronous() ? dynamic.primary_stop_timeout : model::Milliseconds(0));
+    return watched.told_at && age_of(*watched.told_at) >= time &&
+           age_of(watched.awaited_disk_at) >= model::Milliseconds(1000);
   }
 
   ConnectedClient client_of(const Backend& backend) const {
@@ -86,13 +105,15 @@ class StopWatch {
       enter(StopStage::kCheckpoint);
   }
 
-  // A receiver that has all there is waits for the last checkpoint, which may be behind one that was under way.
-  bool is_late(const ConnectedClient& client, const Sender& sender) const {
+  // A receiver's time does not run while a checkpoint is written, also one that was under way before.
+  bool is_late(const ConnectedClient& client, const Watched& sender) const {
     if (stage_ == StopStage::kCheckpoint) return false;
     if (!client.session.database.empty()) return age_of(stage_since_) >= kForConsumer;
-    const auto silence = age_of(std::max(stage_since_, sender.moved_at));
-    if (blockers_.another_site_takes_over) return silence >= kForOtherSite;
-    if (age_of(stage_since_) >= kForReceiverAtMost) return true;
+    const Deadline since = std::max(stage_since_, checkpoint_moved_at_);
+    const auto silence = age_of(std::max(since, sender.moved_at));
+    const bool may_be_a_member = client.session.user.empty();
+    if (blockers_.another_site_takes_over || may_be_a_member) return silence >= kForOtherSite;
+    if (age_of(since) >= kForReceiverAtMost) return true;
     return stage_ == StopStage::kCheckpointIsSent ? silence >= kForReceiver
                                                   : client.is_behind && silence >= kForConsumer;
   }
@@ -102,8 +123,7 @@ class StopWatch {
   void end_late_senders(const std::vector<Backend>& senders) {
     std::vector<model::ClientSession> ended;
     for (const Backend& backend : senders) {
-      Sender& sender = senders_[backend.process.pid];
-      if (std::exchange(sender.title, backend.title) != backend.title) sender.moved_at = now();
+      Watched& sender = note(backend);
       if (!sender.told_at && !is_late(client_of(backend), sender)) continue;
       const auto pidfd = system::open_pidfd_of(backend.process);
       const bool was_there = pidfd && system::send_signal(*pidfd, SIGTERM);
@@ -118,8 +138,8 @@ class StopWatch {
   StopBlockers& blockers_;
   StopStage stage_ = StopStage::kSessionsEnd;
   Deadline stage_since_ = now();
-  std::map<int, Deadline> sessions_;
-  std::map<int, Sender> senders_;
+  Deadline checkpoint_moved_at_{};
+  std::map<int, Watched> watched_;
 };
 
 }  // namespace

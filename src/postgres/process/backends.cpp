@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <sstream>
 
+#include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
 #include "system/process_tree.hpp"
@@ -52,6 +54,15 @@ bool begins_with_own_name(std::string_view text) {
   });
 }
 
+// Bytes read and written, but not by sockets. In steps, for signals are read too.
+std::string file_traffic_of(pid_t pid) {
+  std::istringstream counters(system::read_file("/proc/" + std::to_string(pid) + "/io", 4096).value_or(""));
+  std::string name;
+  std::uint64_t read = 0, written = 0;
+  counters >> name >> read >> name >> written;
+  return std::to_string((read + written) / 65536);
+}
+
 }  // namespace
 
 bool is_client_backend(std::string_view title) {
@@ -88,7 +99,9 @@ Backends backends_of(pid_t postmaster) {
     if (is_client_backend(title) || is(": autovacuum worker") || is(" worker for subscription"))
       backends.sessions.push_back({child, title});
     else if (is(": walsender "))
-      backends.senders.push_back({child, title});
+      backends.senders.push_back({child, title + file_traffic_of(child.pid)});
+    else if (is(": checkpointer"))
+      backends.checkpointer = {child, file_traffic_of(child.pid)};
   }
   return backends;
 }

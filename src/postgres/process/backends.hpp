@@ -18,11 +18,12 @@ bool has_client_backends(pid_t postmaster);
 // The children of a postmaster that its stop waits for, and that others have a hand in.
 struct Backend {
   system::ProcessStat process;
-  std::string title;
+  std::string progress;  // changes while a physical sender or the checkpointer gets on
 };
 struct Backends {
   std::vector<Backend> sessions;  // of clients, and workers that run their code
   std::vector<Backend> senders;
+  Backend checkpointer;
 };
 Backends backends_of(pid_t postmaster);
 
