@@ -61,8 +61,36 @@ asio::awaitable<void> StepDown::write_dirty_buffers() {
   }
 }
 
+asio::awaitable<bool> StepDown::a_successor_keeps_up() {
+  const auto keeps_up = [](const auto& successor) {
+    const auto& replay = successor.second.replay;
+    return !replay || (replay->hold != model::ReplayHold::kSessions &&
+                       model::bytes_behind(replay->position, successor.second.lsn) <= model::kSmallBacklog);
+  };
+  const auto deadline = world_.clock.now() + Milliseconds(5'000);
+  while (world_.clock.now() < deadline) {
+    const auto successors = co_await ask_successors();
+    if (std::ranges::any_of(successors, keeps_up)) co_return true;
+    const bool has_slept = co_await world_.clock.sleep_until(world_.clock.now() + Milliseconds(50));
+    if (!has_slept) break;
+  }
+  co_return false;
+}
+
 asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher watcher) {
+  const auto began = world_.clock.now();
   co_await write_dirty_buffers();
+  // The candidate had caught up before the checkpoints. If it has not now, the rules judge the request again.
+  const auto view = world_.store.view();
+  const bool is_switchover =
+      request.demote == DemoteMode::kGraceful && view && view->failover && view->failover->is_switchover();
+  if (is_switchover && world_.clock.now() - began > Milliseconds(1'000)) {
+    const bool keeps_up = co_await a_successor_keeps_up();
+    if (!keeps_up) {
+      request.demote = DemoteMode::kInPlace;
+      co_return failed(request, "the candidate fell behind during the checkpoint; nothing was stopped");
+    }
+  }
   const bool has_successor = request.demote == DemoteMode::kGraceful && !settings_->dynamic.standby_cluster;
   if (world_.poolers != nullptr && has_successor && !watcher.is_cancelled()) co_await world_.poolers->hold_clients();
   if (watcher.is_cancelled()) co_return failed(request, "cancelled before the stop");

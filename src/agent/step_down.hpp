@@ -64,6 +64,7 @@ class StepDown {
   };
   boost::asio::awaitable<Outcome> hand_over(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<void> write_dirty_buffers();
+  boost::asio::awaitable<bool> a_successor_keeps_up();
   boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
   boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last);
   boost::asio::awaitable<Successors> ask_successors();

@@ -28,6 +28,8 @@ struct Replay {
   bool operator==(const Replay&) const = default;
 };
 
+// So much WAL is replayed in a fraction of a second.
+inline constexpr std::uint64_t kSmallBacklog = std::uint64_t{16} << 20U;
 // For how long one order to free the replay holds.
 inline constexpr Milliseconds kFreeReplayFor{500};
 // How long a session may take to end, once it was told to.

@@ -17,8 +17,6 @@ constexpr Milliseconds kCatchUpWithin{10'000};
 // Where no candidate is named, any of them may win.
 constexpr Milliseconds kForAllCandidates{1'000}, kForAllAnswers{100};
 constexpr Milliseconds kBetweenQuestions{25};
-// Replayed in a fraction of a second.
-constexpr std::uint64_t kSmallBacklog = std::uint64_t{16} << 20U;
 
 bool switchover_is_due(const Situation& s) {
   return request_is_in_force(s) && cluster(s).failover->is_switchover();
@@ -60,7 +58,7 @@ std::string why_behind(const model::CatchUp& catch_up, const model::PeerStatus& 
   if (!model::reaches(answer.lsn, goal))
     return fmt::format("it has not received the last {} bytes of WAL", model::bytes_behind(answer.lsn, goal));
   const bool waits_on_purpose = replay.hold != ReplayHold::kNothing;
-  if (backlog <= kSmallBacklog && (waits_on_purpose || model::reaches(replay.position, goal))) return {};
+  if (backlog <= model::kSmallBacklog && (waits_on_purpose || model::reaches(replay.position, goal))) return {};
   const char* cause = replay.hold == ReplayHold::kPause   ? "is paused; pg_wal_replay_resume() ends that"
                       : replay.hold == ReplayHold::kDelay ? "waits for recovery_min_apply_delay"
                                                           : "is too slow, or stands still";

@@ -182,7 +182,8 @@ def test_a_session_that_does_not_end_is_fenced(build, dynamic):
     with EtcdHerd(build, size=2, dynamic=dynamic) as herd:
         herd.start()
         old, new = herd.leader(), herd.candidate()
-        stuck = session(old, "stuck", "CREATE TABLE last AS SELECT 1 id")
+        execute(old, "CREATE TABLE last AS SELECT 1 id", "CREATE USER writer PASSWORD 'secret'")  # named as a process of the server
+        stuck = psycopg2.connect(old.dsn(), user="writer", password="secret", application_name="stuck")
         with suspended(stuck.get_backend_pid()):
             assert switch_over(herd, new)[0] == 0, herd.diagnosis
         wait_primary(herd, new)
@@ -207,3 +208,17 @@ def test_after_a_fence_the_old_primary_starts_again_if_the_candidate_lacks_a_com
             wait_primary(herd, new, 40)
         assert "starting the primary again" in old.tail(10000)
         assert new.query("TABLE last") == [(1,)]
+
+
+def test_a_candidate_that_is_lost_during_a_long_checkpoint_stops_nothing(build):
+    with EtcdHerd(build, size=2, dynamic=PATIENT) as herd, concurrent.futures.ThreadPoolExecutor() as pool:
+        herd.start()
+        old, new = herd.leader(), herd.candidate()
+        client = old.connect()
+        [(checkpointer,)] = old.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+        with suspended(checkpointer):
+            asked = pool.submit(switch_over, herd, new)
+            system.wait_until(lambda: old.query("SELECT 1 FROM pg_stat_activity WHERE query = 'CHECKPOINT' AND now() - query_start > '1.5 s'"),
+                              20, "the checkpoint lasts")
+            new.kill_everything()
+        assert asked.result()[0] == 1 and lives(client), herd.diagnosis
