@@ -5,10 +5,12 @@
 #include <map>
 #include <string>
 
-#include "ctl/judgement.hpp"
+#include "checks/check.hpp"
 #include "ctl/streams.hpp"
 
 namespace matriarch::ctl {
+
+using checks::Verdict;
 
 struct Screen {
   std::size_t width = 0;  // 0: lines may have any length

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "checks/words.hpp"
 #include "ctl/output.hpp"
 #include "ctl/text_width.hpp"
 #include "model/json_text.hpp"
@@ -80,18 +81,30 @@ std::string writes_line(const Facts& facts) {
   const auto* leader = facts.leader();
   if (!facts.store_answered() && !leader) return not_known_from_here(facts);
   if (leader && !leader->live.there) return not_known_from_here(facts);
+  if (leader && leader->live.has_no_free_connection()) return fmt::format("possible on {}, for the sessions that it has", leader->name);
   if (!leader || !leader->live.runs_as_primary()) return model::modes_of(facts.cluster).standby_cluster ? "none: a standby cluster" : "not possible";
   const auto margin = lease_margin(*leader);
   return fmt::format("possible on {}{}", leader->name, margin ? fmt::format(" (lease valid for {:.1f} s more)", *margin) : "");
 }
 
-std::string failover_line(const Judgement& judgement) {
+std::string failover_line(const Facts& facts, const Judgement& judgement) {
+  if (model::modes_of(facts.cluster).paused) return "off: the cluster is paused";
   std::string ready;
   for (const auto& candidate : judgement.candidates) {
     if (!candidate.eligible()) continue;
-    ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name, candidate.loss_bytes ? fmt::format(" ({} behind)", bytes_text(*candidate.loss_bytes)) : "");
+    ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name, candidate.loss_bytes ? fmt::format(" ({} behind)", checks::bytes_text(*candidate.loss_bytes)) : "");
   }
   return ready.empty() ? "nobody is ready to take over" : ready;
+}
+
+std::vector<std::string> unknown_lines(const Judgement& judgement) {
+  constexpr std::size_t kMostNamed = 4;
+  std::vector<std::string> lines;
+  for (const auto& [member, text, names] : judgement.unknowns) {
+    const std::string which = names.size() > kMostNamed ? fmt::format("{} checks", names.size()) : fmt::format("{}", fmt::join(names, ", "));
+    lines.push_back(fmt::format("{}: {}{}{}", which, member, member.empty() ? "" : " ", text));
+  }
+  return lines;
 }
 
 std::string blocked_line(const Candidate& candidate) {
@@ -156,7 +169,7 @@ std::string notes_of(const MemberFacts& member) {
 std::string behind_text(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
   if (facts.leads(member)) return "-";
   const auto found = std::find_if(judgement.candidates.begin(), judgement.candidates.end(), [&](const Candidate& candidate) { return candidate.name == member.name; });
-  return found != judgement.candidates.end() && found->loss_bytes ? bytes_text(*found->loss_bytes) : "?";
+  return found != judgement.candidates.end() && found->loss_bytes ? checks::bytes_text(*found->loss_bytes) : "?";
 }
 
 std::string member_rows(const Facts& facts, const Judgement& judgement) {
@@ -179,6 +192,8 @@ std::string member_rows(const Facts& facts, const Judgement& judgement) {
   return text;
 }
 
+std::string word_for(checks::Verdict verdict) { return model::lower(std::string(to_text(verdict))); }
+
 json::value lsn_or_null(model::Lsn lsn) { return lsn.known() ? json::value(model::format_lsn(lsn)) : json::value(nullptr); }
 
 json::object member_json(const MemberFacts& member, const Judgement& judgement) {
@@ -194,6 +209,7 @@ json::object member_json(const MemberFacts& member, const Judgement& judgement) 
   row["error"] = or_null(live.error);
   row["pending_restart"] = live.pending_restart;
   row["tags"] = member.stored.tags.custom;
+  row["server_version"] = live.server_version ? json::value(live.server_version) : json::value(nullptr);
   json::array gates;
   for (const auto& candidate : judgement.candidates) {
     if (candidate.name != member.name) continue;
@@ -222,18 +238,22 @@ std::string duration_text(std::chrono::seconds duration) {
   return fmt::format("{} s", duration.count());
 }
 
-std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events) {
+std::string verdict_text(const Facts& facts, const Judgement& judgement) {
   std::string text = head_line(facts, judgement);
   std::vector<std::string> because;
   for (const auto& cause : judgement.causes) because.push_back(cause.member.empty() ? cause.text : fmt::format("{} {}", cause.member, cause.text));
   text += labelled("because", because);
   std::vector<std::string> next;
   for (std::size_t i = 0; i < judgement.next.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.next[i]));
-  text += labelled("next", next);
+  return text + labelled("next", next) + labelled("unknown", unknown_lines(judgement));
+}
+
+std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events) {
+  std::string text = verdict_text(facts, judgement);
   text += labelled("writes", {writes_line(facts)});
   if (facts.store_answered()) {
     text += labelled("commits", {judgement.guarantee});
-    if (facts.members.size() > 1) text += labelled("failover", {failover_line(judgement)});
+    if (facts.members.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
     std::vector<std::string> blocked;
     for (const auto& candidate : judgement.candidates) {
       if (!candidate.eligible()) blocked.push_back(blocked_line(candidate));
@@ -247,13 +267,25 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
   return text + labelled("events", last);
 }
 
-json::object status_json(const Facts& facts, const Judgement& judgement) {
-  json::object document{{"schema", "matriarch.status/1"}, {"generated_at", model::format_timestamp(facts.at)}, {"cluster", facts.cluster_name}, {"group", nullptr},
-                        {"verdict", model::lower(std::string(to_text(judgement.verdict)))}};
-  json::array because;
-  for (const auto& cause : judgement.causes) because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}});
+void add_verdict(const Judgement& judgement, json::object& document) {
+  document["verdict"] = word_for(judgement.verdict);
+  json::array because, unknown, results;
+  for (const auto& cause : judgement.causes) {
+    because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}, {"severity", word_for(cause.weight)}, {"next", json::value_from(cause.next)}});
+  }
+  for (const auto& one : judgement.unknowns) unknown.push_back({{"member", or_null(one.member)}, {"text", one.text}, {"checks", json::value_from(one.checks)}});
+  for (const auto& [check, state] : judgement.results) {
+    results.push_back({{"name", check->name}, {"severity", word_for(check->severity)}, {"state", state == check->severity ? "failed" : word_for(state)}});
+  }
   document["because"] = std::move(because);
   document["next"] = json::array(judgement.next.begin(), judgement.next.end());
+  document["unknown"] = std::move(unknown);
+  document["checks"] = std::move(results);
+}
+
+json::object status_json(const Facts& facts, const Judgement& judgement) {
+  json::object document{{"schema", "matriarch.status/1"}, {"generated_at", model::format_timestamp(facts.at)}, {"cluster", facts.cluster_name}, {"group", nullptr}};
+  add_verdict(judgement, document);
   document["system_identifier"] = facts.cluster.system_id() ? json::value(facts.cluster.system_id()->text) : json::value(nullptr);
   const auto* leader = facts.leader();
   document["timeline"] = leader && leader->live.timeline ? json::value(*leader->live.timeline) : json::value(nullptr);
@@ -272,9 +304,8 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
     document["store"].get_object()["voters"] = facts.store_members->voters;
     document["store"].get_object()["silent_voters"] = json::array(silent.begin(), silent.end());
   }
-  const bool possible = !judgement.candidates.empty() && judgement.candidates.front().eligible();
   const auto* best = judgement.candidates.empty() ? nullptr : &judgement.candidates.front();
-  document["failover"] = {{"possible", possible}, {"best", best ? json::value(best->name) : json::value(nullptr)},
+  document["failover"] = {{"possible", judgement.failover_is_ready}, {"best", best ? json::value(best->name) : json::value(nullptr)},
                           {"loss_bytes", best && best->loss_bytes ? json::value(*best->loss_bytes) : json::value(nullptr)}};
   json::array members;
   for (const auto& member : facts.members) members.push_back(member_json(member, judgement));

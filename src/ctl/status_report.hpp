@@ -5,13 +5,21 @@
 #include <string>
 #include <vector>
 
-#include "ctl/judgement.hpp"
+#include "checks/judgement.hpp"
+#include "ctl/facts.hpp"
 
 namespace matriarch::ctl {
+
+using checks::Candidate;
+using checks::Judgement;
 
 struct RecentEvent {
   std::string at, member, kind, text;
 };
+
+// Its first part: the verdict, its causes, the next steps, and what is not known.
+std::string verdict_text(const Facts& facts, const Judgement& judgement);
+void add_verdict(const Judgement& judgement, boost::json::object& document);
 
 std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events);
 

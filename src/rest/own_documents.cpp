@@ -106,6 +106,7 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["logical_slots"] = logical_slot_rows(node);
   postgres["cannot_compare"] = why_it_cannot_compare(reading);
   postgres["complaint"] = node.complaint.empty() ? json::value(nullptr) : json::value(node.complaint);
+  postgres["may_have_own_wal"] = node.may_have_own_wal;
   postgres["upstream_lacks_wal"] = node.upstream_lacks_wal;
   postgres["needs_copy"] = reading.snapshot && reading.snapshot->decision.memory.only_a_copy_helps && reading.snapshot->decision.memory.rewind == model::RewindState::kNeeded;
   postgres["disk_trouble"] = node.disk_trouble.empty() ? json::value(nullptr) : json::value(node.disk_trouble);

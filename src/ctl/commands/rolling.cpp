@@ -70,7 +70,7 @@ std::optional<std::string> doubt(const Rolling& rolling, const Facts& facts) {
   for (const auto& member : facts.members) {
     if (&member == leader) continue;
     if (!member.live.there) return fmt::format("{} does not answer: {}", member.name, member.live.error);
-    if (member.live.replication_state != "streaming") return fmt::format("{} does not stream", member.name);
+    if (!member.follows_as_meant()) return fmt::format("{} does not stream", member.name);
   }
   const bool is_synchronous = model::modes_of(facts.cluster).synchronous != model::SynchronousMode::kOff;
   if (is_synchronous && facts.members.size() > 1 && facts.cluster.sync.voters.empty())

@@ -79,7 +79,7 @@ int run_status(Context& context, Words words) {
       const auto judgement = judge(facts, context.invocation());
       worst = std::max(worst, exit_code(judgement.verdict));
       if (quiet) continue;
-      const auto events = all_events(context, facts);
+      const auto events = shown > 0 ? all_events(context, facts) : std::vector<MemberEvent>();
       if (*wanted == Format::kPretty) print_report(context.out(), status_text(facts, judgement, last_events(events, shown)), judgement.verdict, screen);
       else if (*wanted == Format::kJson) context.print_json(document_of(facts, judgement, events, shown));
       else context.out() << block_yaml(document_of(facts, judgement, events, shown)) << "\n\n";

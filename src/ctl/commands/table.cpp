@@ -45,6 +45,7 @@ constexpr std::array kCommands{
     Command{"why-no-leader", kExplain, "Show for each candidate why it does not lead", run_why_no_leader},
     Command{"what-if", kExplain, "Who would lead if these members were gone", run_what_if},
     Command{"rules", kExplain, "Print the rules by which every decision is made", run_rules, false},
+    Command{"checks", kExplain, "Print the checks that status and doctor make", run_checks, false},
 };
 
 }  // namespace

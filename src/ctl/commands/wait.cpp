@@ -2,11 +2,12 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "checks/judgement.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/durations.hpp"
+#include "ctl/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/judgement.hpp"
 #include "model/letter_case.hpp"
 #include "model/quantity.hpp"
 
@@ -24,12 +25,12 @@ bool somebody_is_missing(const model::Cluster& cluster) {
 }
 
 // A condition of `wait --for`.
-bool holds(const Facts& facts, const Judgement& judgement, const std::string& condition, const Arguments& arguments) {
+bool holds(const Facts& facts, const checks::Judgement& judgement, const std::string& condition, const Arguments& arguments) {
   const auto equals = condition.find('=');
   const std::string name = condition.substr(0, equals), value = equals == std::string::npos ? "" : condition.substr(equals + 1);
   const auto* leader = facts.leader();
   const bool writable = leader && leader->live.runs_as_primary();
-  const auto streams = [](const MemberFacts& member) { return member.live.replication_state == "streaming"; };
+  const auto streams = [](const MemberFacts& member) { return member.follows_as_meant(); };
   if (name == "primary" || name == "writable") return writable;
   if (name == "leader") return facts.cluster.leader && facts.cluster.leader->name.text == value;
   if (name == "streaming" && value == "all") {

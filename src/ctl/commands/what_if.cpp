@@ -3,17 +3,20 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/outlook.hpp"
+#include "checks/words.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
+#include "ctl/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/judgement.hpp"
 #include "ctl/member_calls.hpp"
-#include "ctl/what_if.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
 namespace json = boost::json;
+using checks::Expectation;
+using checks::Outlook;
 
 // "n1=down", behind the name of the cluster if there is one.
 std::set<std::string> take_members(const Arguments& arguments, Words& words) {
@@ -45,7 +48,7 @@ std::string writes_text(const Outlook& outlook) {
 std::string loss_text(const Outlook& outlook) {
   if (outlook.lost_leader.empty() || !outlook.loss_bytes) return {};
   if (outlook.is_synchronous) return "no commit that was confirmed";
-  return *outlook.loss_bytes == 0 ? "as far as is known nothing; what is written until then may be" : "up to " + bytes_text(*outlook.loss_bytes) + ", and what is written until then";
+  return *outlook.loss_bytes == 0 ? "as far as is known nothing; what is written until then may be" : "up to " + checks::bytes_text(*outlook.loss_bytes) + ", and what is written until then";
 }
 
 }  // namespace

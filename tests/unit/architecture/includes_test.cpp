@@ -34,7 +34,8 @@ const std::map<std::string, Rooms> kMayInclude{
     {"rest", {"model", "ports", "net"}},
     {"settings", {"model"}},
     {"setup", {"model", "settings", "net", "system"}},
-    {"ctl", {"model", "ports", "rules", "store", "peers", "settings", "setup", "net", "system"}},
+    {"checks", {"model", "rules", "settings"}},
+    {"ctl", {"model", "ports", "rules", "checks", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
     {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "ctl", "tools"}},
 };

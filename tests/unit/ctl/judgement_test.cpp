@@ -1,15 +1,17 @@
-#include "ctl/judgement.hpp"
+#include "checks/judgement.hpp"
 
 #include <gmock/gmock.h>
 
+#include "checks/unkept_slots.hpp"
+#include "checks/words.hpp"
 #include "ctl/status_report.hpp"
-#include "ctl/unkept_slots.hpp"
 #include "model/timestamp.hpp"
 #include "unit/ctl/desk.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
+using namespace checks;
 using testing::HasSubstr;
 
 Facts healthy() {

@@ -1,10 +1,11 @@
-#include "ctl/what_if.hpp"
+#include "checks/outlook.hpp"
 
 #include <gmock/gmock.h>
 
 namespace matriarch::ctl {
 namespace {
 
+using namespace checks;
 using model::MemberName;
 
 MemberFacts member(const std::string& name, bool primary, std::uint64_t position) {

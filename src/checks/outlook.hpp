@@ -1,20 +1,25 @@
-// What the rules would decide if some members were gone. Pure: nothing is asked of anybody.
+// What the rules would decide if some members were gone.
 #pragma once
 
 #include <set>
 #include <string>
 #include <vector>
 
-#include "ctl/facts.hpp"
+#include "checks/facts.hpp"
 
-namespace matriarch::ctl {
+namespace matriarch::checks {
 
 // One member that is left, and what its rules say.
 struct Expectation {
   std::string name;
   bool leads = false;      // it goes on leading, or takes the lock; of several the first to ask
   std::string rule, says;  // of the last decision
+  std::string why;         // the reason that it notes, else `says`
 };
+Expectation expect(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down, const model::DynamicSettings& dynamic);
+
+// Only the embedded store can lose it by that.
+bool store_keeps_majority(const Facts& facts, const std::set<std::string>& down);
 
 struct Outlook {
   std::string lost_leader;              // empty: it is not among those that are down
@@ -27,4 +32,4 @@ struct Outlook {
 
 Outlook without_members(const Facts& facts, const std::set<std::string>& down);
 
-}  // namespace matriarch::ctl
+}  // namespace matriarch::checks

@@ -1,13 +1,11 @@
-#include "ctl/what_if.hpp"
+#include "checks/outlook.hpp"
 
 #include <algorithm>
 
-#include "ctl/judgement.hpp"
-#include "model/neighbours.hpp"
 #include "rules/house.hpp"
 #include "settings/dynamic.hpp"
 
-namespace matriarch::ctl {
+namespace matriarch::checks {
 namespace {
 
 using namespace std::chrono_literals;
@@ -27,7 +25,7 @@ model::Cluster remaining(const Facts& facts, const std::set<std::string>& down) 
 model::PeerStatus answer_of(const MemberFacts& member, model::Instant at) {
   const auto& live = member.live;
   return {.reachable = live.there && live.has_positions, .in_recovery = live.in_recovery, .lsn = live.in_recovery ? std::max(live.received, live.replayed) : model::Lsn{},
-          .timeline = {live.timeline.value_or(0)}, .tags = member.stored.tags, .watchdog_failed = live.watchdog_failed, .asked_at = at};
+          .timeline = {live.timeline.value_or(0)}, .tags = member.stored.tags, .watchdog_failed = live.watchdog_failed, .disk_trouble = live.disk_trouble, .asked_at = at};
 }
 
 model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
@@ -44,6 +42,8 @@ model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
   node.replica_timeline = node.received_timeline = timeline;
   node.server_version = static_cast<int>(live.server_version);
   node.has_recovery_signal = true;
+  node.may_have_own_wal = live.may_have_own_wal;
+  node.disk_trouble = live.disk_trouble;
   node.observed_at = now;
   return node;
 }
@@ -56,6 +56,7 @@ model::Observation observation(const Facts& facts, const MemberFacts& member, co
   settings->name = member.stored.name;
   settings->dynamic = dynamic;
   settings->tags = member.stored.tags;
+  if (member.live.watchdog_failed) settings->watchdog.mode = model::WatchdogMode::kRequired;
   model::Observation seen{.now = now, .wall_now = facts.at, .settings = settings, .peers_asked_at = now, .peers_complete = true};
   seen.store = {.cluster = std::make_shared<const model::Cluster>(remaining(facts, down)), .reachable = true, .fresh = true};
   seen.postgres = server_of(member, now);
@@ -71,10 +72,12 @@ bool asks_for_the_lock(const model::Decision& decision) {
   return std::any_of(decision.actions.begin(), decision.actions.end(), [](const model::Action& action) { return std::holds_alternative<model::AcquireLease>(action); });
 }
 
+}  // namespace
+
 Expectation expect(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down, const model::DynamicSettings& dynamic) {
   if (!member.live.there) return {.name = member.name, .rule = "-", .says = "does not answer: " + member.live.error};
   model::Observation seen = observation(facts, member, down, dynamic);
-  model::Memory memory{.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .last_lsn = seen.postgres.lsn, .rewind = model::RewindState::kNotNeeded,
+  model::Memory memory{.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .last_lsn = seen.postgres.lsn, .kept_up_to = seen.postgres.lsn, .rewind = model::RewindState::kNotNeeded,
                        .role_event_seen = true, .last_timeline = seen.postgres.replica_timeline};
   model::Decision decision;
   for (int look = 0; look < kMostLooks; ++look) {
@@ -86,26 +89,22 @@ Expectation expect(const Facts& facts, const MemberFacts& member, const std::set
     seen.postgres.observed_at = seen.peers_asked_at = seen.now;
     for (auto& [name, answer] : seen.peers) answer.asked_at = seen.now;
   }
-  return {.name = member.name, .rule = std::string(decision.rule), .says = decision.says};
+  return {.name = member.name, .rule = std::string(decision.rule), .says = decision.says, .why = decision.notes.empty() ? decision.says : decision.notes.back()};
 }
 
-bool keeps_majority(const Facts& facts, const std::set<std::string>& down) {
-  if (!facts.store_members || !facts.store_members->answered) return true;
+bool store_keeps_majority(const Facts& facts, const std::set<std::string>& down) {
+  if (!facts.store_members || !facts.store_members->answered || facts.store_members->voters == 0) return true;
   const auto& store = *facts.store_members;
   const auto is_silent = [&](const std::string& name) {
     return std::any_of(store.silent_voters.begin(), store.silent_voters.end(), [&](const std::string& silent) { return silent.starts_with(name + " "); });
   };
-  const auto also_silent = static_cast<std::size_t>(std::count_if(down.begin(), down.end(), [&](const std::string& name) { return !is_silent(name); }));
+  const auto also_silent = static_cast<std::size_t>(std::count_if(down.begin(), down.end(), [&](const std::string& name) { return !is_silent(name) && std::ranges::find(store.without_vote, name) == store.without_vote.end(); }));
   return (store.voters - std::min(store.voters, store.silent_voters.size() + also_silent)) * 2 > store.voters;
 }
 
-}  // namespace
-
 Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
-  const auto limits = settings::limits_of(model::store_kind_of(facts.store_kind), model::neighbours_in(facts.cluster));
-  const auto accepted = settings::accept_dynamic(facts.cluster.config ? facts.cluster.config->document : boost::json::object(), limits);
-  const model::DynamicSettings dynamic = accepted ? accepted->settings : model::DynamicSettings{};
-  Outlook outlook{.store_has_majority = keeps_majority(facts, down), .ttl = dynamic.timing.ttl, .is_synchronous = dynamic.synchronous() && facts.cluster.sync.active()};
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  Outlook outlook{.store_has_majority = store_keeps_majority(facts, down), .ttl = dynamic.timing.ttl, .is_synchronous = dynamic.synchronous() && facts.cluster.sync.active()};
   const auto* leader = facts.leader();
   if (leader && down.contains(leader->name)) outlook.lost_leader = leader->name;
   const bool still_led = leader && outlook.lost_leader.empty();
@@ -121,10 +120,8 @@ Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
   }
   const auto successor = std::find_if(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
   if (outlook.lost_leader.empty() || successor == outlook.members.end()) return outlook;
-  for (const auto& candidate : judge(facts, "").candidates) {
-    if (candidate.name == successor->name) outlook.loss_bytes = candidate.loss_bytes;
-  }
+  outlook.loss_bytes = facts.bytes_behind(*facts.find(successor->name));
   return outlook;
 }
 
-}  // namespace matriarch::ctl
+}  // namespace matriarch::checks

@@ -1,0 +1,95 @@
+#include "checks/candidates.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "checks/outlook.hpp"
+#include "checks/words.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+bool leaves_it_to_a_better_one(const Expectation& expected) {
+  return expected.rule == "peer-ahead" || expected.rule == "peer-preferred" || expected.rule == "peer-has-slots";
+}
+
+// Only the words are chosen here, by the rule that held it back.
+Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, const MemberFacts& member,
+                 const Expectation& expected) {
+  const std::string& rule = expected.rule;
+  if (rule == "not-allowed-to-promote") return {"nofailover", false, "tagged nofailover"};
+  if (rule == "outside-sync")
+    return {"sync", false, "is not a synchronous standby: it may lack commits that were confirmed"};
+  if (rule == "votes-missing")
+    return {"sync", false, "too few synchronous standbys could prove that it has every confirmed commit"};
+  if (rule == "watchdog-unusable") return {"watchdog", false, "its watchdog is required and not usable"};
+  if (rule == "disk-in-trouble") return {"disk", false, "its disk: " + member.live.disk_trouble};
+  if (rule == "data-went-back") {
+    return {"data", false,
+            "had more WAL before: it was brought back from an older copy, or its WAL is still being replayed; "
+            "confirmed commits may be missing"};
+  }
+  if (rule == "lagging") {
+    const auto limit = static_cast<std::uint64_t>(std::max<std::int64_t>(dynamic.maximum_lag_on_failover, 0));
+    return {"lag", false,
+            fmt::format("{} behind the last known position of the primary (limit {}, maximum_lag_on_failover)",
+                        bytes_text(facts.bytes_behind(member)), bytes_text(limit))};
+  }
+  return {"rules", false, fmt::format("{} [{}]", expected.why, rule)};
+}
+
+// What it needs before its rules have a say.
+std::vector<Gate> first_gates(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down) {
+  const Answered& live = member.live;
+  if (!live.there) return {{"reachable", false, "does not answer: " + live.error}};
+  std::vector<Gate> gates{{"reachable", true, "answers"},
+                          {"running", live.has_positions, live.has_positions ? "PostgreSQL runs" : state_of(member)}};
+  if (!live.write_refusal.empty())
+    gates.push_back({"store", false, "could not write the leader key: " + live.write_refusal});
+  else if (!live.reaches_store)
+    gates.push_back({"store", false, "does not reach the store"});
+  else if (!store_keeps_majority(facts, down))
+    gates.push_back(
+        {"store", false, fmt::format("the store would have no majority without {}", fmt::join(down, ", "))});
+  return gates;
+}
+
+}  // namespace
+
+bool Candidate::eligible() const {
+  return std::ranges::all_of(gates, &Gate::ok);
+}
+
+std::vector<Candidate> candidates_of(const Facts& facts) {
+  model::DynamicSettings dynamic = dynamic_of(facts);
+  dynamic.pause = false;
+  std::set<std::string> down;
+  if (facts.cluster.leader) down.insert(facts.cluster.leader->name.text);
+
+  std::vector<Candidate> candidates;
+  std::map<std::string, Expectation> expected;
+  for (const MemberFacts& member : facts.members) {
+    if (facts.leads(member)) continue;
+    Candidate& candidate =
+        candidates.emplace_back(Candidate{.name = member.name, .gates = first_gates(facts, member, down)});
+    if (member.live.has_positions) candidate.loss_bytes = facts.bytes_behind(member);
+    if (candidate.eligible())
+      candidate.goes_first = (expected[member.name] = expect(facts, member, down, dynamic)).leads;
+  }
+  const bool somebody_leads = std::ranges::any_of(candidates, &Candidate::goes_first);
+  for (Candidate& candidate : candidates) {
+    if (!candidate.eligible()) continue;
+    const Expectation& its = expected[candidate.name];
+    const bool may_lead = its.leads || (somebody_leads && leaves_it_to_a_better_one(its));
+    candidate.gates.push_back(may_lead ? Gate{"rules", true, "the rules let it lead"}
+                                       : closed_gate(facts, dynamic, *facts.find(candidate.name), its));
+  }
+  std::ranges::stable_sort(candidates, {}, [](const Candidate& one) {
+    return std::tuple(!one.eligible(), !one.goes_first, one.loss_bytes.value_or(UINT64_MAX));
+  });
+  return candidates;
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,31 @@
+// Who could take over if the primary's host were lost now, and why the others could not.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checks/facts.hpp"
+
+namespace matriarch::checks {
+
+// One condition that a candidate must meet.
+struct Gate {
+  std::string name;
+  bool ok = true;
+  std::string says;  // with the numbers
+};
+
+struct Candidate {
+  std::string name;
+  std::vector<Gate> gates;
+  std::optional<std::uint64_t> loss_bytes;  // WAL of the leader, as last known, that it has not received
+  bool goes_first = false;                  // it would take the lock; other eligible ones leave it to that one
+  bool eligible() const;
+};
+
+// All members but the leader, the best first. A pause is taken to be over.
+std::vector<Candidate> candidates_of(const Facts& facts);
+
+}  // namespace matriarch::checks

@@ -1,0 +1,140 @@
+#include "checks/check.hpp"
+
+#include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+using OfMember = std::function<Findings(const Look&, const MemberFacts&)>;
+using Trouble = std::function<std::string(const Look&, const MemberFacts&)>;
+
+Findings excused(const std::string& member, std::string why) {
+  return {{.member = member, .text = std::move(why), .kind = Finding::Kind::kExcused}};
+}
+Findings not_known(const MemberFacts& member, std::string why) {
+  return {{.member = member.name, .text = std::move(why), .kind = Finding::Kind::kUnknown}};
+}
+
+Find for_all_members(OfMember find) {
+  return [find = std::move(find)](const Look& look) {
+    Findings all = look.facts.store_answered() ? Findings{} : excused("", "the store does not answer");
+    for (const MemberFacts& member : look.facts.members) {
+      for (Finding& one : member.live.there ? find(look, member) : excused(member.name, "does not answer"))
+        all.push_back(std::move(one));
+    }
+    return all;
+  };
+}
+
+Find for_all_agents(OfMember find) {
+  return for_all_members([find = std::move(find)](const Look& look, const MemberFacts& member) {
+    if (!member.live.is_matriarch) return excused(member.name, "runs Patroni");
+    if (!member.live.own_error.empty()) return not_known(member, "does not tell its status: " + member.live.own_error);
+    return find(look, member);
+  });
+}
+
+OfMember as_findings(Trouble trouble) {
+  return [trouble = std::move(trouble)](const Look& look, const MemberFacts& member) {
+    std::string text = trouble(look, member);
+    return text.empty() ? Findings{} : Findings{{.member = member.name, .text = std::move(text)}};
+  };
+}
+
+Finding read_probe_finding(const MemberFacts& member, const boost::json::value& told) {
+  if (!told.is_object()) return not_known(member, "gave an answer that cannot be read").front();
+  Finding finding{.member = member.name, .text = model::text_at(told.get_object(), "says")};
+  if (std::string next = model::text_at(told.get_object(), "next"); !next.empty())
+    finding.next = Steps{{.action = std::move(next)}};
+  if (told.get_object().contains("unknown")) finding.kind = Finding::Kind::kUnknown;
+  return finding;
+}
+
+}  // namespace
+
+std::string_view to_text(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::kSplit:
+      return "SPLIT";
+    case Verdict::kDown:
+      return "DOWN";
+    case Verdict::kRisk:
+      return "RISK";
+    case Verdict::kWarn:
+      return "WARN";
+    case Verdict::kOk:
+      return "OK";
+    case Verdict::kUnknown:
+      return "UNKNOWN";
+  }
+  return "UNKNOWN";
+}
+
+int exit_code(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::kSplit:
+    case Verdict::kDown:
+      return 2;
+    case Verdict::kRisk:
+    case Verdict::kWarn:
+      return 1;
+    case Verdict::kOk:
+      return 0;
+    case Verdict::kUnknown:
+      return 3;
+  }
+  return 3;
+}
+
+const std::vector<Check>& all_checks() {
+  static const std::vector<Check> table = [] {
+    std::vector<Check> rows;
+    for (const auto part : kParts) {
+      for (Check& row : part()) rows.push_back(std::move(row));
+    }
+    return rows;
+  }();
+  return table;
+}
+
+Find with_store(Find find) {
+  return [find = std::move(find)](const Look& look) {
+    return look.facts.store_answered() ? find(look) : excused("", "the store does not answer");
+  };
+}
+
+Find of_each_member(Trouble trouble) {
+  return for_all_members(as_findings(std::move(trouble)));
+}
+
+Find of_each_agent(Trouble trouble) {
+  return for_all_agents(as_findings(std::move(trouble)));
+}
+
+Find by_probe(std::string name) {
+  return for_all_agents([name = std::move(name)](const Look&, const MemberFacts& member) {
+    const auto* told = member.live.probes.if_contains(name);
+    if (told == nullptr || !told->is_array()) return excused(member.name, "runs an earlier version of Matriarch");
+    Findings findings;
+    for (const auto& one : told->get_array()) findings.push_back(read_probe_finding(member, one));
+    return findings;
+  });
+}
+
+Find with_steps(Find find, std::function<std::optional<Steps>(const Look&, const MemberFacts&)> next) {
+  return [find = std::move(find), next = std::move(next)](const Look& look) {
+    Findings findings = find(look);
+    for (Finding& finding : findings) {
+      const MemberFacts* member = look.facts.find(finding.member);
+      if (member != nullptr && !finding.next) finding.next = next(look, *member);
+    }
+    return findings;
+  };
+}
+
+Findings finding_if(bool has_failed, std::string text) {
+  return has_failed ? Findings{{.text = std::move(text)}} : Findings{};
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,78 @@
+// What a check is: one row of the table.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "checks/candidates.hpp"
+#include "checks/facts.hpp"
+
+namespace matriarch::checks {
+
+// From worst to best, but for the last. The exit code of `status` follows from it.
+enum class Verdict { kSplit, kDown, kRisk, kWarn, kOk, kUnknown };
+std::string_view to_text(Verdict verdict);
+int exit_code(Verdict verdict);  // 0 fine, 1 attention, 2 bad, 3 unknown
+
+// What a row sees.
+struct Look {
+  const Facts& facts;
+  const model::DynamicSettings& dynamic;  // as the nodes read it
+  const std::vector<Candidate>& candidates;
+};
+
+// For the operator. {matriarch}, {cluster} and {member} are filled in.
+struct Step {
+  std::string action;  // a command where there is one
+  std::string remark = {};
+};
+using Steps = std::vector<Step>;
+
+struct Finding {
+  enum class Kind {
+    kFailed,
+    kUnknown,  // the check could not be made
+    kExcused,  // the same, for a reason that another row names, or that is no fault
+  };
+  std::string member;              // empty: the cluster
+  std::string text;                // follows the member's name
+  std::optional<Steps> next = {};  // in place of the row's
+  Kind kind = Kind::kFailed;
+};
+using Findings = std::vector<Finding>;
+using Find = std::function<Findings(const Look&)>;
+
+enum class Depth { kStatus, kDoctor };
+
+struct Check {
+  std::string_view name;  // stable: the `code` of `status --json`, and the label of the metric
+  Verdict severity;
+  std::string_view looks_at;
+  std::string_view says;  // when it fails, in general; a finding has the particulars
+  Step next;
+  Find find;
+  Depth depth = Depth::kStatus;
+};
+
+// The table. Among equally severe rows, a cause stands before its effects.
+const std::vector<Check>& all_checks();
+
+// ---- ways to write `find` ------------------------------------------------------------------------------------------
+
+// Unknown while the store does not answer.
+Find with_store(Find find);
+// Unknown for a member that does not answer. `trouble` returns the text of a finding, or an empty one.
+Find of_each_member(std::function<std::string(const Look&, const MemberFacts&)> trouble);
+// The same for what only a Matriarch tells.
+Find of_each_agent(std::function<std::string(const Look&, const MemberFacts&)> trouble);
+// What each member found with its probe of this name.
+Find by_probe(std::string name);
+// Gives the findings about members their own next steps, where `next` has any.
+Find with_steps(Find find, std::function<std::optional<Steps>(const Look&, const MemberFacts&)> next);
+// One finding about the cluster, or none.
+Findings finding_if(bool has_failed, std::string text);
+
+}  // namespace matriarch::checks

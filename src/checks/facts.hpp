@@ -1,0 +1,97 @@
+// What can be known of a cluster right now: the store's view and every member's own answer.
+#pragma once
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checks/store_members.hpp"
+#include "model/member_view.hpp"
+#include "model/postgres.hpp"
+#include "settings/dynamic.hpp"
+
+namespace matriarch::checks {
+
+// A member's answer to GET /patroni, and to /matriarch/status when it is a Matriarch.
+struct Answered {
+  bool there = false;
+  std::string error;  // why not
+  std::string state, role, version;
+  bool is_matriarch = false, in_recovery = true, has_positions = false, watchdog_failed = false,
+       pending_restart = false, failsafe = false;
+  bool replay_paused = false;
+  std::string cannot_compare;  // why
+  std::string complaint;       // of a server that does not run, or receives no WAL
+  bool lacks_wal = false;      // its upstream has removed what it needs
+  bool needs_copy = false;     // pg_rewind cannot repair it
+  std::string disk_trouble;
+  std::string archive_trouble;
+  std::string write_refusal;           // why the store takes no writes of this member
+  bool sync_names_overridden = false;  // by ALTER SYSTEM
+  std::optional<std::vector<model::PhysicalOrLogicalSlot>> logical_slots;  // nothing: it does not tell
+  std::uint64_t disk_used = 0;                                             // percent
+  std::optional<double> takes_no_connections_for;                          // seconds
+  model::Lsn location, received, replayed;
+  std::optional<std::uint32_t> timeline;
+  std::string replication_state, system_id;
+  std::int64_t server_version = 0;
+  bool replay_delayed = false;  // by recovery_min_apply_delay
+  std::string replay_blockers;
+  bool may_have_own_wal = false;
+  bool reaches_store = true;
+  model::Milliseconds decision_age{0};
+  std::string own_error;       // why a Matriarch's own status is missing
+  boost::json::object probes;  // README.md
+  boost::json::object document, own;
+  model::Lsn position() const { return std::max(received, replayed); }  // of a standby
+  bool streams() const { return replication_state == "streaming"; }
+  bool has_no_free_connection() const;
+  bool keeps_agent_out() const;  // for another reason
+  bool runs_as_primary() const { return there && has_positions && !in_recovery && state == "running"; }
+};
+Answered read_answer(const boost::json::object& patroni, const boost::json::object& own);
+
+struct MemberFacts {
+  std::string name;
+  model::Member stored;
+  model::MemberView view;  // its `member` is not to be used: `stored` is
+  Answered live;
+  // It reads the archive, or applies WAL after a delay. Such a one streams again only when it has applied what it has.
+  bool is_late_on_purpose() const {
+    return live.replay_delayed || (stored.tags.nostream() && !live.replication_state.empty());
+  }
+  bool follows_as_meant() const { return live.streams() || is_late_on_purpose(); }
+};
+
+struct Facts {
+  std::string cluster_name;
+  model::WallTime at{};
+  std::string store_kind, store_error;  // error empty: the store answered
+  bool store_refuses = false;           // it is there, and does not let us in
+  std::int64_t store_milliseconds = 0;
+  std::optional<StoreMembers> store_members;  // of the embedded store
+  model::Cluster cluster;
+  std::vector<MemberFacts> members;  // sorted by name
+  bool store_answered() const { return store_error.empty(); }
+  const MemberFacts* find(const std::string& name) const;
+  const MemberFacts* leader() const;                 // holder of the leader key
+  const MemberFacts* refused_writer() const;         // one whose writes the store refuses
+  const boost::json::object& configuration() const;  // the dynamic one
+  model::Lsn leader_position() const;                // the furthest that anybody knows
+  std::uint64_t bytes_behind(const MemberFacts& standby) const {
+    return model::bytes_behind(standby.live.position(), leader_position());
+  }
+  // By the leader key; without a store by its own word.
+  bool leads(const MemberFacts& member) const {
+    return store_answered() ? cluster.is_led_by(member.stored.name) : member.live.runs_as_primary();
+  }
+};
+
+settings::TimingLimits timing_limits_of(const Facts& facts);
+// As the nodes read it; the defaults if they refuse it.
+model::DynamicSettings dynamic_of(const Facts& facts);
+
+}  // namespace matriarch::checks

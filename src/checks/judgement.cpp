@@ -1,0 +1,80 @@
+#include "checks/judgement.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
+
+#include "checks/guarantee.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+void note_unknown(const Check& check, const Finding& finding, std::vector<Unknown>& unknowns) {
+  auto known = std::ranges::find_if(
+      unknowns, [&](const Unknown& one) { return one.member == finding.member && one.text == finding.text; });
+  if (known == unknowns.end()) known = unknowns.insert(known, {.member = finding.member, .text = finding.text});
+  known->checks.push_back(check.name);
+}
+
+Cause cause_of(const Check& check, const Finding& finding, std::string_view program, const Facts& facts) {
+  Cause cause{
+      .weight = check.severity, .code = std::string(check.name), .member = finding.member, .text = finding.text};
+  for (const Step& step : finding.next.value_or(Steps{check.next}))
+    cause.next.push_back(step_text(step, program, facts.cluster_name, finding.member));
+  return cause;
+}
+
+std::vector<std::string> steps_of(const std::vector<Cause>& causes) {
+  std::vector<std::string> steps;
+  for (const Cause& cause : causes) {
+    for (const std::string& step : cause.next) {
+      if (std::ranges::find(steps, step) == steps.end()) steps.push_back(step);
+    }
+  }
+  return steps;
+}
+
+}  // namespace
+
+std::string step_text(const Step& step, std::string_view program, std::string_view cluster, std::string_view member) {
+  std::string text = step.remark.empty() ? step.action : fmt::format("{}        ({})", step.action, step.remark);
+  boost::replace_all(text, "{matriarch}", program);
+  boost::replace_all(text, "{cluster}", cluster);
+  boost::replace_all(text, "{member}", member);
+  return text;
+}
+
+Judgement judge(const Facts& facts, std::string_view program, Depth depth) {
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  Judgement judgement{.candidates = candidates_of(facts), .guarantee = guarantee_of(facts, dynamic)};
+  const Look look{.facts = facts, .dynamic = dynamic, .candidates = judgement.candidates};
+  bool lacks_an_answer = false;
+  for (const Check& check : all_checks()) {
+    if (check.depth > depth) continue;
+    Result& result = judgement.results.emplace_back(Result{.check = &check});
+    for (const Finding& finding : check.find(look)) {
+      if (finding.kind == Finding::Kind::kFailed) {
+        result.state = check.severity;
+        judgement.causes.push_back(cause_of(check, finding, program, facts));
+        continue;
+      }
+      if (result.state == Verdict::kOk) result.state = Verdict::kUnknown;
+      lacks_an_answer |= finding.kind == Finding::Kind::kUnknown;
+      note_unknown(check, finding, judgement.unknowns);
+    }
+  }
+  if (lacks_an_answer && judgement.causes.empty())
+    judgement.causes.push_back({.code = "unknown", .text = "some checks could not be made"});
+  std::ranges::stable_sort(judgement.causes, {}, &Cause::weight);
+  judgement.next = steps_of(judgement.causes);
+  judgement.verdict = judgement.causes.empty() ? Verdict::kOk : judgement.causes.front().weight;
+  const bool somebody_answers =
+      std::ranges::any_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
+  if (!facts.store_answered() && !somebody_answers) judgement.verdict = Verdict::kUnknown;
+  judgement.failover_is_ready =
+      facts.store_answered() && !dynamic.pause && std::ranges::any_of(judgement.candidates, &Candidate::eligible);
+  return judgement;
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,46 @@
+// The table, run over the facts: a verdict with its causes, and what to do.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "checks/check.hpp"
+
+namespace matriarch::checks {
+
+struct Cause {
+  Verdict weight = Verdict::kWarn;
+  std::string code, member, text;
+  std::vector<std::string> next;
+};
+
+// One reason why checks could not be made.
+struct Unknown {
+  std::string member, text;
+  std::vector<std::string_view> checks;
+};
+
+struct Result {
+  const Check* check = nullptr;
+  Verdict state = Verdict::kOk;  // the check's severity, kOk or kUnknown
+};
+
+struct Judgement {
+  Verdict verdict = Verdict::kUnknown;
+  std::vector<Cause> causes;  // worst first
+  std::vector<Unknown> unknowns;
+  std::vector<Result> results;  // of every row
+  std::vector<Candidate> candidates;
+  std::string guarantee;           // what synchronous replication promises now, in words
+  std::vector<std::string> next;   // of all causes, each once
+  bool failover_is_ready = false;  // by itself, if the primary's host were lost now
+};
+
+// `program` is how the operator calls it.
+Judgement judge(const Facts& facts, std::string_view program, Depth depth = Depth::kStatus);
+
+// "ACTION        (REMARK)", with the names filled in.
+std::string step_text(const Step& step, std::string_view program, std::string_view cluster, std::string_view member);
+
+}  // namespace matriarch::checks

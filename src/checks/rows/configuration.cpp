@@ -1,0 +1,106 @@
+// What all members share, or ought to.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
+#include "settings/dynamic.hpp"
+#include "settings/locked_commands.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+const Step kEditConfig{"{matriarch} edit-config {cluster}"};
+
+// The document before stays in force on nodes that have seen it; a new node has the defaults.
+Findings configuration_refused(const Look& look) {
+  const auto accepted = settings::accept_dynamic(look.facts.configuration(), timing_limits_of(look.facts));
+  if (accepted) return {};
+  return {{.text = "no node accepts the dynamic configuration, so that an earlier one is in force: " +
+                   settings::to_sentence(accepted.error().front())}};
+}
+
+Findings configuration_doubtful(const Look& look) {
+  const auto accepted = settings::accept_dynamic(look.facts.configuration(), timing_limits_of(look.facts));
+  if (!accepted || accepted->fallbacks.empty()) return {};
+  return {{.text = "in the dynamic configuration " + settings::to_sentence(accepted->fallbacks.front())}};
+}
+
+// An archive_command that is ignored archives nothing.
+Findings commands_ignored(const Look& look) {
+  Findings findings;
+  if (std::ranges::none_of(look.facts.members,
+                           [](const MemberFacts& member) { return member.live.own.contains("lock_commands"); }))
+    return findings;
+  for (const auto& complaint : settings::refuse_commands({}, look.facts.configuration()))
+    findings.push_back({.text = settings::to_sentence(complaint)});
+  return findings;
+}
+
+// "n1 A, n2 B"; empty if all that tell a value tell the same.
+std::string differing(const Look& look, std::string (*value_of)(const Answered&)) {
+  std::set<std::string> values;
+  std::vector<std::string> told;
+  for (const MemberFacts& member : look.facts.members) {
+    const std::string value = value_of(member.live);
+    if (value.empty()) continue;
+    values.insert(value);
+    told.push_back(fmt::format("{} {}", member.name, value));
+  }
+  return values.size() > 1 ? fmt::format("{}", fmt::join(told, ", ")) : "";
+}
+
+Findings systems_differ(const Look& look) {
+  const std::string which = differing(look, [](const Answered& live) { return live.system_id; });
+  return finding_if(!which.empty(), "members belong to different clusters (system identifiers differ): " + which);
+}
+
+Findings versions_differ(const Look& look) {
+  const std::string which = differing(look, [](const Answered& live) {
+    return live.server_version == 0 ? std::string()
+                                    : fmt::format("{}.{}", live.server_version / 10000, live.server_version % 10000);
+  });
+  return finding_if(!which.empty(), "members run different versions of PostgreSQL: " + which);
+}
+
+Findings agents_differ(const Look& look) {
+  const std::string which = differing(look, [](const Answered& live) {
+    return !live.there ? "" : live.is_matriarch ? model::text_at(live.own, "version") : "Patroni " + live.version;
+  });
+  return finding_if(!which.empty(), "members run different versions of Matriarch: " + which);
+}
+
+}  // namespace
+
+std::vector<Check> configuration_rows() {
+  return {
+      {"system_identifiers_differ",
+       Verdict::kRisk,
+       "each server's system identifier",
+       "Members have the data of different clusters.",
+       {"stop the member with the wrong data, and mend its scope or data_dir"},
+       systems_differ},
+      {"configuration_refused", Verdict::kRisk, "the dynamic configuration", "No member accepts it.", kEditConfig,
+       with_store(configuration_refused)},
+      {"configuration_doubtful", Verdict::kWarn, "the dynamic configuration",
+       "A value cannot be read, and its default is used.", kEditConfig, with_store(configuration_doubtful)},
+      {"command_ignored", Verdict::kWarn, "commands in the dynamic configuration",
+       "A command is ignored because of matriarch.lock_commands.", kEditConfig, with_store(commands_ignored)},
+      {"mixed_versions",
+       Verdict::kWarn,
+       "each server's version",
+       "Members run different versions of PostgreSQL.",
+       {"{matriarch} upgrade-minor {cluster}", "once the same version is installed everywhere"},
+       versions_differ},
+      {"mixed_agents",
+       Verdict::kWarn,
+       "each agent's version",
+       "Members run different versions of Matriarch, or Patroni.",
+       {"install the same version on every member", "docs/upgrading.md"},
+       agents_differ,
+       Depth::kDoctor},
+  };
+}
+
+}  // namespace matriarch::checks

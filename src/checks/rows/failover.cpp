@@ -1,0 +1,132 @@
+// Would the next failover happen, and keep what was promised?
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+#include "model/timestamp.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+bool commits_are_synchronous(const Look& look) {
+  return look.dynamic.synchronous() && !look.dynamic.standby_cluster;
+}
+
+Findings no_candidate(const Look& look) {
+  const Facts& facts = look.facts;
+  if (facts.members.size() > 1)
+    return finding_if(std::ranges::none_of(look.candidates, &Candidate::eligible), "nobody could take over now");
+  // A member that was stopped has no key any more. The embedded store still knows of it; elsewhere only its slot tells.
+  const auto is_of_another = [&](const std::string& slot) {
+    return slot != model::slot_name_of(facts.leader()->stored.name);
+  };
+  return finding_if(facts.leader() != nullptr && facts.store_kind != "embedded" &&
+                        std::ranges::any_of(facts.cluster.status.retain_slots, is_of_another),
+                    "nobody could take over now: the last standby has left the cluster");
+}
+
+std::string overrides_sync_names(const Look& look, const MemberFacts& member) {
+  return member.live.sync_names_overridden && commits_are_synchronous(look)
+             ? "may confirm commits that no standby has: ALTER SYSTEM overrides synchronous_standby_names"
+             : "";
+}
+
+Findings commits_blocked(const Look& look) {
+  const auto can_confirm = [](const MemberFacts& member) {
+    return member.live.streams() && !member.stored.tags.nosync();
+  };
+  const MemberFacts* leader = look.facts.leader();
+  return finding_if(commits_are_synchronous(look) && look.dynamic.synchronous_mode_strict && leader != nullptr &&
+                        leader->live.runs_as_primary() && std::ranges::none_of(look.facts.members, can_confirm),
+                    "commits wait: the mode is strict, and no standby is seen that could confirm them");
+}
+
+Findings no_sync_standby(const Look& look) {
+  return finding_if(commits_are_synchronous(look) && look.facts.cluster.sync.voters.empty(),
+                    "synchronous replication is on, but there is no synchronous standby");
+}
+
+std::string never_synchronous(const Look& look, const MemberFacts& member) {
+  const auto why = model::why_never_synchronous(member.stored.name);
+  return why && commits_are_synchronous(look) ? "never becomes a synchronous standby: its name " + *why : "";
+}
+
+// While no primary is known, to resume could make a second one.
+Findings failover_is_paused(const Look& look) {
+  if (!model::modes_of(look.facts.cluster).paused) return {};
+  Finding finding{.text = "automatic failover is off (paused" + to_text(look.dynamic.pause_note) + ")"};
+  if (look.facts.leader() == nullptr || !look.facts.leader()->live.there) finding.next = Steps{};
+  return {finding};
+}
+
+Findings members_in_maintenance(const Look& look) {
+  Findings findings;
+  for (const auto& [name, note] : look.dynamic.maintenance)
+    findings.push_back({name.text, "in maintenance" + to_text(note)});
+  return findings;
+}
+
+Findings switchover_due(const Look& look) {
+  const auto& request = look.facts.cluster.failover;
+  if (!request || !request->scheduled_at || *request->scheduled_at >= look.facts.at + std::chrono::hours{1}) return {};
+  return {{request->leader.text, "a switchover is scheduled at " + model::format_timestamp(*request->scheduled_at)}};
+}
+
+}  // namespace
+
+std::vector<Check> failover_rows() {
+  return {
+      {"commits_blocked",
+       Verdict::kRisk,
+       "the standbys, in strict mode",
+       "Commits wait, because no standby streams.",
+       {"bring a standby back",
+        "or accept the risk: {matriarch} edit-config {cluster} -s synchronous_mode_strict=false"},
+       with_store(commits_blocked)},
+      {"sync_overridden",
+       Verdict::kRisk,
+       "synchronous_standby_names",
+       "ALTER SYSTEM has switched synchronous replication off.",
+       {"on {member}: ALTER SYSTEM RESET synchronous_standby_names; SELECT pg_reload_conf()"},
+       of_each_agent(overrides_sync_names)},
+      {"no_candidate",
+       Verdict::kRisk,
+       "the rules of a failover, run on the present state",
+       "Nobody could take over.",
+       {"mend what blocks the standbys, or add one"},
+       with_store(no_candidate)},
+      {"paused",
+       Verdict::kWarn,
+       "the dynamic configuration",
+       "Automatic failover is off.",
+       {"{matriarch} resume {cluster}", "when the maintenance is over"},
+       with_store(failover_is_paused)},
+      {"maintenance",
+       Verdict::kWarn,
+       "the dynamic configuration",
+       "A member is in maintenance.",
+       {"{matriarch} maintenance {member} off", "when the work is done"},
+       with_store(members_in_maintenance)},
+      {"never_synchronous",
+       Verdict::kWarn,
+       "each member's name",
+       "A member's name keeps it from being synchronous.",
+       {"on {member}: give it another name"},
+       of_each_member(never_synchronous)},
+      {"no_sync_standby",
+       Verdict::kWarn,
+       "the synchronous standbys",
+       "Commits are on the primary alone.",
+       {"let a standby stream that is not tagged nosync"},
+       with_store(no_sync_standby)},
+      {"switchover_due",
+       Verdict::kWarn,
+       "the scheduled switchover",
+       "A switchover is due within an hour.",
+       {"{matriarch} flush {cluster} switchover", "only if it is not wanted"},
+       with_store(switchover_due)},
+  };
+}
+
+}  // namespace matriarch::checks

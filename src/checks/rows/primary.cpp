@@ -1,0 +1,117 @@
+// Is there exactly one member that takes writes?
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+#include "checks/words.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+Findings two_primaries(const Look& look) {
+  std::map<std::string, std::vector<std::string>> by_system;
+  for (const MemberFacts& member : look.facts.members) {
+    if (member.live.runs_as_primary()) by_system[member.live.system_id].push_back(member.name);
+  }
+  Findings findings;
+  for (const auto& [system, names] : by_system) {
+    if (names.size() > 1)
+      findings.push_back({names.back(), fmt::format("{} all run as primaries", fmt::join(names, ", "))});
+  }
+  return findings;
+}
+
+const Step kWhyNoLeader{"{matriarch} why-no-leader {cluster}"};
+
+Steps steps_without_primary(const Look& look) {
+  const Facts& facts = look.facts;
+  // Nobody stops the server of a node whose agent is gone: after a failover there would be two primaries.
+  if (look.dynamic.pause) {
+    const std::string who = facts.cluster.leader ? facts.cluster.leader->name.text : "the old primary";
+    return {kWhyNoLeader,
+            {fmt::format(
+                "start the agent of {} again: in maintenance mode its PostgreSQL may still run and take writes", who)}};
+  }
+  const auto best =
+      std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });
+  if (best == look.candidates.end()) return {kWhyNoLeader};
+  const bool is_all_known = facts.leader() != nullptr && facts.leader()->live.has_positions;
+  return {kWhyNoLeader,
+          {"{matriarch} failover {cluster} --candidate " + best->name,
+           fmt::format("{}may lose {}{}", best->eligible() ? "if none comes by itself within a ttl; " : "",
+                       bytes_text(best->loss_bytes.value_or(0)),
+                       is_all_known ? "" : ", and what the primary wrote after its last report")}};
+}
+Findings outage(const Look& look, std::string text) {
+  const auto& leader = look.facts.cluster.leader;
+  return {{leader ? leader->name.text : "", std::move(text), steps_without_primary(look)}};
+}
+
+Findings no_leader_key(const Look& look) {
+  return look.facts.cluster.leader ? Findings{} : outage(look, "nobody holds the leader key");
+}
+
+Findings leader_without_member(const Look& look) {
+  if (!look.facts.cluster.leader || look.facts.leader() != nullptr) return {};
+  return outage(look, "holds the leader key but has no member key");
+}
+
+Findings leader_unreachable(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  if (leader == nullptr || leader->live.there) return {};
+  return outage(look, "holds the leader key and does not answer: " + leader->live.error);
+}
+
+// One that turns its agent away serves the sessions that it has.
+Findings leader_not_running(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  if (leader == nullptr || !leader->live.there || leader->live.state == "running" ||
+      leader->live.has_no_free_connection())
+    return {};
+  Findings findings = outage(look, "holds the leader key, but " + state_of(*leader) + complaint_of(*leader));
+  // Members share their settings: a failover would not help.
+  if (leader->live.keeps_agent_out()) findings.front().next = Steps{mend_the_setting()};
+  return findings;
+}
+
+Findings leader_in_recovery(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  const bool is_standby_cluster = model::modes_of(look.facts.cluster).standby_cluster;
+  if (leader == nullptr || leader->live.state != "running" || !leader->live.has_positions ||
+      leader->live.in_recovery == is_standby_cluster)
+    return {};
+  Findings findings = outage(look, is_standby_cluster ? "leads a standby cluster but is not in recovery"
+                                                      : "holds the leader key but is in recovery");
+  // A failover now would only break its promotion off.
+  if (!look.dynamic.pause && !is_standby_cluster) findings.front().next.reset();
+  return findings;
+}
+
+}  // namespace
+
+std::vector<Check> primary_rows() {
+  return {
+      {"two_primaries",
+       Verdict::kSplit,
+       "each server's role",
+       "Two members run as primaries.",
+       {"keep clients away from all but the one that holds the leader key, then stop the others"},
+       two_primaries},
+      {"no_leader_key", Verdict::kDown, "the leader key", "Nobody leads.", kWhyNoLeader, with_store(no_leader_key)},
+      {"leader_without_member", Verdict::kDown, "the leader key", "The leader is no member.", kWhyNoLeader,
+       with_store(leader_without_member)},
+      {"leader_unreachable", Verdict::kDown, "the leader's API", "The leader does not answer.", kWhyNoLeader,
+       with_store(leader_unreachable)},
+      {"leader_not_running", Verdict::kDown, "the leader's server", "The leader's PostgreSQL does not serve.",
+       kWhyNoLeader, with_store(leader_not_running)},
+      {"leader_in_recovery",
+       Verdict::kDown,
+       "the leader's server",
+       "The leader is not promoted yet.",
+       {"{matriarch} why {member}", "it is being promoted; this tells what it waits for"},
+       with_store(leader_in_recovery)},
+  };
+}
+
+}  // namespace matriarch::checks

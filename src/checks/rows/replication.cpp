@@ -1,0 +1,139 @@
+// Does each standby get and apply its WAL?
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+#include "checks/unkept_slots.hpp"
+#include "checks/words.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+bool is_running_standby(const Look& look, const MemberFacts& member) {
+  return !look.facts.leads(member) && member.live.state == "running";
+}
+
+std::string does_not_stream(const Look& look, const MemberFacts& member) {
+  const Answered& live = member.live;
+  if (!is_running_standby(look, member) || member.follows_as_meant()) return {};
+  std::string text = live.replication_state.empty() ? "has no source of WAL" : "is " + live.replication_state;
+  if (!live.cannot_compare.empty() && live.complaint.find("pg_hba") == std::string::npos)
+    text += " (it cannot compare itself with the leader: " + live.cannot_compare + ")";
+  return text + complaint_of(member);
+}
+std::optional<Steps> steps_to_stream(const Look&, const MemberFacts& member) {
+  if (member.live.complaint.find("no pg_hba.conf entry for replication") == std::string::npos)
+    return steps_for_a_new_copy(member);
+  return Steps{{"{matriarch} edit-config {cluster}",
+                "or the nodes' files and reload: postgresql.pg_hba needs a line for replication"}};
+}
+
+std::string site_is_cut_off(const Look& look, const MemberFacts& member) {
+  const auto& source = look.dynamic.standby_cluster;
+  if (!source || !look.facts.leads(member) || !member.live.has_positions || member.follows_as_meant()) return {};
+  if (source->host.empty())
+    return member.live.replication_state.empty() ? "receives nothing: it has no source of WAL" : "";
+  return fmt::format("{} from the first site ({}){}",
+                     member.live.replication_state.empty() ? "receives nothing" : "has only the archive, and no stream",
+                     source->host, complaint_of(member));
+}
+
+std::string is_not_compared(const Look& look, const MemberFacts& member) {
+  if (!is_running_standby(look, member) || !member.live.streams() || member.live.cannot_compare.empty()) return {};
+  const bool needs_vote = look.dynamic.synchronous_mode == model::SynchronousMode::kQuorum;
+  return fmt::format("cannot compare itself with the leader{}: {}", needs_vote ? ", and has no vote until it has" : "",
+                     member.live.cannot_compare);
+}
+
+// A delayed member, and one that reads the archive, come to a new timeline late.
+std::string is_on_other_timeline(const Look& look, const MemberFacts& member) {
+  const MemberFacts* leader = look.facts.leader();
+  if (leader == nullptr || !leader->live.timeline || !member.live.timeline ||
+      leader->live.timeline == member.live.timeline)
+    return {};
+  if (member.is_late_on_purpose() && member.live.timeline < leader->live.timeline) return {};
+  return fmt::format("is on timeline {}, the leader on {}", member.live.timeline.value_or(0),
+                     leader->live.timeline.value_or(0));
+}
+
+std::string has_paused_replay(const Look&, const MemberFacts& member) {
+  return member.live.replay_paused ? "replays nothing: its replay is paused" : "";
+}
+
+// A member that reads the archive is held against what the archive has.
+std::string is_far_behind(const Look& look, const MemberFacts& member) {
+  constexpr std::uint64_t kFar = std::uint64_t{128} << 20U;
+  const Answered& live = member.live;
+  if (!is_running_standby(look, member) || !live.has_positions || !live.in_recovery || live.replay_paused) return {};
+  if (live.replay_delayed && !live.streams()) return {};
+  const auto& slots = look.facts.cluster.status.slots;
+  const bool reads_archive = member.stored.tags.nostream() && slots.contains(model::kArchiveSlot);
+  const model::Lsn source = reads_archive ? slots.at(model::kArchiveSlot) : look.facts.leader_position();
+  const std::uint64_t behind = model::bytes_behind(live.replay_delayed ? live.position() : live.replayed, source);
+  if (behind < kFar) return {};
+  return fmt::format("is {} behind the {}{}{}", bytes_text(behind), reads_archive ? "archive" : "leader",
+                     live.replay_blockers.empty() ? "" : ": its replay is held up by ", live.replay_blockers);
+}
+
+std::string lacks_logical_slots(const Look& look, const MemberFacts& member) {
+  const std::string missing = model::text_at(member.stored.data, "lacks_slots");
+  if (missing.empty() || look.facts.leads(member)) return {};
+  return fmt::format("has no copy of the logical slots [{}]: if it takes over, their consumers miss changes", missing);
+}
+
+Findings slots_not_kept(const Look& look) {
+  Findings findings;
+  for (const UnkeptSlot& slot : find_unkept_slots(look.facts))
+    findings.push_back({.text = slot.says, .next = Steps{{"{matriarch} " + slot.remedy}}});
+  return findings;
+}
+
+const Step kAskWhy{"{matriarch} why {member}"};
+
+}  // namespace
+
+std::vector<Check> replication_rows() {
+  return {
+      {"site_cut_off",
+       Verdict::kRisk,
+       "the standby leader's stream",
+       "This site does not stream from the first one.",
+       {"mend the reason above at the first site, or standby_cluster with {matriarch} edit-config {cluster}"},
+       with_store(of_each_member(site_is_cut_off))},
+      {"not_streaming", Verdict::kWarn, "each standby's stream", "A standby that ought to stream does not.", kAskWhy,
+       with_steps(of_each_member(does_not_stream), steps_to_stream)},
+      {"not_compared", Verdict::kWarn, "each standby's comparison with the leader",
+       "A standby cannot tell whether it has diverged.", kAskWhy, of_each_agent(is_not_compared)},
+      {"timeline_differs", Verdict::kWarn, "each standby's timeline", "A standby is not on the leader's timeline.",
+       kAskWhy, of_each_member(is_on_other_timeline)},
+      {"replay_paused",
+       Verdict::kWarn,
+       "each standby's replay",
+       "Replay is paused.",
+       {"on {member}: SELECT pg_wal_replay_resume()"},
+       of_each_member(has_paused_replay)},
+      {"standby_behind",
+       Verdict::kWarn,
+       "each standby's position",
+       "A standby is 128 MB behind, and not by its delay.",
+       {"on {member}: look for long queries, and at its disk, network and restore_command"},
+       of_each_member(is_far_behind)},
+      {"lacks_slots",
+       Verdict::kWarn,
+       "each standby's logical slots",
+       "A standby has no copy of a permanent slot.",
+       {"{matriarch} events {cluster}",
+        "the slots are copied by themselves; slot_copy_failed tells what keeps that up"},
+       of_each_member(lacks_logical_slots)},
+      {"slot_not_kept",
+       Verdict::kWarn,
+       "the primary's logical slots",
+       "The next primary would lack a slot that is in use.",
+       {"{matriarch} edit-config {cluster}", "name it under slots"},
+       with_store(slots_not_kept)},
+  };
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,27 @@
+// The parts of the table, in their order.
+#pragma once
+
+#include <array>
+#include <vector>
+
+#include "checks/check.hpp"
+
+namespace matriarch::checks {
+
+std::vector<Check> primary_rows();
+std::vector<Check> store_rows();
+std::vector<Check> configuration_rows();
+std::vector<Check> server_rows();
+std::vector<Check> replication_rows();
+std::vector<Check> failover_rows();
+
+inline constexpr std::array kParts{
+    primary_rows,        // is there one that takes writes?
+    store_rows,          // can it be replaced?
+    configuration_rows,  // what all members share
+    server_rows,         // each member by itself
+    replication_rows,    // each standby
+    failover_rows,       // what follows from all that
+};
+
+}  // namespace matriarch::checks

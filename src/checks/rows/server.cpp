@@ -1,0 +1,203 @@
+// Each member by itself.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+#include "checks/words.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+bool has_disk_trouble(const MemberFacts& member) {
+  return !member.live.disk_trouble.empty();
+}
+
+Findings members_unreachable(const Look& look) {
+  Findings findings;
+  for (const MemberFacts& member : look.facts.members) {
+    if (!member.live.there && !look.facts.leads(member))
+      findings.push_back({member.name, "does not answer: " + member.live.error});
+  }
+  return findings;
+}
+
+std::string standby_not_running(const Look& look, const MemberFacts& member) {
+  const bool is_down =
+      !look.facts.leads(member) && member.live.state != "running" && !member.live.has_no_free_connection();
+  return is_down ? state_of(member) + complaint_of(member) : "";
+}
+std::optional<Steps> steps_to_start(const Look&, const MemberFacts& member) {
+  const Answered& live = member.live;
+  if (auto copy = steps_for_a_new_copy(member)) return copy;
+  if (live.keeps_agent_out()) return Steps{mend_the_setting()};
+  if (has_disk_trouble(member)) return Steps{};  // that comes first
+  if (live.complaint.starts_with("the copy") || live.complaint.starts_with("the rewind"))
+    return Steps{{"mend the reason above", "{member} tries again by itself"}};
+  if (live.complaint.starts_with("the stop"))
+    return Steps{{"on {member}: see whether archive_command hangs", "it comes back by itself afterwards"}};
+  if (live.complaint.empty() && !live.state.ends_with("start failed")) return std::nullopt;
+  return Steps{
+      {"{matriarch} restart {cluster} {member}", "once the reason above is mended; a setting, with edit-config"}};
+}
+
+std::string takes_no_connections(const Look&, const MemberFacts& member) {
+  const auto silence = member.live.takes_no_connections_for;
+  return silence ? fmt::format("PostgreSQL has taken no new connection for {:.0f} s", *silence) : "";
+}
+
+std::string is_full_of_sessions(const Look&, const MemberFacts& member) {
+  return member.live.has_no_free_connection()
+             ? "has no free connection (max_connections): its sessions go on, but nobody else gets in"
+             : "";
+}
+
+std::string refuses_a_setting(const Look&, const MemberFacts& member) {
+  return member.live.state == "running" && member.live.complaint.starts_with("the next start") ? member.live.complaint
+                                                                                               : "";
+}
+
+std::string waits_for_restart(const Look&, const MemberFacts& member) {
+  if (!member.live.pending_restart) return {};
+  std::vector<std::string> names;
+  if (const auto* reasons = member.live.document.if_contains("pending_restart_reason");
+      reasons != nullptr && reasons->is_object()) {
+    for (const auto& reason : reasons->get_object()) names.emplace_back(reason.key());
+  }
+  return fmt::format("needs a restart to take changed settings over{}{}", names.empty() ? "" : ": ",
+                     fmt::join(names, ", "));
+}
+// What has just failed on one member would fail on the next.
+std::optional<Steps> steps_to_restart(const Look& look, const MemberFacts&) {
+  const auto might_not_start = [&](const MemberFacts& member) {
+    return (member.live.there && member.live.state != "running") || has_disk_trouble(member) ||
+           !refuses_a_setting(look, member).empty();
+  };
+  if (std::ranges::any_of(look.facts.members, might_not_start)) return Steps{};
+  if (look.facts.members.size() == 1 || look.dynamic.standby_cluster) return Steps{{"{matriarch} restart {cluster}"}};
+  return std::nullopt;
+}
+
+const Step kMakeRoom{"on {member}: make room on that disk, or mend it", "never remove files from pg_wal"};
+
+std::string disk_in_trouble(const Look&, const MemberFacts& member) {
+  return has_disk_trouble(member) ? "has trouble with its disk: " + member.live.disk_trouble : "";
+}
+std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member) {
+  const auto is_sound_standby = [](const MemberFacts& other) {
+    return other.live.streams() && !has_disk_trouble(other);
+  };
+  if (!member.live.runs_as_primary() || std::ranges::none_of(look.facts.members, is_sound_standby)) return std::nullopt;
+  return Steps{kMakeRoom, {"{matriarch} switchover {cluster}", "if that takes longer"}};
+}
+
+std::string disk_nearly_full(const Look&, const MemberFacts& member) {
+  constexpr std::uint64_t kPercent = 90;
+  return !has_disk_trouble(member) && member.live.disk_used >= kPercent
+             ? fmt::format("has a disk that is {} % full", member.live.disk_used)
+             : "";
+}
+
+std::string agent_is_stuck(const Look& look, const MemberFacts& member) {
+  const auto age = member.live.decision_age;
+  return age > 2 * look.dynamic.timing.loop_wait + std::chrono::seconds(2)
+             ? fmt::format("has an agent that has decided nothing for {} s", age.count() / 1000)
+             : "";
+}
+
+std::string lacks_watchdog(const Look&, const MemberFacts& member) {
+  return member.live.watchdog_failed ? "cannot lead: its watchdog is required and not usable" : "";
+}
+
+std::string owes_the_archive(const Look&, const MemberFacts& member) {
+  return member.live.archive_trouble;
+}
+
+template <bool kHasEnded>
+std::string certificates_due(const Look&, const MemberFacts& member) {
+  const auto* rows = member.live.own.if_contains("certificates");
+  if (rows == nullptr || !rows->is_array()) return {};
+  std::vector<std::string> texts;
+  for (const auto& row : rows->get_array()) {
+    const auto* certificate = row.if_object();
+    const auto* due = certificate != nullptr ? certificate->if_contains("due") : nullptr;
+    if (due == nullptr || *due != true) continue;
+    const auto* left = certificate->if_contains("seconds_left");
+    if (kHasEnded != (left != nullptr && left->is_double() && left->get_double() <= 0)) continue;
+    texts.push_back(fmt::format("its certificate for the {} ({}) {} {}",
+                                model::text_at(*certificate, "use") == "api" ? "REST API" : "store",
+                                model::text_at(*certificate, "file"), kHasEnded ? "ended on" : "ends on",
+                                model::text_at(*certificate, "ends")));
+  }
+  return fmt::format("{}", fmt::join(texts, "; "));
+}
+const Step kRenew{"on {member}: {matriarch} tls renew", "or replace a file of your own, which is read again by itself"};
+
+}  // namespace
+
+std::vector<Check> server_rows() {
+  return {
+      {"setting_refused", Verdict::kRisk, "each server's configuration files", "A server would not start again.",
+       mend_the_setting(), of_each_agent(refuses_a_setting)},
+      {"disk_trouble", Verdict::kRisk, "a write to each disk", "A disk is full, or writes nothing.", kMakeRoom,
+       with_steps(of_each_agent(disk_in_trouble), steps_for_disk)},
+      {"no_connections",
+       Verdict::kRisk,
+       "a new connection to the primary",
+       "The postmaster hangs.",
+       {"on {member}: see why the postmaster hangs", "it is replaced after matriarch.health.unresponsive_after"},
+       of_each_agent(takes_no_connections)},
+      {"connections_used_up",
+       Verdict::kRisk,
+       "the agent's login",
+       "All connections of a server are taken.",
+       {"on {member}: end idle sessions, or raise max_connections",
+        "applications that log in as a superuser also take the reserved connections"},
+       of_each_agent(is_full_of_sessions)},
+      {"agent_stuck",
+       Verdict::kRisk,
+       "each agent's last decision",
+       "An agent hangs.",
+       {"on {member}: kill the process 'matriarch agent'", "it starts again, and PostgreSQL keeps running"},
+       of_each_agent(agent_is_stuck)},
+      {"certificate_ended", Verdict::kRisk, "the certificates of API and store", "A certificate has ended.", kRenew,
+       of_each_agent(certificates_due<true>)},
+      {"member_unreachable",
+       Verdict::kWarn,
+       "each standby's API",
+       "A standby does not answer.",
+       {"on {member}: systemctl status 'matriarch*'"},
+       members_unreachable},
+      {"member_not_running",
+       Verdict::kWarn,
+       "each standby's server",
+       "A standby's PostgreSQL does not serve.",
+       {"{matriarch} why {member}"},
+       with_steps(of_each_member(standby_not_running), steps_to_start)},
+      {"watchdog_unusable",
+       Verdict::kWarn,
+       "a required watchdog",
+       "A member cannot open its watchdog.",
+       {"on {member}: give the service its watchdog device", "docs/watchdog.md"},
+       of_each_member(lacks_watchdog)},
+      {"disk_nearly_full", Verdict::kWarn, "free space of data and WAL", "A disk is 90 % full.", kMakeRoom,
+       of_each_agent(disk_nearly_full)},
+      {"archive_trouble",
+       Verdict::kWarn,
+       "the WAL that is kept for the archive",
+       "The archive lacks WAL, or does not answer.",
+       {"on {member}: mend archive_command, or the archive", "docs/backups.md"},
+       of_each_agent(owes_the_archive)},
+      {"certificate_ends", Verdict::kWarn, "the certificates of API and store", "A certificate ends soon.", kRenew,
+       of_each_agent(certificates_due<false>)},
+      {"pending_restart",
+       Verdict::kWarn,
+       "each server's settings",
+       "Changed settings wait for a restart.",
+       {"{matriarch} rolling-restart {cluster}"},
+       with_steps(of_each_member(waits_for_restart), steps_to_restart)},
+  };
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,132 @@
+// Does the store work, and would it after the loss of a host?
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+const Step kStoreStatus{"{matriarch} store status"};
+
+Findings store_unreachable(const Look& look) {
+  const Facts& facts = look.facts;
+  if (facts.store_answered()) return {};
+  Finding finding{.text = fmt::format("{} {}: {}", facts.store_kind,
+                                      facts.store_refuses ? "refuses" : "does not answer", facts.store_error)};
+  if (facts.store_refuses) {
+    finding.next =
+        Steps{{fmt::format("mend the login or token for {} in the configuration, or its rights", facts.store_kind),
+               "docs/stores.md says which are needed"}};
+  } else if (facts.store_kind == "embedded") {
+    finding.next = Steps{kStoreStatus};
+  } else {
+    finding.next = Steps{{fmt::format("bring {} back", facts.store_kind),
+                          "without it the primary stops when its lease ends, unless failsafe_mode is on"}};
+  }
+  return {finding};
+}
+
+std::string cannot_write_to_store(const Look& look, const MemberFacts& member) {
+  if (member.live.write_refusal.empty() || !member.live.reaches_store) return {};
+  return fmt::format("cannot write to {}: {}", look.facts.store_kind, member.live.write_refusal);
+}
+
+std::string cut_off_from_store(const Look&, const MemberFacts& member) {
+  return member.live.reaches_store ? "" : "does not reach the store";
+}
+
+std::string in_failsafe(const Look&, const MemberFacts& member) {
+  return member.live.failsafe ? "failsafe mode is active" : "";
+}
+
+Find of_embedded_store(Findings (*find)(const Look&, const StoreMembers&)) {
+  return [find](const Look& look) -> Findings {
+    const auto& members = look.facts.store_members;
+    if (members && members->answered) return find(look, *members);
+    if (look.facts.store_kind != "embedded") return {};
+    return {{.text = "the store's members cannot be seen from here", .kind = Finding::Kind::kExcused}};
+  };
+}
+
+Findings voter_is_silent(const Look&, const StoreMembers& members) {
+  if (members.silent_voters.empty()) return {};
+  return {{.text = describe(members),
+           .next = Steps{{fmt::format("on {}: systemctl status 'matriarch*'", members.silent_voters.front())},
+                         kStoreStatus}}};
+}
+
+Findings too_few_voters(const Look& look, const StoreMembers& members) {
+  return finding_if(members.voters > 0 && members.voters < 3 && look.facts.members.size() > 1,
+                    "the store has no third voter: if the wrong node is lost, nobody can take over. One more host "
+                    "makes it whole, with or without data");
+}
+
+Findings store_disk_is_slow(const Look&, const StoreMembers& members) {
+  constexpr double kSlowWriteMs = 500;
+  return finding_if(members.slow_write_ms >= kSlowWriteMs,
+                    fmt::format("the disk of this node's consensus directory takes up to {:.1f} s for a write: changes "
+                                "of the cluster wait for it",
+                                members.slow_write_ms / 1000));
+}
+
+Findings store_member_is_silent(const Look&, const StoreMembers& members) {
+  Findings findings;
+  for (const auto& name : members.silent_others)
+    findings.push_back({.text = fmt::format("the store's member {} does not answer", name)});
+  return findings;
+}
+
+}  // namespace
+
+std::vector<Check> store_rows() {
+  return {
+      {"store_unreachable",
+       Verdict::kRisk,
+       "a read of the store",
+       "The store does not answer, so nobody can take over.",
+       {"bring the store back"},
+       store_unreachable},
+      {"store_takes_no_writes",
+       Verdict::kRisk,
+       "a write by each member",
+       "The store refuses writes, so nobody can take over.",
+       {"give the store space, or the members their right to write",
+        "docs/stores.md, \"A store that takes no writes\""},
+       with_store(of_each_agent(cannot_write_to_store))},
+      {"store_voter_silent", Verdict::kRisk, "the embedded store's voters", "A voter does not answer.", kStoreStatus,
+       of_embedded_store(voter_is_silent)},
+      {"member_without_store",
+       Verdict::kRisk,
+       "each member's connection to the store",
+       "A member does not reach the store.",
+       {"on {member}: mend its way to the store", "its log has the error"},
+       with_store(of_each_agent(cut_off_from_store))},
+      {"failsafe_active",
+       Verdict::kRisk,
+       "each member's API",
+       "The primary goes on without the store.",
+       {"bring the store back", "until then nobody can take over"},
+       of_each_member(in_failsafe)},
+      {"store_few_voters",
+       Verdict::kWarn,
+       "the embedded store's voters",
+       "The store has no third voter.",
+       {"{matriarch} invite",
+        "and on a third host what it prints, for a witness with --witness; with files of your own, start it with "
+        "embedded.peers"},
+       of_embedded_store(too_few_voters)},
+      {"store_disk_slow",
+       Verdict::kWarn,
+       "the embedded store's last writes",
+       "A write to the store's disk takes half a second or more.",
+       {"put embedded.data_dir on another disk than the data"},
+       of_embedded_store(store_disk_is_slow)},
+      {"store_member_silent", Verdict::kWarn, "the embedded store's other members",
+       "A member of the store without a vote does not answer.", kStoreStatus,
+       of_embedded_store(store_member_is_silent)},
+  };
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,28 @@
+// What the embedded store says of itself: whether it has a majority, and which members do not answer.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <string>
+#include <vector>
+
+namespace matriarch::checks {
+
+struct StoreMembers {
+  bool answered = false;    // this node's store does
+  bool has_leader = false;  // a majority of its voters can talk to each other
+  std::string error;        // why it did not answer, or why it is no member yet
+  std::size_t voters = 0;
+  std::vector<std::string> silent_voters;  // "pg-c (192.0.2.13:7400)"
+  std::vector<std::string> silent_others;  // standbys and spares
+  double slow_write_ms = 0;  // one of a hundred writes to this node's consensus directory takes at least so long
+  std::vector<std::string> without_vote;  // names of standbys and spares
+};
+
+// Of the document of `store status`.
+StoreMembers read_store_status(const boost::json::value& status);
+
+// "the embedded store has no majority: 2 of 3 voters of the store do not answer: pg-b (...), pg-c (...)"; for an
+// operator.
+std::string describe(const StoreMembers& members);
+
+}  // namespace matriarch::checks

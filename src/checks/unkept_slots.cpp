@@ -1,0 +1,95 @@
+#include "checks/unkept_slots.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
+
+#include "model/ignored_slots.hpp"
+#include "model/json_text.hpp"
+#include "model/permanent_slot.hpp"
+#include "settings/dynamic.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+using LiveSlot = model::PhysicalOrLogicalSlot;
+
+// An idle slot that the primary does not drop may have a consumer that comes now and then.
+bool is_in_use(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  return slot.active || slot.failover || !dynamic.use_slots || dynamic.pause;
+}
+
+bool is_permanent(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  const auto* written = dynamic.slots.if_contains(slot.name);
+  const auto permanent = written ? model::read_permanent_slot(*written) : std::nullopt;
+  return dynamic.use_slots && permanent && permanent->database == slot.database && permanent->plugin == slot.plugin &&
+         permanent->cluster_type != "standby";
+}
+
+// Its old names win over `slots`.
+std::string_view key_of_slots(const boost::json::object& document) {
+  for (const char* key : {"permanent_replication_slots", "permanent_slots"}) {
+    const auto* slots = document.if_contains(key);
+    if (slots && slots->is_object() && !slots->get_object().empty()) return key;
+  }
+  return "slots";
+}
+
+std::string options_that_keep(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  if (slot.failover) return "-p sync_replication_slots=on -p hot_standby_feedback=on";
+  const std::string setting =
+      fmt::format("{}.{}={{type: logical, database: {}, plugin: {}}}", key_of_slots(dynamic.document), slot.name,
+                  boost::json::serialize(boost::json::string(slot.database)),
+                  boost::json::serialize(boost::json::string(slot.plugin)));
+  return fmt::format("-s '{}'", boost::replace_all_copy(setting, "'", R"('\'')"));
+}
+
+// With use_slots the primary drops every slot that is not named: so one command has to name them all.
+std::string options_that_keep_all(const std::vector<LiveSlot>& slots, const model::DynamicSettings& dynamic) {
+  std::string options = "-s postgresql.use_slots=true";
+  for (const auto& slot : slots) options += " " + options_that_keep(slot, dynamic);
+  return options + "        (name your physical slots too: use_slots drops the others)";
+}
+
+bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  if (!slot.failover) return !is_permanent(slot, dynamic);
+  // Such a slot is PostgreSQL's to copy.
+  const auto& copies = standby.live.logical_slots;
+  return standby.live.has_positions && copies &&
+         std::none_of(copies->begin(), copies->end(), [&](const LiveSlot& copy) { return copy.name == slot.name; });
+}
+
+}  // namespace
+
+std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
+  const auto* leader = facts.leader();
+  if (!leader || !leader->live.runs_as_primary() || !leader->live.logical_slots || !facts.cluster.config) return {};
+  const auto accepted = settings::accept_dynamic(facts.configuration(), timing_limits_of(facts));
+  if (!accepted) return {};  // which is a finding of its own
+  const auto& dynamic = accepted->settings;
+  auto slots = *leader->live.logical_slots;
+  std::erase_if(slots, [&](const LiveSlot& slot) {
+    return !is_in_use(slot, dynamic) || model::is_ignored(slot, dynamic) || model::copies_a_table(slot);
+  });
+
+  std::vector<UnkeptSlot> unkept;
+  for (const auto& slot : slots) {
+    std::vector<std::string> without;
+    for (const auto& member : facts.members) {
+      if (&member != leader && !member.stored.tags.nofailover() && would_lose(member, slot, dynamic))
+        without.push_back(member.name);
+    }
+    if (without.empty()) continue;
+    const std::string options =
+        dynamic.use_slots ? options_that_keep(slot, dynamic) : options_that_keep_all(slots, dynamic);
+    unkept.push_back({.name = slot.name,
+                      .says = fmt::format(
+                          "the logical slot {} (database {}) is lost if {} takes over: its consumer would miss changes",
+                          slot.name, slot.database, fmt::join(without, " or ")),
+                      .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options)});
+  }
+  return unkept;
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,30 @@
+// checks: the table that `status` and `doctor` go through.
+#include "checks/check.hpp"
+#include "checks/describe.hpp"
+#include "ctl/arguments.hpp"
+#include "ctl/commands/commands.hpp"
+#include "model/letter_case.hpp"
+
+namespace matriarch::ctl {
+
+int run_checks(Context& context, Words words) {
+  bool as_json = false;
+  Arguments arguments(context.command("checks"), "", "The checks that status and doctor make, as Markdown");
+  arguments.flag("--json", as_json, "As JSON").parse(std::move(words));
+  if (!as_json) {
+    context.out() << checks::checks_as_markdown();
+    return 0;
+  }
+  boost::json::array rows;
+  for (const checks::Check& check : checks::all_checks()) {
+    rows.push_back({{"name", check.name},
+                    {"severity", model::lower(std::string(to_text(check.severity)))},
+                    {"looks_at", check.looks_at},
+                    {"says", check.says},
+                    {"command", check.depth == checks::Depth::kDoctor ? "doctor" : "status"}});
+  }
+  context.print_json(rows);
+  return 0;
+}
+
+}  // namespace matriarch::ctl
