@@ -16,6 +16,7 @@
 #include "net/printable.hpp"
 #include "rest/actions.hpp"
 #include "rest/certificates.hpp"
+#include "rest/check_results.hpp"
 #include "rest/dashboard.hpp"
 #include "rest/gate.hpp"
 #include "rest/listeners.hpp"
@@ -255,6 +256,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
     if (routed.route == Route::kEvents) co_return list_events(world_.events_after, first_wanted(target, request.headers));
     if (routed.route == Route::kMetrics && world_.store_disk) counters_.store_disk = co_await world_.store_disk();
+    if (routed.route == Route::kMetrics) counters_.checks = co_await check_results_->latest();
     if (routed.route == Route::kMetrics) count_certificates();
     if (routed.route == Route::kMetrics && world_.events_after) counters_.failovers.take(world_.events_after(counters_.failovers.seen()));
     OwnStore store = OwnStore::kNone;
@@ -368,6 +370,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   Reads reads_;
   Actions actions_;
   Looks looks_;
+  std::shared_ptr<CheckResults> check_results_ = std::make_shared<CheckResults>(executor_, world_.run_command, world_.clocks);
   Gate gate_;
   Passwords passwords_;
   Listeners listeners_;

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "rest/failover_phases.hpp"
 #include "rest/node_status.hpp"
@@ -16,6 +17,13 @@ struct StoreDisk {
   double median = 0, p99 = 0, longest = 0;
 };
 
+// Of one row of docs/checks.md.
+struct CheckResult {
+  enum State { kOk = 0, kFailed = 1, kUnknown = 2 };
+  std::string name, severity;
+  State state = kUnknown;
+};
+
 // What the API counts of itself, and what it asked for.
 struct ApiCounters {
   std::map<unsigned, std::uint64_t> answers;  // by status
@@ -23,6 +31,7 @@ struct ApiCounters {
   std::optional<model::WallTime> certificate_end, store_certificate_end;
   std::optional<StoreDisk> store_disk;
   FailoverPhases failovers;
+  std::vector<CheckResult> checks;
 };
 
 std::string metrics_text(const Reading& reading, const NodeStatus& status, const ApiCounters& counters);

@@ -2,7 +2,9 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <cctype>
 
+#include "checks/judgement.hpp"
 #include "ctl/routing/files.hpp"
 #include "ctl/routing/quoting.hpp"
 
@@ -75,6 +77,13 @@ constexpr Alert kMemberIsGone{"PostgresMemberIsGone",
                               "Prometheus hears nothing of this member",
                               "See whether the host and its service run"};
 
+constexpr Alert kChecksAreUnknown{"MatriarchChecksAreUnknown",
+                                  "warning",
+                                  "15m",
+                                  "count(min by (check) (matriarch_check{@}) == 2) or absent(matriarch_check{@})",
+                                  "Some checks cannot be made",
+                                  "`matriarch status` says which, and why"};
+
 // Prometheus expands templates in annotations and labels: a name with braces stays a name.
 std::string literally(std::string_view text) {
   std::string escaped;
@@ -106,6 +115,27 @@ std::string absence_of_each(const RoutedCluster& cluster, const std::string& lab
   return text;
 }
 
+// "no_candidate" -> "MatriarchNoCandidate".
+std::string alert_name(std::string_view check) {
+  std::string name = "Matriarch";
+  for (std::size_t i = 0; i < check.size(); ++i) {
+    if (check[i] == '_') continue;
+    name += i == 0 || check[i - 1] == '_' ? static_cast<char>(std::toupper(check[i])) : check[i];
+  }
+  return name;
+}
+
+// Every member reports the checks of the whole cluster: one that sees the trouble is enough.
+std::string rule_of_check(const checks::Check& check, const std::string& label, const std::string& subject) {
+  const std::string name = alert_name(check.name);
+  const std::string then = "`matriarch status` has the particulars. Next: " +
+                           checks::step_text({check.next.action}, "matriarch", subject, "MEMBER");
+  const bool is_warning = check.severity == checks::Verdict::kWarn;
+  const std::string_view lasts = is_warning ? "10m" : check.severity == checks::Verdict::kRisk ? "3m" : "1m";
+  return rule_text({name, is_warning ? "warning" : "critical", lasts, "", check.says, then},
+                   fmt::format("max by (scope) (matriarch_check{{{},check=\"{}\"}} == 1)", label, check.name), subject);
+}
+
 }  // namespace
 
 std::string alert_rules(const RoutedCluster& cluster) {
@@ -120,6 +150,10 @@ std::string alert_rules(const RoutedCluster& cluster) {
   if (cluster.members.size() > 1) add(kNobodyCanTakeOver, subject);
   for (const auto& alert : kOfEachMember) add(alert, of_member);
   if (!cluster.members.empty()) text += rule_text(kMemberIsGone, absence_of_each(cluster, label), of_member);
+  for (const checks::Check& check : checks::all_checks()) {
+    if (check.depth == checks::Depth::kStatus) text += rule_of_check(check, label, subject);
+  }
+  add(kChecksAreUnknown, subject);
   return text;
 }
 
