@@ -83,11 +83,13 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
     if (without.empty()) continue;
     const std::string options =
         dynamic.use_slots ? options_that_keep(slot, dynamic) : options_that_keep_all(slots, dynamic);
-    unkept.push_back({.name = slot.name,
-                      .says = fmt::format(
-                          "the logical slot {} (database {}) is lost if {} takes over: its consumer would miss changes",
-                          slot.name, slot.database, fmt::join(without, " or ")),
-                      .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options)});
+    unkept.push_back(
+        {.name = slot.name,
+         .says = fmt::format(
+             "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
+             slot.database, fmt::join(without, " or "),
+             dynamic.use_slots && !slot.failover ? ", or once it is idle" : ""),
+         .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options)});
   }
   return unkept;
 }

@@ -11,7 +11,8 @@ boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts) {
   std::ostream& to = context.strict() ? context.progress() : context.streams().err;  // patronictl's output stays
   boost::json::array names;
   for (const auto& slot : find_unkept_slots(facts)) {
-    to << fmt::format("Warning: {}. To keep it, first run:\n  {} {}\n", slot.says, context.invocation(), slot.remedy);
+    to << fmt::format("Warning: {}. To keep it (each standby restarts once), first run:\n  {} {}\n", slot.says,
+                      context.invocation(), slot.remedy);
     names.emplace_back(slot.name);
   }
   return names;

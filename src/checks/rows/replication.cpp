@@ -86,7 +86,9 @@ std::string lacks_logical_slots(const Look& look, const MemberFacts& member) {
 Findings slots_not_kept(const Look& look) {
   Findings findings;
   for (const UnkeptSlot& slot : find_unkept_slots(look.facts))
-    findings.push_back({.text = slot.says, .next = Steps{{"{matriarch} " + slot.remedy}}});
+    findings.push_back({.text = slot.says,
+                        .next = Steps{{"{matriarch} " + slot.remedy},
+                                      {"expect each standby to restart once, for its copy of the slot"}}});
   return findings;
 }
 
