@@ -15,6 +15,12 @@ std::string replay_blockers_in(const boost::json::object& node) {
   return own != nullptr && own->is_object() ? model::text_at(own->get_object(), "replay_blockers") : "";
 }
 
+bool replay_waits_on_purpose(const boost::json::value& node) {
+  boost::system::error_code absent;
+  const auto* paused = node.find_pointer("/xlog/paused", absent);
+  return (paused != nullptr && *paused == true) || node.find_pointer("/matriarch/replay_delayed", absent) != nullptr;
+}
+
 std::string outside_receivers_in(const boost::json::object& node, const model::Cluster& cluster) {
   const auto* senders = node.if_contains("replication");
   if (senders == nullptr || !senders->is_array()) return {};
@@ -57,6 +63,12 @@ boost::json::object tell_sessions_in_the_way(Context& context, const model::Clus
       continue;
     }
     const bool leads = cluster.is_led_by(name);
+    if (!leads && may_lead(*members[i]) && replay_waits_on_purpose(*node)) {
+      fmt::print(context.out(),
+                 "Replay on {} is paused or delayed: who would block it is not known yet. With over 16 MB left, a "
+                 "switchover is refused\n",
+                 name);
+    }
     const std::string who =
         leads ? outside_receivers_in(node->get_object(), cluster) : replay_blockers_in(node->get_object());
     if (who.empty()) continue;

@@ -114,7 +114,7 @@ asio::awaitable<void> keep_replay_free(std::shared_ptr<Site> site) {
       continue;
     }
     if (lasts) {
-      tell_sessions_ended(*site, conflict.next, "they hold up replay, and " + site->freeing_replay->reason);
+      tell_sessions_ended(*site, conflict.next, "they may hold up replay, and " + site->freeing_replay->reason);
       const bool have_ended = co_await end_sessions(*site, conflict.next);
       if (!have_ended) co_await fence_held_promotion(*site, conflict.at);
     }
