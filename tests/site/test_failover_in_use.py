@@ -5,9 +5,12 @@ from contextlib import nullcontext
 from typing import NamedTuple
 
 import pytest
-from cluster import AUTHORITY, BOUNDS_S
+from cluster import AUTHORITY, TTL_S
 from manual import until
 from readers import Readers
+
+# Six busy hosts share this machine's processors. Waiting for any resident would take 5 s or more.
+BOUNDS_S = {"power cut": TTL_S + 1, "switchover": 1.5}
 
 
 class Scene(NamedTuple):
