@@ -143,6 +143,20 @@ asio::awaitable<model::FailsafeRound> HttpPeers::ask_failsafe(std::vector<ports:
   co_return round;
 }
 
+asio::awaitable<void> HttpPeers::read_one(ports::PeerAddress member, std::string path, model::Milliseconds deadline, Bodies* bodies) {
+  net::HttpRequest request;
+  auto response = co_await ask(member.api_url, std::move(path), std::move(request), deadline);
+  if (response && response->status == 200) (*bodies)[member.name] = std::move(response->body);
+}
+
+asio::awaitable<HttpPeers::Bodies> HttpPeers::read_all(std::vector<ports::PeerAddress> members, std::string path, model::Milliseconds deadline) {
+  Bodies bodies;
+  std::vector<asio::awaitable<void>> work;
+  for (auto& member : members) work.push_back(read_one(std::move(member), path, deadline, &bodies));
+  co_await all_of(executor_, std::move(work));
+  co_return bodies;
+}
+
 // Patroni answers this path as it does any it does not know, with its status, and so tells its name but no process. Where an address has gone
 // to another member, or to a service of another kind, nobody of this name answers.
 asio::awaitable<bool> HttpPeers::another_answers(ports::PeerAddress member, model::Milliseconds deadline) {

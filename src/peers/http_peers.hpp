@@ -28,6 +28,10 @@ class HttpPeers : public ports::Peers {
                                                             model::Milliseconds deadline) override;
   boost::asio::awaitable<bool> another_answers(ports::PeerAddress member, model::Milliseconds deadline) override;
 
+  using Bodies = std::map<model::MemberName, std::string>;
+  // GETs `path` of all at once; the bodies of those that answered 200 in time.
+  boost::asio::awaitable<Bodies> read_all(std::vector<ports::PeerAddress> members, std::string path, model::Milliseconds deadline);
+
  private:
   // What one member's URL is taken apart into.
   struct Target {
@@ -40,6 +44,7 @@ class HttpPeers : public ports::Peers {
   boost::asio::awaitable<void> poll_one(ports::PeerAddress member, model::Milliseconds deadline, std::function<void(model::MemberName, model::PeerStatus)> on_answer,
                                         std::function<void(model::MemberName)> on_contact);
   boost::asio::awaitable<void> ask_one_failsafe(ports::PeerAddress member, std::string document, model::Milliseconds deadline, model::FailsafeRound* round);
+  boost::asio::awaitable<void> read_one(ports::PeerAddress member, std::string path, model::Milliseconds deadline, Bodies* bodies);
 
   boost::asio::any_io_executor executor_;
   std::shared_ptr<const model::Settings> settings_;

@@ -1,0 +1,74 @@
+#include "rest/dashboard_series.hpp"
+
+#include <gtest/gtest.h>
+
+namespace matriarch::rest {
+namespace {
+
+class LastHour : public ::testing::Test {
+ protected:
+  enum Column { kAge, kLag, kCommits, kMargin };
+
+  LastHour() { node_.state = model::PostgresState::kRunning; }
+
+  void note(int second, std::optional<std::uint64_t> transactions = {}, int lease_ms = 0) {
+    node_.observed_at = reading_.now = model::Instant(std::chrono::seconds(second));
+    reading_.lease.valid_until = reading_.now + model::Milliseconds(lease_ms);
+    reading_.postgres = std::make_shared<model::PostgresNode>(node_);
+    series_.note(reading_, transactions);
+  }
+  boost::json::array samples() const { return series_.document(reading_).at("samples").as_array(); }
+  boost::json::value newest(Column column) const { return samples().back().at(column); }
+
+  model::PostgresNode node_;
+  Reading reading_{.settings = std::make_shared<model::Settings>()};
+  Series series_;
+};
+
+TEST_F(LastHour, ForgetsWhatIsOlder) {
+  for (int second = 0; second <= 8000; second += 4) note(second);
+  EXPECT_EQ(samples().size(), 360u);
+  EXPECT_EQ(samples().front().at(kAge), 3590.0);
+}
+
+TEST_F(LastHour, KeepsTheWorstOfEachStep) {
+  node_.replayed = {100};
+  node_.latest_end = {900};
+  note(10, {}, 300);
+  node_.replayed = {950};
+  note(11, {}, 1900);
+  EXPECT_EQ(newest(kLag), 800);
+  EXPECT_EQ(newest(kMargin), 0.3);
+  note(20);
+  EXPECT_EQ(newest(kLag), 0);
+  EXPECT_TRUE(newest(kMargin).is_null());
+}
+
+TEST_F(LastHour, CountsCommitsThroughAPromotion) {
+  note(10, 1000);
+  EXPECT_TRUE(newest(kCommits).is_null());
+  note(12, 1100);
+  node_.is_primary = true;
+  note(14, 1400);
+  EXPECT_EQ(newest(kCommits), 100.0);
+}
+
+TEST_F(LastHour, OtherDataIsNoBurstOfCommits) {
+  note(10, 1000);
+  note(11, 700);
+  node_.state = model::PostgresState::kStopped;
+  note(12, 700);
+  node_.state = model::PostgresState::kRunning;
+  note(13, 900'000);
+  EXPECT_TRUE(newest(kCommits).is_null());
+}
+
+TEST_F(LastHour, AServerThatDoesNotAnswerHasNoLag) {
+  node_.replayed = {100};
+  node_.query_failed = true;
+  note(10);
+  EXPECT_TRUE(newest(kLag).is_null());
+}
+
+}  // namespace
+}  // namespace matriarch::rest
