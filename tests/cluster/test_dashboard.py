@@ -1,5 +1,7 @@
 """The dashboard in a real browser. Its pictures are kept below build/dashboard, to be looked at."""
+import contextlib
 import json
+import re
 import time
 import urllib.request
 from pathlib import Path
@@ -26,7 +28,7 @@ def browser():
 def herd(build):
     with Herd(build, scope="orders", dynamic={"synchronous_mode": True}) as herd:
         for node in herd.nodes:
-            node.extra["tags"] = {"note": MARKUP}
+            node.extra["tags"] = {"note": MARKUP, "site": f"hall-{node.name}"}
         herd.start(90)
         yield herd
 
@@ -40,6 +42,34 @@ def load(browser, node):
         return [Math.max(...files.map((entry) => entry.responseEnd)), files.reduce((sum, entry) => sum + entry.transferSize, 0)]""")
 
 
+def health(browser):
+    return dict(browser.run("return [...document.querySelectorAll('.member')].map((one) => [one.firstChild.textContent, one.dataset.health])"))
+
+
+def plotted(browser, plot):
+    return set(browser.text(f"#plot-{plot} .legend").splitlines())
+
+
+def most_commits(browser):
+    found = re.search(r"to ([\d.]+)/s", browser.text("#plot-commits"))
+    return float(found[1]) if found else 0
+
+
+def commit(node, times):
+    with contextlib.closing(node.connect()) as connection:
+        connection.cursor().execute(f"DO $$ BEGIN FOR i IN 1..{times} LOOP PERFORM txid_current(); COMMIT; END LOOP; CREATE TABLE sent (); DROP TABLE sent; END $$")
+
+
+def look_at(browser, name):
+    """On a desk, and on a phone in the dark."""
+    for picture, device in ((f"{name}-on-a-phone", (390, 844, "dark")), (name, (1200, 1000))):
+        browser.emulate(*device)
+        browser.picture(picture)
+        assert browser.run("return document.documentElement.scrollWidth") <= device[0], "nothing is cut off"
+        assert browser.faults_of_access(AXE) == []
+    assert browser.complaints() == []
+
+
 def test_shows_a_healthy_cluster_quickly_and_to_everybody(herd, browser):
     node = herd.replicas()[0]
     loads = sorted(load(browser, node) for _ in range(9))
@@ -48,18 +78,49 @@ def test_shows_a_healthy_cluster_quickly_and_to_everybody(herd, browser):
     assert 0 < size < 100_000
     assert f"{herd.leader().name} is the primary" in browser.text("#verdict")
     browser.wait_for(lambda: browser.text("#topology").count("0 B behind") == 2, "both standbys are shown")
-    browser.picture("healthy")
+    browser.wait_for(lambda: set(health(browser).values()) == {"ok"}, "all members are green")
+    version = re.escape(node.status()["matriarch"]["version"].split("+")[0])
+    assert re.search(rf"{node.host}:\d+\sPostgreSQL \d+\.\d+\sMatriarch {version}\ssite hall-{node.name}", browser.text(f"#member-{node.name}"))
+    look_at(browser, "healthy")
     browser.click(next(line for line in browser.run("return [...document.querySelectorAll('.member')].map((one) => one.innerText)") if line.startswith(node.name)))
     assert MARKUP in browser.text("#details"), "the tag is text"
-    browser.picture("member")
     assert browser.run("return document.title") == "OK: orders"
-    assert browser.faults_of_access(AXE) == []
-    browser.emulate(390, 844, "dark")
-    assert browser.run("return document.documentElement.scrollWidth <= innerWidth"), "nothing is cut off on a phone"
-    browser.picture("phone-in-the-dark")
-    assert browser.faults_of_access(AXE) == []
-    browser.emulate(1200, 1000)
-    assert browser.complaints() == []
+    look_at(browser, "member")
+
+
+def test_the_configuration_is_folded_away(herd, browser):
+    browser.open(herd.nodes[0])
+    browser.wait_for(lambda: "synchronous_mode" in browser.run("return document.body.textContent"), "the configuration is read")
+    assert '"synchronous_mode"' not in browser.text()
+    browser.reach("Dynamic configuration")
+    browser.press("\n")
+    assert '"synchronous_mode": true' in browser.text()
+
+
+@pytest.mark.parametrize("is_secure", [True, False])
+def test_the_connection_string_is_copied(herd, browser, is_secure):
+    browser.open(herd.nodes[0])
+    assert browser.copied_by("#copy-dsn", is_secure) == herd.ctl("dsn", "--all").stdout.strip()
+
+
+def test_a_standbys_page_has_what_happened_before_it_was_opened(herd, browser):
+    browser.driver.get("about:blank")
+    leader, standbys = herd.leader(), herd.replicas()
+    standbys[0].query("SELECT pg_wal_replay_pause()")
+    leader.query("CREATE TABLE plotted AS SELECT generate_series(1, 100000) AS n; SELECT 1")
+    commit(leader, 1000)
+    system.wait_until(lambda: json.loads(standbys[0].get("/dashboard/own-series")[1])["samples"][-1][1] > 2 ** 20, 30, "the lag is noted")
+    browser.open(standbys[1])
+    browser.wait_for(lambda: "MB" in browser.text("#plot-lag figcaption") and most_commits(browser) > 30, "lag and commits")
+    assert plotted(browser, "lag") == {node.name for node in standbys}
+    assert plotted(browser, "margin") == {leader.name}
+    assert health(browser)[standbys[0].name] == "warn"
+    assert "paused" in browser.text(f"#member-{standbys[0].name}")
+    look_at(browser, "a-standby-in-trouble")
+    assert "SELECT pg_wal_replay_resume()" in browser.text("#next li:first-child")
+    standbys[0].query(browser.copied_by("#copy-step-0"))
+    browser.wait_for(lambda: health(browser)[standbys[0].name] == "ok", "the copied step has helped")
+    herd.wait_healthy(60)
 
 
 def test_what_happens_is_shown_at_once(herd, browser):
@@ -90,6 +151,11 @@ def test_a_switchover_by_keyboard(herd, browser):
     after = herd.wait_leader(30, other_than=before)
     browser.wait_for(lambda: f"{after.name} is the primary" in browser.text("#verdict"), "the new primary")
     browser.wait_for(lambda: "promotion" in browser.text("#events"), "the phases of the promotion")
+    widths = browser.run("return [...document.querySelector('.phases').children].map((one) => one.getBoundingClientRect().width)")
+    lengths = [int(length) for length in re.findall(r"(\d+) ms", browser.text("#events .legend"))]
+    assert widths[0] / sum(widths) == pytest.approx(lengths[0] / sum(lengths), abs=0.005), "the bar is to scale"
+    assert browser.text("#events .badge") in ("info", "warning", "error")
+    browser.wait_for(lambda: plotted(browser, "margin") == {before.name, after.name}, "the leases of both primaries")
     browser.reach("Close")
     browser.press("\n")
     herd.wait_healthy(60)
@@ -97,18 +163,25 @@ def test_a_switchover_by_keyboard(herd, browser):
 
 def test_what_is_wrong_comes_first_and_the_page_outlives_its_node(herd, browser):
     victim = herd.leader()
+    commit(victim, 20_000)
     browser.open(victim)
     victim.kill_everything()
     after = herd.wait_leader(30, other_than=victim)
     browser.wait_for(lambda: f":{victim.rest_port}/" not in browser.driver.current_url, "the page of another member", 60)
     browser.wait_for(lambda: f"{after.name} is the primary" in browser.text("#verdict"), "the new primary")
     assert victim.name in browser.text("#trouble")
-    browser.picture("after-a-failover")
+    browser.wait_for(lambda: "last seen" in browser.text(f"#member-{victim.name}"), "the lost member keeps its row")
+    assert health(browser)[victim.name] == "down"
+    browser.wait_for(lambda: f"{after.name} at" in browser.text("#marks").split(",")[-1], "the failover is marked")
+    browser.wait_for(lambda: most_commits(browser) > 600, "the standbys have counted the lost primary's commits")
+    look_at(browser, "after-a-failover")
     other = next(node for node in herd.nodes if node not in (victim, after))
     browser.open(other)
     after.kill_everything()
     browser.wait_for(lambda: "majority" in browser.text("#trouble").lower(), "why nobody leads", 60)
-    browser.picture("nobody-leads")
+    assert "ok" not in health(browser).values()
+    assert "Unknown" in browser.text("#unknown")
+    look_at(browser, "nobody-leads")
     for node in (victim, after):
         node.start()
     herd.wait_healthy(90)
@@ -128,6 +201,7 @@ def test_a_failover_while_it_lasts(build, browser):
         browser.picture("in-a-failover")
         assert "is the primary" not in browser.text("#verdict")
         assert "failover orders" not in browser.text("#trouble"), "it would break this one off"
+        assert "ok" not in health(browser).values()
         gate.touch()
         browser.wait_for(lambda: f"{successor.name} is the primary" in browser.text("#verdict"), "the new primary")
 

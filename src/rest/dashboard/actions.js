@@ -2,7 +2,7 @@
 import {byId, el} from "./dom.js";
 import {Refused, command, read, useLogin} from "./source.js";
 
-const others = (report) => report.members.filter((member) => member.name !== report.leader).map((member) => member.name);
+const others = (report) => report.members.filter((member) => member.name !== report.leader && !member.lost).map((member) => member.name);
 
 function choice(name, label, values) {
   return el("label", {}, label, el("select", {name}, values.map((value) => el("option", {value}, value || "the best one"))));

@@ -1,11 +1,13 @@
 // Looks at the cluster on each event, and every few seconds.
 import {byId, draw, el} from "./dom.js";
 import {clusterActions, memberActions, openAction, openWhatIf} from "./actions.js";
+import {showEvents} from "./events.js";
+import {showPlots, takeSeries} from "./plots.js";
 import {moveOn, onEvent, read} from "./source.js";
-import {memberDetails, showEvents, showHead, showHistory, showMembers, showTrouble} from "./views.js";
+import {memberDetails, showConnectionString, showHead, showHistory, showMembers, showTrouble} from "./views.js";
 
-const kBeat = 3000, kFailuresBeforeMoving = 2;
-let members = [], report = null, failures = 0, isLooking = false, wantsAnother = false, timer = 0;
+const kBeat = 3000, kPlotBeat = 5000, kFailuresBeforeMoving = 2;
+let members = [], timelines = [], clockOffset = 0, plottedAt = -Infinity, report = null, failures = 0, isLooking = false, wantsAnother = false, timer = 0;
 
 const opened = () => decodeURIComponent(location.hash.slice(1));
 
@@ -22,7 +24,7 @@ function showDetails() {
   byId("details-title").textContent = member.name;
   const decision = member.decision && {says: member.decision.says, rule: member.decision.rule};
   draw("details-body", {...member, decision, lease_margin_seconds: null, leader: report.leader}, () => [...memberDetails(member),
-    el("div", {class: "actions"}, el("button", {type: "button", id: "what-if", click: () => openWhatIf(member.name)}, "What if it were lost?"), buttons(memberActions(report, member)))]);
+    !member.lost && el("div", {class: "actions"}, el("button", {type: "button", id: "what-if", click: () => openWhatIf(member.name)}, "What if it were lost?"), buttons(memberActions(report, member)))]);
 }
 
 function show() {
@@ -31,14 +33,25 @@ function show() {
   showMembers(report, opened(), open);
   showDetails();
   showEvents(report);
-  draw("cluster-actions", [report.leader, report.pause.on, report.members.map((member) => member.name)], () => buttons(clusterActions(report)));
+  showConnectionString(report);
+  draw("cluster-actions", [report.leader, report.pause.on, report.members.map((member) => [member.name, member.lost])], () => buttons(clusterActions(report)));
 }
 
 async function showStore() {
   const [history, configuration, cluster] = await Promise.all([read("/history"), read("/config"), read("/cluster")]);
+  timelines = history;
   showHistory(history);
   draw("config", configuration, (document) => JSON.stringify(document, null, 2));
   members = cluster.members.filter((member) => member.api_url);
+}
+
+// By the node's clock, as the times of the timelines are.
+async function plot() {
+  if (document.hidden || performance.now() < plottedAt + kPlotBeat) return;
+  plottedAt = performance.now();
+  const now = Date.now() + clockOffset;
+  takeSeries(await read("/dashboard/series"), now);
+  showPlots(timelines, now);
 }
 
 function connection(text) {
@@ -56,14 +69,16 @@ async function look() {
   try {
     report = await read("/matriarch/report");
     failures = 0;
+    clockOffset = Date.parse(report.generated_at) - Date.now();
     show();
-    connection("");
-    await showStore().catch((error) => connection(`Configuration and timelines cannot be read: ${error.message}`));
+    await showStore().then(() => connection(""), (error) => connection(`Configuration and timelines cannot be read: ${error.message}`));
+    plot().catch((error) => byId("plots").replaceChildren(`It cannot be read: ${error.message}`));
   } catch (error) {
     ++failures;
     connection(`${location.host} does not answer: ${error.message}. ${report ? "What is below is old." : ""}`);
     if (failures >= kFailuresBeforeMoving) await moveOn(members);
   }
+  document.body.classList.toggle("stale", failures > 0);
   isLooking = false;
   timer = setTimeout(look, wantsAnother ? 200 : kBeat);
   wantsAnother = false;

@@ -39,3 +39,30 @@ export function moment(iso) {
 }
 
 export const plain = (kind) => kind.replaceAll("_", " ");
+
+export function shape(tag, attributes, ...children) {
+  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
+  element.append(...children.flat(9));
+  return element;
+}
+
+// A page that came by plain HTTP has no navigator.clipboard.
+async function copy(code) {
+  try {
+    await navigator.clipboard.writeText(code.textContent);
+    return true;
+  } catch {
+    getSelection().selectAllChildren(code);
+    return document.execCommand("copy");
+  }
+}
+
+export function copyable(text, id) {
+  const code = el("code", {}, text);
+  const button = el("button", {type: "button", id, "aria-live": "polite", click: async () => {
+    button.textContent = await copy(code) ? "Copied" : "Press Ctrl-C";
+    setTimeout(() => { button.textContent = "Copy"; }, 2000);
+  }}, "Copy");
+  return el("div", {class: "copyable"}, code, button);
+}

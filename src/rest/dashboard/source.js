@@ -30,7 +30,7 @@ export function useLogin(user, password) {
 
 // Something happened here: look at once instead of at the next beat. The browser connects again by itself.
 export async function onEvent(look) {
-  const known = await read("/matriarch/events").catch(() => []);
+  const known = await read("/matriarch/events?last=1").catch(() => []);
   const events = new EventSource(`/matriarch/events?follow&after=${known.at(-1)?.id ?? 0}`);
   for (const kind of ["promoted", "demoted", "postgres_died", "copied", "protected", "unprotected", "api_request"]) events.addEventListener(kind, look);
 }

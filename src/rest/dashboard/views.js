@@ -1,5 +1,5 @@
 // What the page shows, made from the document of `matriarch status --json`.
-import {byId, bytes, draw, el, moment, plain} from "./dom.js";
+import {byId, bytes, copyable, draw, el, moment, plain} from "./dom.js";
 
 const kVerdicts = {ok: "OK", warn: "Attention", risk: "At risk", down: "Down", split: "Two primaries", unknown: "Unknown"};
 
@@ -9,18 +9,38 @@ export function showHead(report) {
   const verdict = byId("verdict");
   verdict.className = `verdict ${report.verdict}`;
   const state = report.verdict === "down" ? "leads but does not serve" : "is the primary";
-  const text = report.leader ? `${kVerdicts[report.verdict] ?? report.verdict}, ${report.leader} ${state}` : "Nobody leads";
+  const text = report.leader ? `${kVerdicts[report.verdict] ?? report.verdict}, ${report.leader} ${state}` : report.store.ok ? "Nobody leads" : `${kVerdicts[report.verdict]}, the leader is not known`;
   if (verdict.textContent !== text) verdict.textContent = text;
   byId("seen").replaceChildren("as of ", moment(report.generated_at));
-  byId("guarantee").textContent = report.store.ok ? report.guarantee : "";
+  byId("guarantee").textContent = !report.store.ok ? "Without the store, members may be missing here." : isServing(report) ? report.guarantee : "";
 }
 
+// A step is "[on MEMBER: ]ACTION[        (REMARK)]". Only an action that can be typed gets a button.
+function nextStep(step, i) {
+  const [, where, action, remark] = step.match(/^(on .+?: )?(.*?)(?: {8}\((.*)\))?$/s);
+  const isCommand = /^(\S*matriarch|systemctl|journalctl|sysctl|[A-Z]{4,}) /.test(action);
+  return el("li", {}, where, isCommand ? copyable(action, `copy-step-${i}`) : action, remark && el("div", {class: "quiet"}, remark));
+}
+
+const sentence = ({member, text}) => member ? `${member} ${text}` : text;
+
 export function showTrouble(report) {
-  byId("trouble").hidden = report.because.length === 0;
+  byId("trouble").hidden = report.because.length + report.unknown.length === 0;
   byId("trouble").className = report.verdict;
+  byId("trouble-title").textContent = report.because.length ? "What is wrong" : "What is not known";
   byId("next-title").hidden = report.next.length === 0;
-  draw("because", report.because, (causes) => causes.map((cause) => el("li", {}, cause.member ? `${cause.member} ${cause.text}` : cause.text)));
-  draw("next", report.next, (steps) => steps.map((step) => el("li", {}, el("code", {}, step))));
+  draw("because", report.because, (causes) => causes.map((cause) => el("li", {}, el("span", {class: `badge ${cause.severity}`}, kVerdicts[cause.severity]), sentence(cause))));
+  draw("unknown", report.unknown, (all) => all.map((one, i) => el("li", {}, el("span", {class: "badge"}, "Unknown"), el("details", {},
+    el("summary", {id: `unknown-${i}`}, `${one.checks.length === 1 ? "1 check" : `${one.checks.length} checks`}: ${sentence(one)}`), one.checks.join(", ")))));
+  draw("next", report.next, (steps) => steps.map(nextStep));
+}
+
+// As `matriarch dsn --all` prints it.
+export function showConnectionString(report) {
+  const members = report.members.filter((member) => member.host), all = (key) => members.map((member) => member[key]).join(",");
+  byId("connect").hidden = members.length === 0;
+  draw("dsn", `host=${all("host")} port=${all("port")} target_session_attrs=read-write connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3`,
+    (text) => copyable(text, "copy-dsn"));
 }
 
 // ---- members ----
@@ -28,21 +48,63 @@ export function showTrouble(report) {
 function followers(report, name) {
   const known = new Set(report.members.map((member) => member.name));
   return report.members.filter((member) => {
-    if (member.name === report.leader || member.name === name) return false;
+    if (member.name === report.leader || member.name === name || member.lost) return false;
     const from = member.tags.replicatefrom;
     const upstream = known.has(from) && from !== member.name ? from : report.leader;
     return (upstream ?? null) === name;
   });
 }
 
+const address = ({host, port}) => host && `${host.includes(":") ? `[${host}]` : host}:${port}`;
+const causesOf = (report, member) => report.because.filter((cause) => cause.member === member.name);
+const isServing = (report) => !["down", "split", "unknown"].includes(report.verdict);
+
+// Green says that the member does its job, and none does while the cluster is down.
+function healthOf(report, member) {
+  if (!member.live) return "down";
+  if (!isServing(report) && member.name === report.leader) return "down";
+  const worst = ["split", "down", "risk", "warn"].find((severity) => causesOf(report, member).some((cause) => cause.severity === severity));
+  if (worst) return worst;
+  return isServing(report) && report.store.ok && !report.unknown.some((one) => one.member === member.name) ? "ok" : "unknown";
+}
+
+function roleOf(report, member) {
+  if (member.lost) return "lost";
+  if (member.name !== report.leader || member.role === "standby_leader") return plain(member.role);
+  return report.verdict === "down" ? "leader, not serving" : "primary";
+}
+
+function stateOf(member) {
+  if (member.lost && member.last_seen) return ["last seen ", moment(member.last_seen)];
+  return member.live ? member.state ?? "unknown" : "does not answer";
+}
+
+// agent_version is Patroni's, which Matriarch claims too.
+const agentOf = (member) => member.agent && (member.agent === "patroni" ? `Patroni ${member.agent_version}` : `Matriarch ${member.matriarch_version ?? ""}`);
+
+function lagOf(member) {
+  const number = (lsn) => lsn.split("/").reduce((high, low) => high * 2 ** 32 + parseInt(low, 16), 0);
+  const unreplayed = member.receive_lsn && member.replay_lsn ? number(member.receive_lsn) - number(member.replay_lsn) : 0;
+  return `${bytes(member.receive_lag_bytes)} behind${unreplayed >= 2 ** 20 ? `, ${bytes(unreplayed)} to replay` : ""}`;
+}
+
+function factsOf(member) {
+  const version = member.server_version;
+  return [address(member), version && `PostgreSQL ${Math.floor(version / 10000)}.${version % 10000}`,
+    agentOf(member)?.split("+")[0],
+    member.tags.site !== undefined && `site ${member.tags.site}`].filter(Boolean);
+}
+
 function memberButton(report, member, isOpen, open) {
-  const isLeader = member.name === report.leader, isDown = !member.live;
-  return el("button", {type: "button", id: `member-${member.name}`, class: "member", "aria-expanded": String(isOpen), click: () => open(member.name)},
+  const health = healthOf(report, member), hasLease = member.name === report.leader && member.agent === "matriarch" && isServing(report);
+  return el("button", {type: "button", id: `member-${member.name}`, class: "member", "data-health": health, "aria-expanded": String(isOpen), click: () => open(member.name)},
     el("strong", {}, member.name),
-    el("span", {class: `badge ${isLeader ? "leader" : ""}`}, isLeader ? "primary" : plain(member.role)),
-    el("span", {class: isDown ? "badge down" : ""}, isDown ? "does not answer" : member.state ?? "unknown"),
-    member.pending_restart && el("span", {class: "badge pending"}, "restart pending"),
-    isLeader ? el("span", {class: "lag"}, "lease ", el("meter", {id: "lease", min: 0, max: 1, value: 1, "aria-label": "Time left of the lease"})) : el("span", {class: "lag"}, `${bytes(member.receive_lag_bytes)} behind`));
+    el("span", {class: `badge ${health === "ok" && member.name !== report.leader ? "" : health}`}, roleOf(report, member)),
+    el("span", {}, stateOf(member)),
+    hasLease && el("span", {class: "lag"}, "lease ", el("meter", {id: "lease", min: 0, max: 1, value: 0, "aria-label": "Time left of the lease"})),
+    member.live && report.store.ok && member.receive_lag_bytes !== null && el("span", {class: "lag"}, lagOf(member)),
+    el("span", {class: "facts"}, factsOf(member).map((fact) => el("span", {}, fact))),
+    causesOf(report, member).map((cause) => el("span", {class: `cause ${cause.severity}`}, sentence(cause))));
 }
 
 export function showMembers(report, opened, open) {
@@ -53,7 +115,8 @@ export function showMembers(report, opened, open) {
     return el("li", {}, memberButton(report, member, member.name === opened, open), below.length > 0 && el("ul", {"aria-label": `stream from ${member.name}`}, below));
   };
   // Where nobody leads, all stand side by side. So do members that name each other as their source.
-  const data = {leader: report.leader, opened, members: report.members.map((member) => ({...member, lease_margin_seconds: null, decision: null, gates: null}))};
+  const data = {leader: report.leader, verdict: report.verdict, because: report.because, unknown: report.unknown, opened,
+    members: report.members.map((member) => ({...member, lease_margin_seconds: null, decision: null, gates: null}))};
   draw("topology", data, () => {
     const first = report.members.filter((member) => member.name === report.leader).map(branch);
     return [...first, ...report.members.filter((member) => !placed.has(member.name)).map((member) => placed.has(member.name) ? null : branch(member))];
@@ -62,8 +125,8 @@ export function showMembers(report, opened, open) {
   if (!lease) return;
   const left = leader?.lease_margin_seconds;
   lease.max = Math.max(lease.max, left ?? 0);
-  lease.value = left ?? lease.max;
-  lease.title = left === null ? "the lease of a Patroni node is not known" : `${left.toFixed(1)} s of the lease are left`;
+  lease.value = left ?? 0;
+  lease.title = left === null ? "it holds no lease" : `${left.toFixed(1)} s of the lease are left`;
 }
 
 function row(name, value) {
@@ -76,40 +139,14 @@ export function memberDetails(member) {
     member.decision && el("p", {}, `${member.decision.says} `, el("code", {}, member.decision.rule)),
     member.error && el("p", {class: "notice"}, member.error),
     el("table", {}, el("tbody", {},
-      row("Address", `${member.host ?? "?"}:${member.port ?? "?"}`), row("Timeline", member.timeline), row("WAL received", member.receive_lsn ?? "-"),
-      row("WAL replayed", member.replay_lsn ?? "-"), row("Tags", tags || "none"), row("Agent", member.agent && `${member.agent} ${member.agent_version}`))),
+      row("Address", address(member)), row("Timeline", member.timeline), row("WAL received", member.receive_lsn ?? "-"),
+      row("WAL replayed", member.replay_lsn ?? "-"), row("Tags", tags || "none"), row("Agent", agentOf(member)))),
     member.gates.length > 0 && el("h3", {}, "May it lead?"),
     el("ul", {class: "gates"}, member.gates.map((gate) => el("li", {class: gate.ok ? "yes" : "no"}, gate.text))),
   ];
 }
 
-// ---- what happened ----
-
-function phases(details) {
-  const steps = [["election", details.election_ms], ["promotion", details.promotion_ms]].filter(([, length]) => length !== undefined);
-  if (steps.length === 0) return null;
-  const parts = steps.map(([name, length]) => {
-    const part = el("span", {}, `${name} ${length} ms`);
-    part.style.flexGrow = Math.max(length, 1);
-    return part;
-  });
-  return el("div", {class: "phases"}, parts);
-}
-
-function eventRow(event) {
-  const details = Object.entries(event.details).filter(([name]) => !name.endsWith("_ms"));
-  const text = details.map(([name, value]) => `${plain(name)}: ${typeof value === "string" ? value : JSON.stringify(value)}`).join(", ");
-  return el("li", {}, moment(event.at), el("strong", {}, event.member), el("span", {}, plain(event.kind)), el("span", {class: "quiet"}, text), phases(event.details));
-}
-
-const changesConfiguration = (event) => event.kind === "config_changed" || (event.kind === "api_request" && /^(PATCH|PUT) \/config/.test(event.details.request ?? ""));
-
-export function showEvents(report) {
-  const newest = [...report.events].reverse();
-  const orNone = (rows, what) => rows.length ? rows.map(eventRow) : el("li", {class: "quiet"}, `No ${what} since the agents began.`);
-  draw("events", newest.filter((event) => !changesConfiguration(event)), (events) => orNone(events, "events"));
-  draw("config-changes", newest.filter(changesConfiguration), (events) => orNone(events, "changes"));
-}
+// ---- timelines ----
 
 // 67125520 is 0/4004110, as PostgreSQL writes it.
 const position = (bytes) => `${Math.floor(bytes / 2 ** 32).toString(16)}/${(bytes % 2 ** 32).toString(16)}`.toUpperCase();

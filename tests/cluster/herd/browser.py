@@ -1,4 +1,5 @@
 """Chromium, as Debian has it, steered from a test. It talks to the nodes of the test alone."""
+import base64
 import json
 import os
 import time
@@ -69,13 +70,25 @@ class Browser:
                                f"a button '{label}'")
         button.click()
 
+    def copied_by(self, button, is_secure=True):
+        """What a click puts into the clipboard. Loopback counts as secure; by plain HTTP from elsewhere a page has no navigator.clipboard."""
+        self.driver.execute_cdp_cmd("Browser.grantPermissions", {"permissions": ["clipboardReadWrite", "clipboardSanitizedWrite"]})
+        self.run("window.board = navigator.clipboard; return board.writeText('nothing yet')")
+        if not is_secure:
+            self.run("Object.defineProperty(navigator, 'clipboard', {value: undefined})")
+        self.driver.find_element(By.CSS_SELECTOR, button).click()
+        self.wait_for(lambda: self.run("return board.readText()") != "nothing yet", "something is copied")
+        return self.run("return board.readText()")
+
     def wait_for(self, condition, what, deadline_s=30):
         return system.wait_until(condition, deadline_s, lambda: f"{what}; the page says:\n{self.text()}")
 
     def picture(self, name):
         self.pictures.mkdir(parents=True, exist_ok=True)
         time.sleep(0.2)  # until what has just changed is drawn
-        self.driver.save_screenshot(str(self.pictures / f"{name}.png"))
+        whole = {**self.driver.execute_cdp_cmd("Page.getLayoutMetrics", {})["cssContentSize"], "scale": 1}
+        taken = self.driver.execute_cdp_cmd("Page.captureScreenshot", {"captureBeyondViewport": True, "clip": whole})
+        (self.pictures / f"{name}.png").write_bytes(base64.b64decode(taken["data"]))
 
     def complaints(self):
         """Errors of scripts and refused content; a node that does not answer is none."""

@@ -1,0 +1,33 @@
+// What happened, newest first.
+import {draw, el, moment} from "./dom.js";
+
+const kPhases = ["election", "promotion"];
+
+const phasesOf = (event) => kPhases.map((name) => [name, event.details[`${name}_ms`]]).filter(([, length]) => length >= 0);
+const lengthOf = (event) => phasesOf(event).reduce((sum, [, length]) => sum + length, 0);
+
+// All bars share one scale, so that failovers can be compared.
+function bar(event, longest) {
+  const phases = phasesOf(event);
+  if (phases.length === 0) return null;
+  const parts = phases.map(([, length], i) => {
+    const part = el("span", {class: `colour-${i}`});
+    part.style.width = `${100 * length / longest}%`;
+    return part;
+  });
+  return [el("div", {class: "phases"}, parts),
+    el("div", {class: "legend"}, phases.map(([name, length], i) => el("span", {class: `colour-${i}`}, `${name} ${length} ms`)))];
+}
+
+const eventRow = (event, longest) => el("li", {},
+  moment(event.at), el("span", {class: `badge ${event.severity}`}, event.severity), el("strong", {}, event.member),
+  el("div", {class: "sentence"}, event.text, bar(event, longest)));
+
+const changesConfiguration = (event) => ["config_changed", "config_edited"].includes(event.kind) || (event.kind === "api_request" && /^(PATCH|PUT) \/config/.test(event.details.request ?? ""));
+
+export function showEvents(report) {
+  const newest = [...report.events].reverse(), longest = Math.max(1, ...newest.map(lengthOf));
+  const rows = (events) => events.length ? events.map((event) => eventRow(event, longest)) : el("li", {class: "quiet"}, "None lately.");
+  draw("events", newest.filter((event) => !changesConfiguration(event)), rows);
+  draw("config-changes", newest.filter(changesConfiguration), rows);
+}
