@@ -56,15 +56,25 @@ std::vector<Gate> first_gates(const Facts& facts, const MemberFacts& member, con
   return gates;
 }
 
+Facts as_if_resumed(Facts facts) {
+  if (!facts.cluster.config || !model::modes_of(facts.cluster).paused) return facts;
+  boost::json::object& document = facts.cluster.config->document;
+  document.erase("pause");
+  if (auto* ours = document.if_contains("matriarch"); ours != nullptr && ours->is_object())
+    ours->get_object().erase("paused_primary");
+  for (auto& [name, member] : facts.cluster.members) member.paused = false;
+  return facts;
+}
+
 }  // namespace
 
 bool Candidate::eligible() const {
   return std::ranges::all_of(gates, &Gate::ok);
 }
 
-std::vector<Candidate> candidates_of(const Facts& facts) {
-  model::DynamicSettings dynamic = dynamic_of(facts);
-  dynamic.pause = false;
+std::vector<Candidate> candidates_of(const Facts& as_they_are) {
+  const Facts facts = as_if_resumed(as_they_are);
+  const model::DynamicSettings dynamic = dynamic_of(facts);
   std::set<std::string> down;
   if (facts.cluster.leader) down.insert(facts.cluster.leader->name.text);
 

@@ -26,6 +26,6 @@ struct Candidate {
 };
 
 // All members but the leader, the best first. A pause is taken to be over.
-std::vector<Candidate> candidates_of(const Facts& facts);
+std::vector<Candidate> candidates_of(const Facts& as_they_are);
 
 }  // namespace matriarch::checks

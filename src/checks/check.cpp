@@ -108,6 +108,14 @@ Find of_each_member(Trouble trouble) {
   return for_all_members(as_findings(std::move(trouble)));
 }
 
+Find among_members(Find find) {
+  return [find = std::move(find),
+          silent = for_all_members([](const Look&, const MemberFacts&) { return Findings{}; })](const Look& look) {
+    Findings findings = find(look);
+    return findings.empty() ? silent(look) : findings;
+  };
+}
+
 Find of_each_agent(Trouble trouble) {
   return for_all_agents(as_findings(std::move(trouble)));
 }

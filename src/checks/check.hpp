@@ -66,7 +66,9 @@ const std::vector<Check>& all_checks();
 Find with_store(Find find);
 // Unknown for a member that does not answer. `trouble` returns the text of a finding, or an empty one.
 Find of_each_member(std::function<std::string(const Look&, const MemberFacts&)> trouble);
-// The same for what only a Matriarch tells.
+// For what is found among those who answer: unknown for the others.
+Find among_members(Find find);
+// As of_each_member, for what only a Matriarch tells.
 Find of_each_agent(std::function<std::string(const Look&, const MemberFacts&)> trouble);
 // What each member found with its probe of this name.
 Find by_probe(std::string name);

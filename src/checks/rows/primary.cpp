@@ -97,7 +97,7 @@ std::vector<Check> primary_rows() {
        "each server's role",
        "Two members run as primaries.",
        {"keep clients away from all but the one that holds the leader key, then stop the others"},
-       two_primaries},
+       among_members(two_primaries)},
       {"no_leader_key", Verdict::kDown, "the leader key", "Nobody leads.", kWhyNoLeader, with_store(no_leader_key)},
       {"leader_without_member", Verdict::kDown, "the leader key", "The leader is no member.", kWhyNoLeader,
        with_store(leader_without_member)},

@@ -168,7 +168,7 @@ std::vector<Check> server_rows() {
        "each standby's API",
        "A standby does not answer.",
        {"on {member}: systemctl status 'matriarch*'"},
-       members_unreachable},
+       among_members(members_unreachable)},
       {"member_not_running",
        Verdict::kWarn,
        "each standby's server",

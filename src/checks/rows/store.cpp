@@ -13,8 +13,9 @@ const Step kStoreStatus{"{matriarch} store status"};
 Findings store_unreachable(const Look& look) {
   const Facts& facts = look.facts;
   if (facts.store_answered()) return {};
-  Finding finding{.text = fmt::format("{} {}: {}", facts.store_kind,
-                                      facts.store_refuses ? "refuses" : "does not answer", facts.store_error)};
+  Finding finding{.text =
+                      fmt::format("{} {}: {}", facts.store_kind == "embedded" ? "the embedded store" : facts.store_kind,
+                                  facts.store_refuses ? "refuses" : "does not answer", facts.store_error)};
   if (facts.store_refuses) {
     finding.next =
         Steps{{fmt::format("mend the login or token for {} in the configuration, or its rights", facts.store_kind),

@@ -18,11 +18,13 @@ Facts healthy() {
   Facts facts{.cluster_name = "orders", .at = *model::parse_timestamp("2030-03-04T10:52:27Z"), .store_kind = "embedded", .store_milliseconds = 1};
   facts.cluster = sample_cluster();
   facts.cluster.members.erase(model::MemberName("pg-d"));
+  facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3};
   for (const auto& view : model::describe_members(facts.cluster)) {
     const bool leads = view.holds_leader_key;
     const auto patroni = object(leads ? R"({"state":"running","role":"primary","server_version":150004,"xlog":{"location":7012876328},"timeline":8,"database_system_identifier":"7405219873312204410","patroni":{"version":"4.1.4"},"matriarch":{}})"
                                       : R"({"state":"running","role":"replica","server_version":150004,"xlog":{"received_location":7012876328,"replayed_location":7012876328,"paused":false},"timeline":8,"replication_state":"streaming","database_system_identifier":"7405219873312204410","patroni":{"version":"4.1.4"},"matriarch":{}})");
     facts.members.push_back({view.member->name.text, *view.member, view, read_answer(patroni, object(leads ? R"({"lease":{"margin_seconds":1.6}})" : "{}"))});
+    for (const Check& check : all_checks()) facts.members.back().live.probes[check.name] = boost::json::array();
   }
   return facts;
 }
@@ -78,7 +80,7 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"WARN slot_not_kept", [](Facts& f) { member(f, "pg-a").live.logical_slots.emplace().push_back({.name = "feed", .logical = true, .active = true}); }},
       {"RISK system_identifiers_differ", [](Facts& f) { member(f, "pg-b").live.system_id = "1"; }},
       {"RISK store_voter_silent", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3, .silent_voters = {"pg-c (h:7400)"}}; }},
-      {"WARN store_few_voters", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1}; }},
+      {"RISK no_candidate", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1}; }},
       {"WARN store_member_silent", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3, .silent_others = {"pg-c (h:7400)"}}; }},
       {"RISK configuration_refused", [](Facts& f) { f.cluster.config->document["ttl"] = "abc"; }},
       {"WARN configuration_doubtful", [](Facts& f) { f.cluster.config->document["synchronous_node_count"] = "abc"; }},
@@ -94,6 +96,14 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"RISK certificate_ended", [](Facts& f) { member(f, "pg-b").live.own = object(R"({"certificates":[{"use":"store","file":"/c","ends":"2030-03-01","seconds_left":-9.5,"due":true}]})"); }},
       {"WARN paused", [](Facts& f) { f.cluster.config->document["pause"] = true; }},
       {"WARN no_sync_standby", [](Facts& f) { f.cluster.config->document["synchronous_mode"] = true; }},
+      {"WARN mixed_versions", [](Facts& f) { member(f, "pg-c").live.server_version = 150005; }},
+      {"RISK agent_stuck", [](Facts& f) { member(f, "pg-c").live.decision_age = std::chrono::minutes(1); }},
+      {"RISK member_without_store", [](Facts& f) { member(f, "pg-c").live.reaches_store = false; }},
+      {"WARN store_disk_slow", [](Facts& f) { f.store_members->slow_write_ms = 900; }},
+      {"WARN unknown", [](Facts& f) { member(f, "pg-c").live.own_error = "timed out"; }},
+      {"OK", [](Facts& f) { member(f, "pg-c").stored.tags.custom["nostream"] = true; member(f, "pg-c").live.replication_state = "in archive recovery"; }},
+      {"WARN not_streaming", [](Facts& f) { member(f, "pg-c").stored.tags.custom["nostream"] = true; member(f, "pg-c").live.replication_state = ""; }},
+      {"OK", [](Facts& f) { auto& late = member(f, "pg-c").live; late.replay_delayed = true; late.replication_state = ""; late.timeline = 7; }},
       {"WARN mixed_versions", [](Facts& f) { member(f, "pg-c").live.server_version = 160001; }},
       {"UNKNOWN store_unreachable", [](Facts& f) { f.store_error = "refused"; for (auto& m : f.members) m.live = {}; }},
   };
@@ -102,6 +112,39 @@ TEST(Judgement, NamesTheWorstFirst) {
     row.break_it(facts);
     EXPECT_EQ(verdict(facts), row.expected);
   }
+}
+
+Verdict state_of_check(const Facts& facts, std::string_view name) {
+  const auto results = judge(facts, "matriarch", Depth::kDoctor).results;
+  return std::ranges::find(results, name, [](const Result& result) { return result.check->name; })->state;
+}
+
+TEST(Judgement, CallsUnknownWhatAMemberCannotTell) {
+  auto facts = healthy();
+  EXPECT_EQ(state_of_check(facts, "disk_trouble"), Verdict::kOk);
+  member(facts, "pg-b").live.own["version"] = "0.2.0";
+  member(facts, "pg-c").live.is_matriarch = false;
+  EXPECT_EQ(state_of_check(facts, "disk_trouble"), Verdict::kUnknown);
+  EXPECT_EQ(state_of_check(facts, "mixed_agents"), Verdict::kWarn);
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), testing::ContainsRegex("unknown  .*pg-c runs Patroni"));
+}
+
+TEST(Judgement, PromisesNoFailoverThatCannotHappen) {
+  auto facts = healthy();
+  EXPECT_TRUE(judge(facts, "matriarch").failover_is_ready);
+  facts.store_members->voters = 2;
+  EXPECT_FALSE(judge(facts, "matriarch").failover_is_ready);
+  EXPECT_EQ(state_of_check(facts, "store_few_voters"), Verdict::kWarn);
+  facts = healthy();
+  facts.cluster.config->document["pause"] = true;
+  EXPECT_FALSE(judge(facts, "matriarch").failover_is_ready);
+}
+
+TEST(Judgement, NamesWhoCanNeverBeSynchronous) {
+  auto facts = healthy();
+  facts.cluster.config->document["synchronous_mode"] = true;
+  member(facts, "pg-c").stored.name = model::MemberName("pg,c");
+  EXPECT_EQ(state_of_check(facts, "never_synchronous"), Verdict::kWarn);
 }
 
 TEST(Judgement, NamesDataThatWentBack) {
@@ -114,7 +157,7 @@ TEST(Judgement, NamesDataThatWentBack) {
   const auto candidate = judge(facts, "matriarch").candidates.back();
   EXPECT_FALSE(candidate.eligible());
   EXPECT_EQ(candidate.name, "pg-b");
-  EXPECT_THAT(candidate.gates[candidate.gates.size() - 2].says, HasSubstr("brought back from an older copy"));
+  EXPECT_THAT(candidate.gates.back().says, HasSubstr("brought back from an older copy"));
 }
 
 TEST(Judgement, WeighsCandidates) {
@@ -129,7 +172,9 @@ TEST(Judgement, WeighsCandidates) {
   facts.cluster.config->document["synchronous_mode"] = true;
   facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
   judgement = judge(facts, "matriarch");
-  EXPECT_FALSE(judgement.candidates[0].eligible()) << "not in sync, or too far behind";
+  EXPECT_EQ(judgement.candidates[0].name, "pg-b") << "the lag limit is not for a synchronous standby";
+  EXPECT_TRUE(judgement.candidates[0].eligible());
+  EXPECT_FALSE(judgement.candidates[1].eligible());
   EXPECT_EQ(judgement.guarantee, "one standby may be lost without losing a commit: every commit is on the primary and on pg-b");
 }
 
