@@ -13,8 +13,8 @@ if(NOT MATRIARCH_SANITIZE)
 endif()
 target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation CLI11::CLI11)
 
-add_executable(test_scripts script_test.cpp)
-target_link_libraries(test_scripts PRIVATE matriarch_simulation GTest::gtest_main)
+add_executable(test_scripts script_test.cpp status_test.cpp)
+target_link_libraries(test_scripts PRIVATE matriarch_simulation matriarch_checks matriarch_rest GTest::gtest_main)
 gtest_discover_tests(test_scripts TEST_PREFIX "simulation." DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
 
 set(simulated_seeds 5000)

@@ -66,6 +66,7 @@ class RaftModel {
   bool somebody_has_gone_back() const {
     return std::any_of(replicas_.begin(), replicas_.end(), [](const Replica& one) { return one.has_gone_back; });
   }
+  std::size_t voters() const { return static_cast<std::size_t>(voters_); }
   std::optional<NodeId> leader() const { return leader_; }
   // How long a commit takes at the most: a busy disk.
   void set_commit_time(std::chrono::microseconds longest) { longest_commit_ = longest; }
