@@ -224,10 +224,13 @@ INCIDENT = {
     'patroni_failover_priority{scope="shop",name="db2"}': "1x68",
     'matriarch_store_reachable{scope="shop",name="db2"}': "1x8 0x60",
     'matriarch_store_reachable{scope="shop",name="db3"}': "1x68",
+    'matriarch_check{scope="shop",name="db2",check="no_candidate"}': "0x8 2x60",
+    'matriarch_check{scope="shop",name="db3",check="no_candidate"}': "0x8 1x60",
 }
 # Alerts by the minute: before the fault, shortly after it, and when everything has been said.
 FIRING = {"1m": set(), "4m": {"PostgresHasNoPrimary", "PostgresStoreIsUnreachable"},
-          "12m": {"PostgresHasNoPrimary", "PostgresStoreIsUnreachable", "PostgresNobodyCanTakeOver", "PostgresMemberIsGone", "PostgresStandbyDoesNotStream"}}
+          "12m": {"PostgresHasNoPrimary", "PostgresStoreIsUnreachable", "PostgresNobodyCanTakeOver", "PostgresMemberIsGone", "PostgresStandbyDoesNotStream",
+                  "MatriarchNoCandidate"}}
 
 
 def generated(build, tmp_path, program, *words):

@@ -1,0 +1,74 @@
+"""For each row of docs/checks.md, how its trouble is made and mended. test_checks.py plays them one after another.
+
+    @trouble("paused")
+    def pause(scene):
+        scene.primary.type("matriarch pause")
+        found = yield                           # until status on the primary's host names it; `yield host` asks there
+        scene.follow(found["paused"])           # types the next step; one that is no command is done by hand
+
+Afterwards the rows must pass again, and `status` must say OK.
+"""
+import base64
+import contextlib
+import json
+import re
+from typing import Callable, NamedTuple
+
+import yaml
+
+FILE, SERVICE, DATA = "/etc/matriarch/main.yml", "matriarch@main", "/var/lib/postgresql/15/main"
+
+
+class Trouble(NamedTuple):
+    checks: tuple
+    command: str
+    play: Callable
+
+
+TROUBLES = []
+NOT_AT_A_SITE = {}  # check -> why its trouble cannot be made here, and where it is tested
+
+
+def trouble(*checks, command="status"):
+    return lambda play: TROUBLES.append(Trouble(checks, command, play))
+
+
+class Scene:
+    """A healthy cluster, with its hosts by role."""
+
+    def __init__(self, cluster, repository):
+        self.cluster, self.repository, self.hosts = cluster, repository, cluster.hosts
+        self.primary, self.synchronous = cluster.settle(), cluster.synchronous_standby()
+        [self.standby] = set(self.hosts) - {self.primary, self.synchronous}
+
+    def follow(self, cause, more="", step=0):
+        """Types a next step as it is printed, without its remark, and answers yes. It may be "on HOST: COMMAND", and SQL."""
+        name, command = re.fullmatch(r"(?:on (\S+): )?(.*?)(?: {8}\(.*\))?", cause["next"][step]).groups()
+        host = next((host for host in self.hosts if host.name == name), self.cluster.running()[0])
+        if command[0].isupper():
+            return [host.ask(statement) for statement in command.split("; ")]
+        return host.type(f"{command} {more}", "y\n")
+
+    def configure(self, options):
+        self.cluster.type(f"matriarch edit-config --force {options}")
+
+    @contextlib.contextmanager
+    def file_changed(self, host, change, then=f"systemctl reload {SERVICE}"):
+        """`change` edits the node's file, as a dictionary."""
+        before = host.read(FILE)
+        settings = yaml.safe_load(before)
+        change(settings)
+        host.write(FILE, yaml.safe_dump(settings))
+        host.type(then)
+        try:
+            yield
+        finally:
+            host.write(FILE, before)
+            host.type(then)
+
+    def write_key(self, key, value):
+        """Past every check, as etcdctl would. None deletes it."""
+        body = {"key": f"/service/main/{key}"} | ({} if value is None else {"value": value})
+        text = json.dumps({name: base64.b64encode(plain.encode()).decode() for name, plain in body.items()})
+        self.primary.type("cd /etc/matriarch/main && curl -fsS --cacert authority.crt --cert node.crt --key node.key "
+                          f"https://127.0.0.1:7401/v3/kv/{'deleterange' if value is None else 'put'} -d '{text}'")

@@ -1,0 +1,63 @@
+"""Standbys that get or apply no WAL, and slots that a failover would lose."""
+from manual import until
+
+from troubles import trouble
+
+
+@trouble("replay_paused")
+def paused_replay(scene):
+    scene.standby.ask("SELECT pg_wal_replay_pause()")
+    found = yield
+    scene.follow(found["replay_paused"])
+
+
+@trouble("standby_behind")
+def long_report(scene):
+    scene.primary.ask("CREATE TABLE reported ()")
+    scene.standby.serve("report", "psql -c 'SELECT pg_sleep(600), count(*) FROM reported'", "postgres", again_after_s=1)
+    until(lambda: scene.standby.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 20, "the report runs")
+    scene.primary.ask("DROP TABLE reported")
+    scene.primary.ask("SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal() FROM generate_series(1, 10)")
+    found = yield
+    scene.standby.type("systemctl -q disable --now report")
+    scene.standby.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+    assert "application psql" in found["standby_behind"]["text"]
+
+
+@trouble("not_streaming")
+def wrong_password(scene):
+    with scene.file_changed(scene.standby, lambda settings: settings["postgresql"]["authentication"]["replication"].update(password="wrong")):
+        until(lambda: ":wrong" in scene.standby.read("/var/lib/postgresql/.pgpass-matriarch"), 20, "the password is in use")
+        scene.standby.type("pkill -f '[w]alreceiver'", may_fail=True)
+        yield
+
+
+@trouble("slot_not_kept")
+def slot_of_an_application(scene):
+    scene.primary.serve("capture", "pg_recvlogical -d postgres --slot capture --create-slot --start --no-loop -f /dev/null", "postgres", again_after_s=1)
+    found = yield
+    scene.follow(found["slot_not_kept"])
+    scene.primary.type("matriarch wait --for verdict=ok --stable 3s && systemctl -q disable --now capture")
+    scene.configure("-s slots=null")
+
+
+@trouble("lacks_slots")
+def new_permanent_slot(scene):
+    scene.configure("-s 'slots.later={type: logical, database: postgres, plugin: pgoutput}'")
+    yield
+    scene.primary.type("matriarch wait --for verdict=ok --stable 3s")
+    scene.configure("-s slots=null")
+
+
+@trouble("archive_trouble")
+def no_slot_left(scene):
+    scene.configure("-s 'slots={%s}'" % ", ".join(f"spare{number}: {{type: physical}}" for number in range(8)))
+    yield
+    scene.configure("-s slots=null")
+
+
+@trouble("site_cut_off")
+def first_site_is_gone(scene):
+    scene.configure("-s 'standby_cluster={host: 127.0.0.1, port: 9}'")
+    yield
+    scene.configure("-s standby_cluster=null")

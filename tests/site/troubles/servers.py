@@ -1,0 +1,120 @@
+"""One member's server, disk and files, and the configuration."""
+import json
+
+from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
+
+NOT_AT_A_SITE.update({
+    "mixed_versions": "the hosts have one version of PostgreSQL; tests/unit/ctl",
+    "mixed_agents": "the hosts have one package; tests/unit/ctl",
+    "agent_stuck": "takes a debugger; tests/unit/ctl",
+    "store_few_voters": "the site has three hosts; tests/unit/ctl",
+    "store_member_silent": "the site has three hosts; tests/unit/ctl",
+    "not_compared": "lasts only between a promotion and the first login there; tests/unit/ctl",
+})
+
+
+def write_configuration(scene, **values):
+    scene.write_key("config", json.dumps(json.loads(scene.primary.type("curl -sk https://127.0.0.1:8008/config")) | values))
+
+
+@trouble("configuration_refused")
+def unreadable_ttl(scene):
+    write_configuration(scene, ttl="soon")
+    found = yield
+    scene.follow(found["configuration_refused"], "--force -s ttl=null")
+
+
+@trouble("configuration_doubtful")
+def unreadable_count(scene):
+    write_configuration(scene, synchronous_node_count="some")
+    found = yield
+    scene.follow(found["configuration_doubtful"], "--force -s synchronous_node_count=null")
+
+
+@trouble("command_ignored")
+def locked_commands(scene):
+    with scene.file_changed(scene.standby, lambda settings: settings.setdefault("matriarch", {}).update(lock_commands=True)):
+        yield
+
+
+@trouble("pending_restart")
+def larger_buffers(scene):
+    scene.configure("-p shared_buffers=100MB")
+    found = yield
+    assert "shared_buffers" in found["pending_restart"]["text"]
+    scene.follow(found["pending_restart"])
+
+
+@trouble("setting_refused")
+def unknown_time_zone(scene):
+    scene.configure("-p log_timezone=Atlantis")
+    found = yield
+    scene.follow(found["setting_refused"], "--force -p log_timezone=null")
+
+
+@trouble("member_not_running")
+def open_data_directory(scene):
+    scene.standby.type(f"chmod 0 {DATA}/pg_wal && kill -QUIT $(head -1 {DATA}/postmaster.pid)")
+    yield
+    scene.standby.type(f"chmod 700 {DATA}/pg_wal")
+
+
+@trouble("no_connections")
+def postmaster_hangs(scene):
+    scene.configure("-s matriarch.health.unresponsive_after=120")
+    scene.primary.type(f"kill -STOP $(head -1 {DATA}/postmaster.pid)")
+    yield
+    scene.primary.type(f"kill -CONT $(head -1 {DATA}/postmaster.pid)")
+    scene.primary.type("matriarch wait --for verdict=ok")
+    scene.configure("-s matriarch.health.unresponsive_after=null")
+
+
+@trouble("watchdog_unusable")
+def watchdog_without_device(scene):
+    with scene.file_changed(scene.standby, lambda settings: settings.update(watchdog={"mode": "required", "device": "/dev/absent"})):
+        yield
+
+
+def filled_disk(host, free_mb):
+    """pg_wal is on a small file system for a while."""
+    wal = f"{DATA}/pg_wal"
+    host.type(f"systemctl stop {SERVICE} && mount -t tmpfs -o size=2g none /mnt && mv {wal} /mnt && ln -s /mnt/pg_wal {wal} && systemctl start {SERVICE}")
+    host.type(f"matriarch wait --for streaming={host.name} && fallocate -l $(($(df -m --output=avail /mnt | tail -1) - {free_mb}))M /mnt/filler")
+    yield
+    host.type("rm /mnt/filler && matriarch wait --for verdict=ok")
+    host.type(f"systemctl stop {SERVICE} && rm {wal} && mv /mnt/pg_wal {wal} && umount /mnt && systemctl start {SERVICE}")
+
+
+@trouble("disk_nearly_full")
+def nearly_full_disk(scene):
+    yield from filled_disk(scene.standby, 190)
+
+
+@trouble("disk_trouble")
+def full_disk(scene):
+    yield from filled_disk(scene.standby, 5)
+
+
+def dated_certificate(scene, check, ends):
+    """The store's: with an ended one for the API the member could not be asked."""
+    host = scene.standby
+    host.write("/tmp/ca.cnf", "[ca]\ndefault_ca=it\n[it]\ndatabase=/tmp/index\nnew_certs_dir=/tmp\nrand_serial=yes\ndefault_md=sha256\n"
+                              "copy_extensions=copy\npolicy=any\n[any]\ncommonName=supplied\n")
+    host.type("cd /etc/matriarch/main && : > /tmp/index && openssl x509 -x509toreq -copy_extensions copy -in node.crt -key node.key -out /tmp/request && "
+              "openssl ca -batch -notext -config /tmp/ca.cnf -cert authority.crt -keyfile authority.key -in /tmp/request -out dated.crt "
+              f"-startdate 20200101000000Z -enddate $(date -u -d '{ends}' +%Y%m%d%H%M%SZ)")
+    host.type("cd /etc/matriarch/main && cp node.crt good.crt")
+    with scene.file_changed(host, lambda settings: settings["restapi"].update(certfile="/etc/matriarch/main/good.crt")):
+        host.type("cd /etc/matriarch/main && cat dated.crt > node.crt")
+        found = yield
+    scene.follow(found[check])
+
+
+@trouble("certificate_ends")
+def certificate_ends_tomorrow(scene):
+    yield from dated_certificate(scene, "certificate_ends", "tomorrow")
+
+
+@trouble("certificate_ended")
+def certificate_ended_yesterday(scene):
+    yield from dated_certificate(scene, "certificate_ended", "yesterday")
