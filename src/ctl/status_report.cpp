@@ -221,6 +221,7 @@ json::object member_json(const MemberFacts& member, const Judgement& judgement) 
   row["decision"] = verdict && verdict->is_object() ? *verdict : json::value(nullptr);
   row["agent"] = !live.there ? json::value(nullptr) : json::value(live.is_matriarch ? "matriarch" : "patroni");
   row["agent_version"] = or_null(live.version);
+  row["matriarch_version"] = or_null(model::text_at(member.stored.data, "matriarch_version"));
   const auto margin = lease_margin(member);
   row["lease_margin_seconds"] = margin ? json::value(*margin) : json::value(nullptr);
   return row;

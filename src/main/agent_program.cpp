@@ -176,11 +176,12 @@ class AgentProgram {
                       .process = process_,
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
+                      .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
                       .run_command = own_commands(configuration_.source())};
     api_ = std::make_unique<rest::Api>(api_loop_.executor(), std::move(world), settings_);
     auto opened = api_->start(run_directory_ + "/api.sock");
     if (!opened) return opened.error().what;
-    board_.on_publish([this] { api_->snapshot_published(); });
+    board_.on_publish([this] { api_->snapshot_published(postgres_->ended_transactions()); });
     board_.on_publish([this] { cache_dynamic(); });
     journal_.on_event([this](const model::RecordedEvent&) { api_->event_recorded(); });
     return std::nullopt;

@@ -180,6 +180,10 @@ Instance::~Instance() {
 }
 
 std::shared_ptr<const model::PostgresNode> Instance::node() const { return site_->board.node(); }
+std::optional<std::uint64_t> Instance::ended_transactions() const {
+  const auto& status = site_->observed.status;
+  return status ? std::optional(status->ended_transactions) : std::nullopt;
+}
 void Instance::on_change(std::function<void(std::string)> callback) { site_->board.subscribe(std::move(callback)); }
 
 void Instance::apply_settings(std::shared_ptr<const model::Settings> settings) {

@@ -57,6 +57,8 @@ class Instance final : public ports::Postgres {
   void reconnect() override;
   void free_replay(std::string reason) override;
   void interrupt_recovery_end() override;
+  // How many transactions that wrote had ended at the last status query, here or upstream. No rule depends on it.
+  std::optional<std::uint64_t> ended_transactions() const;
   void set_role(model::PostgresRole role) override;
   void set_state(model::PostgresState state) override;
   void run_callback(std::string event) override;

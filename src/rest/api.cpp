@@ -104,9 +104,12 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     recorded_.ring();
   }
 
-  void snapshot_published() {
+  void snapshot_published(std::optional<std::uint64_t> transactions) {
     published_.ring();
-    asio::post(executor_, [self = shared_from_this()] { self->take_settings(); });
+    asio::post(executor_, [self = shared_from_this(), transactions] {
+      self->take_settings();
+      if (!self->stopped_) self->plots_.note(self->readings_.now(), transactions);
+    });
   }
   void event_recorded() {
     recorded_.ring();
@@ -251,7 +254,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.is_unsafe) co_return co_await act(routed.route, std::move(request), std::move(peer));
     if (routed.route == Route::kAdmit) co_return co_await admit(std::move(request), std::move(peer));
     if (routed.route == Route::kProcess) co_return document(200, process_document(*settings_, world_.process));
-    if (routed.route == Route::kDashboard) co_return dashboard(target.path);
+    if (routed.route == Route::kDashboard) co_return co_await part_of_dashboard(std::move(target));
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
     if (routed.route == Route::kEvents) co_return list_events(world_.events_after, first_wanted(target, request.headers));
@@ -264,6 +267,13 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     std::string write_refusal;
     if (routed.route == Route::kStatus && world_.write_refusal) write_refusal = co_await world_.write_refusal();
     co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal));
+  }
+
+  asio::awaitable<Answer> part_of_dashboard(Target target) {
+    Reading reading = readings_.now();
+    if (target.path == Plots::kOfAll) co_return co_await plots_.of_all(std::move(reading));
+    if (target.path == Plots::kOwn) co_return plots_.own(reading);
+    co_return dashboard(target.path);
   }
 
   asio::awaitable<Answer> what_if(std::string member) {
@@ -371,6 +381,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   Actions actions_;
   Looks looks_;
   std::shared_ptr<CheckResults> check_results_ = std::make_shared<CheckResults>(executor_, world_.run_command, world_.clocks);
+  Plots plots_{world_.read_peers};
   Gate gate_;
   Passwords passwords_;
   Listeners listeners_;
@@ -395,7 +406,7 @@ Api::~Api() {
 net::NetResult<void> Api::start(std::string socket_path) { return impl_->start(std::move(socket_path)); }
 std::uint16_t Api::port() const { return impl_->port(); }
 void Api::stop() { impl_->stop(); }
-void Api::snapshot_published() { impl_->snapshot_published(); }
+void Api::snapshot_published(std::optional<std::uint64_t> transactions) { impl_->snapshot_published(transactions); }
 void Api::event_recorded() { impl_->event_recorded(); }
 void Api::reload_certificates() { impl_->reload_certificates(); }
 

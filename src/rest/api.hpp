@@ -15,6 +15,7 @@
 #include "rest/metrics.hpp"
 #include "rest/actions.hpp"
 #include "rest/courier.hpp"
+#include "rest/dashboard_plots.hpp"
 #include "rest/event_stream.hpp"
 #include "rest/looks.hpp"
 #include "rest/readings.hpp"
@@ -42,6 +43,7 @@ struct World {
   RefuseConfig refuse_config = {};  // empty: any document may be stored
   std::string process = {};  // names this run of the program
   Admission admission = {};
+  ReadPeers read_peers = {};    // empty: the dashboard plots this member alone
   RunCommand run_command = {};  // for the dashboard
 };
 
@@ -58,8 +60,8 @@ class Api {
   void stop();
 
   // Any thread: a snapshot was published; an event was recorded. Settings in a snapshot that differ from those in use are
-  // applied: addresses and certificates without a gap, everything else in place.
-  void snapshot_published();
+  // applied: addresses and certificates without a gap, everything else in place. `transactions`: see Series::note.
+  void snapshot_published(std::optional<std::uint64_t> transactions = {});
   void event_recorded();
   // Any thread: look at the certificates again (SIGHUP); also done every minute.
   void reload_certificates();

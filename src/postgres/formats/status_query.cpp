@@ -36,6 +36,7 @@ enum Column {
   kStartedAt,
   kLoadedAt,
   kReplayHeldBy,
+  kEndedTransactions,
   kWalTimeline,
   kColumnCount,
 };
@@ -193,6 +194,9 @@ std::string status_query(const StatusQuery& query) {
   columns[kWalSenders] = wal_senders_query();
   columns[kStartedAt] = moment("pg_catalog.pg_postmaster_start_time()");
   columns[kLoadedAt] = "pg_catalog.pg_conf_load_time()";
+  columns[kEndedTransactions] = query.server_version >= 130000
+                                    ? "pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot())"
+                                    : "pg_catalog.txid_snapshot_xmax(pg_catalog.txid_current_snapshot())";
   columns[kWalTimeline] = kTimelineOfNewestWalFile;
   return fmt::format(
       "SELECT {} FROM (SELECT pg_catalog.pg_is_in_recovery() AS in_recovery) r, pg_catalog.pg_stat_get_wal_receiver() "
@@ -230,6 +234,7 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
       .wal_senders = read_wal_senders(row[kWalSenders]),
       .started_at = text(kStartedAt),
       .configuration_loaded_at = text(kLoadedAt),
+      .ended_transactions = number(kEndedTransactions),
   };
 }
 

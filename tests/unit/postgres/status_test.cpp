@@ -15,7 +15,7 @@ Row standby_row() {
   return {"t", "0", "0", "1000", "1200", "f", "0", "77", "3", "1300", "1400", "2026-07-01 10:00:00.000000+00:00", "streaming", "", "off", "on", "",
           R"([{"slot_name": "b", "slot_type": "logical", "active": false, "plugin": "p", "database": "d", "xmin": null, "catalog_xmin": "733", "restart_lsn": 5,
                "confirmed_flush_lsn": 6, "wal_status": "reserved"}, {"slot_name": "a", "slot_type": "physical", "active": true, "xmin": "9", "restart_lsn": null}])",
-          std::nullopt, "2026-07-01 09:00:00.000000+00:00", "2026-07-01", std::nullopt, std::nullopt};
+          std::nullopt, "2026-07-01 09:00:00.000000+00:00", "2026-07-01", std::nullopt, "5000000000", std::nullopt};
 }
 
 TEST(Status, OfAStandby) {
@@ -34,6 +34,7 @@ TEST(Status, OfAStandby) {
   EXPECT_TRUE(status->slots[0].has_xmin);
   EXPECT_EQ(status->slots[1].catalog_xmin, 733u);
   EXPECT_EQ(status->slots[1].database, "d");
+  EXPECT_EQ(status->ended_transactions, 5'000'000'000u);
 }
 
 TEST(Status, ATimelineIsNeverOlderThanItsPosition) {
