@@ -8,6 +8,7 @@
 #include "postgres/formats/conninfo.hpp"
 #include "postgres/formats/control_data.hpp"
 #include "postgres/formats/log_formats.hpp"
+#include "postgres/formats/login_error.hpp"
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/formats/setting_text.hpp"
 #include "postgres/formats/status_query.hpp"
@@ -66,6 +67,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   (void)pg::recovery_settings_in(text);
   for (const auto& plain : {pg::plain_from_stderr(text), pg::plain_from_csvlog(text), pg::plain_from_jsonlog(text)}) expect(plain.empty() || plain.ends_with('\n'));
+  const auto refusal = pg::read_login_error(text);
+  expect((refusal.sqlstate.empty() || refusal.sqlstate.size() == 5) && pg::causes_in(refusal.what).find('\n') == std::string::npos);
   read_row(text);
   read_settings(text);
   return 0;

@@ -1,0 +1,21 @@
+// Why a login failed. libpq tells the SQLSTATE only inside of its verbose message.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace matriarch::postgres {
+
+inline constexpr std::string_view kNotAuthorized = "28000", kWrongPassword = "28P01", kTooManyConnections = "53300";
+
+struct LoginError {
+  std::string what;      // one line, as libpq words it by default
+  std::string sqlstate;  // empty: no server refused
+};
+// libpq may have tried with and without TLS, and pg_hba.conf often knows only one way: then the other one counts.
+LoginError read_login_error(std::string_view verbose_message);
+
+// Of such a line, the causes without the addresses, each once.
+std::string causes_in(std::string_view what);
+
+}  // namespace matriarch::postgres
