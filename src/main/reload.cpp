@@ -5,6 +5,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <set>
@@ -80,6 +81,12 @@ void finish_reload(const Configuration& configuration, runtime::Journal& journal
     if (warning.ends_with(settings::kWaitsForRestart)) record(warning);
   }
   for (const auto& obstacle : obstacles_to_a_start(configuration)) complain("a restart would fail: " + obstacle);
+}
+
+bool waits_for_restart(const Configuration& configuration, std::string_view section) {
+  return std::ranges::any_of(configuration.warnings(), [&](const std::string& warning) {
+    return warning.find(section) != std::string::npos && warning.ends_with(settings::kWaitsForRestart);
+  });
 }
 
 void LogReloader::reserve_signals() {

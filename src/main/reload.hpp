@@ -10,6 +10,8 @@ namespace matriarch::main {
 
 // After the agent has read `configuration` again. Each event `reload_incomplete` is shown by `reload` and `status`.
 void finish_reload(const Configuration& configuration, runtime::Journal& journal);
+// A key of this section has changed in the file, and only a restart takes that over.
+bool waits_for_restart(const Configuration& configuration, std::string_view section);
 
 // Lets the log of the store's process follow the file: on SIGHUP, and on the guardian's SIGURG.
 class LogReloader {

@@ -177,6 +177,7 @@ struct PostgresNode {
   bool awaits_other_timeline = false;    // standby: its upstream is not on the timeline that it asks for
   bool upstream_lacks_wal = false;       // standby: its upstream does not have what comes next here
   ArchiveState archive;
+  std::string access_stamp;              // changes when logins here may fare differently: the other members rehearse theirs again
   std::string disk_trouble;              // why this node can write nothing, or soon will not; empty: it can
   bool disk_stalls = false;              // ... because nothing was written for matriarch.health.storage_stall_after
   int disk_used = 0;                     // percent, of the fullest file system with data or WAL

@@ -65,6 +65,7 @@ class Instance final : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> fence(std::string reason, model::Milliseconds limit) override;
 
  private:
+  friend class Rehearsal;
   std::shared_ptr<Site> site_;
 };
 

@@ -193,6 +193,7 @@ json::object status_document(const Reading& reading, const NodeStatus& status) {
   if (reading.settings->lock_commands) document["lock_commands"] = true;
   document["peers"] = peer_rows(reading);
   document["certificates"] = certificate_rows(reading);
+  document.insert(reading.rehearsed.begin(), reading.rehearsed.end());
   return document;
 }
 

@@ -109,6 +109,7 @@ boost::json::object member_document(const Situation& s) {
   if (s.memory.scheduled_restart) document["scheduled_restart"] = model::to_json(*s.memory.scheduled_restart);
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
   document["matriarch_version"] = model::kVersion;
+  if (!node.access_stamp.empty()) document["access_stamp"] = node.access_stamp;
   if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
   if (node.is_primary && node.archive.has_the_rest) document["completes_archive"] = true;
   if (is_standby(s) && node.may_have_own_wal && sync_requested(s)) document["own_wal"] = true;

@@ -41,7 +41,7 @@ class Node {
     const auto routed = rest::route(request.method, target);
     if (routed.route == rest::Route::kEvents) return rest::list_events({}, rest::first_wanted(target, request.headers));
     std::optional<rest::Answer> given;
-    auto answering = routed.is_unsafe ? actions_.answer(routed.route, std::move(request)) : reads_.answer(routed.route, target, counters_, {});
+    auto answering = routed.is_unsafe ? actions_.answer(routed.route, std::move(request)) : reads_.answer(routed.route, target, counters_, {}, {});
     asio::co_spawn(context_, std::move(answering), [&](const std::exception_ptr& failure, rest::Answer answer) {
       expect(!failure);
       given = std::move(answer);

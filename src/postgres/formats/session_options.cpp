@@ -60,6 +60,7 @@ std::map<std::string, std::string> session_settings(const SessionKind& kind) {
     if (kind.version >= setting.from_version && (kind.is_superuser || !setting.needs_superuser))
       settings.emplace(setting.name, setting.value);
   }
+  if (kind.only_reads) settings.erase("default_transaction_read_only");
   return settings;
 }
 

@@ -14,6 +14,7 @@ struct SessionKind {
   int version = 0;  // of the server, which refuses a login with a setting it does not know; 0: what all of them know
   std::chrono::milliseconds statement_timeout{0};  // 0: none
   bool is_superuser = false;
+  bool only_reads = false;  // and so sees the default_transaction_read_only of the site
 };
 
 std::map<std::string, std::string> session_settings(const SessionKind& kind);

@@ -1,0 +1,68 @@
+#include "postgres/formats/held_wal.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace matriarch::postgres {
+namespace {
+
+std::string step_to_drop(const SlotRow& slot, std::string_view remark) {
+  return fmt::format("on {{member}}: SELECT pg_drop_replication_slot('{}')        ({})", slot.name, remark);
+}
+
+// Then the leader names it.
+bool follows_its_original(const SlotRow& slot, const model::StatusKey& published, std::uint64_t much) {
+  const auto original = published.slots.find(slot.name);
+  if (original == published.slots.end()) return slot.synced;
+  return model::bytes_behind(std::max(slot.restart_lsn, slot.confirmed_flush_lsn), original->second) <= much;
+}
+
+}  // namespace
+
+ProbeFindings judge_archiver(const ArchiveQueue& queue) {
+  constexpr std::chrono::seconds kStuckAfter{30}, kBehindAfter{60};
+  const auto stands_for = std::min(queue.oldest_waits, queue.since_last_success);
+  if (queue.files == 0 || (stands_for < kStuckAfter && queue.oldest_waits < kBehindAfter)) return {};
+  const std::string waiting = queue.files == 1 ? "1 file waits" : fmt::format("{} files wait", queue.files);
+  if (stands_for < kStuckAfter)
+    return {{.says = fmt::format("archives too slowly: {}, the oldest for {} s", waiting, queue.oldest_waits.count())}};
+  // A command that the shell does not find ends the archiver, which then counts no failure.
+  const char* cause = !queue.has_command ? "archive_mode is on without an archive_command"
+                      : queue.is_failing ? "archive_command fails"
+                                         : "archive_command hangs, or cannot be run";
+  return {{.says = fmt::format("has archived nothing for {} s, and {}: {}", stands_for.count(), waiting, cause)}};
+}
+
+ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published) {
+  // A consumer at work, and a copy, lag by seconds of WAL, however small max_wal_size is.
+  constexpr std::uint64_t kLeastIfIdle = std::uint64_t{128} << 20U, kLeastIfMoving = std::uint64_t{1} << 30U;
+  const model::Lsn end = status.in_recovery ? status.replayed : status.flushed;
+  ProbeFindings findings;
+  for (const SlotRow& slot : status.slots) {
+    if (slot.name == model::kArchiveSlot || !slot.restart_lsn.known() || slot.wal_status == "lost") continue;
+    const std::uint64_t much = std::max(usual_wal, slot.active || published != nullptr ? kLeastIfMoving : kLeastIfIdle);
+    const std::uint64_t held = model::bytes_behind(slot.restart_lsn, end);
+    const bool is_at_limit = slot.wal_status == "unreserved";
+    if ((held <= much && !is_at_limit) || (published != nullptr && follows_its_original(slot, *published, much)))
+      continue;
+    findings.push_back(
+        {.says = fmt::format("keeps {} MB of WAL for the slot {}, {}{}", held >> 20U, slot.name,
+                             slot.active ? "whose consumer is behind" : "which nobody reads",
+                             is_at_limit ? "; the next checkpoint gives it up (max_slot_wal_keep_size)" : ""),
+         .next = slot.active ? "" : step_to_drop(slot, "only if its consumer is gone for good; else start that")});
+  }
+  return findings;
+}
+
+ProbeFindings lost_slots(const Status& status) {
+  ProbeFindings findings;
+  for (const SlotRow& slot : status.slots) {
+    if (slot.wal_status != "lost" || slot.synced || slot.name == model::kArchiveSlot) continue;
+    findings.push_back({.says = fmt::format("has lost the slot {}: its consumer cannot go on", slot.name),
+                        .next = step_to_drop(slot, "then set its consumer up anew")});
+  }
+  return findings;
+}
+
+}  // namespace matriarch::postgres

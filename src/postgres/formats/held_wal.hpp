@@ -1,0 +1,24 @@
+// Who keeps WAL from being removed: the archiver, and slots.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "postgres/formats/probe.hpp"
+#include "postgres/formats/status_query.hpp"
+
+namespace matriarch::postgres {
+
+struct ArchiveQueue {
+  std::uint64_t files = 0;
+  std::chrono::seconds oldest_waits{0}, since_last_success{0};
+  bool is_failing = false, has_command = true;
+};
+ProbeFindings judge_archiver(const ArchiveQueue& queue);
+
+// `usual_wal`: the bytes that the server may keep without any slot. `published`: the leader's slots, if this member
+// only keeps copies of them; else null.
+ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published);
+ProbeFindings lost_slots(const Status& status);
+
+}  // namespace matriarch::postgres

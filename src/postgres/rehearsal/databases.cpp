@@ -1,0 +1,138 @@
+#include "postgres/rehearsal/databases.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "postgres/formats/local_address.hpp"
+#include "postgres/formats/login_error.hpp"
+#include "postgres/formats/session_options.hpp"
+#include "postgres/rehearsal/glance.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// Rows of kind, name, recorded version, version here. What initdb made has OIDs below 16384; pg_depend leaves out those
+// below 12000. Only collations in use are opened: there are hundreds.
+constexpr const char* kNeedsOfDatabase = R"(
+WITH used AS MATERIALIZED (SELECT c.oid, collversion FROM pg_collation c WHERE collversion IS NOT NULL
+  AND (c.oid < 12000 OR c.oid IN (SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass)))
+SELECT DISTINCT 'library', probin, NULL, NULL FROM pg_proc
+  WHERE oid >= 16384 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')
+UNION ALL SELECT 'extension', extname::text, NULL, NULL FROM pg_extension
+UNION ALL SELECT 'collation', (pg_identify_object('pg_collation'::regclass, oid, 0)).identity, collversion, actual
+  FROM used, pg_collation_actual_version(oid) actual WHERE CASE WHEN collversion = actual THEN false
+    ELSE oid >= 12000 OR EXISTS (SELECT FROM pg_index WHERE used.oid = ANY (indcollation)) END)";
+constexpr const char* kRecordedDefaultCollation = R"(
+UNION ALL SELECT 'database', quote_ident(datname), datcollversion, pg_database_collation_actual_version(oid)
+  FROM pg_database WHERE datname = current_database() AND datcollversion IS NOT NULL)";
+// The C library has one version for all its locales.
+constexpr const char* kUnrecordedDefaultCollation = R"(
+UNION ALL SELECT 'unrecorded', datcollate::text, NULL, pg_collation_actual_version(
+    (SELECT min(oid) FROM pg_collation WHERE collprovider = 'c' AND collversion IS NOT NULL))
+  FROM pg_database WHERE datname = current_database() AND datcollate !~* '^(C|C\..*|POSIX)$')";
+
+DatabaseNeeds read_needs(const std::string& database, const Rows& rows) {
+  DatabaseNeeds needs;
+  for (const Row& row : rows) {
+    const std::string kind = row[0].value_or(""), name = row[1].value_or("");
+    if (kind == "library") needs.libraries.insert(name);
+    if (kind == "extension") needs.extensions.insert(name);
+    if (kind == "unrecorded" && row[3]) needs.unrecorded_collations[name] = row[3].value_or("");
+    if (!row[2] || row[2] == row[3]) continue;
+    const bool is_default = kind == "database";
+    needs.collations.push_back(
+        {.says = fmt::format("has version {} of the {}, but the database {} was sorted by {}: indexes may miss rows",
+                             row[3].value_or("none"), is_default ? "default collation" : "collation " + name, database,
+                             row[2].value_or("")),
+         .next =
+             fmt::format("give all members the same C library and ICU; if it stays, REINDEX in {}, then ALTER {} {} "
+                         "REFRESH {}VERSION",
+                         database, is_default ? "DATABASE" : "COLLATION", name, is_default ? "COLLATION " : "")});
+  }
+  return needs;
+}
+
+// What an earlier visit found stays.
+void note_vain_visit(const Site& site, const std::string& database, const QueryError& error, DatabaseNeeds& needs) {
+  const bool lacks_locale = error.sqlstate == "22023", is_kept_out = error.sqlstate.starts_with("28");
+  const bool was_dropped = error.sqlstate == "3D000";
+  const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
+  if (lacks_locale) needs.collations = {{.says = says, .next = "on {member}: install that locale, and restart"}};
+  if (is_kept_out) needs.refused_under = site.board.now().access_stamp;
+  const bool is_excused = lacks_locale || is_kept_out || was_dropped || error.sqlstate == kTooManyConnections;
+  needs.not_seen = {.says = says, .kind = is_excused ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kUnknown};
+}
+
+asio::awaitable<QueryResult<Rows>> ask_for_needs(Site& site, Connection& open, std::string database) {
+  const Deadline deadline = deadline_in(model::Milliseconds(3'000));
+  std::string sql = kNeedsOfDatabase;
+  sql += open.server_version() >= 150000 ? kRecordedDefaultCollation : kUnrecordedDefaultCollation;
+  if (database == site.postgresql().database) co_return co_await open.query(std::move(sql), deadline);
+  Conninfo conninfo = rehearsal_conninfo(site);
+  conninfo["dbname"] = std::move(database);
+  const auto connection = co_await Connection::open(std::move(conninfo), deadline);
+  if (!connection) co_return tl::unexpected(connection.error());
+  co_return co_await (*connection)->query(std::move(sql), deadline);
+}
+
+// Those in trouble have turns of their own, so that a repair shows soon.
+std::vector<std::string> databases_in_turn(const Databases& databases, const std::string& access_stamp) {
+  constexpr int kInOneRound = 8;
+  std::multimap<Deadline, std::string> oldest_first;
+  for (const auto& [name, needs] : databases) {
+    if (needs.refused_under != access_stamp) oldest_first.emplace(needs.visited_at, name);
+  }
+  std::vector<std::string> names;
+  int sound = 0, troubled = 0;
+  for (const auto& [visited_at, name] : oldest_first) {
+    const DatabaseNeeds& needs = databases.at(name);
+    int& taken = needs.not_seen || !needs.collations.empty() ? troubled : sound;
+    if (visited_at == Deadline{} || taken++ < kInOneRound) names.push_back(name);
+  }
+  return names;
+}
+
+Databases with_what_is_known(const Rows& names, const Databases& known) {
+  const DatabaseNeeds unseen{
+      .not_seen = ProbeFinding{.says = "has not looked into all databases yet", .kind = ProbeFinding::Kind::kUnknown}};
+  Databases databases;
+  for (const Row& row : names) {
+    const std::string name = row[0].value_or("");
+    databases[name] = known.contains(name) ? known.at(name) : unseen;
+  }
+  return databases;
+}
+
+}  // namespace
+
+Conninfo rehearsal_conninfo(const Site& site) {
+  Conninfo conninfo = local_conninfo(*site.settings, site.postmaster.file, "");
+  conninfo["application_name"] = kRehearsalApplication;
+  conninfo["options"] = session_options(
+      {.version = site.version(), .statement_timeout = kShortStatement, .is_superuser = true, .only_reads = true});
+  return conninfo;
+}
+
+asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& connection, Databases& databases) {
+  const Deadline enough = deadline_in(model::Milliseconds(4'000));
+  std::string sql = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2";  // -2: half dropped
+  const auto names = co_await connection.query(std::move(sql), enough);
+  if (!names) co_return tl::unexpected(names.error());
+  databases = with_what_is_known(*names, databases);
+  const std::vector<std::string> due = databases_in_turn(databases, site.board.now().access_stamp);
+  for (const std::string& name : due) {
+    if (left_until(enough).count() == 0) break;
+    const auto rows = co_await ask_for_needs(site, connection, name);
+    if (!rows && !connection.usable()) co_return tl::unexpected(rows.error());
+    DatabaseNeeds& needs = databases[name];
+    if (rows)
+      needs = read_needs(name, *rows);
+    else
+      note_vain_visit(site, name, rows.error(), needs);
+    needs.visited_at = std::chrono::steady_clock::now();
+  }
+  co_return QueryResult<void>();
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,114 @@
+#include "postgres/rehearsal/glance.hpp"
+
+#include <fmt/format.h>
+#include <net/if.h>
+
+#include <boost/algorithm/string/replace.hpp>
+
+#include "postgres/formats/held_wal.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/source_server.hpp"
+#include "system/interface_address.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+enum class Glanced {
+  kAccess,
+  kInventory,
+  kCanBeRewound,
+  kIsFull,
+  kUsualWal,
+  kReadyFiles,
+  kOldestWaits,
+  kSinceSuccess,
+  kArchiverFails,
+  kHasCommand,
+};
+
+// Health checks queue behind it, so it waits for no lock. The stamps are made of row versions, not of passwords.
+constexpr std::string_view kGlanceQuery = R"(SET LOCAL lock_timeout = 50;
+SELECT left(md5(concat(pg_conf_load_time(),
+    ARRAY(SELECT xmin FROM pg_authid WHERE rolname IN (SESSION_USER, '{replication}', '{rewind}') ORDER BY oid),
+    ARRAY(SELECT xmin FROM pg_proc WHERE proname IN ('pg_ls_dir', 'pg_stat_file', 'pg_read_binary_file') ORDER BY oid),
+    (SELECT xmin FROM pg_database WHERE datname = current_database()))), 8),
+  md5(concat(ARRAY(SELECT xmin FROM pg_database ORDER BY oid), ARRAY(SELECT xmin FROM pg_db_role_setting WHERE setrole = 0),
+    (SELECT (size, modification) FROM pg_stat_file('postgresql.auto.conf', true)))),
+  'on' IN (current_setting('wal_log_hints'), current_setting('data_checksums')),
+  (SELECT count(*) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend' AND application_name <> '{ours}')
+    >= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+       - COALESCE(current_setting('reserved_connections', true)::int, 0),
+  GREATEST(pg_size_bytes(current_setting('max_wal_size')), pg_size_bytes(current_setting('wal_keep_size', true))),
+  ready.files,
+  extract(epoch FROM now() - (pg_stat_file('pg_wal/archive_status/' || ready.oldest, true)).modification)::bigint,
+  extract(epoch FROM now() - COALESCE(last_archived_time, pg_postmaster_start_time()))::bigint,
+  last_failed_time > COALESCE(last_archived_time, '-infinity'),
+  concat(current_setting('archive_command'), current_setting('archive_library', true)) <> ''
+FROM pg_stat_get_archiver(),
+  (SELECT count(*) AS files, min(f COLLATE "C") AS oldest FROM pg_ls_dir('pg_wal/archive_status') f
+   WHERE f LIKE '%.ready'
+     AND current_setting('archive_mode') IN ('always', CASE WHEN NOT pg_is_in_recovery() THEN 'on' END)) ready)";
+
+std::string glance_query(const Site& site) {
+  const auto escaped = [](const model::Credentials& user) { return boost::replace_all_copy(user.username, "'", "''"); };
+  return fmt::format(fmt::runtime(kGlanceQuery), fmt::arg("replication", escaped(site.postgresql().replication)),
+                     fmt::arg("rewind", escaped(rewind_user(site))), fmt::arg("ours", kRehearsalApplication));
+}
+
+Glance read_glance(const Row& row, const Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for) {
+  const auto text = [&](Glanced column) { return row.at(static_cast<std::size_t>(column)).value_or(""); };
+  const auto number = [&](Glanced column) { return to_number<std::uint64_t>(text(column)).value_or(0); };
+  Glance glance{.access_stamp = text(Glanced::kAccess),
+                .inventory_stamp = text(Glanced::kInventory),
+                .can_be_rewound = text(Glanced::kCanBeRewound) == "t"};
+  auto& findings = glance.probed.findings;
+  if (text(Glanced::kIsFull) == "t") findings["connections_used_up"].push_back({.says = "has no free connection"});
+  const ArchiveQueue queue{.files = number(Glanced::kReadyFiles),
+                           .oldest_waits = std::min(std::chrono::seconds(number(Glanced::kOldestWaits)), in_role_for),
+                           .since_last_success = std::chrono::seconds(number(Glanced::kSinceSuccess)),
+                           .is_failing = text(Glanced::kArchiverFails) == "t",
+                           .has_command = text(Glanced::kHasCommand) == "t"};
+  const bool is_named_already = site.board.now().archive.trouble.starts_with("cannot archive");
+  if (!is_named_already) findings["archive_behind"] = judge_archiver(queue);
+  const Status status = site.observed.status.value_or(Status{});
+  const auto* published = cluster.is_led_by(site.settings->name) ? nullptr : &cluster.status;
+  findings["slot_holds_wal"] = slots_holding_wal(status, number(Glanced::kUsualWal), published);
+  findings["slot_lost"] = lost_slots(status);
+  return glance;
+}
+
+ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
+  if (::if_nametoindex(vip.interface.c_str()) == 0) {
+    return {{.says = fmt::format("has no interface {} for the virtual IP {}", vip.interface, vip.address),
+             .next = "on {member}: bring the interface back, or mend matriarch.vip and restart the service"}};
+  }
+  // The guardian sets it for seconds. What lasts longer was set by somebody else.
+  const std::chrono::seconds life(leads ? 0 : 60);
+  const auto is_here = system::InterfaceAddress::parse(vip.address, vip.interface).and_then([&](const auto& address) {
+    return address.outlives(life);
+  });
+  if (!is_here)
+    return {
+        {.says = "could not list its addresses: " + is_here.error().message(), .kind = ProbeFinding::Kind::kUnknown}};
+  if (*is_here == leads) return {};
+  if (leads) return {{.says = fmt::format("leads, but the virtual IP {} is not on {}", vip.address, vip.interface)}};
+  return {{.says = fmt::format("does not lead, but has the virtual IP {}", vip.address),
+           .next = fmt::format("on {{member}}: ip address del {} dev {}", vip.address, vip.interface)}};
+}
+
+}  // namespace
+
+asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::Cluster& cluster,
+                                                      std::chrono::seconds in_role_for) {
+  const auto rows = co_await site.session.query(glance_query(site), site.tool_deadline());
+  if (!rows) co_return tl::unexpected(rows.error());
+  co_return read_glance(rows->at(0), site, cluster, in_role_for);
+}
+
+asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads) {
+  if (site.settings->vip.address.empty()) co_return ProbeFindings();
+  auto look = [vip = site.settings->vip, leads] { return virtual_ip_trouble(vip, leads); };
+  co_return co_await on_file_thread(site.files, std::move(look));  // it may wait for a lock of the kernel
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,29 @@
+// The part of the rehearsal that needs no login: one short query in the agent's own session. Made whenever somebody
+// asks.
+#pragma once
+
+#include <array>
+
+#include "postgres/formats/probe.hpp"
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
+inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost", "virtual_ip"};
+
+struct Glance {
+  Probed probed;
+  std::string access_stamp;     // changes with a reload, and with the cluster's users
+  std::string inventory_stamp;  // changes with ALTER SYSTEM, and with databases and their defaults
+  bool can_be_rewound = false;
+};
+
+// `in_role_for`: files that are older have not waited for this archiver.
+asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::Cluster& cluster,
+                                                      std::chrono::seconds in_role_for);
+
+// Whether the virtual IP is here if this member leads, or could be set if not.
+asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads);
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,22 @@
+// A new login of the agent at its own server, and what it reads there: settings, libraries, collations.
+#pragma once
+
+#include <array>
+
+#include "postgres/rehearsal/databases.hpp"
+
+namespace matriarch::postgres {
+
+inline constexpr std::array kChecksOfInventory{"agent_login",     "primary_read_only", "settings_differ",
+                                               "library_missing", "libraries_differ",  "collation_version"};
+
+// Kept between two inventories of one running server.
+struct InventoryMemory {
+  Databases databases;
+  std::string fingerprint_key;
+};
+
+// REQUIRES: one at a time for each `memory`.
+asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemory> memory, bool is_retry);
+
+}  // namespace matriarch::postgres

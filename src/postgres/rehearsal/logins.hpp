@@ -1,0 +1,36 @@
+// The logins that this member would need at another server after a failover, tried with what each is for.
+#pragma once
+
+#include <array>
+
+#include "postgres/formats/probe.hpp"
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+inline constexpr std::array kChecksOfLogins{"replication_login", "rewind_login"};
+inline constexpr model::Milliseconds kRehearsalPatience{5'000};
+
+struct LoginTarget {
+  ports::Source source;
+  std::string stamp;  // changes when logins there may fare differently
+  bool needs_rewind = false;
+  bool has_other_pg_hba = false;  // than it would have as the leader
+};
+// Those that run, and that this member may have to follow.
+std::vector<LoginTarget> login_targets(const model::Settings& settings, const model::Cluster& cluster,
+                                       bool can_be_rewound);
+
+// `is_retry`: the last attempt wanted one. To get no answer once is no failure yet.
+asio::awaitable<Probed> rehearse_logins(Site& site, LoginTarget target, bool is_retry);
+
+struct FailedLogin {
+  std::string user, where;  // "n2", "its own server"
+  std::string section;      // of postgresql.authentication
+  QueryError error;
+  bool is_retry = false;
+  bool may_pass() const;
+};
+ProbeFinding finding_of(const FailedLogin& login);
+
+}  // namespace matriarch::postgres

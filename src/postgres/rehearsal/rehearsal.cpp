@@ -1,0 +1,212 @@
+#include "postgres/rehearsal/rehearsal.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/formats/login_error.hpp"
+#include "postgres/formats/trial.hpp"
+#include "postgres/rehearsal/glance.hpp"
+#include "postgres/rehearsal/inventory.hpp"
+#include "postgres/rehearsal/logins.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+constexpr model::Milliseconds kAskerWaits{700};
+constexpr model::Milliseconds kChangesSettle{1'000};  // a failover has the processor first, and is many changes
+constexpr model::Milliseconds kBetweenGlances{50};    // anybody may ask, as often as they like
+
+Deadline steady_now() {
+  return std::chrono::steady_clock::now();
+}
+
+// What is known of one run of the server.
+struct Trials {
+  std::optional<ProcessId> postmaster;
+  bool is_primary = false;
+  Deadline in_role_since = steady_now();
+  Glance glanced;  // the last that was answered
+  Trial glance, inventory;
+  std::map<model::MemberName, std::shared_ptr<Trial>> logins;
+  std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
+
+  bool has_glanced() const { return !glanced.access_stamp.empty(); }
+  bool is_any_under_way_since(Deadline since) const {
+    return inventory.is_under_way_since(since) ||
+           std::ranges::any_of(logins, [&](const auto& one) { return one.second->is_under_way_since(since); });
+  }
+};
+
+Probed without_glance(const QueryError& error) {
+  Probed probed;
+  if (error.sqlstate == kTooManyConnections)
+    probed.findings["connections_used_up"].push_back({.says = causes_in(error.what)});
+  for (const char* check : kChecksAtAGlance) {
+    probed.findings[check].push_back(
+        {.says = "could not ask its server: " + causes_in(error.what), .kind = ProbeFinding::Kind::kUnknown});
+  }
+  return probed;
+}
+
+}  // namespace
+
+class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
+ public:
+  Schedule(std::shared_ptr<Site> site, const ports::Board& board) : site_(std::move(site)), board_(board) {}
+
+  void follow_board() {
+    const auto snapshot = board_.latest();
+    if (snapshot && snapshot->seen.store.cluster) cluster_ = snapshot->seen.store.cluster;
+    if (std::exchange(settings_, site_->settings) != site_->settings) ++round_;
+    const auto& status = site_->observed.status;
+    std::string situation = fmt::format("{} {} {} {}", round_, serves(), site_->board.now().is_primary,
+                                        status ? status->configuration_loaded_at : "");
+    for (const LoginTarget& target : targets()) situation += target.source.name.text + target.stamp;
+    if (std::exchange(situation_, situation) != situation) stirred_.notify_all();
+  }
+
+  void note_virtual_ip(bool waits_for_restart) { virtual_ip_waits_ = waits_for_restart; }
+
+  static asio::awaitable<void> run(std::shared_ptr<Schedule> self) {
+    Deadline next_round = deadline_in(Trial::kPeriod);
+    for (std::uint64_t seen = 0; !self->site_->closed;) {
+      const bool is_stirred = co_await self->stirred_.wait_beyond(seen, next_round);
+      if (is_stirred) co_await self->asked_.wait_beyond(self->answered_, deadline_in(kChangesSettle));
+      if (steady_now() >= next_round) {
+        ++self->round_;
+        next_round = deadline_in(Trial::kPeriod);
+      }
+      self->follow_board();
+      seen = self->stirred_.count();
+      const std::uint64_t asked = self->asked_.count();
+      co_await self->glance();
+      self->begin_what_is_due();
+      self->answered_ = asked;
+      self->progressed_.notify_all();
+      co_await sleep_for(kBetweenGlances);
+    }
+  }
+
+  static asio::awaitable<boost::json::object> report(std::shared_ptr<Schedule> self) {
+    self->asked_.notify_all();
+    self->stirred_.notify_all();
+    const std::uint64_t asked = self->asked_.count();
+    const Deadline deadline = deadline_in(kAskerWaits), lately = deadline_in(-kAskerWaits);
+    for (bool in_time = true; in_time && (self->answered_ < asked || self->trials_->is_any_under_way_since(lately));)
+      in_time = co_await self->progressed_.wait_beyond(self->progressed_.count(), deadline);
+    co_return self->document();
+  }
+
+ private:
+  bool serves() const {
+    return !site_->closed && site_->is_running() && site_->board.now().state == model::PostgresState::kRunning &&
+           site_->observed.status;
+  }
+  bool holds_lease() const {
+    const model::LeaseState lease = board_.lease();
+    return lease.armed && lease.holds(boot_now());
+  }
+  std::vector<LoginTarget> targets() const {
+    return login_targets(*site_->settings, *cluster_, trials_->glanced.can_be_rewound);
+  }
+
+  asio::awaitable<void> glance() {
+    if (!serves() || trials_->postmaster != site_->postmaster.process) trials_ = std::make_shared<Trials>();
+    if (!serves()) co_return;
+    Trials& trials = *trials_;
+    trials.postmaster = site_->postmaster.process;
+    if (std::exchange(trials.is_primary, site_->board.now().is_primary) != site_->board.now().is_primary)
+      trials.in_role_since = steady_now();
+    const auto in_role_for = std::chrono::duration_cast<std::chrono::seconds>(steady_now() - trials.in_role_since);
+    const auto cluster = cluster_;
+    trials.glance.begin({}, steady_now());
+    const auto glanced = co_await glance_at_server(*site_, *cluster, in_role_for);
+    if (glanced) trials.glanced = *glanced;
+    Probed probed = glanced ? glanced->probed : without_glance(glanced.error());
+    ProbeFindings of_address = co_await look_for_virtual_ip(*site_, holds_lease());
+    if (virtual_ip_waits_)
+      of_address.push_back({.says = "has a change of the virtual IP (matriarch.vip) in its file that is not in force"});
+    probed.findings["virtual_ip"] = std::move(of_address);
+    probed.inventory["virtual_ip"] = site_->settings->vip.address;
+    trials.glance.end(std::move(probed), steady_now());
+    if (glanced) publish(glanced->access_stamp);
+  }
+
+  void publish(const std::string& access_stamp) {
+    if (site_->board.now().access_stamp == access_stamp) return;
+    site_->board.change([&](model::PostgresNode& node) { node.access_stamp = access_stamp; });
+    site_->board.tell("access changed");
+  }
+
+  void begin_what_is_due() {
+    Trials& trials = *trials_;
+    if (!serves() || !trials.has_glanced()) return;
+    const std::string own = fmt::format("{} {} {} ", round_, trials.is_primary, trials.glanced.access_stamp);
+    if (const std::string occasion = own + trials.glanced.inventory_stamp;
+        trials.inventory.is_due(occasion, steady_now())) {
+      begin({trials_, &trials.inventory}, occasion, take_inventory(*site_, trials.memory, trials.inventory.is_retry()));
+    }
+    auto before = std::exchange(trials.logins, {});
+    for (const LoginTarget& target : targets()) {
+      const auto& known = before[target.source.name];
+      const auto trial = trials.logins[target.source.name] = known ? known : std::make_shared<Trial>();
+      if (trial->is_due(own + target.stamp, steady_now()))
+        begin(trial, own + target.stamp, rehearse_logins(*site_, target, trial->is_retry()));
+    }
+  }
+
+  // Each by itself: a silent member holds up nothing else.
+  void begin(const std::shared_ptr<Trial>& trial, std::string occasion, asio::awaitable<Probed> work) {
+    trial->begin(std::move(occasion), steady_now());
+    asio::co_spawn(site_->executor, std::move(work),
+                   [self = shared_from_this(), trial](const std::exception_ptr& thrown, Probed probed) {
+                     trial->end(thrown ? std::nullopt : std::optional(std::move(probed)), steady_now());
+                     self->begin_what_is_due();
+                     self->progressed_.notify_all();
+                   });
+  }
+
+  boost::json::object document() const {
+    RehearsalReport report(steady_now());
+    report.add(trials_->glance, kChecksAtAGlance);
+    report.add(trials_->inventory, kChecksOfInventory);
+    report.mention(kChecksOfLogins);
+    if (!trials_->has_glanced()) report.add(Trial(), kChecksOfLogins);
+    for (const auto& [name, trial] : trials_->logins)
+      report.add(*trial, kChecksOfLogins, cluster_->members.contains(name) ? name.text : "");
+    return report.document();
+  }
+
+  std::shared_ptr<Site> site_;
+  const ports::Board& board_;
+  std::shared_ptr<const model::Cluster> cluster_ = std::make_shared<model::Cluster>();  // as last seen
+  std::shared_ptr<const model::Settings> settings_;
+  std::string situation_;
+  bool virtual_ip_waits_ = false;
+  std::uint64_t round_ = 0;     // a new one makes everything due
+  std::uint64_t answered_ = 0;  // the count of asked_ before the last glance
+  Event stirred_, asked_, progressed_;
+  std::shared_ptr<Trials> trials_ = std::make_shared<Trials>();
+};
+
+Rehearsal::Rehearsal(const Instance& instance, const ports::Board& board)
+    : schedule_(std::make_shared<Schedule>(instance.site_, board)) {
+  asio::co_spawn(instance.site_->executor, Schedule::run(schedule_), asio::detached);
+}
+
+void Rehearsal::follow_board() {
+  schedule_->follow_board();
+}
+
+void Rehearsal::note_virtual_ip(bool waits_for_restart) {
+  schedule_->note_virtual_ip(waits_for_restart);
+}
+
+asio::awaitable<boost::json::object> Rehearsal::report() {
+  return Schedule::report(schedule_);
+}
+
+}  // namespace matriarch::postgres

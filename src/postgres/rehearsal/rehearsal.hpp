@@ -1,0 +1,31 @@
+// Tries what the next failover would need (docs/rehearsal.md). It only tells: no rule depends on it.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/json/object.hpp>
+#include <memory>
+
+#include "ports/board.hpp"
+#include "postgres/instance.hpp"
+
+namespace matriarch::postgres {
+
+// On the executor of the instance, and at work until that is gone. `board` outlives the instance.
+class Rehearsal {
+ public:
+  Rehearsal(const Instance& instance, const ports::Board& board);
+
+  // After each snapshot. What it outdates is tried again a second later, or when somebody asks.
+  void follow_board();
+  // After a reload, which leaves matriarch.vip in the settings as it was: whether the file has another.
+  void note_virtual_ip(bool waits_for_restart);
+  // {"probes": ..., "inventory": ...}, for /matriarch/status. Waits up to 0.7 s for what is due. Any thread may
+  // make the coroutine.
+  boost::asio::awaitable<boost::json::object> report();
+
+ private:
+  class Schedule;
+  std::shared_ptr<Schedule> schedule_;
+};
+
+}  // namespace matriarch::postgres
