@@ -1,0 +1,161 @@
+// What would be different after a failover: the members' inventories, compared (docs/rehearsal.md).
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+using ValueByMember = std::map<std::string, std::string>;
+
+const boost::json::object& part_of(const boost::json::object& whole, std::string_view key) {
+  static const boost::json::object kNoPart;
+  const auto* part = whole.if_contains(key);
+  return part != nullptr && part->is_object() ? part->get_object() : kNoPart;
+}
+
+const boost::json::object& inventory_of(const MemberFacts& member) {
+  return part_of(member.live.own, "inventory");
+}
+
+// "4MB on n1, n2; 8MB on n3"; empty if all have the same.
+std::string who_has_what(const ValueByMember& values) {
+  std::map<std::string, std::vector<std::string>> members;
+  for (const auto& [member, value] : values) members[value].push_back(member);
+  std::string text;
+  for (const auto& [value, names] : members)
+    text += fmt::format("{}{} on {}", text.empty() ? "" : "; ", value, fmt::join(names, ", "));
+  return members.size() > 1 ? text : "";
+}
+
+// Those who tell this part of their inventory. One that never leads may be set up for another job.
+std::vector<const MemberFacts*> possible_leaders(const Look& look, std::string_view part) {
+  std::vector<const MemberFacts*> members;
+  for (const MemberFacts& member : look.facts.members) {
+    if (inventory_of(member).contains(part) && (look.facts.leads(member) || !member.stored.tags.nofailover()))
+      members.push_back(&member);
+  }
+  return members;
+}
+
+std::optional<Finding> difference_in(const std::string& name, const std::vector<const MemberFacts*>& members) {
+  ValueByMember values;
+  std::vector<std::string> altered_on;
+  Steps resets;
+  bool is_local = false;
+  for (const MemberFacts* member : members) {
+    const auto& setting = part_of(part_of(inventory_of(*member), "settings"), name);
+    values[member->name] = setting.contains("value") ? model::text_at(setting, "value") : "the default";
+    is_local = is_local || setting.contains("local");
+    if (!setting.contains("altered")) continue;
+    altered_on.push_back(member->name);
+    resets.push_back({fmt::format("on {}: ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", member->name, name),
+                      "to keep the value, first set it for all with edit-config"});
+  }
+  const std::string which = who_has_what(values);
+  if (which.empty() || (is_local && altered_on.empty())) return std::nullopt;
+  const std::string text = fmt::format("a failover would change {}: it is {}", name, which);
+  if (altered_on.empty()) return Finding{.text = text};
+  return Finding{.text = fmt::format("{} (ALTER SYSTEM on {})", text, fmt::join(altered_on, ", ")), .next = resets};
+}
+
+Findings settings_differ(const Look& look) {
+  const auto members = possible_leaders(look, "settings");
+  std::set<std::string> names;
+  for (const MemberFacts* member : members) {
+    for (const auto& setting : part_of(inventory_of(*member), "settings")) names.emplace(setting.key());
+  }
+  Findings findings;
+  for (const std::string& name : names) {
+    if (auto found = difference_in(name, members)) findings.push_back(std::move(*found));
+  }
+  return findings;
+}
+
+// Among those who name the thing, which a delayed member may not do yet, and who are `alike_in` that part.
+Findings things_differ(const Look& look, std::string_view part, std::string_view what, std::string_view alike_in = {}) {
+  std::map<std::pair<std::string, std::string>, ValueByMember> things;
+  for (const MemberFacts& member : look.facts.members) {
+    const auto& told = part_of(inventory_of(member), part);
+    const std::string group = model::text_at(inventory_of(member), alike_in);
+    for (const auto& thing : told)
+      things[{std::string(thing.key()), group}][member.name] = model::text_at(told, thing.key());
+  }
+  Findings findings;
+  for (const auto& [thing, values] : things) {
+    if (const std::string which = who_has_what(values); !which.empty())
+      findings.push_back({.text = fmt::format("{} {} differs: {}", what, thing.first, which)});
+  }
+  return findings;
+}
+
+// Libraries have no version. Their sizes tell, where the servers themselves are of one build.
+Findings libraries_differ(const Look& look) {
+  Findings findings = things_differ(look, "extensions", "the available version of the extension");
+  return findings.empty() ? things_differ(look, "libraries", "the library", "build") : findings;
+}
+
+Findings collations_differ(const Look& look) {
+  return things_differ(look, "collations", "the version of the collation");
+}
+
+// Members in different networks have different ones.
+Findings virtual_ip_not_everywhere(const Look& look) {
+  const auto members = possible_leaders(look, "virtual_ip");
+  Findings findings;
+  for (const MemberFacts* member : members) {
+    if (!model::text_at(inventory_of(*member), "virtual_ip").empty()) continue;
+    findings.push_back({.member = member->name,
+                        .text = "has no virtual IP to set as the leader, and other members have one",
+                        .next = Steps{{"on {member}: add matriarch.vip, and restart the service", "docs/routing.md"}}});
+  }
+  return findings.size() < members.size() ? findings : Findings{};
+}
+
+// The probe tells what a member found by itself, or that it could not look.
+Find by_probe_and(std::string name, Findings (*compare)(const Look&)) {
+  return [probe = by_probe(std::move(name)), compare](const Look& look) {
+    Findings findings = probe(look);
+    std::ranges::move(compare(look), std::back_inserter(findings));
+    return findings;
+  };
+}
+
+}  // namespace
+
+std::vector<Check> difference_rows() {
+  return {
+      {"virtual_ip",
+       Verdict::kRisk,
+       "each host's addresses, with matriarch.vip",
+       "The virtual IP is not with the leader alone, or would not follow it.",
+       {"on {member}: restart the service",
+        "a reload does not set the address; `matriarch reload` says what a restart would lack"},
+       by_probe_and("virtual_ip", virtual_ip_not_everywhere)},
+      {"collation_version",
+       Verdict::kRisk,
+       "the collations that the databases use",
+       "A host sorts text by another version than the indexes were built with.",
+       {"give all members the same C library and ICU", "REINDEX if that changes the primary's"},
+       by_probe_and("collation_version", collations_differ)},
+      {"settings_differ",
+       Verdict::kWarn,
+       "the configuration files of members that may lead",
+       "A failover would change a setting.",
+       {"{matriarch} edit-config {cluster}", "set it there for all, take it out of the nodes' own files, and reload"},
+       by_probe_and("settings_differ", settings_differ)},
+      {"libraries_differ",
+       Verdict::kWarn,
+       "the extensions and libraries in use",
+       "Members have different versions of one.",
+       {"install the same version of its package on every member"},
+       by_probe_and("libraries_differ", libraries_differ)},
+  };
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,209 @@
+"""`status` names what the next failover would run into, and nothing else."""
+import json
+import shutil
+import signal
+from contextlib import ExitStack, closing
+
+import psycopg2
+import pytest
+from herd import system
+from herd.by_hand import psql
+from herd.node import PASSWORDS
+from herd.pair import pair
+
+pytestmark = pytest.mark.long
+RELOAD = "SELECT pg_reload_conf()"
+ACCESS = ["local all all trust", "host replication replication all scram-sha-256", "host all all all scram-sha-256"]
+
+
+@pytest.fixture(scope="module")
+def herd(build):
+    """Its members differ in all that they may."""
+    with pair(build) as herd:
+        herd.fsync = "off"
+        herd.dynamic |= {"ttl": 30, "retry_timeout": 10, "ignore_slots": [{"name": "forgotten"}]}
+        for node in herd.nodes:
+            own = {"shared_buffers": f"{16 * node.index}MB", "log_line_prefix": f"%m {node.name} ", "log_directory": node.name,
+                   "work_mem": ["8MB", 8192][node.index % 2], "hot_standby_feedback": node.index == 1, "max_wal_size": "64MB", "min_wal_size": "32MB",
+                   "archive_mode": "on", "archive_command": f"while test -e {node.directory}/hang; do sleep 0.2; done # hunter2",
+                   "dynamic_library_path": f"{node.directory}:$libdir"}
+            node.extra["postgresql"] = {"parameters": node.settings()["postgresql"]["parameters"] | own, "parameters_replica": {"jit": "off"}}
+        herd.start(120)
+        psql(herd.leader(), "CREATE DATABASE shop")
+        yield herd
+
+
+@pytest.fixture(autouse=True)
+def begins_and_ends_well(herd):
+    named(herd)
+    yield
+    named(herd)
+
+
+def status(herd):
+    return json.loads(herd.ctl("status", "--json").stdout)
+
+
+def named(herd, *codes, within_s=20):
+    """Waits until just these checks fail. Returns their causes."""
+    causes = []
+
+    def is_so():
+        causes[:] = status(herd)["because"]
+        return {cause["code"] for cause in causes} == set(codes)
+
+    system.wait_until(is_so, within_s, lambda: f"status names {codes}:\n{herd.ctl('status').stdout}")
+    return causes
+
+
+def follow(herd, cause):
+    where, statements = cause["next"][0].split("        ")[0].split(": ")
+    psql(next(node for node in herd.nodes if where == f"on {node.name}"), *statements.split("; "))
+
+
+def reconfigure(node, **postgresql):
+    node.extra["postgresql"] |= postgresql
+    node.write_settings()
+    node.process.send_signal(signal.SIGHUP)
+
+
+def in_shop(node, statement):
+    with closing(psycopg2.connect(node.dsn(), dbname="shop")) as connection, connection:
+        connection.cursor().execute(statement)
+    lsn = psql(node, "SELECT pg_current_wal_lsn()")
+    [standby] = node.herd.replicas()
+    system.wait_until(lambda: psql(standby, f"SELECT pg_last_wal_replay_lsn() >= '{lsn}'"), 20, "it is replayed")
+    for one in node.herd.nodes:
+        psql(one, RELOAD)
+
+
+@pytest.mark.parametrize("check, words, harm, repair", [
+    ("replication_login", "password", "ALTER ROLE replication PASSWORD 'x'", f"ALTER ROLE replication PASSWORD '{PASSWORDS['replication']}'"),
+    ("replication_login", "as replication at n", "ALTER ROLE replication NOREPLICATION", "ALTER ROLE replication REPLICATION"),
+    ("agent_login", "as postgres at its own server", "ALTER ROLE postgres VALID UNTIL '2001-01-01'", "ALTER ROLE postgres VALID UNTIL 'infinity'"),
+    ("rewind_login", "too many connections", "ALTER ROLE rewind CONNECTION LIMIT 0", "ALTER ROLE rewind CONNECTION LIMIT -1"),
+    ("rewind_login", "pg_stat_file", "REVOKE ALL ON FUNCTION pg_stat_file(text, bool) FROM rewind", "GRANT ALL ON FUNCTION pg_stat_file(text, bool) TO rewind"),
+], ids=["password", "attribute", "expired", "limit", "grant"])
+def test_a_role_that_could_not_do_its_job(herd, check, words, harm, repair):
+    psql(herd.leader(), harm)
+    assert words in named(herd, check)[0]["text"]
+    psql(herd.leader(), repair)
+
+
+def test_the_pg_hba_of_a_standby_is_named_without_filling_its_log(herd):
+    [standby] = herd.replicas()
+    reconfigure(standby, pg_hba=[line for line in ACCESS if "replication" not in line])
+    [cause] = named(herd, "replication_login")
+    assert cause["member"] == herd.leader().name and f"as replication at {standby.name}: no pg_hba.conf entry" in cause["text"]
+    for _ in range(60):
+        assert "pg_hba" in herd.leader().get("/matriarch/status")[1]
+    assert standby.log.read_text().count("no pg_hba.conf entry") <= 3
+    reconfigure(standby, pg_hba=ACCESS)
+
+
+@pytest.mark.parametrize("name, value, shown", [("work_mem", "4MB", "8MB on"), ("effective_cache_size", "1GB", "1GB on"),
+                                                ("archive_command", "true hunter2", "set to #")])
+def test_alter_system_on_one_member(herd, name, value, shown):
+    psql(herd.leader(), f"ALTER SYSTEM SET {name} = '{value}'", RELOAD)
+    [cause] = named(herd, "settings_differ")
+    assert name in cause["text"] and shown in cause["text"]
+    assert "hunter2" not in herd.leader().get("/matriarch/status")[1]
+    psql(herd.replicas()[0], f"ALTER SYSTEM SET {name} = '{value}'", RELOAD)
+    named(herd)
+    follow(herd, cause)
+    follow(herd, named(herd, "settings_differ")[0])
+
+
+def test_a_setting_in_the_file_of_one_member(herd):
+    [standby] = herd.replicas()
+    before = standby.extra["postgresql"]["parameters"]
+    reconfigure(standby, parameters=before | {"statement_timeout": "1h"})
+    assert f"1h on {standby.name}" in named(herd, "settings_differ")[0]["text"]
+    reconfigure(standby, parameters=before)
+
+
+@pytest.mark.parametrize("scope", ["SYSTEM", "ROLE ALL", "DATABASE shop"])
+def test_a_read_only_primary(herd, scope):
+    psql(herd.leader(), f"ALTER {scope} SET default_transaction_read_only = on", RELOAD)
+    cause, *_ = named(herd, "primary_read_only", *["settings_differ"] * (scope == "SYSTEM"))
+    assert f"ALTER {scope}" in cause["text"]
+    follow(herd, cause)
+
+
+def test_a_library_that_the_standby_lacks_or_has_in_another_version(herd):
+    primary, [standby] = herd.leader(), herd.replicas()
+    library = psql(primary, "SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'") + "/autoinc.so"
+    shutil.copy(library, primary.directory / "own.so")
+    in_shop(primary, "CREATE EXTENSION hstore; CREATE FUNCTION autoinc() RETURNS trigger LANGUAGE c AS 'own'")
+    [cause] = named(herd, "library_missing")
+    assert (cause["member"], cause["text"]) == (standby.name, "lacks the library own, which the database shop needs")
+    (standby.directory / "own.so").write_bytes(b"another")
+    psql(standby, RELOAD)
+    named(herd, "libraries_differ")
+    shutil.copy(library, standby.directory / "own.so")
+    psql(standby, "ALTER SYSTEM SET shared_preload_libraries = auto_explain, absent")
+    missing, differs = named(herd, "library_missing", "settings_differ")
+    assert "absent, which shared_preload_libraries needs" in missing["text"]
+    follow(herd, differs)
+
+
+def test_a_collation_counts_when_it_is_in_use(herd):
+    in_shop(herd.leader(), "CREATE COLLATION german (provider = icu, locale = 'de', version = '1.0')")
+    named(herd)
+    in_shop(herd.leader(), "CREATE TABLE names (name text COLLATE german PRIMARY KEY)")
+    cause = named(herd, "collation_version")[0]
+    assert "public.german, but the database shop was sorted by 1.0" in cause["text"]
+    in_shop(herd.leader(), cause["next"][0].split("then ")[1])
+
+
+def test_a_slot_that_holds_wal_until_it_is_lost(herd):
+    primary = herd.leader()
+    psql(primary, "SELECT pg_create_physical_replication_slot('forgotten', true)", *["SELECT txid_current()", "SELECT pg_switch_wal()"] * 10)
+    assert "forgotten, which nobody reads" in named(herd, "slot_holds_wal")[0]["text"]
+    herd.wait_healthy()
+    herd.configure(**{"postgresql.parameters.max_slot_wal_keep_size": "128MB"})
+    system.wait_until(lambda: psql(primary, "CHECKPOINT", "SELECT bool_or(wal_status = 'lost') FROM pg_replication_slots"), 20, "it is lost")
+    follow(herd, named(herd, "slot_lost")[0])
+
+
+def test_an_archiver_that_hangs(herd):
+    hang = herd.leader().directory / "hang"
+    hang.touch()
+    psql(herd.leader(), "SELECT txid_current()", "SELECT pg_switch_wal()")
+    assert "hangs" in named(herd, "archive_behind", within_s=50)[0]["text"]
+    hang.unlink()
+
+
+@pytest.mark.parametrize("user", ["rewind", "postgres"])
+def test_all_connections_taken_is_no_outage_and_no_failed_login(herd, user):
+    primary = herd.leader()
+    with ExitStack() as sessions:
+        def is_full():
+            with pytest.raises(psycopg2.OperationalError, match="too many clients|slots are reserved"):
+                while True:
+                    sessions.enter_context(closing(psycopg2.connect(host=str(primary.directory), port=primary.postgres_port, user=user, dbname="shop")))
+            system.send([primary.postmaster()], signal.SIGHUP)
+            return "found no free connection" in json.dumps(status(herd)["unknown"])
+
+        system.wait_until(is_full, 30, "a rehearsal finds it full")
+        assert [cause["member"] for cause in named(herd, "connections_used_up")] == [primary.name]
+
+
+def test_every_check_passes_after_a_switchover(herd):
+    assert herd.ctl("switchover", "--force").returncode == 0
+    herd.wait_healthy()
+    system.wait_until(lambda: all(check["state"] == "ok" for check in status(herd)["checks"]), 5, lambda: herd.ctl("status").stdout)
+
+
+def test_a_dead_member_is_no_failed_login(herd):
+    primary, [standby] = herd.leader(), herd.replicas()
+    standby.kill_everything()
+    psql(primary, RELOAD)
+
+    def has_given_up():
+        return any("unknown" not in found for found in json.loads(primary.get("/matriarch/status")[1])["probes"]["replication_login"])
+
+    system.wait_until(has_given_up, 15, "it has tried twice")
+    assert not [cause for cause in status(herd)["because"] if cause["code"].endswith("login")]
+    standby.start()
+    herd.wait_healthy()
