@@ -42,12 +42,18 @@ OfMember as_findings(Trouble trouble) {
   };
 }
 
-Finding read_probe_finding(const MemberFacts& member, const boost::json::value& told) {
+Finding read_probe_finding(const Look& look, const MemberFacts& member, const boost::json::value& told) {
   if (!told.is_object()) return not_known(member, "gave an answer that cannot be read").front();
   Finding finding{.member = member.name, .text = model::text_at(told.get_object(), "says")};
   if (std::string next = model::text_at(told.get_object(), "next"); !next.empty())
     finding.next = Steps{{.action = std::move(next)}};
   if (told.get_object().contains("unknown")) finding.kind = Finding::Kind::kUnknown;
+  if (told.get_object().contains("excused")) finding.kind = Finding::Kind::kExcused;
+  if (const std::string name = model::text_at(told.get_object(), "if_serving"); !name.empty()) {
+    const MemberFacts* other = look.facts.find(name);
+    if (other == nullptr || other->live.state != "running" || other->live.takes_no_connections_for)
+      return excused(member.name, "cannot rehearse at " + name + ", which does not serve").front();
+  }
   return finding;
 }
 
@@ -121,11 +127,11 @@ Find of_each_agent(Trouble trouble) {
 }
 
 Find by_probe(std::string name) {
-  return for_all_agents([name = std::move(name)](const Look&, const MemberFacts& member) {
+  return for_all_agents([name = std::move(name)](const Look& look, const MemberFacts& member) {
     const auto* told = member.live.probes.if_contains(name);
     if (told == nullptr || !told->is_array()) return excused(member.name, "runs an earlier version of Matriarch");
     Findings findings;
-    for (const auto& one : told->get_array()) findings.push_back(read_probe_finding(member, one));
+    for (const auto& one : told->get_array()) findings.push_back(read_probe_finding(look, member, one));
     return findings;
   });
 }

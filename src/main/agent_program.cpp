@@ -37,6 +37,7 @@
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/pgbouncers.hpp"
 #include "postgres/process/libpq_environment.hpp"
+#include "postgres/rehearsal/rehearsal.hpp"
 #include "rest/api.hpp"
 #include "runtime/board.hpp"
 #include "runtime/clock.hpp"
@@ -169,6 +170,7 @@ class AgentProgram {
                       .store_disk = settings_->uses_embedded_store() ? [this] { return ask_for_store_disk(run_directory_); }
                                                                      : std::function<asio::awaitable<std::optional<rest::StoreDisk>>()>(),
                       .own_store = [this] { return ask_own_store(run_directory_); },
+                      .rehearsed = [this] { return asio::co_spawn(main_, rehearsal_->report(), asio::use_awaitable); },
                       .write_refusal = [this] { return asio::co_spawn(main_, write_check_->refusal(), asio::use_awaitable); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
@@ -231,6 +233,7 @@ class AgentProgram {
       if (is_dynamic) tell_of_change(before->dynamic.document, **made);
       if (reread) {
         finish_reload(configuration_, journal_);
+        rehearsal_->note_virtual_ip(waits_for_restart(configuration_, "matriarch.vip"));
         show_card();
         api_->reload_certificates();
       }
@@ -275,6 +278,8 @@ class AgentProgram {
     auto warn = [this](std::string text) { journal_.log(Level::kWarning, std::move(text)); };
     peers_ = std::make_unique<peers::HttpPeers>(main_.get_executor(), settings_, warn, process_);
     postgres_ = std::make_unique<postgres::Instance>(main_.get_executor(), settings_, journal_, *launcher_, server_log());
+    rehearsal_ = std::make_unique<postgres::Rehearsal>(*postgres_, board_);
+    board_.on_publish([this] { rehearsal_->follow_board(); });
     agent::KeeperWorld keeper_world{.store = store_->leases(), .clock = keeper_clock_, .guardian = *guardian_, .watchdog = watchdog_, .board = board_};
     keeper_ = std::make_unique<agent::Keeper>(keeping_.executor(), keeper_world, settings_->name, settings_->dynamic.timing);
     agent::World world{.store = store_->records(), .postgres = *postgres_, .peers = *peers_, .clock = main_clock_, .guardian = *guardian_, .watchdog = watchdog_,
@@ -394,6 +399,7 @@ class AgentProgram {
                         .source = configuration_.source(), .run_directory = run_directory_}};
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;
   std::unique_ptr<postgres::Instance> postgres_;
+  std::unique_ptr<postgres::Rehearsal> rehearsal_;
   postgres::PgBouncers pgbouncers_{main_.get_executor(), board_, journal_};
   std::unique_ptr<agent::Keeper> keeper_;
   std::unique_ptr<agent::Agent> agent_;

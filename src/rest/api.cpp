@@ -266,7 +266,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kReadiness && world_.own_store && settings_->uses_embedded_store()) store = co_await world_.own_store();
     std::string write_refusal;
     if (routed.route == Route::kStatus && world_.write_refusal) write_refusal = co_await world_.write_refusal();
-    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal));
+    boost::json::object rehearsed;
+    if (routed.route == Route::kStatus && world_.rehearsed) rehearsed = co_await world_.rehearsed();
+    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(rehearsed));
   }
 
   asio::awaitable<Answer> part_of_dashboard(Target target) {

@@ -39,6 +39,7 @@ struct World {
   EventsAfter events_after;  // empty: no events
   std::function<boost::asio::awaitable<std::optional<StoreDisk>>()> store_disk;  // asked for /metrics; empty: no embedded store
   std::function<boost::asio::awaitable<OwnStore>()> own_store = {};              // asked for /readiness, with the embedded store
+  std::function<boost::asio::awaitable<boost::json::object>()> rehearsed = {};   // further keys of /matriarch/status
   std::function<boost::asio::awaitable<std::string>()> write_refusal = {};       // of the store, asked for /matriarch/status
   RefuseConfig refuse_config = {};  // empty: any document may be stored
   std::string process = {};  // names this run of the program

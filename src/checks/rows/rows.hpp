@@ -13,6 +13,8 @@ std::vector<Check> store_rows();
 std::vector<Check> configuration_rows();
 std::vector<Check> server_rows();
 std::vector<Check> replication_rows();
+std::vector<Check> rehearsal_rows();
+std::vector<Check> difference_rows();
 std::vector<Check> failover_rows();
 
 inline constexpr std::array kParts{
@@ -21,6 +23,8 @@ inline constexpr std::array kParts{
     configuration_rows,  // what all members share
     server_rows,         // each member by itself
     replication_rows,    // each standby
+    rehearsal_rows,      // what the next failover would need
+    difference_rows,     // and what it would change
     failover_rows,       // what follows from all that
 };
 

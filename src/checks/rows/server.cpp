@@ -150,7 +150,7 @@ std::vector<Check> server_rows() {
        of_each_agent(takes_no_connections)},
       {"connections_used_up",
        Verdict::kRisk,
-       "the agent's login",
+       "each server's sessions",
        "All connections of a server are taken.",
        {"on {member}: end idle sessions, or raise max_connections",
         "applications that log in as a superuser also take the reserved connections"},
