@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include <fmt/format.h>
 #include <boost/json.hpp>
+#include <fmt/format.h>
 
 #include "model/json_text.hpp"
 #include "postgres/formats/text.hpp"
@@ -52,33 +52,25 @@ std::string moment(std::string_view timestamp) {
 
 std::string slots_query(int version) {
   return fmt::format(
-      "(SELECT pg_catalog.json_agg(s) FROM (SELECT slot_name, slot_type, active, plugin, d.datname AS database, "
-      "xmin::text, catalog_xmin::text, "
-      "{} AS restart_lsn, {} AS confirmed_flush_lsn{}{} FROM pg_catalog.pg_get_replication_slots() LEFT JOIN "
-      "pg_catalog.pg_database d ON d.oid = datoid "
+      "(SELECT pg_catalog.json_agg(s) FROM (SELECT slot_name, slot_type, active, plugin, d.datname AS database, xmin::text, catalog_xmin::text, "
+      "{} AS restart_lsn, {} AS confirmed_flush_lsn{}{} FROM pg_catalog.pg_get_replication_slots() LEFT JOIN pg_catalog.pg_database d ON d.oid = datoid "
       "WHERE {}) s)",
-      bytes("restart_lsn"), bytes("confirmed_flush_lsn"), version >= 130000 ? ", wal_status" : "",
-      version >= 170000 ? ", failover, synced" : "",
-      version >= 170000 ? "(NOT temporary OR synced)"
-                        : "NOT temporary");  // what the server synchronises is temporary until it is complete
+      bytes("restart_lsn"), bytes("confirmed_flush_lsn"), version >= 130000 ? ", wal_status" : "", version >= 170000 ? ", failover, synced" : "",
+      version >= 170000 ? "(NOT temporary OR synced)" : "NOT temporary");  // what the server synchronises is temporary until it is complete
 }
 
 std::string wal_senders_query() {
   return fmt::format(
       "(SELECT pg_catalog.json_agg(r) FROM (SELECT w.pid, a.application_name, w.sync_state, w.sync_priority, "
-      "pg_catalog.pg_get_userbyid(a.usesysid) AS usename, pg_catalog.host(a.client_addr) AS client_addr, {} AS "
-      "write_lsn, {} AS flush_lsn, {} AS replay_lsn "
-      "FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a WHERE w.state = "
-      "'streaming') r)",
+      "pg_catalog.pg_get_userbyid(a.usesysid) AS usename, pg_catalog.host(a.client_addr) AS client_addr, {} AS write_lsn, {} AS flush_lsn, {} AS replay_lsn "
+      "FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a WHERE w.state = 'streaming') r)",
       bytes("w.write_lsn"), bytes("w.flush_lsn"), bytes("w.replay_lsn"));
 }
 
-// Of a standby whose receiver does not tell. In the same query as the positions, and after them: with a timeline that
-// was asked for at another moment, WAL of the next one looks like WAL that was given up, and a standby that lacks its
-// commits gets this one's vote.
+// Of a standby whose receiver does not tell. In the same query as the positions, and after them: with a timeline that was asked for at another
+// moment, WAL of the next one looks like WAL that was given up, and a standby that lacks its commits gets this one's vote.
 constexpr const char* kTimelineOfNewestWalFile =
-    "CASE WHEN r.in_recovery AND (wr.latest_end_lsn IS NULL OR wr.status <> 'streaming') THEN (SELECT ('x' || "
-    "pg_catalog.max(pg_catalog.substr(f, 1, 8) "
+    "CASE WHEN r.in_recovery AND (wr.latest_end_lsn IS NULL OR wr.status <> 'streaming') THEN (SELECT ('x' || pg_catalog.max(pg_catalog.substr(f, 1, 8) "
     "COLLATE \"C\"))::bit(32)::int FROM pg_catalog.pg_ls_dir('pg_wal') f WHERE f ~ '^[0-9A-F]{24}$') END";
 
 // A delay, a pause, or a query of a client. Only a replay that has run out of WAL starts a receiver.
@@ -158,8 +150,7 @@ std::vector<model::WalSender> read_wal_senders(const std::optional<std::string>&
                        .client_addr = model::text_at(row, "client_addr"),
                        .sync_priority = static_cast<int>(number_of(row, "sync_priority"))});
   });
-  std::sort(senders.begin(), senders.end(),
-            [](const model::WalSender& a, const model::WalSender& b) { return a.pid < b.pid; });
+  std::sort(senders.begin(), senders.end(), [](const model::WalSender& a, const model::WalSender& b) { return a.pid < b.pid; });
   return senders;
 }
 
@@ -167,19 +158,15 @@ std::vector<model::WalSender> read_wal_senders(const std::optional<std::string>&
 
 std::string status_query(const StatusQuery& query) {
   std::array<std::string, kColumnCount> columns;
-  const auto unless_in_recovery = [](std::string_view expression) {
-    return fmt::format("CASE WHEN r.in_recovery THEN 0 ELSE {} END", expression);
-  };
+  const auto unless_in_recovery = [](std::string_view expression) { return fmt::format("CASE WHEN r.in_recovery THEN 0 ELSE {} END", expression); };
   columns[kInRecovery] = "r.in_recovery";
-  columns[kTimeline] = unless_in_recovery(
-      "('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::int");
+  columns[kTimeline] = unless_in_recovery("('x' || pg_catalog.substr(pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn()), 1, 8))::bit(32)::int");
   columns[kFlushed] = unless_in_recovery(bytes("pg_catalog.pg_current_wal_flush_lsn()"));
   columns[kReplayed] = bytes("pg_catalog.pg_last_wal_replay_lsn()");
   columns[kReceived] = bytes("COALESCE(pg_catalog.pg_last_wal_receive_lsn(), '0/0')");
   columns[kReplayPaused] = "CASE WHEN r.in_recovery THEN pg_catalog.pg_is_wal_replay_paused() ELSE false END";
   columns[kReplayHeldBy] = kWhatHoldsReplay;
-  columns[kControlTimeline] =
-      query.is_standby_leader ? "(SELECT timeline_id FROM pg_catalog.pg_control_checkpoint())" : "0";
+  columns[kControlTimeline] = query.is_standby_leader ? "(SELECT timeline_id FROM pg_catalog.pg_control_checkpoint())" : "0";
   columns[kReceiverPid] = "wr.pid";
   columns[kReceiverTimeline] = "CASE WHEN wr.latest_end_lsn IS NULL THEN NULL ELSE wr.received_tli END";
   columns[kReceiverWritten] = query.server_version >= 130000 ? bytes("wr.written_lsn") : "NULL";
@@ -198,18 +185,14 @@ std::string status_query(const StatusQuery& query) {
                                     ? "pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot())"
                                     : "pg_catalog.txid_snapshot_xmax(pg_catalog.txid_current_snapshot())";
   columns[kWalTimeline] = kTimelineOfNewestWalFile;
-  return fmt::format(
-      "SELECT {} FROM (SELECT pg_catalog.pg_is_in_recovery() AS in_recovery) r, pg_catalog.pg_stat_get_wal_receiver() "
-      "wr",
-      fmt::join(columns, ", "));
+  return fmt::format("SELECT {} FROM (SELECT pg_catalog.pg_is_in_recovery() AS in_recovery) r, pg_catalog.pg_stat_get_wal_receiver() wr",
+                     fmt::join(columns, ", "));
 }
 
 std::optional<Status> parse_status(std::span<const std::optional<std::string>> row) {
   if (row.size() != kColumnCount || !row[kInRecovery]) return std::nullopt;
   const auto text = [&](Column column) { return row[column].value_or(std::string{}); };
-  const auto number = [&](Column column) {
-    return row[column] ? to_number<std::uint64_t>(*row[column]).value_or(0) : 0;
-  };
+  const auto number = [&](Column column) { return row[column] ? to_number<std::uint64_t>(*row[column]).value_or(0) : 0; };
   const auto timeline = [&](Column column) { return model::Timeline{static_cast<std::uint32_t>(number(column))}; };
   return Status{
       .in_recovery = text(kInRecovery) == "t",
@@ -247,8 +230,7 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.lsn = status.in_recovery ? std::max(status.received, status.replayed) : status.flushed;
   node.latest_end = status.in_recovery ? status.receiver.latest_end : model::Lsn{};
   node.replayed_timestamp = status.in_recovery ? status.replayed_at : std::string{};
-  node.received_timeline =
-      status.in_recovery && status.receiver.timeline.known() ? status.wal_timeline : model::Timeline{};
+  node.received_timeline = status.in_recovery && status.receiver.timeline.known() ? status.wal_timeline : model::Timeline{};
   if (status.in_recovery) node.replica_timeline = status.wal_timeline;
   node.replication_state = model::ReplicationState::kNone;
   if (status.in_recovery && status.receiver.state == "streaming") {

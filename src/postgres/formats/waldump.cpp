@@ -23,8 +23,7 @@ std::optional<model::Lsn> lsn_after(std::string_view line, std::string_view labe
 bool WalRecord::is_shutdown_checkpoint() const {
   const std::string text = to_lower(description);
   // "CHECKPOINT_SHUTDOWN redo ..." today; older releases put the word last: "checkpoint: redo ...; shutdown".
-  return resource_manager == "XLOG" && text.starts_with("checkpoint") &&
-         (text.starts_with("checkpoint_shutdown") || text.ends_with("shutdown"));
+  return resource_manager == "XLOG" && text.starts_with("checkpoint") && (text.starts_with("checkpoint_shutdown") || text.ends_with("shutdown"));
 }
 
 bool WalRecord::is_switch() const {
@@ -68,8 +67,7 @@ std::optional<bool> parse_has_record_from(std::string_view output, std::string_v
     if (record && record->lsn >= from) return true;
   }
   // The second and third: there is no such file of this timeline.
-  for (const std::string_view none :
-       {"could not find a valid record after", "could not find file \"", "could not locate WAL file \""}) {
+  for (const std::string_view none : {"could not find a valid record after", "could not find file \"", "could not locate WAL file \""}) {
     if (errors.find(none) != std::string_view::npos) return false;
   }
   return std::nullopt;
