@@ -38,8 +38,8 @@ struct Answered {
   std::optional<std::uint32_t> timeline;
   std::string replication_state, system_id;
   std::int64_t server_version = 0;
-  bool replay_delayed = false;  // by recovery_min_apply_delay
   std::string replay_blockers;
+  bool replay_delayed = false;  // by recovery_min_apply_delay
   bool may_have_own_wal = false;
   bool reaches_store = true;
   model::Milliseconds decision_age{0};

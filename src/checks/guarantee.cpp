@@ -21,6 +21,7 @@ const boost::json::value* find_parameter(const boost::json::object& document, st
 std::string guarantee_of(const Facts& facts, const model::DynamicSettings& dynamic) {
   const auto modes = model::modes_of(facts.cluster);
   std::vector<std::string> voters;
+  voters.reserve(facts.cluster.sync.voters.size());
   for (const auto& name : facts.cluster.sync.voters) voters.push_back(name.text);
   if (modes.synchronous == SynchronousMode::kOff) {
     return fmt::format(

@@ -17,12 +17,22 @@ std::string in_quotes(std::string_view value) {
   std::string text = "'";
   for (const char c : value) {
     switch (c) {
-      case '\n': text += "\\n"; break;
-      case '\r': text += "\\r"; break;
-      case '\'': text += "''"; break;
-      case '\\': text += "\\\\"; break;
-      case '\0': break;  // would end the file
-      default: text += c;
+      case '\n':
+        text += "\\n";
+        break;
+      case '\r':
+        text += "\\r";
+        break;
+      case '\'':
+        text += "''";
+        break;
+      case '\\':
+        text += "\\\\";
+        break;
+      case '\0':
+        break;  // would end the file
+      default:
+        text += c;
     }
   }
   return text + "'";
@@ -87,8 +97,10 @@ std::set<std::string> recovery_settings_in(std::string_view conf) {
     if (name.empty() || !model::is_recovery_guc(name)) continue;
     std::string_view value = trim(trim(line).substr(name.size()));
     if (value.starts_with('=')) value = trim(value.substr(1));
-    if (value.starts_with("''") && !value.starts_with("'''")) names.erase(name);
-    else names.insert(name);
+    if (value.starts_with("''") && !value.starts_with("'''"))
+      names.erase(name);
+    else
+      names.insert(name);
   }
   return names;
 }
@@ -114,6 +126,8 @@ std::optional<std::string> without_recovery_settings(std::string_view auto_conf)
   return names.empty() ? std::nullopt : std::optional(without_settings(auto_conf, names));
 }
 
-bool is_rendered(std::string_view conf) { return conf.starts_with(kHeader); }
+bool is_rendered(std::string_view conf) {
+  return conf.starts_with(kHeader);
+}
 
 }  // namespace matriarch::postgres
