@@ -16,6 +16,14 @@ const boost::json::value* find_parameter(const boost::json::object& document, st
   return parameters && parameters->is_object() ? parameters->get_object().if_contains(name) : nullptr;
 }
 
+// As the primary has it, wherever it was set; else as the shared configuration says.
+const boost::json::value* synchronous_commit_of(const Facts& facts) {
+  const auto* postgres = facts.leader() != nullptr ? facts.leader()->live.own.if_contains("postgres") : nullptr;
+  const auto* live =
+      postgres != nullptr && postgres->is_object() ? postgres->get_object().if_contains("synchronous_commit") : nullptr;
+  return live != nullptr ? live : find_parameter(facts.configuration(), "synchronous_commit");
+}
+
 }  // namespace
 
 std::string guarantee_of(const Facts& facts, const model::DynamicSettings& dynamic) {
@@ -28,7 +36,7 @@ std::string guarantee_of(const Facts& facts, const model::DynamicSettings& dynam
         "asynchronous: a failover may lose what the new primary has not received, at most {}",
         bytes_text(static_cast<std::uint64_t>(std::max<std::int64_t>(dynamic.maximum_lag_on_failover, 0))));
   }
-  const auto* commit = find_parameter(facts.configuration(), "synchronous_commit");
+  const auto* commit = synchronous_commit_of(facts);
   if (commit && (*commit == "local" || *commit == "off")) {
     return fmt::format("synchronous_commit is {}: commits wait for no standby, and a failover may lose them",
                        commit->get_string().c_str());

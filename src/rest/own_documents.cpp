@@ -104,6 +104,7 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["synchronous_standby_names"] = node.sync_names.text;
   postgres["synchronous_standby_names_overridden"] = node.sync_names_overridden;
   postgres["logical_slots"] = logical_slot_rows(node);
+  postgres["synchronous_commit"] = node.synchronous_commit;
   postgres["cannot_compare"] = why_it_cannot_compare(reading);
   postgres["complaint"] = node.complaint.empty() ? json::value(nullptr) : json::value(node.complaint);
   postgres["may_have_own_wal"] = node.may_have_own_wal;

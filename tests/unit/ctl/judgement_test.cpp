@@ -203,6 +203,8 @@ TEST(Judgement, PromisesNothingWhereNoCommitWaits) {
   facts.cluster.config->document = object(R"({"synchronous_mode":true,"postgresql":{"parameters":{"synchronous_commit":"local"}}})");
   facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
   EXPECT_THAT(judge(facts, "matriarch").guarantee, HasSubstr("synchronous_commit is local: commits wait for no standby"));
+  member(facts, "pg-a").live.own = object(R"({"postgres":{"synchronous_commit":"off"}})");
+  EXPECT_THAT(judge(facts, "matriarch").guarantee, HasSubstr("synchronous_commit is off"));
 }
 
 TEST(StatusReport, OfAHealthyClusterIsShort) {
