@@ -16,7 +16,7 @@ _matriarch() {
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
     demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
-  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave tls upgrade-minor"
+  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor tls upgrade-minor"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
       -c|--config-file|-d|--dcs|--dcs-url) i=$((i + 1)) ;;
@@ -84,8 +84,10 @@ _matriarch() {
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
     create) options="--port --from --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
-    join) options="--token --witness --port --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    join) options="--token --replace --witness --port --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
+    member) options="--cluster --force --dry-run --json" ;;
+    doctor) options="--cluster --json" ;;
     leave) options="--force --json" ;;
     tls) options="status renew --tls-name --json" ;;
     rolling-restart) options="--since --force --dry-run --json" ;;

@@ -6,6 +6,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
+#include "agent/removal.hpp"
 #include "agent/unexpected.hpp"
 
 namespace matriarch::agent {
@@ -326,6 +327,11 @@ asio::awaitable<bool> Agent::start_up() {
   co_await wait_for_store();
   recall_scheduled_restart();
   if (stopping_) co_return true;
+  if (auto removed = exit_if_removed(*settings_, world_.store.view().get(), *world_.postgres.node())) {
+    world_.journal.log(Level::kFatal, removed->reason);
+    exit_ = std::move(removed);
+    co_return false;
+  }
   if (co_await namesake_.runs_already(settings_)) {
     leave_to_namesake(false);
     co_return false;

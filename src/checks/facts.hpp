@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "checks/lost_members.hpp"
 #include "checks/store_members.hpp"
 #include "model/member_view.hpp"
 #include "model/postgres.hpp"
@@ -54,11 +55,23 @@ struct Answered {
 };
 Answered read_answer(const boost::json::object& patroni, const boost::json::object& own);
 
+// What `doctor` has learnt of a member's host.
+struct Examination {
+  boost::json::object measured;            // its answer to POST /matriarch/doctor (main/examination.hpp)
+  std::string error = "was not examined";  // empty: it was
+  // How far its clock is ahead of ours: somewhere between these, since an answer takes time.
+  struct ClockOffset {
+    model::Milliseconds least, most;
+  };
+  std::optional<ClockOffset> clock;
+};
+
 struct MemberFacts {
   std::string name;
   model::Member stored;
   model::MemberView view;  // its `member` is not to be used: `stored` is
   Answered live;
+  Examination examination = {};
   // It reads the archive, or applies WAL after a delay. Such a one streams again only when it has applied what it has.
   bool is_late_on_purpose() const {
     return live.replay_delayed || (stored.tags.nostream() && !live.replication_state.empty());
@@ -75,6 +88,7 @@ struct Facts {
   std::optional<StoreMembers> store_members;  // of the embedded store
   model::Cluster cluster;
   std::vector<MemberFacts> members;  // sorted by name
+  std::vector<LostMember> lost;      // not among them
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   const MemberFacts* leader() const;                 // holder of the leader key

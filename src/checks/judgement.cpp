@@ -46,12 +46,16 @@ std::string step_text(const Step& step, std::string_view program, std::string_vi
 }
 
 Judgement judge(const Facts& facts, std::string_view program, Depth depth) {
+  return judge_by(facts, program, [depth](const Check& check) { return check.depth <= depth; });
+}
+
+Judgement judge_by(const Facts& facts, std::string_view program, const std::function<bool(const Check&)>& applies) {
   const model::DynamicSettings dynamic = dynamic_of(facts);
   Judgement judgement{.candidates = candidates_of(facts), .guarantee = guarantee_of(facts, dynamic)};
   const Look look{.facts = facts, .dynamic = dynamic, .candidates = judgement.candidates};
   bool lacks_an_answer = false;
   for (const Check& check : all_checks()) {
-    if (check.depth > depth) continue;
+    if (!applies(check)) continue;
     Result& result = judgement.results.emplace_back(Result{.check = &check});
     for (const Finding& finding : check.find(look)) {
       if (finding.kind == Finding::Kind::kFailed) {

@@ -39,6 +39,8 @@ struct Judgement {
 
 // `program` is how the operator calls it.
 Judgement judge(const Facts& facts, std::string_view program, Depth depth = Depth::kStatus);
+// By some rows only.
+Judgement judge_by(const Facts& facts, std::string_view program, const std::function<bool(const Check&)>& applies);
 
 // "ACTION        (REMARK)", with the names filled in.
 std::string step_text(const Step& step, std::string_view program, std::string_view cluster, std::string_view member);

@@ -23,8 +23,14 @@ void read_member(const json::object& member, StoreMembers& members) {
     ++members.voters;
   else
     members.without_vote.push_back(model::text_at(member, "name"));
-  if (flag_of(member, "alive", true)) return;
   const auto name = model::text_at(member, "name"), address = model::text_at(member, "address");
+  members.all.push_back({.name = name,
+                         .id = model::text_at(member, "id"),
+                         .address = address,
+                         .votes = votes,
+                         .is_witness = flag_of(member, "witness", false),
+                         .is_alive = flag_of(member, "alive", true)});
+  if (members.all.back().is_alive) return;
   (votes ? members.silent_voters : members.silent_others)
       .push_back(name.empty() ? address : fmt::format("{} ({})", name, address));
 }
@@ -39,6 +45,14 @@ bool knows_itself(const json::object& status, const json::array& rows) {
 }
 
 }  // namespace
+
+const StoreMember* StoreMembers::find(const std::string& name_id_or_address) const {
+  for (const StoreMember& member : all) {
+    if (member.name == name_id_or_address || member.id == name_id_or_address || member.address == name_id_or_address)
+      return &member;
+  }
+  return nullptr;
+}
 
 StoreMembers read_store_status(const json::value& status) {
   StoreMembers members;

@@ -7,6 +7,11 @@
 
 namespace matriarch::checks {
 
+struct StoreMember {
+  std::string name, id, address;
+  bool votes = false, is_witness = false, is_alive = true;
+};
+
 struct StoreMembers {
   bool answered = false;    // this node's store does
   bool has_leader = false;  // a majority of its voters can talk to each other
@@ -16,6 +21,8 @@ struct StoreMembers {
   std::vector<std::string> silent_others;  // standbys and spares
   double slow_write_ms = 0;  // one of a hundred writes to this node's consensus directory takes at least so long
   std::vector<std::string> without_vote;  // names of standbys and spares
+  std::vector<StoreMember> all;
+  const StoreMember* find(const std::string& name_id_or_address) const;
 };
 
 // Of the document of `store status`.

@@ -348,7 +348,7 @@ asio::awaitable<void> Node::Impl::mind_expulsion() {
     if (Clock::now() - led_last < kLonely) continue;
     const bool expelled = co_await is_expelled();
     if (!expelled) continue;
-    fail(fmt::format("this node (id {:x}) was taken out of the cluster. To let it join again as a new member remove {} and "
+    fail(fmt::format("this node (id {:x}) was taken out of the cluster and stays off. To let it join again as a new member remove {} and "
                      "start it again.",
                      home->identity().raft_id, settings.data_dir),
          End::kForGood);

@@ -22,6 +22,7 @@
 #include "net/http_server.hpp"
 #include "system/notify.hpp"
 #include "system/realtime.hpp"
+#include "system/removed.hpp"
 #include "system/resident.hpp"
 #include "system/signals.hpp"
 
@@ -158,7 +159,7 @@ asio::awaitable<void> keep_service_alive(std::chrono::microseconds interval) {
 int exit_code_of(Node::End end) {
   switch (end) {
     case Node::End::kFailure: return 1;
-    case Node::End::kForGood: return kCannotStart;
+    case Node::End::kForGood: return system::kRemoved;
     case Node::End::kAgain: return kBeginAnew;
   }
   return 1;

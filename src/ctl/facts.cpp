@@ -4,6 +4,7 @@
 
 #include "ctl/output.hpp"
 #include "model/json_text.hpp"
+#include "store/layout/roster.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -40,6 +41,17 @@ std::string store_kind_told_by(const std::vector<MemberFacts>& members) {
   return "store";
 }
 
+// Of the first that is in touch with its store. Patroni and earlier versions answer with another document.
+void ask_for_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout) {
+  for (const auto& url : api_urls) {
+    const auto told = object_of(context.call({.api_url = url, .endpoint = "matriarch/members", .timeout = timeout}));
+    if (!told.contains("roster")) continue;
+    facts.cluster.roster = store::layout::roster_in(told.at("roster"));
+    if (told.contains("store")) facts.store_members = read_store_status(told.at("store"));
+    if (!facts.store_members || facts.store_members->has_leader) return;
+  }
+}
+
 }  // namespace
 
 model::Cluster only_this_node(const model::Settings& settings) {
@@ -50,6 +62,12 @@ model::Cluster only_this_node(const model::Settings& settings) {
   member.api_url = settings.restapi.api_url();
   cluster.members[member.name] = member;
   return cluster;
+}
+
+void gather_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout) {
+  if (context.asks_member()) ask_for_membership(context, facts, api_urls, timeout);
+  else facts.store_members = context.store_members();
+  if (facts.store_answered()) facts.lost = checks::lost_members(facts.cluster, facts.store_members);
 }
 
 Facts gather(Context& context, const std::string& cluster_name, model::Milliseconds probe_timeout) {
@@ -63,13 +81,17 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
     facts.store_refuses = view.error().failure == ports::StoreFailure::kRejected && !context.asks_member();
     facts.cluster = only_this_node(context.settings());
   }
-  facts.store_members = context.store_members();
   for (const auto& view_of_member : model::describe_members(facts.cluster)) {
     facts.members.push_back({view_of_member.member->name.text, *view_of_member.member, view_of_member, {}});
     facts.members.back().view.member = nullptr;
   }
   ask_members(context, facts, probe_timeout);
   if (context.asks_member()) facts.store_kind = store_kind_told_by(facts.members);
+  std::vector<std::string> agents;
+  for (const auto& member : facts.members) {
+    if (member.live.is_matriarch && member.live.reaches_store) agents.push_back(member.stored.api_url);
+  }
+  gather_membership(context, facts, agents, probe_timeout);
   facts.at = context.wall_now();
   return facts;
 }

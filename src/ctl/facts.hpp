@@ -16,6 +16,9 @@ using checks::read_answer;
 // The node of the configuration, for when the store says nothing of anybody; empty when the configuration is of no node.
 model::Cluster only_this_node(const model::Settings& settings);
 
+// Adds the embedded store's members and the lost ones to facts that have the cluster. Without a way to the store these APIs are asked.
+void gather_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout);
+
 // Reads the store, then asks all members at once. Never throws for what does not answer.
 Facts gather(Context& context, const std::string& cluster_name, model::Milliseconds probe_timeout);
 

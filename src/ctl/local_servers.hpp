@@ -16,6 +16,8 @@ struct LocalServers {
   // Creates or alters the users of the agents.
   std::function<tl::expected<void, std::string>(const std::string& data_dir, const model::PostgresSettings& agents)>
       make_users;
+  // For `doctor FILE`: this host's measurements, while the node of that file does not run.
+  std::function<boost::json::object(const std::string& file, const model::Cluster& cluster)> examine = {};
 };
 
 }  // namespace matriarch::ctl

@@ -172,9 +172,16 @@ std::string behind_text(const Facts& facts, const MemberFacts& member, const Jud
   return found != judgement.candidates.end() && found->loss_bytes ? checks::bytes_text(*found->loss_bytes) : "?";
 }
 
+std::string lost_note(const checks::LostMember& member, model::WallTime now) {
+  if (!member.last_seen || *member.last_seen > now) return last_seen_text(member);
+  return fmt::format("{} ({} ago)", last_seen_text(member), duration_text(std::chrono::duration_cast<std::chrono::seconds>(now - *member.last_seen)));
+}
+
 std::string member_rows(const Facts& facts, const Judgement& judgement) {
   std::vector<std::vector<std::string>> rows{{"MEMBER", "ROLE", "STATE", "BEHIND", "NOTES"}};
   for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(member)});
+  for (const auto& member : facts.lost) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
+  std::sort(rows.begin() + 1, rows.end());
   for (auto& row : rows) {
     for (auto& cell : row) cell = model::on_one_line(cell);
   }
@@ -196,7 +203,7 @@ std::string word_for(checks::Verdict verdict) { return model::lower(std::string(
 
 json::value lsn_or_null(model::Lsn lsn) { return lsn.known() ? json::value(model::format_lsn(lsn)) : json::value(nullptr); }
 
-json::object member_json(const MemberFacts& member, const Judgement& judgement) {
+json::object member_json(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
   const auto& live = member.live;
   json::object row{{"name", member.name}, {"role", to_text(member.view.role)}, {"state", or_null(live.there ? state_text(member) : member.view.state)}};
   row["host"] = member.view.address ? json::value(member.view.address->host) : json::value(nullptr);
@@ -206,6 +213,8 @@ json::object member_json(const MemberFacts& member, const Judgement& judgement) 
   row["replay_lsn"] = lsn_or_null(live.replayed);
   row["receive_lag_bytes"] = nullptr;
   row["live"] = live.there;
+  row["lost"] = false;
+  row["last_seen"] = live.there ? json::value(model::format_timestamp(facts.at)) : json::value(nullptr);
   row["error"] = or_null(live.error);
   row["pending_restart"] = live.pending_restart;
   row["tags"] = member.stored.tags.custom;
@@ -224,6 +233,13 @@ json::object member_json(const MemberFacts& member, const Judgement& judgement) 
   row["matriarch_version"] = or_null(model::text_at(member.stored.data, "matriarch_version"));
   const auto margin = lease_margin(member);
   row["lease_margin_seconds"] = margin ? json::value(*margin) : json::value(nullptr);
+  return row;
+}
+
+json::object lost_member_json(const Facts& facts, const checks::LostMember& lost, const Judgement& judgement) {
+  json::object row = member_json(facts, {.name = lost.name, .view = {.state = "lost", .address = lost.address}}, judgement);
+  row["lost"] = true;
+  if (lost.last_seen) row["last_seen"] = model::format_timestamp(*lost.last_seen);
   return row;
 }
 
@@ -254,7 +270,7 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
   text += labelled("writes", {writes_line(facts)});
   if (facts.store_answered()) {
     text += labelled("commits", {judgement.guarantee});
-    if (facts.members.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
+    if (facts.members.size() + facts.lost.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
     std::vector<std::string> blocked;
     for (const auto& candidate : judgement.candidates) {
       if (!candidate.eligible()) blocked.push_back(blocked_line(candidate));
@@ -262,7 +278,7 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
     text += labelled("blocked", blocked);
   }
   text += labelled("planned", planned_lines(facts));
-  if (!facts.members.empty()) text += member_rows(facts, judgement);
+  if (!facts.members.empty() || !facts.lost.empty()) text += member_rows(facts, judgement);
   std::vector<std::string> last;
   for (const auto& event : events) last.push_back(fmt::format("{}  {}  {}  {}", event.at, event.member, event.kind, event.text));
   return text + labelled("events", last);
@@ -309,7 +325,8 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["failover"] = {{"possible", judgement.failover_is_ready}, {"best", best ? json::value(best->name) : json::value(nullptr)},
                           {"loss_bytes", best && best->loss_bytes ? json::value(*best->loss_bytes) : json::value(nullptr)}};
   json::array members;
-  for (const auto& member : facts.members) members.push_back(member_json(member, judgement));
+  for (const auto& member : facts.members) members.push_back(member_json(facts, member, judgement));
+  for (const auto& member : facts.lost) members.push_back(lost_member_json(facts, member, judgement));
   document["members"] = std::move(members);
   return document;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "guardian/fence.hpp"
+#include "system/removed.hpp"
 
 namespace matriarch::guardian {
 namespace {
@@ -35,6 +36,7 @@ void start_agent_when_due(SupervisionState& state, SupervisionOrders& orders, co
 }
 
 void start_store_when_due(SupervisionState& state, SupervisionOrders& orders, const SupervisionInput& input) {
+  if (state.exit_code == system::kRemoved) return;
   if (!input.store.wanted || input.store.running || input.strays > 0) return;  // one of them may be the last store
   if (input.now < state.store.next_start) {
     look_by(orders, state.store.next_start);
@@ -54,6 +56,11 @@ bool is_hopeless(const ChildView& child, const SupervisionInput& input) {
   return child.ended && child.exit_code == kHopeless && input.postgres_gone;
 }
 
+// A primary that still renews its lease, through the stores of other nodes, is left to serve.
+bool was_removed(const SupervisionInput& input) {
+  return input.store.ended && input.store.exit_code == system::kRemoved && (input.postgres_gone || !input.may_write);
+}
+
 void serve(SupervisionState& state, SupervisionOrders& orders, const SupervisionInput& input) {
   if (input.stop_asked) {
     begin_stop(state, orders, input, 0);
@@ -61,6 +68,8 @@ void serve(SupervisionState& state, SupervisionOrders& orders, const Supervision
     state.leaves_postgres = input.agent_said_goodbye->leaves_postgres;
     begin_stop(state, orders, input, input.agent_said_goodbye->code);
     orders.terminate_agent = false;  // it knows
+  } else if (was_removed(input)) {
+    begin_stop(state, orders, input, system::kRemoved);
   } else if (is_hopeless(input.agent, input) || is_hopeless(input.store, input)) {
     begin_stop(state, orders, input, kHopeless);
   } else {

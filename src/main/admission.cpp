@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "checks/lost_members.hpp"
 #include "main/peers_file.hpp"
 #include "main/store_access.hpp"
 #include "main/store_disk.hpp"
@@ -23,7 +24,7 @@ using rest::Answer;
 namespace {
 
 constexpr std::chrono::hours kInvitationLife{1};
-constexpr std::chrono::milliseconds kPatienceWithStore{5'000};
+constexpr std::chrono::milliseconds kPatienceWithStore{5'000}, kPatienceWithRemoval{30'000};
 constexpr std::size_t kLongestPem = 64 << 10;
 constexpr int kAttempts = 5;  // while others change the same key
 
@@ -166,6 +167,24 @@ asio::awaitable<Answer> Admission::invite() {
   co_return rest::document(200, answer);
 }
 
+asio::awaitable<setup::Result<std::string>> Admission::find_replaced(const json::object& guest,
+                                                                     const model::Cluster* cluster) {
+  if (!guest.contains("replace")) co_return std::string();
+  const std::string named = model::text_at(guest, "replace");
+  if (!named.empty()) co_return named;
+  if (cluster == nullptr) co_return tl::unexpected(std::string("this node has not read the store yet: try again"));
+  const auto status = co_await ask_for_store_members(world_.run_directory);
+  co_return checks::member_to_replace(*cluster, checks::read_store_status(status), model::text_at(guest, "name"));
+}
+
+// By the operator's command, with all of its refusals.
+asio::awaitable<setup::Result<std::string>> Admission::remove_member(std::string name, bool is_dry_run) {
+  if (!setup::is_plain_name(name) || name.starts_with('-'))
+    co_return tl::unexpected(std::string("--replace needs the name of a member"));
+  std::vector<std::string> words{"member", "remove", std::move(name), "--json", is_dry_run ? "--dry-run" : "--force"};
+  co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
+}
+
 asio::awaitable<Answer> Admission::admit(json::object guest) {
   const auto snapshot = world_.board.latest();
   if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started: try again");
@@ -193,13 +212,13 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
 
   const auto own = settings::load(world_.source);
   if (!own.usable()) co_return rest::text(503, "the configuration file of this node cannot be read: see its log");
+  const auto replaced = co_await find_replaced(guest, cluster);
+  if (!replaced) co_return rest::text(409, replaced.error());
   const auto members = co_await names_in_store(world_.run_directory);
-  if (std::find(members.begin(), members.end(), place.name) != members.end()) {
-    co_return rest::text(
-        409, fmt::format(
-                 "the store of this cluster has a member {0} already: choose another name with --name, or take it out: "
-                 "matriarch store remove {0}",
-                 place.name));
+  if (place.name != *replaced && std::find(members.begin(), members.end(), place.name) != members.end()) {
+    co_return rest::text(409, fmt::format("the store of this cluster has a member {0} already: choose another name "
+                                          "with --name, or, if it is lost, take its place with --replace",
+                                          place.name));
   }
 
   const bool is_dry_run = flag_in(guest, "dry_run");
@@ -209,6 +228,12 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   };
   const auto refused = co_await change_invitations(*settings, std::move(take));
   if (refused) co_return *refused;
+  if (!replaced->empty()) {
+    const auto removed = co_await remove_member(*replaced, is_dry_run);
+    if (!removed)
+      co_return rest::text(
+          409, removed.error() + (is_dry_run ? "" : "; the token is used up: matriarch invite gives another"));
+  }
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings->store);
       embedded != nullptr && !is_dry_run) {
     const auto remembered = add_peer(embedded->peers_file, address_with_port(place.address, embedded->advertise.port));
@@ -221,6 +246,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   json::object configuration =
       is_witness ? setup::witness(own.raw, place, peers) : setup::another_node(own.raw, place, peers);
   json::object answer{{"cluster", settings->scope}};
+  if (!replaced->empty()) answer["replaces"] = *replaced;
   answer["tls_names"] = fmt::format("{}", fmt::join(*shared, ","));
   if (is_dry_run) {
     answer["configuration"] = setup::without_passwords(std::move(configuration));

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "main/own_commands.hpp"
 #include "model/observation.hpp"
 #include "ports/board.hpp"
 #include "ports/journal.hpp"
@@ -41,8 +42,13 @@ class Admission {
   boost::asio::awaitable<std::optional<rest::Answer>> change_invitations(const model::Settings& settings,
                                                                          Change change);
   setup::Result<std::shared_ptr<store::etcd::Client>> client(const model::Settings& settings);
+  // Whom a guest replaces; empty: it does not ask for that.
+  boost::asio::awaitable<setup::Result<std::string>> find_replaced(const boost::json::object& guest,
+                                                                   const model::Cluster* cluster);
+  boost::asio::awaitable<setup::Result<std::string>> remove_member(std::string name, bool is_dry_run);
 
   World world_;
+  rest::RunCommand run_command_ = own_commands(world_.source);
   std::shared_ptr<store::etcd::Client> client_;
   decltype(model::Settings::store) client_made_for_;
 };

@@ -23,6 +23,7 @@
 #include "main/admission.hpp"
 #include "main/configuration.hpp"
 #include "main/guarded_launcher.hpp"
+#include "main/inquiries.hpp"
 #include "main/kubernetes_access.hpp"
 #include "main/last_words.hpp"
 #include "main/programs.hpp"
@@ -52,6 +53,7 @@
 #include "settings/what_changed.hpp"
 #include "setup/node_card.hpp"
 #include "store/kubernetes/signpost.hpp"
+#include "store/registrar.hpp"
 #include "store/write_check.hpp"
 #include "system/notify.hpp"
 #include "system/realtime.hpp"
@@ -154,6 +156,8 @@ class AgentProgram {
     if (!opened) return opened.error();
     store_ = std::move(*opened);
     write_check_.emplace(main_.get_executor(), store_->records());
+    registrar_.emplace(main_.get_executor(), store_->records(), board_, main_clock_, journal_);
+    board_.on_publish([this] { registrar_->follow_board(); });
     return std::nullopt;
   }
 
@@ -176,6 +180,8 @@ class AgentProgram {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
                       .process = process_,
+                      .members = [this] { return inquiries_.members(); },
+                      .doctor = [this] { return inquiries_.doctor(); },
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
                       .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
@@ -395,6 +401,8 @@ class AgentProgram {
   std::unique_ptr<GuardedLauncher> launcher_;
   std::unique_ptr<OpenStore> store_;
   std::optional<store::WriteCheck> write_check_;
+  std::optional<store::Registrar> registrar_;
+  Inquiries inquiries_{api_loop_.executor(), board_, configuration_.source(), run_directory_};
   Admission admission_{{.executor = api_loop_.executor(), .board = board_, .journal = journal_, .wall_now = [this] { return main_clock_.wall_now(); },
                         .source = configuration_.source(), .run_directory = run_directory_}};
   std::unique_ptr<peers::HttpPeers> peers_, api_peers_;

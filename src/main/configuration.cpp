@@ -59,8 +59,12 @@ void Configuration::clear_environment() const {
 }
 
 tl::expected<Configuration, std::string> Configuration::read(const std::string& path, settings::Purpose purpose) {
+  return read(settings::LocalSource{.path = path == kEnvironment ? "" : path, .environment = process_environment()}, purpose);
+}
+
+tl::expected<Configuration, std::string> Configuration::read(settings::LocalSource source, settings::Purpose purpose) {
   Configuration configuration;
-  configuration.source_ = {.path = path == kEnvironment ? "" : path, .environment = process_environment()};
+  configuration.source_ = std::move(source);
   if (const auto why = why_unusable(configuration.source_.path, configuration.source_.environment)) return tl::make_unexpected(*why);
   configuration.circumstances_.purpose = purpose;
   std::vector<std::string> troubles;

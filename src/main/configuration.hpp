@@ -21,6 +21,7 @@ class Configuration {
  public:
   // Reads the file (or directory; empty or missing: the environment alone). The error is every complaint, one a line.
   static tl::expected<Configuration, std::string> read(const std::string& path, settings::Purpose purpose);
+  static tl::expected<Configuration, std::string> read(settings::LocalSource source, settings::Purpose purpose);
 
   std::shared_ptr<const model::Settings> settings() const { return settings_; }
   // One line each; for the log of whoever starts.

@@ -15,6 +15,7 @@
 #include "guardian/records.hpp"
 #include "system/file.hpp"
 #include "system/log_copy.hpp"
+#include "system/removed.hpp"
 
 namespace {
 
@@ -82,7 +83,7 @@ int supervise(std::string_view job_fd, std::optional<guardian::Inheritance> inhe
   if (!job) return fail(kUsage, job.error());
   auto started = guardian::Guardian::start(std::move(*job), std::move(inherited));
   if (!started) return fail(kCannot, started.error());
-  return (*started)->run();
+  return os::exit_code_of_service((*started)->run());
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "ctl/ctl.hpp"
 #include "main/configuration.hpp"
+#include "main/examination.hpp"
 #include "main/local_servers.hpp"
 #include "main/open_store.hpp"
 #include "main/store_operator.hpp"
@@ -73,6 +74,7 @@ int run_operator(int argc, char** argv) {
   ctl::World world{.open_store = open_records, .environment = process_environment(), .wall_now = [] {
                      return model::WallTime(std::chrono::duration_cast<std::chrono::microseconds>(system::realtime()));
                    }, .open_embedded = store_operations, .run_statement = run_statement, .local_servers = local_servers()};
+  world.local_servers.examine = examine_before_start;
   std::vector<std::string> arguments(argv + 1, argv + argc);
   hide_token(argc, argv);
   return ctl::run(std::filesystem::path(argv[0]).filename().string(), std::move(arguments), world, ctl::Streams{.in = std::cin, .out = std::cout, .err = std::cerr, .out_is_terminal = ::isatty(STDOUT_FILENO) == 1, .owns_process = true});

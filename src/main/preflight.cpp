@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <sstream>
 #include <vector>
 #include <thread>
@@ -14,6 +15,8 @@
 #include "guardian/run_directory.hpp"
 #include "guardian/virtual_ip.hpp"
 #include "system/fd.hpp"
+#include "system/file.hpp"
+#include "system/mounts.hpp"
 #include "system/unix_socket.hpp"
 
 namespace matriarch::main {
@@ -84,6 +87,23 @@ bool lives_on(Ward ward, const model::Settings& settings, const std::string& run
 }
 
 }  // namespace
+
+std::optional<std::string> missing_programs(const model::Settings& settings) {
+  if (settings.postgresql.bin_dir.empty()) return std::nullopt;
+  for (const char* name : {"postgres", "initdb", "pg_controldata", "pg_basebackup"}) {
+    const auto renamed = settings.postgresql.bin_name.find(name);
+    const auto path = std::filesystem::path(settings.postgresql.bin_dir) / (renamed == settings.postgresql.bin_name.end() ? std::string(name) : renamed->second);
+    if (::access(path.c_str(), X_OK) != 0) return fmt::format("postgresql.bin_dir: {} is not there or cannot be executed", path.string());
+  }
+  return std::nullopt;
+}
+
+// The unit cannot know every data directory. Data that are there are served, whatever /etc/fstab says.
+std::optional<std::string> missing_disk(const std::string& data_dir) {
+  const auto disk = system::missing_mount(data_dir);
+  if (!disk || system::exists(data_dir + "/PG_VERSION")) return std::nullopt;
+  return fmt::format("postgresql.data_dir: {} is not mounted, so the data would land on another disk: mount it, or take it out of /etc/fstab", *disk);
+}
 
 std::optional<std::string> already_running(const model::Settings& settings, const std::string& run_directory) {
   if (!system::connect_seqpacket(guardian::control_path(run_directory))) return std::nullopt;

@@ -8,6 +8,8 @@
 
 namespace matriarch::main {
 
+std::optional<std::string> missing_programs(const model::Settings& settings);
+std::optional<std::string> missing_disk(const std::string& data_dir);
 // A guardian lives in this run directory: the node is running.
 std::optional<std::string> already_running(const model::Settings& settings, const std::string& run_directory);
 // A port of this node belongs to another program, Patroni among them: a guardian that adopted its PostgreSQL beside it would fence

@@ -11,9 +11,7 @@
 #include "main/preflight.hpp"
 #include "main/programs.hpp"
 #include "main/this_machine.hpp"
-#include "system/file.hpp"
 #include "system/memory.hpp"
-#include "system/mounts.hpp"
 
 namespace matriarch::main {
 namespace {
@@ -21,23 +19,6 @@ namespace {
 int complain(const std::string& text) {
   std::fprintf(stderr, "matriarch: %s\n", text.c_str());
   return 1;
-}
-
-std::optional<std::string> missing_programs(const model::Settings& settings) {
-  if (settings.postgresql.bin_dir.empty()) return std::nullopt;
-  for (const char* name : {"postgres", "initdb", "pg_controldata", "pg_basebackup"}) {
-    const auto renamed = settings.postgresql.bin_name.find(name);
-    const auto path = std::filesystem::path(settings.postgresql.bin_dir) / (renamed == settings.postgresql.bin_name.end() ? std::string(name) : renamed->second);
-    if (::access(path.c_str(), X_OK) != 0) return fmt::format("postgresql.bin_dir: {} is not there or cannot be executed", path.string());
-  }
-  return std::nullopt;
-}
-
-// The unit cannot know every data directory. Data that are there are served, whatever /etc/fstab says.
-std::optional<std::string> missing_disk(const std::string& data_dir) {
-  const auto disk = system::missing_mount(data_dir);
-  if (!disk || system::exists(data_dir + "/PG_VERSION")) return std::nullopt;
-  return fmt::format("postgresql.data_dir: {} is not mounted, so the data would land on another disk: mount it, or take it out of /etc/fstab", *disk);
 }
 
 }  // namespace

@@ -9,11 +9,11 @@
 
 namespace matriarch::main {
 
-constexpr std::chrono::milliseconds kPatience(500);
+constexpr std::chrono::milliseconds kPatience(500), kPatienceWithOthers(1200);
 
 namespace {
 
-boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_directory) {
+boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_directory, bool asks_others = false) {
   // Named, since GCC 12 destroys some temporaries of an expression with co_await twice.
   const auto executor = co_await boost::asio::this_coro::executor;
   net::Endpoint store = net::UnixEndpoint{store_socket(run_directory)};
@@ -21,8 +21,9 @@ boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_direc
   net::HttpRequest request{.method = "POST",
                            .target = "/matriarch/store/status",
                            .headers = {{"Content-Type", "application/json"}},
-                           .body = "{}"};
-  const auto answered = co_await client.request(std::move(request), kPatience);
+                           .body = asks_others ? R"({"look":true})" : "{}"};
+  const auto patience = asks_others ? kPatienceWithOthers : kPatience;
+  const auto answered = co_await client.request(std::move(request), patience);
   const auto status = answered && answered->status == 200 ? model::read_json(answered->body) : std::nullopt;
   co_return status && status->is_object() ? status->get_object() : boost::json::object();
 }
@@ -48,6 +49,12 @@ boost::asio::awaitable<std::optional<rest::StoreDisk>> ask_for_store_disk(std::s
     return value != nullptr && value->is_number() ? value->to_number<double>() / 1000 : 0.0;
   };
   co_return rest::StoreDisk{.median = seconds("median"), .p99 = seconds("p99"), .longest = seconds("longest")};
+}
+
+boost::asio::awaitable<boost::json::value> ask_for_store_members(std::string run_directory) {
+  boost::json::object status = co_await ask_for_status(std::move(run_directory), true);
+  if (status.empty()) co_return boost::json::value();
+  co_return boost::json::value(std::move(status));
 }
 
 boost::asio::awaitable<std::vector<std::string>> names_in_store(std::string run_directory) {

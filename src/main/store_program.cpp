@@ -17,9 +17,12 @@
 #include "main/reload.hpp"
 #include "runtime/journal.hpp"
 #include "setup/former_server.hpp"
+#include "system/removed.hpp"
 
 namespace matriarch::main {
 namespace {
+
+static_assert(model::kExitRemoved == system::kRemoved);
 
 constexpr int kStorePriority = 30;  // below keeper and guardian
 
@@ -135,7 +138,7 @@ int run_witness(const std::string& file) {
     return kCannotWork;
   }
   ::signal(SIGCHLD, SIG_IGN);  // as process 1 of a container it inherits others' children, and it has none of its own
-  return run(*configuration, store_socket(*directory), true, false);
+  return system::exit_code_of_service(run(*configuration, store_socket(*directory), true, false));
 }
 
 }  // namespace matriarch::main

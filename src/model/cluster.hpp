@@ -13,6 +13,7 @@
 
 #include "model/lsn.hpp"
 #include "model/names.hpp"
+#include "model/roster.hpp"
 #include "model/time.hpp"
 
 namespace matriarch::model {
@@ -128,6 +129,7 @@ struct Cluster {
   std::optional<HistoryKey> history;
   Timeline claimed_timeline;              // the last number that a promotion was given; 0: none is known
   std::optional<std::map<MemberName, std::string>> failsafe;  // name -> api_url
+  Roster roster;
   Revision revision;                      // of the whole view: grows with every change of the store
 
   bool is_unlocked() const { return !leader; }

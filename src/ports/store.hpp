@@ -63,6 +63,8 @@ class Store {
   virtual boost::asio::awaitable<StoreResult<model::Revision>> write_history(std::vector<model::HistoryLine> lines, model::Milliseconds timeout) = 0;
   // The number that the next timeline gets, guarded as the status is.
   virtual boost::asio::awaitable<StoreResult<model::Revision>> claim_timeline(model::Timeline timeline, model::MemberName leader, model::Milliseconds timeout) = 0;
+  // Compare-and-swap on its revision.
+  virtual boost::asio::awaitable<StoreResult<model::Revision>> write_roster(model::Roster roster, model::Milliseconds timeout) = 0;
   virtual boost::asio::awaitable<StoreResult<void>> delete_cluster(model::Milliseconds timeout) = 0;
 };
 

@@ -255,6 +255,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kAdmit) co_return co_await admit(std::move(request), std::move(peer));
     if (routed.route == Route::kProcess) co_return document(200, process_document(*settings_, world_.process));
     if (routed.route == Route::kDashboard) co_return co_await part_of_dashboard(std::move(target));
+    if (routed.route == Route::kMembers && !world_.members) co_return not_supported(request.method);
+    if (routed.route == Route::kMembers) co_return co_await world_.members();
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
     if (routed.route == Route::kEvents) co_return list_events(world_.events_after, first_wanted(target, request.headers));
@@ -309,6 +311,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kPostFailsafe) co_return co_await actions_.answer(action, std::move(request));
     if (running_actions_ >= kMaxActions) co_return text(503, "too many operations are waiting for their result");
     const Counted counted(running_actions_);
+    if (action == Route::kDoctor && !world_.doctor) co_return not_supported(request.method);
+    if (action == Route::kDoctor) co_return co_await world_.doctor();
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));

@@ -43,6 +43,7 @@ struct World {
   std::function<boost::asio::awaitable<std::string>()> write_refusal = {};       // of the store, asked for /matriarch/status
   RefuseConfig refuse_config = {};  // empty: any document may be stored
   std::string process = {};  // names this run of the program
+  std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {};  // of these routes; empty: not supported
   Admission admission = {};
   ReadPeers read_peers = {};    // empty: the dashboard plots this member alone
   RunCommand run_command = {};  // for the dashboard

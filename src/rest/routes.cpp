@@ -41,6 +41,7 @@ Route own_route(std::string_view path) {
   if (path == "/matriarch/decisions") return Route::kDecisions;
   if (path == "/matriarch/events") return Route::kEvents;
   if (path == "/matriarch/status") return Route::kStatus;
+  if (path == "/matriarch/members") return Route::kMembers;
   if (path == "/matriarch/process") return Route::kProcess;
   if (path == "/matriarch/report") return Route::kReport;
   if (path == "/matriarch/what-if") return Route::kWhatIf;
@@ -57,6 +58,7 @@ const Row* find(std::string_view method, std::string_view segment) {
 Routed route(std::string_view method, const Target& target) {
   const bool asks_for_status = method == "HEAD" || method == "OPTIONS";
   if (const auto* row = find(asks_for_status ? "GET" : method, target.segment)) return {row->route, asks_for_status, row->is_unsafe};
+  if (method == "POST" && target.path == "/matriarch/doctor") return {.route = Route::kDoctor, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/invitations") return {.route = Route::kInvite, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/commands") return {.route = Route::kCommand, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/join") return {.route = Route::kAdmit};

@@ -16,6 +16,7 @@ enum class Route {
   kReinitialize, kReload, kSigterm, kMpp,
   kDecisions, kEvents, kStatus, kProcess, kReport, kWhatIf,  // below /matriarch/
   kDashboard,
+  kMembers, kDoctor,
   kCommand, kInvite, kAdmit,   // POST below /matriarch/; who comes with a token needs no login
   kNotSupported,     // 501
 };

@@ -80,6 +80,9 @@ std::map<std::string, Instant> retained_slots(const Situation& s) {
   const auto lifetime = s.seen.dynamic().member_slots_ttl;
   if (lifetime.count() <= 0) return {};
   for (const std::string& slot : cluster(s).status.retain_slots) retained.emplace(slot, s.seen.now);
+  for (const auto& [name, entry] : cluster(s).roster.entries) {
+    if (entry.is_removed()) retained.erase(model::slot_name_of(name));
+  }
   for (const auto& [name, member] : cluster(s).members) {
     const std::string slot = model::slot_name_of(name);
     if (!member.tags.nostream()) retained.insert_or_assign(slot, s.seen.now);

@@ -4,6 +4,7 @@
 
 #include "store/layout/legacy.hpp"
 #include "store/layout/records.hpp"
+#include "store/layout/roster.hpp"
 #include "store/layout/write.hpp"
 
 namespace matriarch::store {
@@ -88,6 +89,12 @@ RecordStore::Written RecordStore::write_history(std::vector<model::HistoryLine> 
 RecordStore::Written RecordStore::claim_timeline(model::Timeline timeline, MemberName leader, Milliseconds timeout) {
   Change change{
       .name = std::string(layout::kTimeline), .value = std::to_string(timeline.value), .led_by = std::move(leader)};
+  return make(std::move(change), timeout);
+}
+
+RecordStore::Written RecordStore::write_roster(model::Roster roster, Milliseconds timeout) {
+  Change change{
+      .name = std::string(layout::kRoster), .value = layout::write_roster(roster), .expected = roster.revision};
   return make(std::move(change), timeout);
 }
 

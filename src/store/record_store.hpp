@@ -43,6 +43,7 @@ class RecordStore : public ports::Store {
                          model::Milliseconds timeout) final;
   Written write_history(std::vector<model::HistoryLine> lines, model::Milliseconds timeout) final;
   Written claim_timeline(model::Timeline timeline, model::MemberName leader, model::Milliseconds timeout) final;
+  Written write_roster(model::Roster roster, model::Milliseconds timeout) final;
 
   // Sends a write of the kind that takes the leader key, made so that it changes nothing. kRejected: the store would
   // refuse the real one, for want of space or rights.

@@ -14,6 +14,7 @@
 #include "store_cluster.hpp"
 #include "unit/net/certificates.hpp"
 #include "unit/system/a_directory.hpp"
+#include "system/removed.hpp"
 
 namespace matriarch::consensus::test {
 namespace {
@@ -441,7 +442,7 @@ TEST(StoreCluster, GrowsToFiveAndShrinksToThreeUnderLoad) {
   EXPECT_TRUE(StoreCluster::eventually([&] { return writer.acknowledged().size() > 200; }, 60'000ms)) << "too little load";
   writer.stop();
   expect_all_there(cluster, 0, writer.acknowledged());
-  EXPECT_EQ(cluster.wait_for_exit(3, 20'000ms), kCannotStart);
+  EXPECT_EQ(cluster.wait_for_exit(3, 20'000ms), system::kRemoved);
   EXPECT_THAT(cluster.log_of(3), HasSubstr("taken out of the cluster"));
 }
 

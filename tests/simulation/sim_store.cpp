@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "store/layout/read.hpp"
+#include "store/layout/roster.hpp"
 #include "store/layout/write.hpp"
 
 namespace matriarch::simulation {
@@ -186,6 +187,10 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::write_history(std::vecto
 asio::awaitable<StoreResult<model::Revision>> SimStore::claim_timeline(model::Timeline timeline, model::MemberName leader, Milliseconds timeout) {
   if (connection_.bugs().claims_nothing) co_return model::Revision{connection_.raft().machine().revision()};
   machine::Transaction transaction{.compare = {has_value(layout::kLeader, leader.text)}, .success = {put(layout::kTimeline, std::to_string(timeline.value))}};
+  co_return co_await write(std::move(transaction), timeout);
+}
+asio::awaitable<StoreResult<model::Revision>> SimStore::write_roster(model::Roster roster, Milliseconds timeout) {
+  machine::Transaction transaction{.compare = {at_revision(layout::kRoster, roster.revision)}, .success = {put(layout::kRoster, layout::write_roster(roster))}};
   co_return co_await write(std::move(transaction), timeout);
 }
 asio::awaitable<StoreResult<void>> SimStore::delete_cluster(Milliseconds timeout) {

@@ -15,13 +15,14 @@ bool commits_are_synchronous(const Look& look) {
 
 Findings no_candidate(const Look& look) {
   const Facts& facts = look.facts;
-  if (facts.members.size() > 1)
+  if (facts.members.size() + facts.lost.size() > 1)
     return finding_if(std::ranges::none_of(look.candidates, &Candidate::eligible), "nobody could take over now");
-  // A member that was stopped has no key any more. The embedded store still knows of it; elsewhere only its slot tells.
+  // Patroni and earlier versions keep no roster: there only its slot tells of a member that has gone.
   const auto is_of_another = [&](const std::string& slot) {
     return slot != model::slot_name_of(facts.leader()->stored.name);
   };
   return finding_if(facts.leader() != nullptr && facts.store_kind != "embedded" &&
+                        facts.cluster.roster.entries.empty() &&
                         std::ranges::any_of(facts.cluster.status.retain_slots, is_of_another),
                     "nobody could take over now: the last standby has left the cluster");
 }

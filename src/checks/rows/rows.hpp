@@ -9,6 +9,7 @@
 namespace matriarch::checks {
 
 std::vector<Check> primary_rows();
+std::vector<Check> member_rows();
 std::vector<Check> store_rows();
 std::vector<Check> configuration_rows();
 std::vector<Check> server_rows();
@@ -16,9 +17,11 @@ std::vector<Check> replication_rows();
 std::vector<Check> rehearsal_rows();
 std::vector<Check> difference_rows();
 std::vector<Check> failover_rows();
+std::vector<Check> host_rows();
 
 inline constexpr std::array kParts{
     primary_rows,        // is there one that takes writes?
+    member_rows,         // is everybody there?
     store_rows,          // can it be replaced?
     configuration_rows,  // what all members share
     server_rows,         // each member by itself
@@ -26,6 +29,7 @@ inline constexpr std::array kParts{
     rehearsal_rows,      // what the next failover would need
     difference_rows,     // and what it would change
     failover_rows,       // what follows from all that
+    host_rows,           // for doctor
 };
 
 }  // namespace matriarch::checks

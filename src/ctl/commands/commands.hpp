@@ -46,6 +46,8 @@ int run_create(Context& context, Words words);
 int run_invite(Context& context, Words words);
 int run_join(Context& context, Words words);
 int run_leave(Context& context, Words words);
+int run_member(Context& context, Words words);
+int run_doctor(Context& context, Words words);
 int run_tls(Context& context, Words words);
 int run_rolling_restart(Context& context, Words words);
 int run_upgrade_minor(Context& context, Words words);

@@ -7,6 +7,7 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/new_node.hpp"
+#include "ctl/roster.hpp"
 #include "ctl/vacancy.hpp"
 #include "model/archive.hpp"
 #include "model/json_text.hpp"
@@ -49,7 +50,7 @@ boost::json::object ask_to_join(Context& context, const std::string& member, con
                            .target = "/matriarch/join",
                            .headers = {{"Content-Type", "application/json"}},
                            .body = model::write_json(guest)};
-  const auto answer = context.wait(client.request(std::move(request), 15s));
+  const auto answer = context.wait(client.request(std::move(request), 45s));
   if (!answer && answer.error().failure == net::NetFailure::kTls)
     throw Failure{
         fmt::format("{} is no node of the cluster that gave this token, or the token was not copied whole: {}", member,
@@ -127,16 +128,18 @@ int run_join(Context& context, Words words) {
   std::vector<std::string> members;
   NodeOptions options;
   std::optional<std::string> token;
-  bool is_witness = false;
-  Arguments arguments(context.command("join"), "ADDRESS", "Make this host a node of the cluster that gave the token");
+  bool is_witness = false, replaces = false;
+  Arguments arguments(context.command("join"), "ADDRESS [--replace [MEMBER]]",
+                      "Make this host a node of the cluster that gave the token");
   arguments.rest(members)
       .option("--token", token, "Of `matriarch invite`; also MATRIARCH_TOKEN in the environment")
+      .flag("--replace", replaces, "Take the place of a lost member: MEMBER, the one of this name, or the only one")
       .flag("--witness", is_witness, "Only vote: no PostgreSQL, no data");
   options.add_to(arguments);
   arguments.parse(std::move(words));
-  if (members.size() != 1)
+  if (members.empty() || members.size() > (replaces ? 2 : 1))
     arguments.fail(members.empty() ? "Missing argument 'ADDRESS'."
-                                   : fmt::format("Got unexpected extra argument ({})", members[1]));
+                                   : fmt::format("Got unexpected extra argument ({})", members.back()));
   if (options.as_json) context.answer_in_json(arguments.wrong("join asks nothing"));
   const auto invitation = read_token(arguments, context, std::move(token));
   if (!options.dry_run) require_root(context.command("join"));
@@ -156,9 +159,17 @@ int run_join(Context& context, Words words) {
       {"request", value_of(setup::make_request(key))},
       {"witness", is_witness},
       {"dry_run", true}};
+  if (replaces) guest["replace"] = members.size() > 1 ? members[1] : "";
   // First without using up the token: what is in the way here is found before.
   const auto shown = ask_to_join(context, members.front(), invitation, guest);
   const std::string cluster = model::text_at(shown, "cluster");
+  if (replaces) {
+    const std::string lost = model::text_at(shown, "replaces");
+    if (lost.empty())
+      throw Failure{members.front() + " runs a version without --replace: use `matriarch store remove` there"};
+    guest["replace"] = lost;
+    fmt::print(context.progress(), "{} takes the place of the lost {}\n", place.name, lost);
+  }
   const auto configuration_in = [&](const boost::json::object& given) {
     const auto* found = given.if_contains("configuration");
     if (found == nullptr || !found->is_object()) throw Failure{"the answer has no configuration"};
@@ -213,11 +224,12 @@ void give_up_vote(Context& context, bool force) {
   const std::string& me = context.settings().name.text;
   const auto names = names_in_store(context);
   if (!names.empty() && std::find(names.begin(), names.end(), me) == names.end()) return;
+  mark_as_removed(context, me);
   const auto removed = context.embedded_store().remove(me);
   if (removed || force) return;
   throw Failure{
       fmt::format("{}. With --force this host forgets the cluster all the same; then take the member out on another "
-                  "node: matriarch store remove {}",
+                  "node: matriarch member remove {}",
                   removed.error(), me)};
 }
 
@@ -296,7 +308,7 @@ int run_leave(Context& context, Words words) {
   if (!std::filesystem::exists(files.configuration))
     throw Failure{
         fmt::format("{} does not exist: this node was not made by `create` or `join`. Stop its service, then on "
-                    "another node: matriarch store remove {}",
+                    "another node: matriarch member remove {}",
                     files.configuration, context.settings().name.text)};
   context.load(files.configuration);
   const auto settings = context.settings();
@@ -320,6 +332,7 @@ int run_leave(Context& context, Words words) {
   if (cluster && !is_last && settings.uses_embedded_store()) give_up_vote(context, force);
   const bool may_go_back = !is_witness && (is_last || (!cluster && was_always_alone(settings)));
   value_of(setup::run({"systemctl", "disable", "--now", service_of(settings.scope)}));
+  if (cluster && !is_last && !settings.uses_embedded_store()) mark_as_removed(context, settings.name.text);
   forget(settings);
   if (!is_witness) remove_archive_slot(context, settings.postgresql.data_dir);
   const bool goes_back = may_go_back && give_server_back(settings);

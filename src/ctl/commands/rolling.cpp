@@ -130,6 +130,7 @@ const MemberFacts* next(const Rolling& rolling, const Facts& facts, const std::s
 int roll(Rolling rolling) {
   Facts facts = await_whole(rolling, "the first look");
   rolling.look_first(facts);
+  for (const auto& lost : facts.lost) rolling.say(fmt::format("{} is lost, and is left out", lost.name));
   warn_of_unkept_slots(rolling.context, facts);
   const auto running = facts.leader()->live.server_version;
   if (rolling.up_to != 0 && rolling.up_to / 10000 != running / 10000)

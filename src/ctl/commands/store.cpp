@@ -9,6 +9,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/ctl.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/roster.hpp"
 #include "ctl/tally.hpp"
 
 namespace matriarch::ctl {
@@ -104,10 +105,15 @@ int run_store_remove(Context& context, const StoreStep& step, Words words) {
   return tally.carry_out(arguments, context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     ask_first(context, force,
-              fmt::format("{} loses its vote and its copy of the store is of no use any more. PostgreSQL on it is not touched.\n"
+              fmt::format("{} loses its vote and its copy of the store is of no use any more. Its service ends; its data are not touched.\n"
                           "To let it back in, its consensus directory must be moved away first.\n", member),
               fmt::format("Take {} out of the store?", member));
+    const auto members = context.store_members().value_or(StoreMembers());
+    const auto* known = members.find(member);
+    const bool is_this_node = known != nullptr && known->name == context.settings().name.text;
+    if (is_this_node) mark_as_removed(context, known->name);  // afterwards it reaches the store no more
     answer_of(store.remove(member));
+    if (known != nullptr && !is_this_node) mark_as_removed(context, known->name);
     tally.details["member"] = member;
     fmt::print(context.out(), "{} was taken out of the store\n", member);
     return 0;

@@ -12,6 +12,8 @@ constexpr std::array kCommands{
     Command{"invite", kSetUp, "Print the command that lets one more node in", run_invite},
     Command{"join", kSetUp, "Make this host a node of a cluster", run_join, false},
     Command{"leave", kSetUp, "Take this host's node out of its cluster", run_leave},
+    Command{"member", kSetUp, "Remove a lost member: its vote, slot and row", run_member},
+    Command{"doctor", kSetUp, "The checks of status, and slower ones of every host", run_doctor, false},
     Command{"tls", kSetUp, "Show or renew the certificates of this node", run_tls},
     Command{"status", kLook, "One screen at 3 a.m.: who leads, what is wrong, what can be lost", run_status},
     Command{"list", kLook, "List the members of a cluster", run_list},

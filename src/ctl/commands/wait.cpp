@@ -34,7 +34,7 @@ bool holds(const Facts& facts, const checks::Judgement& judgement, const std::st
   if (name == "primary" || name == "writable") return writable;
   if (name == "leader") return facts.cluster.leader && facts.cluster.leader->name.text == value;
   if (name == "streaming" && value == "all") {
-    return leader && !somebody_is_missing(facts.cluster) && std::all_of(facts.members.begin(), facts.members.end(), [&](const MemberFacts& member) { return &member == leader || streams(member); });
+    return leader && facts.lost.empty() && !somebody_is_missing(facts.cluster) && std::all_of(facts.members.begin(), facts.members.end(), [&](const MemberFacts& member) { return &member == leader || streams(member); });
   }
   if (name == "streaming") return facts.find(value) && streams(*facts.find(value));
   if (name == "sync") return facts.cluster.sync.active() && !facts.cluster.sync.voters.empty();

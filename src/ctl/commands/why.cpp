@@ -88,6 +88,16 @@ std::shared_ptr<const model::Cluster> cluster_or_this_node(Context& context, con
   return alone;
 }
 
+// Of those that are named, or all.
+std::vector<checks::LostMember> lost_among(Context& context, const model::Cluster& cluster, const Words& names) {
+  Facts facts{.cluster = cluster};
+  std::vector<std::string> api_urls;
+  for (const auto& [name, member] : cluster.members) api_urls.push_back(member.api_url);
+  gather_membership(context, facts, api_urls, kProbe);
+  std::erase_if(facts.lost, [&](const auto& member) { return !names.empty() && std::ranges::find(names, member.name) == names.end(); });
+  return facts.lost;
+}
+
 }  // namespace
 
 int run_why(Context& context, Words words) {
@@ -103,7 +113,9 @@ int run_why(Context& context, Words words) {
   const std::string cluster_name = context.cluster_name(cluster_option);
   bool is_alone = false;
   const auto cluster = cluster_or_this_node(context, cluster_name, is_alone);
+  const auto lost = is_alone ? std::vector<checks::LostMember>() : lost_among(context, *cluster, names);
   for (const auto& name : names) {
+    if (std::ranges::find(lost, name, &checks::LostMember::name) != lost.end()) continue;
     if (!cluster->find(model::MemberName(name))) throw Failure{fmt::format("{} is not a member of {}", name, cluster_name)};
   }
   if (cluster->members.empty() && !as_json) fmt::print(context.streams().err, "{} has no members in the store: the log of a node says what keeps it out\n", cluster_name);
@@ -124,6 +136,11 @@ int run_why(Context& context, Words words) {
     if (as_json) continue;
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
+  }
+  for (const auto& member : lost) {
+    rows.push_back({{"member", member.name}, {"decisions", json::object()}, {"status", json::object()}, {"lost", true},
+                    {"last_seen", or_null(member.last_seen ? model::format_timestamp(*member.last_seen) : "")}});
+    if (!as_json) fmt::print(context.out(), "{}  is lost, {}\n", model::on_one_line(member.name), last_seen_text(member));
   }
   if (as_json) context.print_json(rows);
   const bool anybody = std::any_of(answers.begin(), answers.end(), [](const CallResult& answer) { return answer.has_value(); });

@@ -17,6 +17,7 @@ namespace json = boost::json;
 constexpr std::array<std::string_view, 3> kOfSync{"leader", "quorum", "sync_standby"};
 constexpr std::array<std::string_view, 3> kOfFailover{"leader", "member", "scheduled_at"};
 constexpr std::array<std::string_view, 3> kOfStatus{"optime", "slots", "retain_slots"};
+constexpr std::string_view kRosterAnnotation = "matriarch-roster";
 
 // Ten years: beyond it the sum with a moment could overflow.
 constexpr std::int64_t kLongestTtl = 315'360'000;
@@ -81,6 +82,7 @@ void put_config(layout::Records& records, const Object& object) {
   put_annotation(records, layout::kConfig, object, "config");
   put_annotation(records, layout::kHistory, object, "history");
   put_annotation(records, layout::kInitialize, object, "initialize");
+  put_annotation(records, layout::kRoster, object, kRosterAnnotation);
   const auto begun = bootstrap_in(object);
   if (begun) records[std::string(layout::kInitialize)].session = begun->session;
 }
@@ -121,7 +123,8 @@ std::string Names::of(std::string_view record) const {
   if (const auto member = layout::member_of(record)) return member->text;
   if (record == layout::kSync) return sync;
   if (record == layout::kFailover) return failover;
-  const bool is_of_config = record == layout::kConfig || record == layout::kHistory || record == layout::kInitialize;
+  const bool is_of_config = record == layout::kConfig || record == layout::kHistory || record == layout::kInitialize ||
+                            record == layout::kRoster;
   return is_of_config ? config : leader;
 }
 
@@ -193,6 +196,7 @@ json::object annotations_of(std::string_view record, const std::optional<std::st
   if (record == layout::kFailover) return fields_of(kOfFailover, value);
   if (record == layout::kStatus) return fields_of(kOfStatus, value);
   if (record == layout::kTimeline) return {{kClaimedTimeline, text}};
+  if (record == layout::kRoster) return {{kRosterAnnotation, text}};
   return {{record, text}};
 }
 

@@ -5,6 +5,7 @@
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "store/layout/fields.hpp"
+#include "store/layout/roster.hpp"
 
 namespace matriarch::store::layout {
 namespace {
@@ -264,6 +265,7 @@ model::Cluster read_cluster(const Records& records, Revision revision, const mod
   if (const Record* record = find(records, kHistory)) cluster.history = read_or_copy(pointer_to(before.history), *record, read_history);
   if (const Record* record = find(records, kFailsafe)) cluster.failsafe = read_failsafe(record->value);
   if (const Record* record = find(records, kTimeline)) cluster.claimed_timeline = read_timeline(record->value);
+  if (const Record* record = find(records, kRoster)) cluster.roster = read_or_copy(&before.roster, *record, read_roster);
   return cluster;
 }
 

@@ -46,6 +46,10 @@ class FakeStore final : public ports::Store {
     shelf_.written.push_back("delete");
     co_return StoreResult<void>{};
   }
+  asio::awaitable<Done> write_roster(model::Roster roster, model::Milliseconds) override {
+    if (!conflict_) shelf_.cluster.roster = std::move(roster);
+    co_return note("roster");
+  }
   // What no command may do.
   asio::awaitable<Done> create_initialize(std::string, model::SessionToken, model::Milliseconds) override { co_return note("?"); }
   asio::awaitable<Done> set_initialize(std::string, model::Milliseconds) override { co_return note("?"); }

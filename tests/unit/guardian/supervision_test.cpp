@@ -6,6 +6,8 @@
 #include "guardian/policy.hpp"
 #include "unit/guardian/a_moment.hpp"
 
+#include "system/removed.hpp"
+
 namespace matriarch::guardian {
 namespace {
 
@@ -88,6 +90,18 @@ TEST(Supervision, AHopelessStoreTakesTheAgentAlong) {
   input.postgres_gone = true;
   input.store = {.running = false, .ended = true, .exit_code = kHopeless};
   EXPECT_TRUE(step_supervision({}, input).orders.terminate_agent);
+}
+
+TEST(Supervision, ARemovedStoreEndsAStandbyButNoPrimary) {
+  auto input = all_running();
+  input.store = {.running = false, .ended = true, .exit_code = system::kRemoved};
+  input.may_write = false;
+  const auto step = step_supervision({}, input);
+  EXPECT_TRUE(step.orders.terminate_agent);
+  EXPECT_FALSE(step.orders.start_store);
+  EXPECT_EQ(step.state.exit_code, system::kRemoved);
+  input.may_write = true;
+  EXPECT_FALSE(step_supervision({}, input).orders.terminate_agent);
 }
 
 TEST(Stop, RunsFromTheAgentOverPostgresToTheStore) {

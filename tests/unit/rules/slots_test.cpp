@@ -114,6 +114,20 @@ TEST(Status, PermanentPhysicalSlotsAreNotRetainedHoweverTheyAreWritten) {
   }
 }
 
+TEST(Status, TheSlotOfARemovedMemberIsNotRetainedUnlessItIsBack) {
+  auto scene = a_healthy_leader();
+  for (const char* name : {"n2", "n8", "n9"}) {
+    scene.memory.retained_slots[name] = scene.seen.now;
+    scene.cluster.status.retain_slots.emplace_back(name);
+    scene.seen.postgres.slots.push_back({.name = name, .restart_lsn = {100}});
+    scene.cluster.roster.entries[MemberName(name)].state = model::RosterEntry::State::kRemoved;
+  }
+  scene.cluster.roster.entries[MemberName("n8")].state = model::RosterEntry::State::kLost;
+  const auto writes = actions_of<WriteStatus>(decided(scene));
+  ASSERT_EQ(writes.size(), 1u);
+  EXPECT_EQ(writes.front().status.retain_slots, (std::vector<std::string>{"n1", "n2", "n8"}));
+}
+
 TEST(Status, ANewTermForgetsNoAbsentMember) {
   auto scene = a_healthy_leader();
   scene.memory.retained_slots["n9"] = scene.seen.now - 1h;

@@ -1,0 +1,45 @@
+#include "checks/lost_members.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/member_view.hpp"
+#include "model/timestamp.hpp"
+
+namespace matriarch::checks {
+
+std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::optional<StoreMembers>& store) {
+  std::vector<LostMember> lost;
+  for (const auto& [name, entry] : cluster.roster.entries) {
+    if (!entry.is_removed()) lost.push_back({name.text, entry.last_seen, model::address_of_conn_url(entry.conn_url)});
+  }
+  for (const StoreMember& member : store ? store->all : std::vector<StoreMember>()) {
+    const bool is_listed = std::ranges::find(lost, member.name, &LostMember::name) != lost.end();
+    if (!member.is_alive && !member.is_witness && !member.name.empty() && !is_listed) lost.push_back({member.name});
+  }
+  std::erase_if(lost,
+                [&](const LostMember& member) { return cluster.members.contains(model::MemberName(member.name)); });
+  std::ranges::sort(lost, {}, &LostMember::name);
+  return lost;
+}
+
+std::string last_seen_text(const LostMember& member) {
+  if (!member.last_seen) return "last seen at an unknown time";
+  return fmt::format("last seen {:.19} UTC", model::format_timestamp(*member.last_seen, std::chrono::minutes{0}, ' '));
+}
+
+model::Result<std::string, std::string> member_to_replace(const model::Cluster& cluster, const StoreMembers& store,
+                                                          const std::string& newcomer) {
+  std::set<std::string> names;
+  for (const LostMember& member : lost_members(cluster, store)) names.insert(member.name);
+  for (const StoreMember& member : store.all) {
+    if (member.is_witness && !member.is_alive) names.insert(member.name);
+  }
+  if (names.contains(newcomer)) return newcomer;
+  if (names.size() == 1) return *names.begin();
+  if (names.empty()) return tl::unexpected(std::string("no member is lost: join without --replace"));
+  return tl::unexpected(fmt::format("several members are lost ({}): name one after --replace", fmt::join(names, ", ")));
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,30 @@
+// The members that belong to the cluster and have no key in the store.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "checks/store_members.hpp"
+#include "model/cluster.hpp"
+#include "model/settings.hpp"
+
+namespace matriarch::checks {
+
+struct LostMember {
+  std::string name;
+  std::optional<model::WallTime> last_seen = {};  // nothing: only the embedded store remembers it
+  std::optional<model::HostPort> address = {};    // of its PostgreSQL
+};
+
+// Sorted by name, without witnesses.
+std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::optional<StoreMembers>& store);
+
+// "last seen 2030-03-04 10:52:27 UTC".
+std::string last_seen_text(const LostMember& member);
+
+// Whose place a new host takes: that of the lost member or witness with its name, else of the only one.
+model::Result<std::string, std::string> member_to_replace(const model::Cluster& cluster, const StoreMembers& store,
+                                                          const std::string& newcomer);
+
+}  // namespace matriarch::checks

@@ -1,0 +1,242 @@
+// Are the hosts fit for production? The members measure (main/examination.hpp), and these rows judge.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+using Measurement = boost::json::object;
+using model::text_at;
+
+// Each probe has a list of measurements. `trouble` returns the text of a finding, or an empty one.
+using MeasuredTrouble = std::string (*)(const Look&, const MemberFacts&, const Measurement&);
+
+Finding unexamined(const MemberFacts& member, std::string why) {
+  if (!member.live.there) return {.member = member.name, .text = "does not answer", .kind = Finding::Kind::kExcused};
+  if (!member.live.is_matriarch)
+    return {.member = member.name, .text = "runs Patroni", .kind = Finding::Kind::kExcused};
+  return {.member = member.name, .text = std::move(why), .kind = Finding::Kind::kUnknown};
+}
+
+Findings judge_measurements(const Look& look, const MemberFacts& member, std::string_view probe,
+                            MeasuredTrouble trouble) {
+  if (!member.examination.error.empty()) return {unexamined(member, member.examination.error)};
+  const auto* list = member.examination.measured.if_contains(probe);
+  if (list == nullptr || !list->is_array() || !std::ranges::all_of(list->get_array(), &boost::json::value::is_object))
+    return {unexamined(member, "did not measure it")};
+  Findings findings;
+  for (const auto& one : list->get_array()) {
+    if (std::string error = text_at(one.get_object(), "error"); !error.empty())
+      findings.push_back(unexamined(member, std::move(error)));
+    else if (std::string text = trouble(look, member, one.get_object()); !text.empty())
+      findings.push_back({member.name, std::move(text)});
+  }
+  return findings;
+}
+
+Find by_measurement(std::string_view probe, MeasuredTrouble trouble) {
+  return [=](const Look& look) {
+    Findings all;
+    if (look.facts.members.empty() || !look.facts.store_answered())
+      all.push_back({.text = "the members are not known", .kind = Finding::Kind::kExcused});
+    for (const MemberFacts& member : look.facts.members)
+      std::ranges::move(judge_measurements(look, member, probe, trouble), std::back_inserter(all));
+    return all;
+  };
+}
+
+std::string told_trouble(const Look&, const MemberFacts&, const Measurement& measured) {
+  return text_at(measured, "trouble");
+}
+
+// An election and a promotion wait for several, one after the other.
+std::string fsync_is_slow(const Look& look, const MemberFacts&, const Measurement& disk) {
+  const auto* longest = disk.if_contains("longest_ms");
+  const auto ttl = static_cast<double>(look.dynamic.timing.ttl.count());
+  if (longest == nullptr || !longest->is_number() || longest->to_number<double>() <= ttl / 4) return {};
+  return fmt::format("needs up to {:.0f} ms for an fsync in {}: more than a quarter of the ttl of {:g} s",
+                     longest->to_number<double>(), text_at(disk, "directory"), ttl / 1000);
+}
+
+Findings clocks_differ(const Look& look) {
+  constexpr model::Milliseconds kTolerated{1'000};
+  const MemberFacts* leader = look.facts.leader();
+  const bool by_leader = leader != nullptr && leader->examination.clock;
+  const auto reference = by_leader ? *leader->examination.clock : Examination::ClockOffset{};
+  if (look.facts.members.empty()) return {{.text = "the members are not known", .kind = Finding::Kind::kExcused}};
+  Findings findings;
+  for (const MemberFacts& member : look.facts.members) {
+    const auto& clock = member.examination.clock;
+    if (!clock) {
+      findings.push_back(unexamined(member, "does not tell its time"));
+      continue;
+    }
+    const auto ahead = clock->least - reference.most, behind = reference.least - clock->most;
+    if (std::max(ahead, behind) <= kTolerated) continue;
+    findings.push_back(
+        {member.name, fmt::format("has a clock that is {:.1f} s {} that of {}",
+                                  std::chrono::duration<double>(std::max(ahead, behind)).count(),
+                                  ahead > behind ? "ahead of" : "behind", by_leader ? leader->name : "this host")});
+  }
+  return findings;
+}
+
+// One with a short life is renewed by a program, usually after two thirds of it.
+std::string certificate_needs_renewal(const Look& look, const MemberFacts&, const Measurement& certificate) {
+  const std::string file = text_at(certificate, "file");
+  const auto begins = model::parse_timestamp(text_at(certificate, "begins")),
+             ends = model::parse_timestamp(text_at(certificate, "ends"));
+  if (!begins || !ends) return "cannot read a certificate in " + file;
+  const auto notice = std::min<model::WallTime::duration>(std::chrono::days{30}, (*ends - *begins) / 4);
+  if (*begins <= look.facts.at && look.facts.at < *ends - notice) return {};
+  return fmt::format("has a certificate ({}) that is valid only from {} to {}", file, text_at(certificate, "begins"),
+                     text_at(certificate, "ends"));
+}
+
+std::string overcommits_memory(const Look&, const MemberFacts&, const Measurement& kernel) {
+  const std::string mode = text_at(kernel, "overcommit_memory");
+  return mode == "2"
+             ? ""
+             : fmt::format(
+                   "has vm.overcommit_memory = {}: when memory runs out, a query is killed and PostgreSQL restarts",
+                   mode);
+}
+
+std::string hba_line_is_open(const Look&, const MemberFacts&, const Measurement& line) {
+  const std::string type = text_at(line, "type"), address = text_at(line, "address"), method = text_at(line, "method");
+  const bool is_anywhere =
+      address == "all" || address.ends_with("/0") || address.ends_with("/0.0.0.0") || address.ends_with("/::");
+  const bool is_this_host =
+      address.starts_with("127.") || address.starts_with("::1/") || address == "localhost" || address == "samehost";
+  if (!type.starts_with("host") || method == "reject" || (is_this_host && !is_anywhere)) return {};
+  const bool is_encrypted = type == "hostssl" || type == "hostgssenc";
+  const auto lets_in = [&](std::string_view how) {
+    return fmt::format("lets {} in {} (pg_hba, line {})", is_anywhere ? "any address" : address, how,
+                       text_at(line, "line"));
+  };
+  if (method == "trust" && text_at(line, "options").find("clientcert=") == std::string::npos)
+    return lets_in("without a password");
+  if (method == "password" && !is_encrypted) return lets_in("with a password in clear text");
+  return is_anywhere && !is_encrypted ? lets_in("without TLS") : "";
+}
+
+std::string keeps_no_wal(const Look& look, const MemberFacts& member, const Measurement& archive) {
+  if (look.facts.leader() != nullptr && !look.facts.leads(member)) return {};
+  const auto is_so = [&](std::string_view key) { return archive.contains(key) && archive.at(key) == true; };
+  return is_so("archives") || is_so("streams")
+             ? ""
+             : "archives no WAL: a standby repeats every DROP TABLE, and is no backup";
+}
+
+std::string machine_of(const Look&, const MemberFacts&, const Measurement& machine) {
+  return text_at(machine, "boot_id");
+}
+
+Findings share_a_failure_domain(const Look& look) {
+  const auto& members = look.facts.members;
+  Findings findings;
+  std::map<std::string, std::vector<std::string>> machines;
+  for (Finding& one : by_measurement("machine", machine_of)(look)) {
+    if (one.kind == Finding::Kind::kFailed)
+      machines[one.text].push_back(one.member);
+    else
+      findings.push_back(std::move(one));
+  }
+  for (const auto& [machine, names] : machines) {
+    if (names.size() > 1) findings.push_back({.text = fmt::format("{} run on one machine", fmt::join(names, ", "))});
+  }
+  if (!look.facts.store_answered() || !look.facts.lost.empty()) return findings;
+  if (members.size() == 1) return {{members.front().name, "is the only member"}};
+  // By the finest tag that there is: a site may have several zones.
+  for (const char* tag : {"zone", "site"}) {
+    std::set<std::string> places;
+    for (const MemberFacts& member : members) places.insert(text_at(member.stored.tags.custom, tag));
+    if (places.contains("")) continue;
+    if (places.size() == 1) findings.push_back({.text = fmt::format("all members are in {} {}", tag, *places.begin())});
+    break;
+  }
+  return findings;
+}
+
+}  // namespace
+
+std::vector<Check> host_rows() {
+  std::vector<Check> rows{
+      {"cannot_start",
+       Verdict::kRisk,
+       "each node's file, programs, data directory and ports",
+       "A node would not start.",
+       {"on {member}: mend it before its next start"},
+       by_measurement("start", told_trouble)},
+      {"port_closed",
+       Verdict::kRisk,
+       "connections from each member to the others",
+       "A member cannot reach a port of another.",
+       {"open that port to {member}", "look at the firewall, listen and connect_address"},
+       by_measurement("ports", told_trouble)},
+      {"api_unguarded",
+       Verdict::kRisk,
+       "access to each REST API",
+       "Whoever reaches an API can change the cluster.",
+       {"set restapi.authentication in the file of every node, and reload"},
+       by_measurement("api", told_trouble)},
+      {"hba_open",
+       Verdict::kWarn,
+       "each server's pg_hba",
+       "Other hosts get in without a password, or without TLS.",
+       {"change that line to hostssl and scram-sha-256, for your own networks"},
+       by_measurement("hba", hba_line_is_open)},
+      {"fsync_slow",
+       Verdict::kWarn,
+       "timed writes beside WAL and store",
+       "An fsync takes more than a quarter of the ttl.",
+       {"give {member} a faster disk, or raise ttl"},
+       by_measurement("fsync", fsync_is_slow)},
+      {"clocks_differ",
+       Verdict::kWarn,
+       "each member's clock",
+       "Clocks differ by more than a second.",
+       {"on every host: timedatectl set-ntp true", "schedules and the order of events need it"},
+       clocks_differ},
+      {"certificate_renewal",
+       Verdict::kWarn,
+       "the certificates of API, store and PostgreSQL",
+       "A certificate ends within a month, or is not valid.",
+       {"on {member}: {matriarch} tls renew", "or replace a certificate of your own"},
+       by_measurement("certificates", certificate_needs_renewal)},
+      {"no_watchdog",
+       Verdict::kWarn,
+       "each host's watchdog device",
+       "Nothing resets a primary whose host hangs.",
+       {"give the service a watchdog device on every host", "docs/watchdog.md"},
+       by_measurement("watchdog", told_trouble)},
+      {"memory_overcommit",
+       Verdict::kWarn,
+       "vm.overcommit_memory",
+       "The kernel may kill PostgreSQL's processes.",
+       {"set vm.overcommit_memory = 2 in /etc/sysctl.d", "with a vm.overcommit_ratio that suits memory and swap"},
+       by_measurement("memory", overcommits_memory)},
+      {"no_backup",
+       Verdict::kWarn,
+       "the primary's archiver and WAL receivers",
+       "No WAL is kept for a backup.",
+       {"set up WAL archiving and base backups", "docs/backups.md"},
+       by_measurement("backup", keeps_no_wal)},
+      {"one_failure_domain",
+       Verdict::kWarn,
+       "each member's machine, and the tags zone and site",
+       "One failure takes several members, or the only one.",
+       {"run three members on hosts that fail apart", "docs/members.md"},
+       share_a_failure_domain},
+  };
+  for (Check& row : rows) row.depth = Depth::kDoctor;
+  return rows;
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,59 @@
+// Is everybody there, and what would the next loss mean?
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/rows/rows.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+const Step kStartLostMember{"on {member}: systemctl start matriarch@{cluster}", "or however its service is started"};
+
+std::string after_the_next_loss(const Look& look) {
+  const Facts& facts = look.facts;
+  if (facts.leader() == nullptr) return "nobody leads";
+  if (const auto& store = facts.store_members; store && !store->silent_voters.empty()) {
+    const std::size_t living = store->voters - store->silent_voters.size();
+    if (living <= store->voters / 2 + 1)
+      return "if one more voter is lost, the store has no majority and nobody can take over";
+  }
+  const auto ready = std::ranges::count_if(look.candidates, &Candidate::eligible);
+  if (ready == 0) return fmt::format("if {} is lost too, nobody takes over", facts.leader()->name);
+  if (facts.members.size() > 2) return fmt::format("{} standbys are left", facts.members.size() - 1);
+  const bool is_strict = look.dynamic.synchronous() && look.dynamic.synchronous_mode_strict;
+  return fmt::format("if one more member is lost, {}", is_strict ? "commits wait" : "the data have a single copy");
+}
+
+Steps steps_for_lost_member(const Facts& facts) {
+  const bool is_pod = facts.store_kind == "kubernetes";
+  Steps steps{is_pod ? Step{"kubectl describe pod {member}"} : kStartLostMember};
+  // Without a leader its data may be the newest.
+  if (facts.cluster.leader)
+    steps.push_back({"{matriarch} member remove {member}",
+                     "only if it is gone for good, or was scaled down; docs/members.md says how to replace it"});
+  return steps;
+}
+
+Findings members_are_lost(const Look& look) {
+  Findings findings;
+  for (const LostMember& member : look.facts.lost) {
+    findings.push_back({.member = member.name,
+                        .text = fmt::format("is lost, {}; {}", last_seen_text(member), after_the_next_loss(look)),
+                        .next = steps_for_lost_member(look.facts)});
+  }
+  return findings;
+}
+
+}  // namespace
+
+std::vector<Check> member_rows() {
+  return {{"member_lost",
+           Verdict::kWarn,
+           "the roster of members",
+           "A member has gone, and was not removed.",
+           {"start it again, or: {matriarch} member remove {member}", "docs/members.md"},
+           with_store(members_are_lost)}};
+}
+
+}  // namespace matriarch::checks

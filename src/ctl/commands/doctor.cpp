@@ -1,0 +1,140 @@
+// doctor: the whole table of checks, for the time before production.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "ctl/arguments.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/screen.hpp"
+#include "ctl/status_report.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+constexpr std::chrono::seconds kPatienceWithExamination{20};
+
+std::optional<boost::json::object> told_in(const CallResult& answer) {
+  const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
+  return document && document->is_object() ? std::optional(document->get_object()) : std::nullopt;
+}
+
+std::string why_not_examined(const CallResult& answer) {
+  if (answer && answer->status == 501) return "runs an earlier version of Matriarch";
+  if (answer && answer->status == 401) return "wants the API's login: run doctor as root or postgres on a node";
+  return "could not be examined: " + describe(answer);
+}
+
+std::optional<checks::Examination::ClockOffset> clock_offset_of(Context& context, const MemberFacts& member) {
+  const auto asked = context.wall_now();
+  const auto told =
+      told_in(context.call({.api_url = member.stored.api_url, .endpoint = "matriarch/status", .timeout = kProbe}));
+  const auto at = told ? model::parse_timestamp(model::text_at(*told, "at")) : std::nullopt;
+  if (!at) return std::nullopt;
+  return {{.least = std::chrono::floor<model::Milliseconds>(*at - context.wall_now()),
+           .most = std::chrono::ceil<model::Milliseconds>(*at - asked)}};
+}
+
+Judgement examine_members(Context& context, Facts& facts) {
+  if (facts.store_answered()) context.check_known(facts.cluster_name, facts.cluster);
+  std::vector<checks::Examination*> asked;
+  std::vector<Call> calls;
+  for (MemberFacts& member : facts.members) {
+    if (!member.live.is_matriarch) continue;
+    member.examination.clock = clock_offset_of(context, member);
+    asked.push_back(&member.examination);
+    calls.push_back({.api_url = member.stored.api_url,
+                     .method = "POST",
+                     .endpoint = "matriarch/doctor",
+                     .timeout = kPatienceWithExamination});
+  }
+  const auto answers = context.call_all(std::move(calls));
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    const auto told = told_in(answers[i]);
+    asked[i]->error = told ? "" : why_not_examined(answers[i]);
+    if (told) asked[i]->measured = *told;
+  }
+  return judge(facts, context.invocation(), checks::Depth::kDoctor);
+}
+
+// Afterwards the facts are those of this host alone. Its embedded store runs no more than the node does.
+Judgement examine_this_host(Context& context, Facts& facts, const std::string& file) {
+  MemberFacts own{.name = context.settings().name.text, .live = {.there = true, .is_matriarch = true}};
+  own.examination = {.measured = context.local_servers().examine(file, facts.cluster), .error = ""};
+  if (const auto* dynamic = own.examination.measured.if_contains("timing"); dynamic != nullptr && !facts.cluster.config)
+    facts.cluster.config = model::ConfigKey{.document = dynamic->as_object(), .valid = true};
+  facts.members = {own};
+  const bool has_own_store = context.settings().uses_embedded_store();
+  if (has_own_store) facts.store_error.clear();
+  return checks::judge_by(facts, context.invocation(), [&](const checks::Check& check) {
+    if (check.name == "store_unreachable") return !has_own_store;
+    return check.depth == checks::Depth::kDoctor && check.name != "clocks_differ" && check.name != "one_failure_domain";
+  });
+}
+
+std::string passed_text(const Judgement& judgement) {
+  std::vector<std::string_view> subjects;
+  std::size_t of_status = 0;
+  for (const auto& [check, state] : judgement.results) {
+    if (state != Verdict::kOk) continue;
+    if (check->depth == checks::Depth::kDoctor)
+      subjects.push_back(check->looks_at);
+    else
+      ++of_status;
+  }
+  const std::string rest = fmt::format("{} of the checks of status (--json names them)", of_status);
+  if (of_status > 0) subjects.emplace_back(rest);
+  return subjects.empty() ? "" : fmt::format("  passed   {}\n", fmt::join(subjects, "\n           "));
+}
+
+boost::json::object doctor_json(const Context& context, const Facts& facts, const Judgement& judgement) {
+  auto document = context.begin_document("doctor", facts.cluster_name);
+  add_verdict(judgement, document);
+  auto& members = document["members"].emplace_array();
+  for (const MemberFacts& member : facts.members)
+    members.push_back({{"name", member.name}, {"measured", member.examination.measured}});
+  return document;
+}
+
+}  // namespace
+
+int run_doctor(Context& context, Words words) {
+  Words files;
+  bool as_json = false;
+  std::optional<std::string> cluster_option;
+  Arguments arguments(
+      context.command("doctor"), "[FILE]",
+      "The checks of status, and slower ones of every host. With the FILE of a node that does not run: of this host.\n"
+      "  Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
+  arguments.flag("--json", as_json, "As JSON (schema matriarch.doctor/1)")
+      .option("--cluster", cluster_option, "The cluster, when it is not the configured one")
+      .rest(files);
+  arguments.parse(std::move(words));
+  if (files.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", files[1]));
+  if (files.empty())
+    context.load();
+  else
+    context.load(files.front());
+
+  Facts facts = gather(context, context.cluster_name(cluster_option), kProbe);
+  const std::string& name = context.settings().name.text;
+  const MemberFacts* own = facts.find(name);
+  const bool is_node_file = !files.empty() && !context.settings().postgresql.data_dir.empty();
+  const bool is_before_start = is_node_file && (own == nullptr || !own->live.is_matriarch);
+  const Judgement judgement =
+      is_before_start ? examine_this_host(context, facts, files.front()) : examine_members(context, facts);
+  if (as_json) {
+    context.print_json(doctor_json(context, facts, judgement));
+    return exit_code(judgement.verdict);
+  }
+  std::string report = verdict_text(facts, judgement) + passed_text(judgement);
+  if (is_before_start)
+    report.replace(0, report.find('\n'),
+                   fmt::format("{}  {:<7}  this host alone: Matriarch does not run as {}", facts.cluster_name,
+                               to_text(judgement.verdict), name));
+  print_report(context.out(), report, judgement.verdict, screen_of(context.streams(), context.environment()));
+  return exit_code(judgement.verdict);
+}
+
+}  // namespace matriarch::ctl

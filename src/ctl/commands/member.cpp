@@ -1,0 +1,148 @@
+// member: the end of a lost member.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+
+#include "ctl/commands/commands.hpp"
+#include "ctl/roster.hpp"
+#include "ctl/tally.hpp"
+#include "model/json_text.hpp"
+#include "store/layout/records.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+Failure is_living(const model::MemberName& name, std::string_view sign) {
+  return {fmt::format(
+      "{} is alive: {}. Run `matriarch leave` on its host, or first stop its service (in Kubernetes: delete its Pod)",
+      name, sign)};
+}
+
+// Its address may be another member's by now.
+bool answers_as(Context& context, const std::string& api_url, const model::MemberName& name) {
+  const auto answer = context.call({.api_url = api_url, .endpoint = "patroni", .timeout = kProbe});
+  const auto document = answer ? model::read_json(answer->body) : std::nullopt;
+  const auto* agent = document && document->is_object() ? document->get_object().if_contains("patroni") : nullptr;
+  return agent != nullptr && agent->is_object() && model::text_at(agent->get_object(), "name") == name.text;
+}
+
+void require_absence(const model::Cluster& cluster, const model::MemberName& name) {
+  if (cluster.is_led_by(name)) throw is_living(name, "it leads");
+  if (cluster.members.contains(name)) throw is_living(name, "its key is in the store");
+  if (!cluster.leader)
+    throw Failure{
+        fmt::format("nobody leads, and {} may have the newest data. First see: matriarch why-no-leader", name)};
+}
+
+// What is left of a member.
+struct Remains {
+  bool in_store = false, vote = false, slot = false, row = false;
+  bool any() const { return in_store || slot || row; }
+};
+
+// Throws Failure for one that may not be removed.
+Remains remains_of(Context& context, const model::Cluster& cluster, const model::MemberName& name) {
+  const auto store = context.store_members();
+  if (store && !store->has_leader) throw Failure{describe(*store)};
+  const auto* in_store = store ? store->find(name.text) : nullptr;
+  if (in_store != nullptr && in_store->name != name.text) in_store = nullptr;
+  const auto& entries = cluster.roster.entries;
+  if (in_store == nullptr && !entries.contains(name) && !cluster.members.contains(name))
+    throw Failure{
+        fmt::format("{} is not a member. `{} status` lists them, the lost ones too", name, context.invocation())};
+  require_absence(cluster, name);
+  if (in_store != nullptr && in_store->is_alive) throw is_living(name, "its store answers");
+  if (entries.contains(name) && answers_as(context, entries.at(name).api_url, name))
+    throw is_living(name, "its API answers");
+  const bool has_row = entries.contains(name) ? !entries.at(name).is_removed() : !in_store->is_witness;
+  return {.in_store = in_store != nullptr,
+          .vote = in_store != nullptr && in_store->votes,
+          .slot = has_row && std::ranges::count(cluster.status.retain_slots, model::slot_name_of(name)) > 0,
+          .row = has_row};
+}
+
+void say_what_goes(Context& context, const model::Cluster& cluster, const model::MemberName& name,
+                   const Remains& remains) {
+  std::vector<std::string_view> parts;
+  if (remains.in_store) parts.emplace_back(remains.vote ? "its vote" : "its place in the store");
+  if (remains.slot) parts.emplace_back("its replication slot");
+  if (remains.row) parts.emplace_back("its row in status");
+  fmt::print(context.out(), "{} loses {}. Its data are not touched.\n", name, fmt::join(parts, ", "));
+  const auto* permanent = cluster.config ? cluster.config->document.if_contains("slots") : nullptr;
+  if (permanent != nullptr && permanent->is_object() && permanent->get_object().contains(model::slot_name_of(name)))
+    fmt::print(context.progress(), "Its slot is permanent, and keeps WAL until: {} edit-config -s slots.{}=null\n",
+               context.invocation(), model::slot_name_of(name));
+}
+
+void require_done(const StoreAnswer<void>& done, std::string_view what) {
+  if (!done) throw Failure{fmt::format("{}: {}. The command can be given again", what, done.error())};
+}
+
+// The vote goes first: that may be refused, and then nothing has changed.
+void remove_member(Context& context, Tally& tally, const std::string& cluster_name, const model::MemberName& name,
+                   bool force) {
+  const auto cluster = context.read(cluster_name);
+  const Remains remains = remains_of(context, *cluster, name);
+  tally.details["removes"] = {{"vote", remains.vote}, {"slot", remains.slot}, {"row", remains.row}};
+  if (!remains.any()) return fmt::print(context.out(), "{} is removed already\n", name);
+  say_what_goes(context, *cluster, name, remains);
+  if (tally.only_says("PUT", std::string(store::layout::kRoster))) return;
+  if (!force) {
+    if (!context.prompt().confirm(fmt::format("Remove {} from {}?", name, cluster_name))) throw Aborted{};
+    remains_of(context, *context.read(cluster_name), name);  // it may have booted meanwhile
+  }
+  if (remains.in_store)
+    require_done(context.embedded_store().remove(name.text), "it could not be taken out of the store");
+  const auto strike = [&](model::Cluster& now) {
+    const model::RosterEntry unlisted{.last_seen = context.wall_now()};
+    now.roster.entries.try_emplace(name, unlisted).first->second.state = model::RosterEntry::State::kRemoved;
+  };
+  require_done(change_roster(context, cluster_name, strike), "its row and slot could not be removed");
+  fmt::print(context.out(), "{} was removed from {}\n", name, cluster_name);
+}
+
+void allow_member(Context& context, Tally& tally, const std::string& cluster_name, const model::MemberName& name) {
+  if (!context.read(cluster_name)->roster.has_removed(name))
+    throw Failure{fmt::format("{} is no removed member of {}", name, cluster_name)};
+  if (tally.only_says("PUT", std::string(store::layout::kRoster))) return;
+  require_done(change_roster(context, cluster_name, [&](model::Cluster& now) { now.roster.entries.erase(name); }),
+               "the roster could not be written");
+  fmt::print(context.out(), "{} may come back: {}start its service\n", name,
+             context.settings().uses_embedded_store() ? "move its consensus directory away, and " : "");
+}
+
+}  // namespace
+
+int run_member(Context& context, Words words) {
+  Words given;
+  bool force = false;
+  std::optional<std::string> cluster_option;
+  const bool allows = !words.empty() && words.front() == "allow";
+  const bool removes = !words.empty() && words.front() == "remove";
+  Tally tally(context, allows ? "member allow" : "member remove");
+  Arguments arguments(
+      context.command("member"), "remove|allow NAME",
+      "remove: take away the vote, slot and row of a lost member. allow: let a removed one start again");
+  tally.add_to(arguments);
+  arguments.flag("--force", force, "Do not ask for confirmation")
+      .option("--cluster", cluster_option, "The cluster, when it is not the configured one")
+      .rest(given);
+  arguments.parse(std::move(words));
+  if (!allows && !removes) arguments.fail("Missing command: 'remove' or 'allow' comes first.");
+  if (given.size() < 2) arguments.fail("Missing argument 'NAME'.");
+  if (given.size() > 2) arguments.fail(fmt::format("Got unexpected extra argument ({})", given[2]));
+  const std::string cluster_name = context.cluster_name(cluster_option);
+  const model::MemberName name(given[1]);
+  context.store(cluster_name);  // a member's API will not do
+  return tally.carry_out(arguments, cluster_name, [&] {
+    tally.details["member"] = name.text;
+    if (allows)
+      allow_member(context, tally, cluster_name, name);
+    else
+      remove_member(context, tally, cluster_name, name, force);
+    return 0;
+  });
+}
+
+}  // namespace matriarch::ctl

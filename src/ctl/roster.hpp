@@ -1,0 +1,17 @@
+// An operator's changes to the roster.
+#pragma once
+
+#include <functional>
+
+#include "ctl/context.hpp"
+
+namespace matriarch::ctl {
+
+// `change` is given a fresh read, again if an agent has written in between.
+StoreAnswer<void> change_roster(Context& context, const std::string& cluster_name,
+                                const std::function<void(model::Cluster&)>& change);
+
+// For `leave` and `store remove`, whose own work does not depend on it: a failure is a warning.
+void mark_as_removed(Context& context, const std::string& member);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,38 @@
+// Keeps the roster. Every agent does, since the leader may be a Patroni, or nobody; the leader is first to write.
+#pragma once
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "ports/board.hpp"
+#include "ports/clock.hpp"
+#include "ports/journal.hpp"
+#include "ports/store.hpp"
+#include "store/sightings.hpp"
+
+namespace matriarch::store {
+
+// On the store's executor, which must not run any more when this is destroyed.
+class Registrar {
+ public:
+  Registrar(const boost::asio::any_io_executor& executor, ports::Store& store, const ports::Board& board,
+            ports::Clock& clock, ports::Journal& journal)
+      : store_(store), board_(board), clock_(clock), journal_(journal), pause_(executor) {}
+
+  // After each decision.
+  void follow_board();
+
+ private:
+  std::optional<model::Roster> look();
+  boost::asio::awaitable<void> write_after(model::Milliseconds delay);
+  void record_events(const model::Roster& before, const model::Roster& after);
+
+  ports::Store& store_;
+  const ports::Board& board_;
+  ports::Clock& clock_;
+  ports::Journal& journal_;
+  boost::asio::steady_timer pause_;
+  Sightings sightings_;
+  bool is_writing_ = false, was_refused_ = false;
+};
+
+}  // namespace matriarch::store
