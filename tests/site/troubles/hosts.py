@@ -1,0 +1,38 @@
+"""What only doctor looks for."""
+from troubles import DATA, NOT_AT_A_SITE, trouble
+
+NOT_AT_A_SITE.update(dict.fromkeys(("fsync_slow", "clocks_differ", "memory_overcommit", "one_failure_domain", "no_watchdog"),
+                                   "all hosts have one kernel and one disk; tests/unit/ctl"))
+
+
+@trouble("cannot_start", command="doctor")
+def open_data_directory(scene):
+    scene.standby.type(f"chmod 755 {DATA}")
+    yield
+    scene.standby.type(f"chmod 700 {DATA}")
+
+
+@trouble("port_closed", "api_unguarded", "hba_open", command="doctor")
+def careless_file(scene):
+    def careless(settings):
+        del settings["restapi"]["authentication"]
+        settings["postgresql"]["connect_address"] = settings["postgresql"]["connect_address"].replace(":5432", ":5433")
+        settings["postgresql"]["pg_hba"] = ["local all all peer", "host all all all trust"]
+    with scene.file_changed(scene.standby, careless):
+        yield
+
+
+@trouble("certificate_renewal", command="doctor")
+def certificate_of_the_server_is_gone(scene):
+    def own_copy(settings):
+        settings["postgresql"]["parameters"]["ssl_cert_file"] = "/etc/matriarch/main/server.crt"
+    with scene.file_changed(scene.standby, own_copy):
+        yield
+
+
+@trouble("no_backup", command="doctor")
+def archive_command_that_keeps_nothing(scene):
+    def placeholder(settings):
+        settings["postgresql"]["parameters"]["archive_command"] = "/bin/true"
+    with scene.file_changed(scene.primary, placeholder):
+        yield

@@ -1,0 +1,48 @@
+"""Hosts that are lost, removed and replaced."""
+from manual import until
+
+from troubles import DATA, SERVICE, trouble
+
+
+def join_anew(scene, host, options=""):
+    host.type(f"rm -r {DATA}")
+    return host.type(f"{scene.primary.type('matriarch invite').strip()} {options}")
+
+
+@trouble("member_lost")
+def service_stopped(scene):
+    scene.standby.type(f"systemctl stop {SERVICE}")
+    found = yield
+    scene.follow(found["member_lost"])
+
+
+@trouble("member_lost")
+def removed_host_boots(scene):
+    host = scene.standby
+    host.cut_power()
+    found = yield
+    until(lambda: "Would" in scene.primary.type(f"matriarch member remove {host.name} --dry-run", may_fail=True), 30, "its store is missed, too")
+    scene.follow(found["member_lost"], step=1)
+    scene.cluster.site.boot([host])
+    until(lambda: "failed" in host.type(f"systemctl is-active {SERVICE}", may_fail=True, quiet=True), 60, "its service has given up")
+    assert host.journal().count("and stays off") == 1
+    host.type("matriarch leave --force")
+    join_anew(scene, host)
+
+
+@trouble("member_lost")
+def host_replaced(scene):
+    host = scene.standby
+
+    def lose():
+        host.type(f"systemctl stop {SERVICE} && matriarch leave --force")
+
+    lose()
+    yield
+    assert f"the lost {host.name}" in join_anew(scene, host, "--name spare --replace")
+    scene.primary.type("matriarch wait --for verdict=ok")
+    lose()
+    assert "the lost spare" in join_anew(scene, host, "--name spare --replace spare")
+    scene.primary.type("matriarch wait --for verdict=ok")
+    host.type("matriarch leave --force")  # leaves no row
+    join_anew(scene, host)
