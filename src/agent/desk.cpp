@@ -54,7 +54,7 @@ void Desk::receive(Request request, Answer answer) {
     case Request::Kind::kPatchConfig:
     case Request::Kind::kPutConfig: {
       const bool patch = request.kind == Request::Kind::kPatchConfig;
-      asio::co_spawn(executor_, write_config(std::move(request.body), patch, timeout, std::move(answer)), EndsTheAgent{});
+      asio::co_spawn(executor_, write_config(std::move(request.body), patch, request.expected, timeout, std::move(answer)), EndsTheAgent{});
       return;
     }
   }
@@ -131,8 +131,7 @@ asio::awaitable<void> Desk::write_failover(boost::json::object document, std::op
   notify_("failover request written");
 }
 
-asio::awaitable<void> Desk::write_config(boost::json::object body, bool patch, model::Milliseconds timeout, Answer answer) {
-  std::optional<model::Revision> expected;
+asio::awaitable<void> Desk::write_config(boost::json::object body, bool patch, std::optional<model::Revision> expected, model::Milliseconds timeout, Answer answer) {
   if (patch) {
     auto view = co_await world_.store.read(timeout);
     if (!view) co_return answer(failure_reply(view.error()));
@@ -147,7 +146,7 @@ asio::awaitable<void> Desk::write_config(boost::json::object body, bool patch, m
   boost::json::object document = body;
   auto written = co_await world_.store.write_config(std::move(document), expected, timeout);
   Reply reply = written ? Reply{.status = 200, .document = body} : failure_reply(written.error());
-  if (!written && !patch) reply.status = 502;
+  if (!written && !expected) reply.status = 502;
   answer(std::move(reply));
   notify_("configuration written");
 }

@@ -46,7 +46,7 @@ class Desk {
   void make_wish(model::OperatorWish::Kind kind, const ports::Request& request, Answer answer);
   void receive_failsafe(const boost::json::object& document, const Answer& answer);
   boost::asio::awaitable<void> write_failover(boost::json::object document, std::optional<model::Revision> expected, model::Milliseconds timeout, Answer answer);
-  boost::asio::awaitable<void> write_config(boost::json::object body, bool patch, model::Milliseconds timeout, Answer answer);
+  boost::asio::awaitable<void> write_config(boost::json::object body, bool patch, std::optional<model::Revision> expected, model::Milliseconds timeout, Answer answer);
 
   boost::asio::any_io_executor executor_;
   World world_;

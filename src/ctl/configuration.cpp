@@ -115,6 +115,10 @@ std::optional<Configuration> by_card() {
 
 }  // namespace
 
+settings::Loaded load_local(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name) {
+  return settings::load({find_file(options, environment, patroni_name), environment});
+}
+
 Configuration load_configuration(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name) {
   std::optional<std::string> dcs_url = options.dcs_url;
   if (const auto given = settings::variable(environment, "DCS_URL"); !dcs_url && !given.empty()) dcs_url = given;

@@ -20,6 +20,9 @@ struct Configuration {
   std::string api_url;
 };
 
+// The file and the environment as they are written. Throws Failure when a file that was named is not readable.
+settings::Loaded load_local(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name);
+
 // Throws Failure: the file is not readable, the content is wrong, or no store is configured.
 Configuration load_configuration(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name);
 

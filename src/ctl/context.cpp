@@ -15,6 +15,7 @@
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
+#include "settings/reader.hpp"
 #include "store/layout/read.hpp"
 
 namespace matriarch::ctl {
@@ -87,6 +88,8 @@ void Context::load() {
   if (asks_member() && settings_.scope.empty()) settings_.scope = scope_told_by_member();
 }
 
+settings::Loaded Context::local_configuration() const { return load_local(options_, world_.environment, is_patroni_name(program_)); }
+
 void Context::load(const std::string& file) {
   options_.config_file = file;
   load();
@@ -145,6 +148,10 @@ std::optional<StoreMembers> Context::store_members() const {
 std::string Context::scope_told_by_member() {
   const auto answer = call({.api_url = api_url_, .endpoint = "cluster", .timeout = store_timeout()});
   std::string scope = model::text_at(document_in<boost::json::object>(answer), "scope");
+  if (scope.empty() && answer) {  // it has no store
+    const auto status = document_in<boost::json::object>(call({.api_url = api_url_, .endpoint = "patroni", .timeout = store_timeout()}));
+    scope = model::text_at(settings::mapping_at(status, "patroni"), "scope");
+  }
   if (scope.empty()) throw Failure{fmt::format("{} does not say which cluster it is of: {}", api_url_, describe(answer))};
   return scope;
 }

@@ -30,6 +30,8 @@ class Context {
   // That of a file that this command has written.
   void load(const std::string& file);
   const model::Settings& settings() const { return settings_; }
+  // As it is written, read anew.
+  settings::Loaded local_configuration() const;
   const std::string& program() const { return program_; }
   // "patronictl list".
   std::string command(std::string_view name) const { return program_ + " " + std::string(name); }
@@ -65,6 +67,7 @@ class Context {
   std::string store_kind() const;
   // A member's API stands for the store.
   bool asks_member() const { return !api_url_.empty(); }
+  const std::string& api_url() const { return api_url_; }
   // "/service/orders/".
   std::string key_prefix(const std::string& cluster) const;
   // Throws Failure when the configuration is of another store.

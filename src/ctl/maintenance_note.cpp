@@ -1,30 +1,10 @@
 #include "ctl/maintenance_note.hpp"
 
-#include <unistd.h>
-
-#include <array>
-#include <fmt/format.h>
-
+#include "ctl/actor.hpp"
 #include "ctl/durations.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::ctl {
-namespace {
-
-// Who typed it, also behind sudo.
-std::string who_asks(const Context& context) {
-  std::string user = fmt::format("uid {}", ::getuid());
-  for (const char* name : {"PATRONI_CTL_USERNAME", "SUDO_USER", "USER", "LOGNAME"}) {
-    const auto found = context.environment().find(name);
-    if (found == context.environment().end() || found->second.empty()) continue;
-    user = found->second;
-    break;
-  }
-  std::array<char, 256> host{};
-  return ::gethostname(host.data(), host.size() - 1) == 0 ? fmt::format("{}@{}", user, host.data()) : user;
-}
-
-}  // namespace
 
 void AnnouncedMaintenance::add_to(Arguments& arguments) {
   arguments.option("--for", duration, "End by itself after this time: 90s, 30min, 2h", "DURATION")
@@ -32,7 +12,7 @@ void AnnouncedMaintenance::add_to(Arguments& arguments) {
 }
 
 boost::json::object AnnouncedMaintenance::note(Context& context, const Arguments& arguments) const {
-  boost::json::object note{{"by", who_asks(context)}};
+  boost::json::object note{{"by", actor_in([&](const char* name) { return settings::variable(context.environment(), name); })}};
   const auto limit = duration_of(arguments, "--for", duration, model::Milliseconds(0));
   if (duration && limit.count() == 0) arguments.fail("Invalid value for '--for': it must be longer than nothing.");
   if (duration) note["until"] = model::format_timestamp(std::chrono::floor<std::chrono::seconds>(context.wall_now()) + std::chrono::ceil<std::chrono::seconds>(limit));

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <optional>
 
+#include "ctl/actor.hpp"
+#include "model/authorship.hpp"
 #include "model/version.hpp"
 #include "net/basic_auth.hpp"
 #include "net/http_client.hpp"
@@ -64,6 +66,7 @@ class HttpCalls final : public MemberCalls {
   std::vector<net::Header> headers_for(const std::string& method) const {
     std::vector<net::Header> headers{{"User-Agent", fmt::format("Matriarch/{}", model::kVersion)}};
     if (!authorization_.empty() && method != "GET") headers.push_back({"Authorization", authorization_});
+    if (method != "GET") headers.push_back({model::kActorHeader, own_actor()});
     return headers;
   }
 

@@ -174,7 +174,9 @@ NewNode::News NewNode::news(const std::string& url) {
   }
   const auto answer = context_.call({.api_url = url, .endpoint = "matriarch/events", .timeout = 2s});
   const auto events = answer ? read_events(answer->body, place_.name) : std::nullopt;
+  const std::string complaint = found.trouble;
   for (const auto& event : events.value_or(std::vector<MemberEvent>())) {
+    if (event.kind == "agent_started") found.trouble = complaint;  // not what an earlier attempt met
     if (event.kind == "copy_failed") found.trouble = "the copy failed: " + model::text_at(event.details, "reason");
   }
   return found;

@@ -26,6 +26,7 @@
 #include "main/inquiries.hpp"
 #include "main/kubernetes_access.hpp"
 #include "main/last_words.hpp"
+#include "main/node_history.hpp"
 #include "main/programs.hpp"
 #include "main/reload.hpp"
 #include "main/open_store.hpp"
@@ -179,6 +180,7 @@ class AgentProgram {
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
+                      .history = history_.for_api(),
                       .process = process_,
                       .members = [this] { return inquiries_.members(); },
                       .doctor = [this] { return inquiries_.doctor(); },
@@ -190,6 +192,7 @@ class AgentProgram {
     auto opened = api_->start(run_directory_ + "/api.sock");
     if (!opened) return opened.error().what;
     board_.on_publish([this] { api_->snapshot_published(postgres_->ended_transactions()); });
+    board_.on_publish([this] { history_.follow(*board_.latest()); });
     board_.on_publish([this] { cache_dynamic(); });
     journal_.on_event([this](const model::RecordedEvent&) { api_->event_recorded(); });
     return std::nullopt;
@@ -324,6 +327,7 @@ class AgentProgram {
     if (auto kept = system::keep_used_pages(); !kept) journal_.log(Level::kInfo, "the agent may be paged out: " + kept.error().message());
     (void)system::notify_service_manager("READY=1");
     run_main();
+    history_.finish();
     api_loop_.stop();
     keeping_.stop();
     return exit_code_;
@@ -387,6 +391,7 @@ class AgentProgram {
   std::shared_ptr<const model::Settings> settings_;
   std::shared_ptr<const model::Settings> to_cache_;  // of the main thread: not written yet
   runtime::Journal journal_;
+  NodeHistory history_{configuration_.source(), settings_, journal_};
   settings::CacheWriter cache_{settings_->postgresql.data_dir, [this](const auto& complaint) { journal_.log(Level::kWarning, settings::to_text(complaint)); }};
   runtime::NoteFile restart_file_{run_directory_ + "/scheduled_restart.json", journal_}, sync_file_{run_directory_ + "/last_sync.json", journal_};
   runtime::Board board_;

@@ -30,6 +30,12 @@ boost::asio::awaitable<model::Result<std::string, std::string>> run(Threads thre
                                                                     std::vector<std::string> words,
                                                                     model::Milliseconds limit) {
   if (!*threads) threads->emplace(1);
+  // As in a shell, NAME=VALUE before the command is for its environment.
+  if (const auto sign = words.front().find('='); sign != std::string::npos) {
+    std::erase_if(program.environment, [&](const auto& set) { return set.starts_with(words[0].substr(0, sign + 1)); });
+    program.environment.push_back(words.front());
+    words.erase(words.begin());
+  }
   postgres::ChildRequest request{.argv = {own_program()}, .environment = std::move(program.environment)};
   if (!program.configuration.empty()) request.argv.insert(request.argv.end(), {"-c", program.configuration});
   request.argv.insert(request.argv.end(), words.begin(), words.end());

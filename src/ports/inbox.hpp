@@ -31,7 +31,7 @@ struct Request {
   std::optional<model::AppointedTime> later;
   bool force = false, from_leader = false;
   std::optional<model::Milliseconds> patience;  // how long somebody waits for the answer: what has not begun by then is dropped
-  std::optional<model::Revision> expected;  // kWriteFailover: only if the key still has this revision, else 409
+  std::optional<model::Revision> expected;  // kWriteFailover, kPutConfig: only if the key still has this revision, else 409
 };
 
 struct Reply {

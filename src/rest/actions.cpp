@@ -6,6 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "model/authorship.hpp"
 #include "model/json_merge.hpp"
 #include "rest/config_patch.hpp"
 #include "rest/handover.hpp"
@@ -46,6 +47,10 @@ std::optional<Answer> refuse_reinitialize(const Reading& reading) {
   return std::nullopt;
 }
 
+boost::json::object describe_order(const HandoverOrder& order, const std::string& author) {
+  return {{"action", order.action()}, {"by", author}, {"candidate", fmt::to_string(order.candidate)}, {"scheduled_at", order.schedule ? order.schedule->text : ""}};
+}
+
 bool runs_as_primary(const Reading& reading) {
   const auto& node = *reading.postgres;
   return node.state == model::PostgresState::kRunning && node.role == model::PostgresRole::kPrimary;
@@ -62,19 +67,19 @@ asio::awaitable<std::optional<Answer>> judge_config(RefuseConfig refuses, std::s
 
 }  // namespace
 
-asio::awaitable<Answer> Actions::answer(Route route, net::HttpRequest request) {
+asio::awaitable<Answer> Actions::answer(Route route, net::HttpRequest request, std::string author) {
   switch (route) {
     case Route::kPostRestart: co_return co_await restart(std::move(request));
     case Route::kDeleteRestart: co_return co_await unschedule_restart();
-    case Route::kPostSwitchover: co_return co_await hand_over(std::move(request), true);
-    case Route::kPostFailover: co_return co_await hand_over(std::move(request), false);
+    case Route::kPostSwitchover: co_return co_await hand_over(std::move(request), true, author);
+    case Route::kPostFailover: co_return co_await hand_over(std::move(request), false, author);
     case Route::kDeleteSwitchover: co_return co_await delete_switchover();
     case Route::kReinitialize: co_return co_await reinitialize(std::move(request));
     case Route::kReload: co_return co_await reload();
     case Route::kSigterm: co_return text(202, "shutdown scheduled");  // Patroni's switch for Windows developers: no effect here
     case Route::kPostFailsafe: co_return co_await failsafe(std::move(request));
-    case Route::kPatchConfig: co_return co_await patch_config(std::move(request));
-    case Route::kPutConfig: co_return co_await put_config(std::move(request));
+    case Route::kPatchConfig: co_return co_await patch_config(std::move(request), author);
+    case Route::kPutConfig: co_return co_await put_config(std::move(request), author);
     case Route::kMpp: {
       const auto body = required_object(request);
       if (!body) co_return body.error();
@@ -120,7 +125,7 @@ asio::awaitable<std::optional<Answer>> Actions::find_no_candidate(HandoverOrder 
   co_return refuse_without_candidate(order, answers);
 }
 
-asio::awaitable<Answer> Actions::hand_over(net::HttpRequest request, bool asked_as_switchover) {
+asio::awaitable<Answer> Actions::hand_over(net::HttpRequest request, bool asked_as_switchover, std::string author) {
   const auto body = required_object(request);
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
@@ -141,6 +146,7 @@ asio::awaitable<Answer> Actions::hand_over(net::HttpRequest request, bool asked_
   Request posted{.kind = Request::Kind::kWriteFailover, .body = order->key()};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
   if (reply.status != 200) co_return text(503, "failed to write failover key into DCS");
+  journal_.event("handover_requested", describe_order(*order, author));
   if (order->schedule) co_return text(202, "Switchover scheduled");
   co_return co_await await_outcome(*order, before, earlier.empty() ? 0 : earlier.back().id);
 }
@@ -221,7 +227,14 @@ asio::awaitable<std::optional<Answer>> Actions::refuse_config(Reading reading, b
   co_return co_await asio::co_spawn(*judging_, std::move(judged), asio::use_awaitable);
 }
 
-asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request) {
+void Actions::note_author(const Reading& before, const Reply& reply, const std::string& author) {
+  if (reply.status != 200 || !reply.document) return;
+  const auto* cluster = before.cluster();
+  if (cluster && cluster->config && cluster->config->document == *reply.document) return;
+  journal_.event("config_edited", {{"by", author}, {"mark", model::mark_of(*reply.document)}});
+}
+
+asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request, std::string author) {
   auto body = required_object(request);
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
@@ -230,10 +243,11 @@ asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request) {
   if (refused) co_return *refused;
   Request posted{.kind = Request::Kind::kPatchConfig, .body = std::move(*body)};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
+  note_author(reading, reply, author);
   co_return reply.status == 200 && reply.document ? document(200, *reply.document) : as_page(reply);
 }
 
-asio::awaitable<Answer> Actions::put_config(net::HttpRequest request) {
+asio::awaitable<Answer> Actions::put_config(net::HttpRequest request, std::string author) {
   auto body = required_object(request);
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
@@ -243,8 +257,14 @@ asio::awaitable<Answer> Actions::put_config(net::HttpRequest request) {
   const auto refused = co_await refuse_config(reading, *body, false);
   if (refused) co_return *refused;
   Request posted{.kind = Request::Kind::kPutConfig, .body = *body};
+  const Target target = parse_target(request.target);
+  if (const auto replaces = target.parameter("replaces")) {
+    if (!cluster->config || model::checksum_of(cluster->config->document) != *replaces) co_return page(409, "the configuration has changed meanwhile");
+    posted.expected = cluster->config->revision;
+  }
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
-  co_return reply.status == 200 ? document(200, *body) : page(502, reply.text);
+  note_author(reading, reply, author);
+  co_return reply.status == 200 ? document(200, *body) : page(reply.status == 409 ? 409 : 502, reply.text);
 }
 
 }  // namespace matriarch::rest

@@ -35,12 +35,12 @@ class Actions {
         refuse_config_(std::move(refuse_config)) {}
 
   // `route` is one of the unsafe ones; access was granted. REQUIRES: the caller cannot be cancelled, as for Passwords.
-  boost::asio::awaitable<Answer> answer(Route route, net::HttpRequest request);
+  boost::asio::awaitable<Answer> answer(Route route, net::HttpRequest request, std::string author = {});
 
  private:
   boost::asio::awaitable<Answer> restart(net::HttpRequest request);
   boost::asio::awaitable<Answer> unschedule_restart();
-  boost::asio::awaitable<Answer> hand_over(net::HttpRequest request, bool asked_as_switchover);
+  boost::asio::awaitable<Answer> hand_over(net::HttpRequest request, bool asked_as_switchover, std::string author);
   boost::asio::awaitable<std::optional<Answer>> find_no_candidate(HandoverOrder order, Reading reading);
   boost::asio::awaitable<Answer> await_outcome(HandoverOrder order, std::shared_ptr<const model::Cluster> before, std::uint64_t last_event);
   std::vector<model::RecordedEvent> events_after(std::uint64_t id) const;
@@ -49,8 +49,9 @@ class Actions {
   boost::asio::awaitable<Answer> reload();
   boost::asio::awaitable<Answer> failsafe(net::HttpRequest request);
   boost::asio::awaitable<std::optional<Answer>> refuse_config(Reading reading, boost::json::object body, bool is_patch);
-  boost::asio::awaitable<Answer> patch_config(net::HttpRequest request);
-  boost::asio::awaitable<Answer> put_config(net::HttpRequest request);
+  boost::asio::awaitable<Answer> patch_config(net::HttpRequest request, std::string author);
+  boost::asio::awaitable<Answer> put_config(net::HttpRequest request, std::string author);
+  void note_author(const Reading& before, const ports::Reply& reply, const std::string& author);
 
   Readings& readings_;
   Courier& courier_;

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "model/authorship.hpp"
 #include "model/secrets.hpp"
 #include "net/basic_auth.hpp"
 #include "net/printable.hpp"
@@ -37,6 +38,7 @@ namespace {
 constexpr int kMaxActions = 32;
 constexpr int kMaxFollowers = 32;
 constexpr Milliseconds kLongestCommand{600'000};  // a restart, say
+constexpr std::size_t kLongestActor = 200;
 constexpr int kMaxGuests = 4;
 constexpr std::size_t kLongestGuest = 16 << 10;  // of a request that needs no login
 constexpr std::size_t kLongestOfUser = 64 << 10;  // it is read before the password is known to be right
@@ -259,7 +261,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kMembers) co_return co_await world_.members();
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
-    if (routed.route == Route::kEvents) co_return list_events(world_.events_after, first_wanted(target, request.headers));
+    if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers));
+    if (routed.route == Route::kGetRecords && world_.history.answer) co_return co_await world_.history.answer(std::move(target), false);
     if (routed.route == Route::kMetrics && world_.store_disk) counters_.store_disk = co_await world_.store_disk();
     if (routed.route == Route::kMetrics) counters_.checks = co_await check_results_->latest();
     if (routed.route == Route::kMetrics) count_certificates();
@@ -270,6 +273,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kStatus && world_.write_refusal) write_refusal = co_await world_.write_refusal();
     boost::json::object rehearsed;
     if (routed.route == Route::kStatus && world_.rehearsed) rehearsed = co_await world_.rehearsed();
+    if (routed.route == Route::kStatus) rehearsed.emplace("probes", boost::json::object()).first->value().as_object()["history_not_kept"] = history_probe(world_.history);
     co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(rehearsed));
   }
 
@@ -299,6 +303,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (!words) co_return words.error();
     const bool is_dry_run = std::find(words->begin(), words->end(), "--dry-run") != words->end();
     boost::json::object event = event_of(fmt::format("matriarch {}", fmt::join(*words, " ")), request, peer);
+    words->insert(words->begin(), fmt::format("{}={}", model::kActorVariable, model::author_of(event)));
     Answer answer = co_await answer_of(world_.run_command, std::move(*words), kLongestCommand);
     event["status"] = answer.status;
     if (!is_dry_run) audit(std::move(event));
@@ -316,7 +321,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
-    co_return co_await actions_.answer(action, std::move(request));
+    const std::string author = model::author_of(event_of({}, request, peer));
+    if (action == Route::kPostRecords) co_return co_await post_to_history(world_.history, world_.journal, std::move(request), author);
+    co_return co_await actions_.answer(action, std::move(request), author);
   }
 
   asio::awaitable<std::optional<net::HttpResponse>> follow(Target target, net::HttpRequest request, net::ChunkWriter& writer) {
@@ -328,11 +335,10 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     head.content_type = "text/event-stream";
     head.headers.push_back({"Cache-Control", "no-store"});
     net::HttpResponse response = to_response(std::move(head), settings_->restapi, wall_now);
-    co_await follow_events(world_.events_after, first_wanted(target, request.headers), recorded_, std::move(response), writer);
+    co_await follow_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers), recorded_, std::move(response), writer);
     co_return std::nullopt;
   }
 
-  // Events are kept in memory; the log outlasts the agent.
   void audit(boost::json::object details) {
     world_.journal.log(Level::kInfo, "audit: " + boost::json::serialize(model::without_secrets_in(details)));  // so that no mask takes user and status along
     world_.journal.event("api_request", std::move(details));
@@ -344,6 +350,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     const auto login = login_of(request);
     if (login && (user_of(request) || login->username == settings_->restapi.username)) details["user"] = login->username;
     if (!peer.certificate_subject.empty()) details["certificate"] = peer.certificate_subject;
+    // Who has a login of their own cannot speak for another.
+    const auto actor = net::find_header(request.headers, model::kActorHeader).value_or("");
+    if (!actor.empty() && !user_of(request)) details["actor"] = actor.substr(0, kLongestActor);
     return details;
   }
 

@@ -17,6 +17,7 @@
 #include "rest/courier.hpp"
 #include "rest/dashboard_plots.hpp"
 #include "rest/event_stream.hpp"
+#include "rest/history.hpp"
 #include "rest/looks.hpp"
 #include "rest/readings.hpp"
 
@@ -42,6 +43,7 @@ struct World {
   std::function<boost::asio::awaitable<boost::json::object>()> rehearsed = {};   // further keys of /matriarch/status
   std::function<boost::asio::awaitable<std::string>()> write_refusal = {};       // of the store, asked for /matriarch/status
   RefuseConfig refuse_config = {};  // empty: any document may be stored
+  History history = {};
   std::string process = {};  // names this run of the program
   std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {};  // of these routes; empty: not supported
   Admission admission = {};

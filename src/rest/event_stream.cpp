@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "model/event_book.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
-#include "model/timestamp.hpp"
 
 namespace matriarch::rest {
 
@@ -14,12 +14,8 @@ namespace {
 constexpr model::Milliseconds kKeepAlive{15'000};
 }
 
-boost::json::object to_json(const model::RecordedEvent& event) {
-  return {{"id", event.id}, {"at", model::format_timestamp(event.at)}, {"kind", event.kind}, {"details", event.details}};
-}
-
 std::string to_server_sent_event(const model::RecordedEvent& event) {
-  return fmt::format("id: {}\nevent: {}\ndata: {}\n\n", event.id, event.kind, model::write_json(to_json(event), model::JsonSpacing::kSpaced));
+  return fmt::format("id: {}\nevent: {}\ndata: {}\n\n", event.id, event.kind, model::write_json(model::write_event(event), model::JsonSpacing::kSpaced));
 }
 
 std::uint64_t first_wanted(const Target& target, const std::vector<net::Header>& headers) {
@@ -32,7 +28,7 @@ std::uint64_t first_wanted(const Target& target, const std::vector<net::Header>&
 Answer list_events(const EventsAfter& events_after, std::uint64_t after) {
   boost::json::array rows;
   if (events_after) {
-    for (const auto& event : events_after(after)) rows.push_back(to_json(event));
+    for (const auto& event : events_after(after)) rows.push_back(model::write_event(event));
   }
   return document(200, rows);
 }

@@ -20,7 +20,6 @@ namespace matriarch::rest {
 // Any thread: the events after that id that are still kept, oldest first.
 using EventsAfter = std::function<std::vector<model::RecordedEvent>(std::uint64_t id)>;
 
-boost::json::object to_json(const model::RecordedEvent& event);
 std::string to_server_sent_event(const model::RecordedEvent& event);
 
 // The id after which to begin: ?after=N, or the header Last-Event-ID of a client that reconnects; 0 without.

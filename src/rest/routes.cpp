@@ -38,6 +38,8 @@ constexpr std::array kRows{
 };
 
 Route own_route(std::string_view path) {
+  if (path == "/matriarch/history/config" || path == "/matriarch/history/members") return Route::kGetRecords;
+  if (path == "/matriarch/history/news" || path == "/matriarch/history/bell") return Route::kGetRecords;
   if (path == "/matriarch/decisions") return Route::kDecisions;
   if (path == "/matriarch/events") return Route::kEvents;
   if (path == "/matriarch/status") return Route::kStatus;
@@ -62,6 +64,7 @@ Routed route(std::string_view method, const Target& target) {
   if (method == "POST" && target.path == "/matriarch/invitations") return {.route = Route::kInvite, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/commands") return {.route = Route::kCommand, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/join") return {.route = Route::kAdmit};
+  if (method == "POST" && (target.path == "/matriarch/history/unmasked" || target.path == "/matriarch/history/author")) return {.route = Route::kPostRecords, .is_unsafe = true};
   if (method != "GET" && !asks_for_status) return {};
   const Route own = own_route(target.path);
   if (own != Route::kHealth) return {own, asks_for_status};

@@ -18,6 +18,7 @@ enum class Route {
   kDashboard,
   kMembers, kDoctor,
   kCommand, kInvite, kAdmit,   // POST below /matriarch/; who comes with a token needs no login
+  kGetRecords, kPostRecords,   // below /matriarch/history/
   kNotSupported,     // 501
 };
 

@@ -114,6 +114,8 @@ bool is_secret(std::string_view written) {
                      [&](std::string_view word) { return path.find(word) != std::string_view::npos; });
 }
 
+json::object without_secret_values(const json::object& tree) { return masked("", tree).as_object(); }
+
 std::string shown_value(std::string_view path, const json::value& value) {
   return on_one_line(model::comparison_text(masked(std::string(path), value)));
 }

@@ -417,6 +417,7 @@ void add_rest_of_node(Keys& keys) {
     {"matriarch.pgbouncer.resume_timeout", "time", R, "how long clients are held after that, at most", duration(AT(pgbouncer.resume_timeout), 1s, 10min)},
     {"matriarch.vip.address", "address/prefix", S, "a virtual IP that is on the host of the leader"},
     {"matriarch.vip.interface", "string", S, "its network interface on this host"},
+    {"matriarch.history_dir", "path", S, "this node's events and the history of the configuration; not inside PGDATA", {}, {.default_text = "<postgresql.data_dir>.history"}},
     {"matriarch.run_dir", "path", S, "sockets and state of the running node", path(AT(run_dir)), {.default_text = "/run/matriarch/SCOPE-NAME, else beside PGDATA"}},
   });
 }

@@ -18,6 +18,7 @@ std::vector<Check> rehearsal_rows();
 std::vector<Check> difference_rows();
 std::vector<Check> failover_rows();
 std::vector<Check> host_rows();
+std::vector<Check> history_rows();
 
 inline constexpr std::array kParts{
     primary_rows,        // is there one that takes writes?
@@ -30,6 +31,7 @@ inline constexpr std::array kParts{
     difference_rows,     // and what it would change
     failover_rows,       // what follows from all that
     host_rows,           // for doctor
+    history_rows,        // will it be remembered?
 };
 
 }  // namespace matriarch::checks

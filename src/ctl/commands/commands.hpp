@@ -36,6 +36,8 @@ int run_status(Context& context, Words words);
 int run_why(Context& context, Words words);
 int run_why_no_leader(Context& context, Words words);
 int run_what_if(Context& context, Words words);
+int run_config(Context& context, Words words);
+int run_report(Context& context, Words words);
 int run_events(Context& context, Words words);
 int run_wait(Context& context, Words words);
 int run_hash_password(Context& context, Words words);

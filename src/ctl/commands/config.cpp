@@ -5,14 +5,13 @@
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/config_change.hpp"
+#include "ctl/config_write.hpp"
 #include "ctl/editor.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/input.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/unified_diff.hpp"
 #include "model/json_merge.hpp"
-#include "model/json_text.hpp"
-#include "settings/dynamic.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -53,21 +52,6 @@ json::object changed_by_options(Context& context, const json::object& stored, co
   return document;
 }
 
-settings::TimingLimits limits_in(Context& context, const model::Cluster& cluster) {
-  return settings::limits_of(context.settings().store_kind(), model::neighbours_in(cluster));
-}
-
-// As PATCH /config does: what no node would accept is not stored. Old mistakes, and what is only adjusted, are. Empty: fine.
-// Patroni's tool stores everything.
-std::string reasons_against(Context& context, const model::Cluster& cluster, const json::object& wanted) {
-  std::vector<std::string> reasons;
-  if (!context.strict()) return {};
-  for (const auto& complaint : settings::refuse_change(cluster.config ? cluster.config->document : json::object(), wanted, limits_in(context, cluster), context.settings().lock_commands)) {
-    reasons.push_back(settings::to_sentence(complaint));
-  }
-  return fmt::format("{}", fmt::join(reasons, "\n"));
-}
-
 // The operator's text is never lost: a mistake opens the editor again.
 json::object changed_by_editor(Context& context, const model::Cluster& cluster, const std::string& before, const std::string& cluster_name, std::string& edited) {
   edited = before;
@@ -79,24 +63,6 @@ json::object changed_by_editor(Context& context, const model::Cluster& cluster, 
     fmt::print(context.streams().err, "Error: {}\n", wrong);
     if (!context.prompt().confirm("Edit it again?")) throw Failure{"Config modification aborted"};
   }
-}
-
-void warn(Context& context, const model::Cluster& cluster, const json::object& wanted) {
-  const auto accepted = settings::accept_dynamic(wanted, limits_in(context, cluster));
-  if (!accepted) return;
-  for (const auto* complaints : {&accepted->warnings, &accepted->fallbacks}) {
-    for (const auto& complaint : *complaints) fmt::print(context.streams().err, "Warning: {}\n", settings::to_sentence(complaint));
-  }
-}
-
-int write_changes(Context& context, const std::string& cluster_name, const model::ConfigKey& old, const json::object& wanted) {
-  const auto written = context.wait(context.store(cluster_name).write_config(in_old_order(wanted, old.document), old.revision, context.store_timeout()));
-  if (!written) {
-    if (written.error().failure == ports::StoreFailure::kConflict) throw Failure{"Config modification aborted due to concurrent changes"};
-    throw Failure{fmt::format("Config modification aborted: {}", said_plainly(context.settings(), written.error().what))};
-  }
-  context.out() << "Configuration changed\n";
-  return 0;
 }
 
 int edit_config(Context& context, Tally& tally, const std::string& cluster_name, const EditOptions& options) {
@@ -119,16 +85,16 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
     const auto diff = unified_diff(before, after);
     page(context.streams().out_is_terminal ? coloured(diff) : diff, context.streams(), context.environment());
   }
-  if (!can_be_stored(wanted)) throw Failure{fmt::format("The configuration is too large, or has more than {} levels\nNothing was changed", model::kMaxJsonDepth)};
-  if (const auto wrong = reasons_against(context, *cluster, wanted); !wrong.empty()) throw Failure{wrong + "\nNothing was changed"};
-  if (context.strict()) warn(context, *cluster, wanted);
+  review_change(context, tally, cluster_name, *cluster, wanted);
   if (tally.only_says("PUT", "config")) return 0;
   if (options.reads_stdin() && !options.force && !tally.as_json()) {
     context.out() << "Use --force option to apply changes\n";
     return 0;
   }
   if (!options.force && !context.prompt().confirm("Apply these changes?")) return 0;
-  return write_changes(context, cluster_name, old, wanted);
+  write_configuration(context, cluster_name, *cluster, wanted);
+  context.out() << "Configuration changed\n";
+  return 0;
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // events: the merged timeline of all members.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
-#include <map>
 
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
@@ -12,7 +11,6 @@
 
 namespace matriarch::ctl {
 
-namespace json = boost::json;
 using namespace std::chrono_literals;
 
 int run_events(Context& context, Words words) {
@@ -26,25 +24,26 @@ int run_events(Context& context, Words words) {
   arguments.parse(std::move(words));
   const auto since = duration_of(arguments, "--since", since_text, model::Milliseconds{0});
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  std::map<std::string, std::uint64_t> after;
   const auto begin = context.wall_now() - since;
+  EventStory story;
+  auto sources = find_history(context, cluster_name);
+  auto events = story.read_on(context, sources);
+  if (!sources.store_error.empty()) fmt::print(context.streams().err, "Warning: {}\n", sources.store_error);
+  for (const auto& name : story.silent_members(sources.cluster)) fmt::print(context.streams().err, "Warning: {} does not answer: most of its events are missing\n", name);
   while (true) {
-    const auto cluster = context.read(cluster_name);
-    for (const auto& event : fetch_events(context, *cluster, after)) {
+    for (const auto& event : events) {
       const auto at = model::parse_timestamp(event.at);
       if (since_text && at && *at < begin) continue;
-      if (audit && event.kind != "api_request" && event.kind != "config_changed" && event.kind != "node_admitted") continue;
-      if (as_json) {
-        const json::object row{{"at", event.at}, {"member", event.member}, {"kind", event.kind}, {"details", event.details}};
-        context.print_json(row);
-      } else {
-        fmt::print(context.out(), "{}  {:<10} {:<20} {}\n", event.at, event.member, event.kind, details_text(event.details));
-      }
+      if (audit && !is_audit(event)) continue;
+      if (as_json) context.print_json(event_json(event));
+      else fmt::print(context.out(), "{}  {:<10} {:<20} {:<7}  {}\n", event.at, event.member, event.kind, event.severity, event.text);
     }
     context.out().flush();
     if (!follow) return 0;
     if (!context.out()) throw Aborted{};
     context.sleep_for(500ms);
+    if (const auto view = context.try_read(cluster_name)) sources.cluster = **view;
+    events = story.read_on(context, sources);
   }
 }
 

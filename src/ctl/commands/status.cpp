@@ -1,7 +1,7 @@
 // status: one screen at 3 a.m.
 #include <algorithm>
 #include <fmt/format.h>
-#include <map>
+#include <set>
 
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
@@ -12,6 +12,7 @@
 #include "ctl/status_report.hpp"
 #include "ctl/watch.hpp"
 #include "model/quantity.hpp"
+#include "model/timestamp.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -19,21 +20,25 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::int64_t kEvents = 5;
+constexpr std::size_t kEventsBeyond = 300;  // for those that are not shown, and for causes
 
-std::vector<MemberEvent> all_events(Context& context, const Facts& facts) {
-  std::map<std::string, std::uint64_t> after;
-  return fetch_events(context, facts.cluster, after);
+std::vector<MemberEvent> latest_events(Context& context, const Facts& facts, std::size_t count) {
+  return EventStory().read_on(context, {.cluster = facts.cluster, .store_error = {}, .directory = {}}, count + kEventsBeyond);
 }
 
-std::vector<RecentEvent> last_events(const std::vector<MemberEvent>& events, std::size_t count) {
+// In UTC. With its date, unless that is today's.
+std::string short_time(const std::string& at, model::WallTime now) {
+  const std::string whole = model::format_timestamp(model::parse_timestamp(at).value_or(model::WallTime()), {}, ' ').substr(0, 19);
+  return model::format_timestamp(now).starts_with(whole.substr(0, 10)) ? whole.substr(11) : whole;
+}
+
+std::vector<RecentEvent> last_events(const std::vector<MemberEvent>& events, std::size_t count, model::WallTime now) {
+  std::set<std::string> told;
   std::vector<RecentEvent> recent;
   // What was asked is in `events`; here counts what happened, and once.
   for (auto event = events.rbegin(); event != events.rend() && recent.size() < count; ++event) {
-    const std::string text = details_text(event->details);
-    const bool is_repeated = std::any_of(recent.begin(), recent.end(), [&](const RecentEvent& later) {
-      return later.member == event->member && later.kind == event->kind && (later.text == text || later.kind == "start_failed");
-    });
-    if (event->kind != "api_request" && !is_repeated) recent.push_back({event->at.substr(11, 8), event->member, event->kind, text});
+    const bool is_repeated = !told.insert(event->member + " " + (event->kind == "start_failed" ? event->kind : event->text)).second;
+    if (is_notable(*event) && !is_repeated) recent.push_back({short_time(event->at, now), event->member, event->severity, event->text});
   }
   std::reverse(recent.begin(), recent.end());
   return recent;
@@ -43,7 +48,7 @@ json::object document_of(const Facts& facts, const Judgement& judgement, const s
   json::object document = status_json(facts, judgement);
   json::array last;
   for (std::size_t i = events.size() - std::min(count, events.size()); i < events.size(); ++i) {
-    last.push_back({{"at", events[i].at}, {"member", events[i].member}, {"kind", events[i].kind}, {"details", events[i].details}});
+    last.push_back(event_json(events[i]));
   }
   document["events"] = std::move(last);
   return document;
@@ -79,8 +84,8 @@ int run_status(Context& context, Words words) {
       const auto judgement = judge(facts, context.invocation());
       worst = std::max(worst, exit_code(judgement.verdict));
       if (quiet) continue;
-      const auto events = shown > 0 ? all_events(context, facts) : std::vector<MemberEvent>();
-      if (*wanted == Format::kPretty) print_report(context.out(), status_text(facts, judgement, last_events(events, shown)), judgement.verdict, screen);
+      const auto events = shown > 0 ? latest_events(context, facts, shown) : std::vector<MemberEvent>();
+      if (*wanted == Format::kPretty) print_report(context.out(), status_text(facts, judgement, last_events(events, shown, facts.at)), judgement.verdict, screen);
       else if (*wanted == Format::kJson) context.print_json(document_of(facts, judgement, events, shown));
       else context.out() << block_yaml(document_of(facts, judgement, events, shown)) << "\n\n";
     }

@@ -39,6 +39,7 @@ constexpr std::array kCommands{
     Command{"remove", kChange, "Remove a cluster from the store", run_remove},
     Command{"store", kChange, "Members, backup and recovery of the embedded store (see `store --help`)", run_store, false},
     Command{"wait", kChange, "Wait until a condition holds (for scripts)", run_wait},
+    Command{"config", kConfigure, "history, diff, rollback, explain: who changed what, and where a value comes from", run_config},
     Command{"show-config", kConfigure, "Show the dynamic configuration", run_show_config},
     Command{"edit-config", kConfigure, "Edit the dynamic configuration", run_edit_config},
     Command{"generate", kConfigure, "Print files for HAProxy, PgBouncer, Pgpool-II, vip-manager, Prometheus, Grafana", run_generate, false},
@@ -46,6 +47,7 @@ constexpr std::array kCommands{
     Command{"why", kExplain, "Show what each member decided last, and why", run_why},
     Command{"why-no-leader", kExplain, "Show for each candidate why it does not lead", run_why_no_leader},
     Command{"what-if", kExplain, "Who would lead if these members were gone", run_what_if},
+    Command{"report", kExplain, "Write one archive for a bug report, with the secrets taken out", run_report, false},
     Command{"rules", kExplain, "Print the rules by which every decision is made", run_rules, false},
     Command{"checks", kExplain, "Print the checks that status and doctor make", run_checks, false},
 };

@@ -95,7 +95,7 @@ TEST_F(ByApi, WhoChangesSomethingNeedsMore) {
   EXPECT_EQ(run({"switchover", "orders", "--force"}), 1);
   EXPECT_THAT(desk_.out + desk_.err, HasSubstr("run this as root or postgres"));
   EXPECT_EQ(run({"edit-config", "orders", "--force", "-s", "ttl=20"}), 1);
-  EXPECT_THAT(desk_.err, HasSubstr("this changes the store"));
+  EXPECT_THAT(desk_.err, HasSubstr("name an admin in PATRONI_CTL_USERNAME"));
 }
 
 TEST_F(ByApi, ANameThatIsWrongGetsTheRightOne) {

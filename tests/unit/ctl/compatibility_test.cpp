@@ -33,6 +33,9 @@ Names commands_in_the_code(Desk& desk) {
   for (const auto& step : document::matches_in(desk.out, R"(\n  ([a-z-]+) )")) {
     if (is_store_command(step)) names.insert("store " + step);
   }
+  names.erase("config");
+  EXPECT_EQ(desk.run({"config", "--help"}), 0);
+  for (const auto& verb : document::matches_in(desk.out, R"([{|](\w+))")) names.insert("config " + verb);
   return names;
 }
 

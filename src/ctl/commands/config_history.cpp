@@ -1,0 +1,273 @@
+// config history, diff, rollback and explain.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+
+#include "ctl/commands/commands.hpp"
+#include "ctl/config_change.hpp"
+#include "ctl/config_versions.hpp"
+#include "ctl/config_write.hpp"
+#include "ctl/output.hpp"
+#include "ctl/unified_diff.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+#include "model/visible_text.hpp"
+#include "settings/explain.hpp"
+#include "settings/history.hpp"
+#include "settings/what_changed.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+using ConfigVersions = std::vector<ConfigVersion>;
+
+bool is_version_number(const std::string& word) {
+  return word.find_first_not_of("0123456789") == std::string::npos;
+}
+
+// Takes the cluster's name from the front, if it is there. At most `most` versions follow.
+std::string cluster_before_versions(const Context& context, const Arguments& arguments, Words& words,
+                                    std::size_t most) {
+  std::optional<std::string> name;
+  if (!words.empty() && (!is_version_number(words[0]) || most == 0 || words[0] == context.settings().scope)) {
+    name = words[0];
+    words.erase(words.begin());
+  }
+  if (words.size() > most) arguments.fail(fmt::format("Got unexpected extra argument ({})", words[most]));
+  return context.cluster_name(name);
+}
+
+// The newest with that number: a store that was made anew counts from the beginning.
+std::size_t find_version(const Context& context, const ConfigVersions& versions, const std::string& number) {
+  for (std::size_t i = versions.size(); i-- > 0;) {
+    if (versions[i].number == number) return i;
+  }
+  throw Failure{fmt::format("there is no version {}: `{} config history` lists them", number, context.invocation())};
+}
+
+// A pause is no change of settings.
+std::size_t before_last_change(const ConfigVersions& versions, const model::Cluster& cluster) {
+  const json::object present =
+      cluster.config ? settings::without_secret_values(cluster.config->document) : versions.back().document;
+  for (std::size_t i = versions.size(); i-- > 0;) {
+    const bool secrets_differ = i + 1 < versions.size() && !versions[i + 1].secrets_changed.empty();
+    if (secrets_differ || settings::with_state_of(present, versions[i].document) != present) return i;
+  }
+  throw Failure{"the history has no version with other settings than the present ones"};
+}
+
+json::object changes_between(const ConfigVersions& versions, std::size_t from, std::size_t to) {
+  json::object changes = settings::what_changed(versions[from].document, versions[to].document);
+  for (std::size_t i = std::min(from, to) + 1; i <= std::max(from, to); ++i) {
+    for (const auto& key : versions[i].secrets_changed) changes.emplace(key, "*** -> ***");
+  }
+  return changes;
+}
+
+// Both are masked. `changes` may know more.
+void print_masked_diff(Context& context, const json::object& before, const json::object& after,
+                       const json::object& changes) {
+  context.out() << unified_diff(config_text(before), config_text(after));
+  const json::object visible = settings::what_changed(before, after);
+  for (const auto& change : changes) {
+    if (!visible.contains(change.key()))
+      fmt::print(context.out(), "{} changes too, but may hold a secret\n", std::string_view(change.key()));
+  }
+  if (changes.empty()) context.out() << "Not changed\n";
+}
+
+int show_config_history(Context& context, Words words) {
+  Words names;
+  bool as_json = false;
+  Arguments arguments(context.command("config history"), "[CLUSTER_NAME]",
+                      "Who changed the dynamic configuration, when, and how");
+  arguments.flag("--json", as_json, "As JSON").rest(names).parse(std::move(words));
+  const auto cluster_name = cluster_before_versions(context, arguments, names, 0);
+  const auto versions = fetch_versions(context, find_history(context, cluster_name));
+  Records table{.columns = {{.name = "Version", .align_right = true},
+                            {.name = "Time"},
+                            {.name = "By"},
+                            {.name = "Changes", .has_lines = true}},
+                .rows = {}};
+  json::array rows;
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const ConfigVersion& version = versions[i];
+    const json::object changes = changes_between(versions, i == 0 ? 0 : i - 1, i);
+    rows.push_back({{"version", model::read_json(version.number).value_or(nullptr)},
+                    {"at", model::format_timestamp(version.at)},
+                    {"by", or_null(version.by)},
+                    {"changes", changes}});
+    Words lines;
+    if (i == 0) lines.emplace_back("(the oldest that is kept)");
+    for (const auto& change : changes)
+      lines.push_back(fmt::format("{}: {}", model::on_one_line(change.key()), cell_text(change.value())));
+    table.rows.push_back({or_null(version.number),
+                          or_null(model::format_timestamp(std::chrono::floor<std::chrono::seconds>(version.at))),
+                          or_null(version.by.empty() ? "unknown" : version.by),
+                          json::string(fmt::format("{}", fmt::join(lines, "\n")))});
+  }
+  json::object document = context.begin_document("config-history", cluster_name);
+  document["versions"] = std::move(rows);
+  if (as_json)
+    context.print_json(document);
+  else
+    context.out() << render(table, Format::kPretty, {});
+  return 0;
+}
+
+int show_config_diff(Context& context, Words words) {
+  Words numbers;
+  bool as_json = false;
+  Arguments arguments(context.command("config diff"), "[CLUSTER_NAME] [FROM [TO]]",
+                      "Compare two versions. Without TO: the newest. Without FROM: the one before the last change");
+  arguments.flag("--json", as_json, "As JSON").rest(numbers).parse(std::move(words));
+  const auto cluster_name = cluster_before_versions(context, arguments, numbers, 2);
+  const auto versions = fetch_versions(context, find_history(context, cluster_name));
+  const std::size_t from =
+      numbers.empty() ? before_last_change(versions, {}) : find_version(context, versions, numbers[0]);
+  const std::size_t to = numbers.size() < 2 ? versions.size() - 1 : find_version(context, versions, numbers[1]);
+  const json::object changes = changes_between(versions, from, to);
+  json::object document = context.begin_document("config-diff", cluster_name);
+  document.insert({{"before", versions[from].document}, {"after", versions[to].document}, {"changes", changes}});
+  if (as_json)
+    context.print_json(document);
+  else
+    print_masked_diff(context, versions[from].document, versions[to].document, changes);
+  return 0;
+}
+
+int roll_back(Context& context, Tally& tally, const std::string& cluster_name, const Words& numbers, bool force) {
+  const auto sources = find_history(context, cluster_name);
+  if (!sources.store_error.empty()) throw Failure{sources.store_error};
+  const auto versions = fetch_versions(context, sources);
+  const auto& version = versions[numbers.empty() ? before_last_change(versions, sources.cluster)
+                                                 : find_version(context, versions, numbers[0])];
+  const auto key = sources.cluster.config.value_or(model::ConfigKey());
+  const json::object old = whole_document(context, sources, version);
+  // The members go by the last configuration that they could read.
+  const json::object wanted =
+      settings::with_state_of(key.valid ? key.document : whole_document(context, sources, versions.back()), old);
+  const json::object before = settings::without_secret_values(key.document),
+                     after = settings::without_secret_values(wanted);
+  tally.details = {{"changed", wanted != key.document}, {"before", before}, {"after", after}};
+  fmt::print(context.out(), "Back to version {} of {}\n", version.number,
+             model::format_timestamp(std::chrono::floor<std::chrono::seconds>(version.at)));
+  if (wanted != old)
+    context.out() << "Pause, maintenance, and whether this is a standby cluster stay as they are now\n";
+  print_masked_diff(context, before, after, settings::what_changed(key.document, wanted));
+  if (wanted == key.document) return 0;
+  review_change(context, tally, cluster_name, sources.cluster, wanted);
+  if (tally.only_says("PUT", "config")) return 0;
+  if (!force && !context.prompt().confirm("Apply these changes?")) throw Failure{"Aborted rollback"};
+  write_configuration(context, cluster_name, sources.cluster, wanted);
+  context.out() << "Configuration changed\n";
+  return 0;
+}
+
+int run_config_rollback(Context& context, Words words) {
+  Words numbers;
+  bool force = false;
+  Tally tally(context, "config rollback");
+  Arguments arguments(context.command("config rollback"), "[CLUSTER_NAME] [VERSION]",
+                      "Go back to a version. Without one: undo the last change");
+  tally.add_to(arguments.flag("--force", force, "Do not ask for confirmation").rest(numbers));
+  arguments.parse(std::move(words));
+  const auto cluster_name = cluster_before_versions(context, arguments, numbers, 1);
+  return tally.carry_out(arguments, cluster_name,
+                         [&] { return roll_back(context, tally, cluster_name, numbers, force); });
+}
+
+settings::Layers layers_here(Context& context, const std::string& cluster_name) {
+  const auto sources = find_history(context, cluster_name);
+  settings::Layers layers;
+  layers.neighbours = model::neighbours_in(sources.cluster);
+  if (sources.cluster.config) layers.dynamic = sources.cluster.config->document;
+  if (!sources.store_error.empty()) {
+    fmt::print(context.streams().err, "Warning: {}: going by the last version that a member saw\n",
+               sources.store_error);
+    layers.dynamic = fetch_versions(context, sources).back().document;
+  }
+  const std::string& data_dir = context.settings().postgresql.data_dir;
+  if (cluster_name != context.settings().scope || data_dir.empty()) {
+    context.streams().err
+        << "Warning: a node's own file may override this. To see that, run it on the node as root or postgres\n";
+    return layers;
+  }
+  layers.local = context.local_configuration();
+  const auto altered = system::read_file(data_dir + "/postgresql.auto.conf", 1U << 20);
+  if (!altered)
+    fmt::print(context.streams().err, "Warning: ALTER SYSTEM may override this: {}\n", altered.error().message());
+  layers.auto_conf = altered.value_or("");
+  const auto* member = sources.cluster.find(context.settings().name);
+  if (member != nullptr) layers.role = member->role;
+  return layers;
+}
+
+int run_config_explain(Context& context, Words words) {
+  Words names;
+  bool as_json = false, strict = false;
+  Arguments arguments(
+      context.command("config explain"), "[CLUSTER_NAME] [KEY]",
+      "A setting's value on this node, where it comes from, and what a change needs. Without KEY: all that are set");
+  arguments.flag("--json", as_json, "As JSON")
+      .flag("--strict", strict, "Fail if the configuration has unknown keys")
+      .rest(names)
+      .parse(std::move(words));
+  if (names.size() > 2) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[2]));
+  const bool names_cluster = names.size() == 2 || (names.size() == 1 && names[0] == context.settings().scope);
+  const auto cluster_name = context.cluster_name(names_cluster ? std::optional(names[0]) : std::nullopt);
+  const auto found = settings::explain(layers_here(context, cluster_name),
+                                       names.size() > (names_cluster ? 1U : 0U) ? names.back() : "");
+  if (!found) throw Failure{found.error()};
+  json::array rows;
+  std::string text;
+  for (const auto& key : found->keys) {
+    json::array overrides;
+    text += fmt::format("{} = {}\n  from       {}\n", key.path, key.in_force.value, key.in_force.source);
+    for (const auto& other : key.overridden) {
+      text += fmt::format("  overrides  {} from {}\n", other.value, other.source);
+      overrides.push_back({{"value", other.value}, {"from", other.source}});
+    }
+    text += fmt::format("  a change   {}\n", key.change);
+    if (found->keys.size() == 1 && !key.about.empty()) text += fmt::format("  about      {}\n", key.about);
+    rows.push_back({{"key", key.path},
+                    {"value", key.in_force.value},
+                    {"from", key.in_force.source},
+                    {"overrides", overrides},
+                    {"change", key.change},
+                    {"about", key.about}});
+  }
+  json::object document = context.begin_document("config-explain", cluster_name);
+  document["keys"] = std::move(rows);
+  if (as_json)
+    context.print_json(document);
+  else
+    context.out() << text;
+  int code = 0;
+  for (const auto& complaint : found->complaints) {
+    const bool fails = strict && complaint.about == settings::Complaint::About::kUnknownKey;
+    fmt::print(context.streams().err, "{}: {}\n", fails ? "Error" : "Warning", settings::to_sentence(complaint));
+    if (fails) code = 1;
+  }
+  return code;
+}
+
+}  // namespace
+
+int run_config(Context& context, Words words) {
+  const std::string verb = words.empty() ? "" : words.front();
+  Words rest(words.begin() + (words.empty() ? 0 : 1), words.end());
+  if (verb == "history") return show_config_history(context, std::move(rest));
+  if (verb == "diff") return show_config_diff(context, std::move(rest));
+  if (verb == "rollback") return run_config_rollback(context, std::move(rest));
+  if (verb == "explain") return run_config_explain(context, std::move(rest));
+  Arguments arguments(context.command("config"), "{history|diff|rollback|explain} [ARGS]...",
+                      "The past of the dynamic configuration, and where a value comes from. Each has its own --help");
+  arguments.rest(rest).parse(std::move(words));
+  arguments.fail_choice("'COMMAND'", verb, "'history', 'diff', 'rollback', 'explain'");
+}
+
+}  // namespace matriarch::ctl

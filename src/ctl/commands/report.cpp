@@ -1,0 +1,205 @@
+// report: one archive for a bug report. Each part may fail, for it is wanted most when little works.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "ctl/arguments.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/history_sources.hpp"
+#include "ctl/local_zone.hpp"
+#include "ctl/report_archive.hpp"
+#include "model/json_text.hpp"
+#include "model/version.hpp"
+#include "net/percent.hpp"
+#include "settings/history.hpp"
+#include "settings/reader.hpp"
+#include "setup/node_card.hpp"
+#include "setup/sorted_entries.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+// Takes what is written to a stream while it lives.
+class Capture {
+ public:
+  explicit Capture(std::ostream& stream) : stream_(stream), before_(stream.rdbuf(&taken_)) {}
+  ~Capture() { stream_.rdbuf(before_); }
+  Capture(const Capture&) = delete;
+  Capture& operator=(const Capture&) = delete;
+  std::string text() const { return taken_.str(); }
+
+ private:
+  std::stringbuf taken_;
+  std::ostream& stream_;
+  std::streambuf* before_;
+};
+
+bool try_part(ReportArchive& archive, const std::string& name, const std::function<void()>& gather_part) {
+  try {
+    gather_part();
+    return true;
+  } catch (const Failure& failure) {
+    archive.note_missing(name, failure.text);
+  } catch (const UsageError& error) {
+    archive.note_missing(name, error.text);
+  } catch (const std::exception& error) {
+    archive.note_missing(name, error.what());
+  }
+  return false;
+}
+
+void report_command(Context& context, ReportArchive& archive, const std::string& name, const Words& words) {
+  const auto commands = all_commands();
+  const auto command = std::ranges::find(commands, words.front(), &Command::name);
+  if (command == commands.end()) return archive.note_missing(name, "this program has no such command");
+  const Capture out(context.streams().out), err(context.streams().err);
+  if (try_part(archive, name, [&] { command->run(context, Words(words.begin() + 1, words.end())); }))
+    archive.add(name, name.ends_with(".txt") ? err.text() + out.text() : out.text());
+}
+
+// Earlier versions too: a log may be older than the last change of a password.
+void report_configuration(Context& context, ReportArchive& archive, const HistorySources& sources) {
+  const auto local = context.local_configuration().raw;
+  archive.redaction.learn(local);
+  boost::json::value dynamic;
+  try_part(archive, "earlier configurations", [&] {
+    for (const auto& record : sources.read(settings::kConfigHistoryFile)) {
+      if (auto version = model::read_json(model::text_at(record.details, "document")))
+        archive.redaction.learn(dynamic = *version);
+    }
+  });
+  if (sources.cluster.config) archive.redaction.learn(dynamic = sources.cluster.config->document);
+  archive.add("config-local.json", model::write_json(settings::without_secret_values(local)));
+  if (dynamic.is_object())
+    archive.add("config-dynamic.json", model::write_json(settings::without_secret_values(dynamic.get_object())));
+}
+
+void report_members(Context& context, ReportArchive& archive, const model::Cluster& cluster) {
+  constexpr std::pair<const char*, const char*> kDocuments[] = {
+      {"patroni", "patroni"}, {"status", "matriarch/status"}, {"decisions", "matriarch/decisions?n=1000"}};
+  Words names;
+  std::vector<Call> calls;
+  for (const auto& [name, member] : cluster.members) {
+    for (const auto& [title, endpoint] : kDocuments) {
+      names.push_back(fmt::format("members/{}-{}.json", net::percent_encode(name.text).substr(0, 200), title));
+      calls.push_back({.api_url = member.api_url, .endpoint = endpoint});
+    }
+  }
+  const auto answers = context.call_all(std::move(calls));
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (answers[i])
+      archive.add(names[i], answers[i]->body);
+    else
+      archive.note_missing(names[i], describe(answers[i]));
+  }
+}
+
+// A server that has stopped no longer says which files it wrote: so the newest are taken.
+void report_newest_logs(ReportArchive& archive, const std::string& title, const std::filesystem::path& directory) {
+  std::multimap<std::filesystem::file_time_type, std::filesystem::path, std::greater<>> logs;
+  for (const auto& path : setup::sorted_entries(directory)) {
+    std::error_code gone;
+    const auto written = std::filesystem::last_write_time(path, gone);
+    if (!gone && (path.extension() == ".log" || path.extension() == ".csv" || path.extension() == ".json"))
+      logs.emplace(written, path);
+  }
+  while (logs.size() > 3) logs.erase(std::prev(logs.end()));
+  for (const auto& [written, path] : logs)
+    archive.add_end_of(fmt::format("logs/{}/{}", title, path.filename().string()), path);
+}
+
+void report_logs(const model::Settings& node, const model::Cluster& cluster, ReportArchive& archive) {
+  if (!node.log.dir.empty()) report_newest_logs(archive, "agent", node.log.dir);
+  const std::filesystem::path data_dir = node.postgresql.data_dir;
+  if (data_dir.empty() || ::access(data_dir.c_str(), X_OK) != 0)
+    return archive.note_missing("logs/postgres",
+                                "no data directory can be read: run this on a node, as root or postgres");
+  for (const auto& run_dir : {node.run_dir, setup::usual_run_directory(node), data_dir.string() + ".run"}) {
+    if (!run_dir.empty() && system::exists(run_dir + "/postgres.log"))
+      archive.add_end_of("logs/postgres-stderr.log", run_dir + "/postgres.log");
+  }
+  std::set<std::filesystem::path> directories{data_dir / "log"};
+  if (node.postgresql.parameters.contains("log_directory"))
+    directories.insert(data_dir / node.postgresql.parameters.at("log_directory"));
+  const auto& shared = cluster.config ? cluster.config->document : boost::json::object();
+  const std::string named =
+      model::text_at(settings::mapping_at(settings::mapping_at(shared, "postgresql"), "parameters"), "log_directory");
+  if (!named.empty()) directories.insert(data_dir / named);
+  std::istringstream current(system::read_file(data_dir / "current_logfiles", 1U << 16).value_or(""));
+  for (std::string format, file; current >> format >> std::ws && std::getline(current, file);)
+    directories.insert((data_dir / file).parent_path());
+  for (const auto& directory : directories) report_newest_logs(archive, "postgres", directory);
+}
+
+void report_cluster(Context& context, ReportArchive& archive, const std::string& name) {
+  HistorySources sources;
+  const bool has_store =
+      try_part(archive, "members", [&] { sources = find_history(context, name); }) && sources.store_error.empty();
+  if (!sources.store_error.empty()) archive.note_missing("the store", sources.store_error);
+  report_configuration(context, archive, sources);
+  report_command(context, archive, "status.txt", {"status", name});
+  report_command(context, archive, "doctor.txt", {"doctor"});
+  report_command(context, archive, "events.txt", {"events", name});
+  report_command(context, archive, "config-history.txt", {"config", "history", name});
+  if (has_store) {  // each would wait for it once more
+    report_command(context, archive, "status.json", {"status", name, "--json"});
+    report_command(context, archive, "timelines.txt", {"history", name});
+    report_command(context, archive, "members/versions.txt", {"version", name});
+  }
+  report_members(context, archive, sources.cluster);
+  report_logs(context.settings(), sources.cluster, archive);
+}
+
+}  // namespace
+
+int run_report(Context& context, Words words) {
+  Words names;
+  bool as_json = false;
+  std::optional<std::string> output;
+  Arguments arguments(context.command("report"), "[CLUSTER_NAME]",
+                      "Write one archive for a bug report, with the secrets taken out");
+  arguments.option("-o,--output", output, "The file to create [default: matriarch-report-TIME.tar.gz]", "FILE");
+  arguments.flag("--json", as_json, "The result as JSON").rest(names).parse(std::move(words));
+  if (names.size() > 1)
+    arguments.fail(fmt::format("Got unexpected extra argument ({}). The file is named with --output", names[1]));
+  std::string time = stamp(context.wall_now()), cluster_name;
+  std::ranges::replace_if(
+      time, [](char c) { return c == ' ' || c == ':'; }, '-');
+  const std::string file = output.value_or(fmt::format("matriarch-report-{}.tar.gz", time));
+  ReportArchive archive(file);
+  context.streams().out_is_terminal = false;  // no colours in files
+  const bool is_configured = try_part(archive, "the cluster", [&] {
+    archive.redaction.learn(context.local_configuration().raw);
+    context.load();
+    cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
+  });
+  if (is_configured)
+    report_cluster(context, archive, cluster_name);
+  else
+    fmt::print(context.streams().err, "Warning: the report lacks {}\n", archive.missing().back());
+  const auto content = [](const std::string& path) {
+    return system::read_file(path, 1U << 16).value_or("not known\n");
+  };
+  archive.add("versions.txt", fmt::format("Matriarch {}\nPostgreSQL {}{}{}", model::kVersion,
+                                          content(context.settings().postgresql.data_dir + "/PG_VERSION"),
+                                          content("/proc/version"), content("/etc/os-release")));
+  archive.add_output_of("logs/journal.log", {"journalctl", "--no-pager", "--output=short-iso-precise", "--lines=3000",
+                                             "--unit=matriarch*", "--unit=patroni*"});
+  archive.finish();
+  if (as_json) {
+    auto document = context.begin_document("report", cluster_name);
+    document.insert({{"file", file}, {"missing", boost::json::value_from(archive.missing())}});
+    context.print_json(document);
+    return 0;
+  }
+  fmt::print(context.out(), "Wrote {}\n", file);
+  if (!archive.missing().empty()) context.out() << "Its missing.txt says what could not be gathered.\n";
+  context.out()
+      << "Secrets are taken out. Names, addresses and logged SQL are not: look through it before you send it.\n";
+  return 0;
+}
+
+}  // namespace matriarch::ctl

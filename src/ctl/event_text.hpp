@@ -1,0 +1,29 @@
+// What events mean: a severity and a sentence for each kind, and the cause of each change of primary. Pure.
+#pragma once
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace matriarch::ctl {
+
+struct MemberEvent {
+  std::string at, member, kind;  // the time as ISO 8601
+  std::uint64_t id = 0;          // counts per member
+  boost::json::object details;
+  std::string severity = {}, text = {};  // "info", "warning" or "error"; the sentence follows the member's name
+};
+
+// Fills in severity and text, and the detail "cause" where a member took the lead. `events` are sorted by time.
+void put_into_words(std::vector<MemberEvent>& events);
+
+// It tells who asked for something, or what changed in the configuration.
+bool is_audit(const MemberEvent& event);
+// It is worth a line of `status`.
+bool is_notable(const MemberEvent& event);
+
+// {"at", "member", "kind", "severity", "text", "details"}.
+boost::json::object event_json(const MemberEvent& event);
+
+}  // namespace matriarch::ctl

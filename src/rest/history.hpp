@@ -1,0 +1,30 @@
+// What outlives the agent, as the API serves it: /matriarch/events, and all below /matriarch/history/.
+#pragma once
+
+#include <string_view>
+
+#include "ports/journal.hpp"
+#include "rest/event_stream.hpp"
+
+namespace matriarch::rest {
+
+inline constexpr std::string_view kHistoryPath = "/matriarch/history/";
+
+// Empty: the node knows only the events of this agent.
+struct History {
+  std::function<std::vector<model::RecordedEvent>(std::uint64_t after, std::size_t last)> events = {};
+  std::function<boost::asio::awaitable<Answer>(Target target, bool is_admin)> answer = {};
+  std::function<std::string()> trouble = {};  // why it does not reach the disk
+};
+
+// The events that a request is to get: with ?last=N only the newest.
+EventsAfter events_for(const Target& target, const History& history, const EventsAfter& of_this_agent);
+
+// An admin's POST: `unmasked` tells the versions with their secrets, `author` that the caller wrote to the store itself.
+boost::asio::awaitable<Answer> post_to_history(History history, ports::Journal& journal, net::HttpRequest request,
+                                               std::string author);
+
+// The findings of the probe `history_not_kept`.
+boost::json::array history_probe(const History& history);
+
+}  // namespace matriarch::rest

@@ -1,0 +1,209 @@
+#include "settings/explain.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "model/guc_table.hpp"
+#include "model/json_text.hpp"
+#include "model/shared_parameters.hpp"
+#include "settings/effective.hpp"
+#include "settings/locked_commands.hpp"
+#include "settings/parameters.hpp"
+#include "settings/postgresql_section.hpp"
+#include "settings/reader.hpp"
+#include "settings/restart_needs.hpp"
+#include "settings/support.hpp"
+#include "settings/values.hpp"
+
+namespace matriarch::settings {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::string_view kParameterPrefix = "postgresql.parameters.";
+using GivenValues = std::map<std::string, GivenValue>;  // by path
+
+void note_given(const json::object& tree, const std::string& above, const Origins& origins, const std::string& source,
+                GivenValues& given) {
+  for (const auto& [key, value] : tree) {
+    const std::string path = above + std::string(key);
+    const std::string& from = origins.contains(path) ? origins.at(path) : source;
+    if (value.is_object() && (!is_secret(path) || path.ends_with("authentication"))) {
+      note_given(value.get_object(), path + ".", origins, from, given);
+      continue;
+    }
+    const std::string shown = value.is_bool() || value.is_null() ? model::write_json(value) : shown_value(path, value);
+    given[path.starts_with("postgresql.parameters") ? lower_case(path) : path] = {shown, from};
+  }
+}
+
+json::object read_auto_conf(const std::string& text) {
+  json::object values;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    const std::string_view setting = trimmed(line);
+    const std::size_t sign = setting.find('=');
+    if (sign == std::string_view::npos || setting.starts_with('#')) continue;
+    std::string_view value = trimmed(setting.substr(sign + 1));
+    if (value.size() > 1 && value.starts_with('\'')) value = value.substr(1, value.rfind('\'') - 1);
+    values[trimmed(setting.substr(0, sign))] = value;
+  }
+  return values;
+}
+
+const Key* row_for(const std::string& path) {
+  const Key* shared = path.starts_with("postgresql") ? nullptr : find_key(dynamic_keys(), path);
+  return shared != nullptr ? shared : find_key(local_keys(), path);
+}
+
+std::string what_a_change_needs(const std::string& path) {
+  if (const auto dot = path.find('.', kParameterPrefix.size() - 1);
+      path.starts_with("postgresql.parameters") && dot != std::string::npos) {
+    const auto condition = restart_condition(path.substr(dot + 1));
+    return condition ? "needs a restart of PostgreSQL" + (condition->empty() ? "" : " " + *condition)
+                     : "needs a reload, which edit-config does by itself";
+  }
+  const Key* key = row_for(path);
+  if (key == nullptr) return "is not known to Matriarch";
+  if (key->more.support == Support::kNoEffect) return fmt::format("does nothing: {}", key->more.note);
+  switch (key->apply) {
+    case Apply::kReload:
+      return "needs a reload";
+    case Apply::kPostgresRestart:
+      return "needs a restart of PostgreSQL";
+    case Apply::kAgentRestart:
+      return "needs a restart of the service";
+    case Apply::kBootstrap:
+      return "does nothing once the cluster exists";
+    case Apply::kDynamicOnly:
+      break;
+  }
+  return "is made with edit-config, and takes effect at once";
+}
+
+std::string no_such_key(const std::string& wanted) {
+  std::vector<std::string> names;
+  for (const auto keys : {local_keys(), dynamic_keys()}) {
+    for (const Key& key : keys) names.emplace_back(key.name());
+  }
+  const std::string_view prefix = wanted.starts_with(kParameterPrefix) ? kParameterPrefix : "";
+  for (const auto& guc : model::known_gucs()) names.push_back(fmt::format("{}{}", prefix, guc.name));
+  const auto near = nearest(wanted, names);
+  return fmt::format("{} is not a known key{}", wanted, near ? "; did you mean " + *near + "?" : "");
+}
+
+class Explainer {
+ public:
+  explicit Explainer(const Layers& layers) : layers_(layers) {
+    Loaded local = layers.local;
+    if (local.raw.empty()) local.raw["scope"] = "unknown";  // an empty tree would end the reading
+    effective_ = make_settings(local, {.store = layers.dynamic},
+                               {.purpose = Purpose::kControl, .neighbours = layers.neighbours});
+    note_given(layers.local.raw, "", layers.local.origins, "this node's configuration", local_);
+    note_given(layers.dynamic, "", {}, "the dynamic configuration", dynamic_);
+    note_given(read_auto_conf(layers.auto_conf), std::string(kParameterPrefix), {}, "ALTER SYSTEM", altered_);
+    // What of the dynamic configuration counts here is what the agent's own merge leaves of it.
+    Complaints told_already;
+    json::object shared =
+        effective_.settings.lock_commands ? without_commands(layers.dynamic, told_already) : layers.dynamic;
+    json::object hiding = mapping_at(layers.local.raw, "postgresql");
+    for (auto& entry : hiding) entry.value() = json::object();
+    json::object left = merge_postgresql(hiding, mapping_at(shared, "postgresql"));
+    left["parameters"] = mapping_at(mapping_at(shared, "postgresql"), "parameters");
+    shared["postgresql"] = std::move(left);
+    note_given(shared, "", {}, {}, counting_);
+  }
+
+  std::set<std::string> paths_below(const std::string& wanted) const {
+    std::set<std::string> paths;
+    const auto offer = [&](const std::string& path) {
+      if (wanted.empty() || path == wanted || path.starts_with(wanted + ".")) paths.insert(path);
+    };
+    for (const auto* layer : {&local_, &dynamic_, &altered_}) {
+      for (const auto& entry : *layer) offer(entry.first);
+    }
+    if (!paths.empty() || wanted.empty()) return paths;
+    for (const auto keys : {local_keys(), dynamic_keys()}) {
+      for (const Key& key : keys) offer(std::string(key.name()));
+    }
+    if (wanted.starts_with(kParameterPrefix) && model::is_known_guc_name(wanted.substr(kParameterPrefix.size())))
+      offer(wanted);
+    return paths;
+  }
+
+  ExplainedKey explain_key(const std::string& path) const {
+    std::vector<GivenValue> values, ignored;  // the strongest first
+    const auto offer = [&](const GivenValues& layer, const std::string& at, bool counts) {
+      if (!layer.contains(at)) return;
+      GivenValue given = layer.at(at);
+      if (at != path) given.source += ", as " + at;
+      if (!counts) given.source += ", where it has no effect";
+      (counts ? values : ignored).push_back(std::move(given));
+    };
+    const Key* key = row_for(path);
+    const std::string parameter = path.starts_with(kParameterPrefix) ? path.substr(kParameterPrefix.size()) : "";
+    const auto* controlled = model::find_shared_parameter(parameter);
+    const bool is_shared = controlled != nullptr || path == "postgresql.use_slots" ||
+                           (key != nullptr && key->apply == Apply::kDynamicOnly);
+    const bool may_be_shared = controlled != nullptr ? controlled->kind != model::SharedParameter::Kind::kOfTheNode
+                                                     : is_shared || key == nullptr || path.starts_with("postgresql.");
+    const std::string of_role = parameter.empty() ? fmt::format("{}_{}", path, layers_.role)
+                                                  : fmt::format("postgresql.parameters_{}.{}", layers_.role, parameter);
+    offer(altered_, path, controlled == nullptr || !controlled->on_command_line);
+    offer(local_, of_role, !is_shared);
+    offer(dynamic_, of_role, !is_shared && counting_.contains(of_role));
+    offer(local_, path, !is_shared);
+    offer(dynamic_, path, may_be_shared && counting_.contains(path));
+    if (auto fallback = default_of(parameter, key); values.empty() || !fallback.value.empty())
+      values.push_back(std::move(fallback));
+    if (values.front().value.empty()) values.front().value = "(not set)";
+    values.insert(values.end(), ignored.begin(), ignored.end());
+    return {path,
+            values.front(),
+            {values.begin() + 1, values.end()},
+            what_a_change_needs(path),
+            key != nullptr && parameter.empty() ? std::string(key->about) : ""};
+  }
+
+  // They tell where a value is adjusted, or replaced by its default.
+  Complaints complaints_of(const std::set<std::string>& paths) const {
+    Complaints found = effective_.rejected;
+    std::ranges::copy_if(effective_.complaints, std::back_inserter(found), [&](const Complaint& complaint) {
+      return complaint.about == Complaint::About::kUnknownKey ||
+             (!layers_.local.raw.empty() && paths.contains(complaint.path));
+    });
+    return found;
+  }
+
+ private:
+  static GivenValue default_of(const std::string& parameter, const Key* key) {
+    if (parameter.empty()) return {key != nullptr ? key->default_text() : "", "the default"};
+    const auto* controlled = model::find_shared_parameter(parameter);
+    if (controlled == nullptr) return {"", "postgresql.base.conf, or PostgreSQL's default"};
+    if (controlled->kind == model::SharedParameter::Kind::kOfTheNode)
+      return {"(derived)", "postgresql.listen and scope"};
+    return {std::string(controlled->fallback), "the default"};
+  }
+
+  const Layers& layers_;
+  Effective effective_;
+  GivenValues local_, dynamic_, altered_, counting_;
+};
+
+}  // namespace
+
+tl::expected<Explanation, std::string> explain(const Layers& layers, std::string wanted) {
+  const Explainer explainer(layers);
+  if (wanted.starts_with(kParameterPrefix)) wanted = lower_case(wanted);
+  auto paths = explainer.paths_below(wanted);
+  if (paths.empty()) paths = explainer.paths_below(std::string(kParameterPrefix) + lower_case(wanted));
+  if (paths.empty()) paths = explainer.paths_below("postgresql." + wanted);
+  if (paths.empty() && !wanted.empty()) return tl::unexpected(no_such_key(wanted));
+  Explanation explanation{.keys = {}, .complaints = explainer.complaints_of(paths)};
+  for (const auto& path : paths) explanation.keys.push_back(explainer.explain_key(path));
+  return explanation;
+}
+
+}  // namespace matriarch::settings

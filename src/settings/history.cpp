@@ -1,0 +1,136 @@
+#include "settings/history.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/authorship.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+#include "settings/complaint.hpp"
+#include "settings/path.hpp"
+#include "settings/reader.hpp"
+#include "settings/values.hpp"
+#include "settings/what_changed.hpp"
+
+namespace matriarch::settings {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::chrono::seconds kAuthorOwnsUpWithin{30};
+
+struct SeenVersion {
+  model::WallTime at;
+  json::value revision;
+  json::object document;
+  std::string mark, by;
+};
+
+std::vector<SeenVersion> seen_versions(const std::vector<model::RecordedEvent>& records) {
+  std::vector<SeenVersion> versions;
+  for (const auto& record : records) {
+    const auto document = model::read_json(model::text_at(record.details, "document"));
+    if (!document || !document->is_object() || !record.details.contains("revision")) continue;
+    if (!versions.empty() && versions.back().document == document->get_object()) continue;
+    versions.push_back(
+        {record.at, record.details.at("revision"), document->get_object(), model::mark_of(document->get_object()), {}});
+  }
+  return versions;
+}
+
+// The store tells what changed, and the author tells separately, a moment earlier or later.
+void credit_author(const model::RecordedEvent& edit, std::vector<SeenVersion>& versions) {
+  const std::string mark = model::text_at(edit.details, "mark");
+  const auto distance = [&](const SeenVersion& version) -> std::chrono::microseconds {
+    return version.mark == mark ? std::chrono::abs(version.at - edit.at) : kAuthorOwnsUpWithin;
+  };
+  const auto closest = std::ranges::min_element(versions, {}, distance);
+  if (closest != versions.end() && distance(*closest) < kAuthorOwnsUpWithin && closest->by.empty())
+    closest->by = model::text_at(edit.details, "by");
+}
+
+json::array secrets_changed(const json::object& before, const json::object& after) {
+  const json::object visible = what_changed(without_secret_values(before), without_secret_values(after));
+  json::array paths;
+  for (const auto& change : what_changed(before, after)) {
+    if (!visible.contains(change.key())) paths.emplace_back(change.key());
+  }
+  return paths;
+}
+
+void copy_key(std::string_view key, const json::object& from, json::object& to) {
+  if (from.contains(key))
+    to[key] = from.at(key);
+  else
+    to.erase(key);
+}
+
+bool names_a_source(const json::object& document) {
+  const auto& section = mapping_at(document, "standby_cluster");
+  const auto is_set = [&](const char* key) { return section.contains(key) && is_truthy(section.at(key)); };
+  return is_set("host") || is_set("port") || is_set("restore_command");
+}
+
+}  // namespace
+
+std::vector<std::string> history_directories(const json::object& local, const model::Settings& settings) {
+  const std::string named = model::text_at(mapping_at(local, "matriarch"), "history_dir");
+  if (!named.empty()) return {whole_path(named)};
+  std::vector<std::string> directories{settings.postgresql.data_dir + ".history"};
+  // Where PGDATA is a mount point, its parent is root's. These are our package's, Debian's and Red Hat's.
+  for (const char* home : {"matriarch", "postgresql", "pgsql"})
+    directories.push_back(fmt::format("/var/lib/{}/{}-{}.history", home, settings.scope, settings.name.text));
+  return directories;
+}
+
+// Three kinds, so that neither restarts nor pauses displace changes of settings.
+model::RecordedEvent version_record(const model::ConfigKey& key, const model::ConfigKey* before) {
+  model::RecordedEvent record;
+  record.kind = "found";
+  if (before != nullptr)
+    record.kind = with_state_of(key.document, before->document) == key.document ? "state" : "settings";
+  record.details = {{"revision", key.revision.value}, {"document", model::write_json(key.document)}};
+  return record;
+}
+
+json::array versions_in(const std::vector<model::RecordedEvent>& records, Secrets secrets) {
+  auto versions = seen_versions(records);
+  for (const auto& record : records) {
+    if (record.kind == "config_edited") credit_author(record, versions);
+  }
+  json::array rows;
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const json::object& document = versions[i].document;
+    rows.push_back(
+        {{"version", versions[i].revision},
+         {"at", model::format_timestamp(versions[i].at)},
+         {"by", versions[i].by},
+         {"document", model::write_json(secrets == Secrets::kShown ? document : without_secret_values(document))},
+         {"secrets_changed", i == 0 ? json::array() : secrets_changed(versions[i - 1].document, document)}});
+  }
+  return rows;
+}
+
+json::object members_in(const std::vector<model::RecordedEvent>& records) {
+  const auto last =
+      std::find_if(records.rbegin(), records.rend(), [](const auto& record) { return record.kind == "members"; });
+  return last == records.rend() ? json::object() : last->details;
+}
+
+json::object with_state_of(const json::object& present, json::object old) {
+  copy_key("pause", present, old);
+  if (names_a_source(present) != names_a_source(old)) copy_key("standby_cluster", present, old);
+  json::object own = mapping_at(old, "matriarch");
+  for (const char* key : {"pause", "maintenance", "paused_primary"})
+    copy_key(key, mapping_at(present, "matriarch"), own);
+  if (own == mapping_at(present, "matriarch"))
+    copy_key("matriarch", present, old);
+  else if (own.empty())
+    old.erase("matriarch");
+  else
+    old["matriarch"] = std::move(own);
+  return old;
+}
+
+}  // namespace matriarch::settings

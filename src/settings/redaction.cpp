@@ -1,0 +1,81 @@
+#include "settings/redaction.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "model/json_merge.hpp"
+#include "model/secrets.hpp"
+#include "settings/complaint.hpp"
+#include "settings/values.hpp"
+
+namespace matriarch::settings {
+namespace {
+
+// What only may hold a secret, as a command does, is not looked for when it is as short as "true" or "operator".
+constexpr std::size_t kShortestSuspect = 9;
+
+void hide_range(std::vector<bool>& hidden, std::size_t from, std::size_t to) {
+  for (; from < std::min(to, hidden.size()); ++from) hidden[from] = true;
+}
+
+void hide_quoted_passwords(const std::string& text, std::vector<bool>& hidden) {
+  constexpr std::string_view kWord = "password";
+  const std::string lower = lower_case(text);
+  for (auto at = lower.find(kWord); at != std::string::npos; at = lower.find(kWord, at)) {
+    at = std::min(lower.find_first_not_of(" \t\r\n", at + kWord.size()), lower.size());
+    const std::string_view rest = std::string_view(lower).substr(at);
+    for (const char* opening : {"'", "\"", "e'", "u&'", "$", ":", "\\"}) {
+      if (!rest.starts_with(opening)) continue;
+      const std::size_t end = lower.find('\n', at);
+      hide_range(hidden, at, end);
+      at = end;
+    }
+  }
+}
+
+}  // namespace
+
+void Redaction::learn(const boost::json::value& tree, const std::string& path) {
+  if (tree.is_object()) {
+    for (const auto& entry : tree.get_object()) learn(entry.value(), path + "." + std::string(entry.key()));
+  } else if (tree.is_array()) {
+    for (const auto& item : tree.get_array()) learn(item, path);
+  } else if (is_secret(path) && (tree.is_string() || tree.is_number())) {
+    std::string value = model::comparison_text(tree);
+    if (value.size() >= (model::names_a_secret(path) ? 1 : kShortestSuspect)) secrets_.insert(std::move(value));
+  }
+}
+
+// All is marked before anything is replaced: secrets may overlap.
+std::string Redaction::of_text(std::string text) const {
+  std::vector<bool> hidden(text.size());
+  hide_quoted_passwords(text, hidden);
+  for (const auto& secret : secrets_) {
+    for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + 1)) {
+      // The password "password" must not hide the name by which another one is found.
+      const bool is_a_name = text.compare(at + secret.size(), 1, "=") == 0;
+      hide_range(hidden, at, is_a_name ? text.find('\n', at + secret.size()) : at + secret.size());
+    }
+  }
+  std::string shown;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (!hidden[i])
+      shown += text[i];
+    else if (i == 0 || !hidden[i - 1])
+      shown += "***";
+  }
+  return model::without_secrets(shown);
+}
+
+boost::json::value Redaction::of_document(boost::json::value document) const {
+  if (auto* text = document.if_string()) *text = of_text(std::string(*text));
+  if (auto* list = document.if_array()) {
+    for (auto& item : *list) item = of_document(std::move(item));
+  }
+  if (auto* object = document.if_object()) {
+    for (auto& entry : *object) entry.value() = of_document(std::move(entry.value()));
+  }
+  return document;
+}
+
+}  // namespace matriarch::settings
