@@ -31,6 +31,7 @@ MATRIX = [
     ("admin", "PATCH", "/config", {"pause": False, "ttl": "long"}),
     ("admin", "PATCH", "/config", {"matriarch": {"failover": {"window": "wide"}}}),
     ("admin", "PUT", "/config", {"ttl": "long"}),
+    ("admin", "POST", "/matriarch/history/unmasked", None),
     ("admin", "POST", "/failsafe", {}),
     ("admin", "POST", "/citus", {}),
     ("admin", "POST", "/mpp", {}),
@@ -94,7 +95,7 @@ def test_an_operator_pauses_by_the_command_line_and_is_on_record(node):
     node.herd.configure(**{"postgresql.parameters.work_mem": "6MB"})
     system.wait_until(lambda: "postgresql.parameters.work_mem=5MB -> 6MB" in node.herd.ctl("events", "--audit").stdout, 10, "the change is on record")
     events = [json.loads(line) for line in node.herd.ctl("events", "--audit", "--json").stdout.splitlines()]
-    assert {event["kind"] for event in events} == {"api_request", "config_changed"}
+    assert {event["kind"] for event in events} == {"api_request", "config_changed", "config_edited"}
     assert {"request": "PATCH /config", "from": "127.0.0.1", "user": "the.operator", "status": 200} in [event["details"] for event in events]
     assert '"user":"the.operator"' in node.log.read_text() and "sesam" not in node.log.read_text()
 

@@ -1,0 +1,142 @@
+"""Events and versions of the configuration outlive their agents, and name causes and authors."""
+import json
+import os
+import signal
+import tarfile
+
+import pytest
+import requests
+from herd import system
+from herd.cluster import Herd
+from herd.stores import every_store
+
+LOGIN = ("nodes", "Sesame-of-the-API")
+
+
+def output(done):
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def as_user(name):
+    return os.environ | {"MATRIARCH_ACTOR": name}
+
+
+def wait_for_event(herd, words):
+    system.wait_until(lambda: words in output(herd.ctl("events")), 30, lambda: f"{words} in\n{herd.ctl('events').stdout}")
+
+
+def wait_for_authors(herd, *authors):
+    def last():
+        versions = json.loads(output(herd.ctl("config", "history", "--json")))["versions"][-len(authors):]
+        return tuple(version["by"] for version in versions) == authors and versions
+    return system.wait_until(last, 30, lambda: f"{authors} in\n{herd.ctl('config', 'history').stdout}")
+
+
+def parameters(herd):
+    return json.loads(output(herd.ctl("show-config", "--json")))["postgresql"]["parameters"]
+
+
+def send(node, method, path, body=None, auth=LOGIN):
+    with requests.Session() as session:
+        session.trust_env = False
+        return session.request(method, f"http://{node.host}:{node.rest_port}{path}", json=body, auth=auth, timeout=30)
+
+
+@pytest.fixture(scope="module")
+def herd(build):
+    with Herd(build, scope="history", dynamic={"synchronous_mode": True, "ttl": 6, "matriarch": {"failover": {"backoff_after": 0}}}) as herd:
+        for node in herd.nodes:
+            node.extra = {"restapi": {"authentication": dict(zip(("username", "password"), LOGIN))}}
+        herd.start(120)
+        yield herd
+
+
+def test_a_switchover_names_who_asked(herd):
+    old = herd.wait_healthy()
+    output(herd.ctl("switchover", "--force", env=as_user("anna")))
+    wait_for_event(herd, f"in place of {old.name}: switchover by anna")
+    assert "switchover by anna" in herd.ctl("status", "--events", "20").stdout
+
+
+@pytest.mark.parametrize("fault, cause", [("stop", "{} gave up the lead because its service was stopped"), ("kill_everything", "the host of {} went silent")])
+def test_the_others_know_why_the_primary_is_gone(herd, fault, cause):
+    old = herd.wait_healthy()
+    getattr(old, fault)()
+    try:
+        wait_for_event(herd, f"in place of {old.name}: {cause.format(old.name)}")
+    finally:
+        old.start()
+    herd.wait_healthy()
+
+
+def test_a_crash_of_postgres_is_told_as_one(herd):
+    old = herd.wait_healthy()
+    os.kill(old.postmaster(), signal.SIGKILL)
+    wait_for_event(herd, f"{old.name} gave up the lead because PostgreSQL crashed")
+
+
+def test_an_admin_edits_and_rolls_back_through_a_member_and_no_secret_shows(herd):
+    node = herd.wait_healthy()
+
+    def remotely(*words, password=LOGIN[1]):
+        environment = as_user("bob") | {"PATRONI_CTL_USERNAME": LOGIN[0], "PATRONI_CTL_PASSWORD": password}
+        return system.run([herd.programs / "matriarch", "-d", f"http://{node.host}:{node.rest_port}", *words], env=environment)
+
+    output(remotely("edit-config", "--force", "-p", "archive_command=true Sesame-1"))
+    assert send(node, "PATCH", "/config", {"postgresql": {"parameters": {"archive_command": "true Sesame-2"}}}).ok
+    assert wait_for_authors(herd, "bob", "nodes@127.0.0.1")[-1]["changes"] == {"postgresql.parameters.archive_command": "*** -> ***"}
+    assert send(node, "PUT", "/config?replaces=00000000", {"ttl": 9}).status_code == 409
+    assert send(node, "POST", "/matriarch/history/unmasked", auth=None).status_code == 401
+    assert remotely("config", "rollback", "--force", password="wrong").returncode == 1
+    shown = [output(remotely("config", *words)) for words in (["history"], ["diff"], ["explain"], ["rollback", "--force"])]
+    assert "Sesame" not in "".join(shown) + node.get("/matriarch/history/config")[1] + node.get("/matriarch/events")[1]
+    assert parameters(herd)["archive_command"] == "true Sesame-1"
+    assert "needs a restart for shared_buffers" in output(remotely("edit-config", "--dry-run", "-p", "shared_buffers=77MB"))
+
+
+def test_a_pause_at_the_dashboard_has_an_owner_and_outlasts_a_rollback(herd):
+    node = herd.wait_healthy()
+    herd.configure(**{"postgresql.parameters.temp_buffers": "9MB"})
+    assert send(node, "POST", "/matriarch/commands", {"command": "pause"}).ok
+    wait_for_authors(herd, "nodes@127.0.0.1")
+    output(herd.ctl("config", "rollback", "--force"))
+    assert "temp_buffers" not in parameters(herd) and "by: nodes@127.0.0.1" in output(herd.ctl("show-config"))
+    output(herd.ctl("resume", "--wait"))
+
+
+def test_events_and_a_report_while_everything_is_down(herd):
+    node = herd.wait_healthy()
+    with pytest.raises(Exception, match="does not exist"):
+        node.query("ALTER ROLE nobody PASSWORD 'Sesame-in-SQL'")
+    for one in herd.nodes:
+        one.kill_everything()
+    file, quick = node.directory / "report.tar.gz", os.environ | {"MATRIARCHCTL_DCS_TIMEOUT": "0.5"}
+    output(herd.ctl("report", "-o", str(file), node=node, env=quick))
+    assert "File exists" in herd.ctl("report", "-o", str(file), node=node).stderr
+    with tarfile.open(file) as archive:
+        texts = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read().decode() for entry in archive if entry.isfile()}
+    assert "leads the cluster" in texts["events.txt"] and "the store" in texts["missing.txt"]
+    assert json.loads(texts["config-dynamic.json"])["ttl"] == 6 and "ALTER ROLE nobody" in texts["logs/postgres-stderr.log"]
+    assert [name for name, text in texts.items() if "Sesame" in text] == []
+    herd.start(120)
+
+
+@pytest.mark.long
+@pytest.mark.stores
+@pytest.mark.parametrize("kind", every_store("history"))
+def test_history_and_rollback_on_every_store(build, kind):
+    with kind(build) as herd:
+        herd.start(120)
+        for user, value in (("anna", "7MB"), ("bob", "9MB")):
+            output(herd.ctl("edit-config", "--force", "-p", f"work_mem={value}", env=as_user(user)))
+            wait_for_authors(herd, user)
+        old = herd.wait_healthy()
+        old.stop()
+        wait_for_event(herd, f"{old.name} gave up the lead because its service was stopped")
+        old.start()
+        herd.wait_healthy(90)
+        first, _ = wait_for_authors(herd, "anna", "bob")
+        output(herd.ctl("config", "rollback", str(first["version"]), "--force", env=as_user("carl")))
+        wait_for_authors(herd, "anna", "bob", "carl")
+        assert parameters(herd)["work_mem"] == "7MB"
