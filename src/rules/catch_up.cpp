@@ -4,6 +4,7 @@
 
 #include "rules/facts.hpp"
 #include "rules/race.hpp"
+#include "rules/standbys.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -84,6 +85,17 @@ CandidatesProgress progress_of_candidates(const Situation& s) {
   return progress;
 }
 
+// Null: no switchover from this leader names a member that may lead.
+const model::Member* named_successor(const Situation& s) {
+  if (!switchover_is_due(s) || cluster(s).failover->leader != me(s)) return nullptr;
+  const model::Member* member = cluster(s).find(cluster(s).failover->candidate);
+  return member != nullptr && !member->tags.nofailover() ? member : nullptr;
+}
+const model::Member* asynchronous_successor(const Situation& s) {
+  const model::Member* member = named_successor(s);
+  return member != nullptr && sync_active(s) && !cluster(s).sync.is_voter(member->name) ? member : nullptr;
+}
+
 }  // namespace
 
 std::vector<Rule> catch_up_duties() {
@@ -114,6 +126,37 @@ bool catch_up_is_overdue(const Situation& s) {
 
 std::vector<std::string> why_candidates_are_behind(const Situation& s) {
   return progress_of_candidates(s).behind;
+}
+
+bool joins_for_switchover(const Situation& s, const model::MemberName& name, const model::WalSender& sender) {
+  const model::Member* member = named_successor(s);
+  if (member == nullptr || member->name != name) return false;
+  if (cluster(s).sync.is_voter(name)) return true;
+  return catch_up_is_timed(s) && s.memory.catch_up->goal && sender.replay.known() &&
+         model::bytes_behind(sender.replay, *s.memory.catch_up->goal) <= model::kSmallBacklog &&
+         model::reaches(sender.flush, *s.memory.catch_up->goal);
+}
+
+bool candidate_must_become_synchronous(const Situation& s) {
+  const model::Member* member = asynchronous_successor(s);
+  return member != nullptr && member->is_running() && !member->tags.nosync() && catch_up_is_timed(s) &&
+         s.seen.now < s.memory.catch_up->since + kCatchUpWithin;
+}
+
+Plan await_synchronous_candidate(const Situation& s) {
+  constexpr Milliseconds kBetweenLooks{50};
+  const model::Instant looked = std::max(s.seen.postgres.observed_at, s.memory.asked.positions);
+  return {.needs = {.fresh_positions = s.seen.now >= looked + kBetweenLooks}, .wake_at = s.seen.now + kBetweenLooks};
+}
+
+std::string why_candidate_is_not_synchronous(const Situation& s) {
+  const model::Member* member = asynchronous_successor(s);
+  if (member == nullptr) return {};
+  const std::string cause = member->tags.nosync() ? "it is tagged nosync, or its sync_priority is 0"
+                            : !streams_from_here(s, member->name)
+                                ? "it does not stream from the primary"
+                                : fmt::format("it has not caught up within {} s", kCatchUpWithin.count() / 1000);
+  return fmt::format("Member {} could not be made a synchronous standby: {}", member->name, cause);
 }
 
 }  // namespace matriarch::rules

@@ -102,6 +102,7 @@ Plan drop_overdue(const Situation& s) {
 bool nobody_can(const Situation& s) { return answer_is(s, Successors::Answer::kNo); }
 Plan drop_impossible(const Situation& s) {
   std::vector<std::string> notes = successors(s, false).notes;
+  if (std::string why = why_candidate_is_not_synchronous(s); !why.empty()) notes = {std::move(why)};
   notes.push_back(fmt::format("{}: no healthy members found, {} is not possible", action_name(s), verb(s)));
   return refuse_request(s, notes);
 }
@@ -129,6 +130,8 @@ Table failover_request_table() {
               {"request-for-nobody-in-pause", names_nobody_in_pause, drop_in_pause, "In pause a candidate must be named: drop the request."},
               {"request-awaits-consent", members_are_bound, await_end_of_consent,
                "The members agreed lately to a primary without store, and would not take over yet: wait for a ttl at most."},
+              {"request-awaits-synchronous", candidate_must_become_synchronous, await_synchronous_candidate,
+               "The candidate of the switchover is not synchronous: serve on for up to 10 s, while it catches up and is made so."},
               {"request-asks-members", must_be_asked, ask, "Ask the candidates whether they can lead."},
               {"request-awaits-members", are_being_asked, await_answers, "Wait for the candidates' answers."},
               {"request-not-caught-up", catch_up_is_overdue, drop_overdue, "No candidate of the switchover has caught up within 10 s: drop the request and record why."},

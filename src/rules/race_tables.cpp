@@ -207,6 +207,8 @@ bool outside_sync_for_request(const Situation& s) {
 
 Names candidate_alone(const Situation& s) { return {request(s).candidate}; }
 bool candidate_is_another_member(const Situation& s) {
+  // The leader was lost before it had made the candidate synchronous: that one stands back.
+  if (request(s).is_switchover() && sync_active(s) && !cluster(s).sync.is_leader_or_voter(request(s).candidate)) return false;
   return has_candidate(s) && !i_am_the_candidate(s) && cluster(s).find(request(s).candidate) && !waited_long_for_the_candidate(s);
 }
 const model::PeerStatus* answer_of_candidate(const Situation& s) { return answer_of(s, request(s).candidate, since_leaderless(s)); }

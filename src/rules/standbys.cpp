@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "model/letter_case.hpp"
+#include "rules/catch_up.hpp"
 #include "rules/facts.hpp"
 #include "rules/sync_names.hpp"
 
@@ -123,7 +124,7 @@ Names picked_standbys(const Situation& s) {
   Names picked;
   for (const Standby& standby : without_laggards(s, sync_candidates(s))) {
     const bool is_one_too_many = picked.size() >= wanted && (!quorum_requested(s) || standby.nofailover);
-    if (!is_one_too_many) picked.insert(standby.name);
+    if (!is_one_too_many || joins_for_switchover(s, standby.name, *sender_of(s, standby.name))) picked.insert(standby.name);
   }
   return picked;
 }

@@ -26,7 +26,7 @@ bool streams_from_here(const Situation& s, const model::MemberName& name);
 model::Lsn flushed_by(const Situation& s, const model::MemberName& name);  // unknown unless it streams from here
 // Running members that stream from here and may be synchronous, the best first.
 std::vector<Standby> sync_candidates(const Situation& s);
-// Those that are to be waited for: in quorum mode all, else as many as are wanted.
+// Those that are to be waited for: in quorum mode all, else as many as are wanted, and the candidate of a switchover.
 Names picked_standbys(const Situation& s);
 // Candidates that do not lag too far behind to be waited for.
 Names live_standbys(const Situation& s);

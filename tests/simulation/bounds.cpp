@@ -134,6 +134,19 @@ void strict_machine_lost(Act& act) {
   act.pass(Milliseconds(10'000));
   silence_at_most(act, Milliseconds(5'000));
 }
+template <bool kPrimaryIsLost>
+void switchover_to_asynchronous(Act& act) {
+  SimNode& primary = act.primary();
+  SimNode& synchronous = act.standby(true);
+  SimNode& candidate = **std::ranges::find_if(act.scene.nodes, [&](const auto& node) { return node.get() != &primary && node.get() != &synchronous; });
+  act.mark();
+  primary.ask({.kind = Kind::kWriteFailover, .body = {{"leader", primary.name()}, {"member", candidate.name()}}});
+  act.pass(act.dice.between(Milliseconds(1), Milliseconds(400)));
+  if (kPrimaryIsLost) primary.power_cut();
+  act.until_another_writes(primary, Milliseconds(8'000));
+  act.expect(kPrimaryIsLost || act.scene.leader() == &candidate, "another one leads");
+  silence_at_most(act, Milliseconds(kPrimaryIsLost ? 3'500 : 1'500));
+}
 void session_does_not_end(Act& act) {
   SimNode& primary = act.primary();
   act.scene.instance_of(primary).troubles().session_is_stuck = true;
@@ -184,6 +197,8 @@ const std::vector<Script>& bounds() {
       {"strict_machine_lost_beside_clients", "nor on the standby that has to confirm", strict, beside_clients<strict_machine_lost>},
       {"switchover_beside_clients", "no reader or consumer holds up a switchover", nullptr, beside_clients<switchover>},
       {"quorum_switchover_beside_clients", "nor with a quorum", quorum, beside_clients<switchover>},
+      {"switchover_to_asynchronous", "its candidate is made synchronous first", synchronous, switchover_to_asynchronous<false>},
+      {"machine_lost_while_candidate_joins", "a failover in the middle of that loses nothing", synchronous, switchover_to_asynchronous<true>},
       {"session_does_not_end", "it holds a switchover for 5 s", nullptr, session_does_not_end},
       {"candidate_misses_the_end", "after such a fence the old primary starts again, and loses nothing", asynchronous, candidate_misses_the_end},
       {"candidate_does_not_catch_up", "the switchover is refused, and nobody notices", asynchronous, candidate_does_not_catch_up},

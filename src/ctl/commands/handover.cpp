@@ -27,7 +27,7 @@ using model::Cluster;
 struct Handover {
   std::string action;  // "switchover", "failover"
   std::optional<std::string> leader, candidate, scheduled;
-  bool force = false;
+  bool force = false, make_synchronous = false;
   bool is_switchover() const { return action == "switchover"; }
   std::string title() const { return is_switchover() ? "Switchover" : "Failover"; }
 };
@@ -81,6 +81,13 @@ void confirm_asynchronous(Context& context, const Cluster& cluster, const Handov
   if (!context.prompt().confirm(fmt::format("Are you sure you want to failover to the asynchronous node {}?", *order.candidate))) throw Failure{"Aborting failover"};
 }
 
+// The leader does it, for as long as the request stands: this command has nothing to undo.
+void ask_for_synchronous(Context& context, const Cluster& cluster, Handover& order) {
+  order.make_synchronous = context.strict() && order.is_switchover() && order.candidate && model::modes_of(cluster).synchronous == model::SynchronousMode::kOn &&
+                           !cluster.sync.is_voter(model::MemberName(*order.candidate));
+  if (order.make_synchronous) fmt::print(context.out(), "{} is not a synchronous standby: the leader is asked to make it one first\n", *order.candidate);
+}
+
 std::optional<model::WrittenTime> choose_time(Context& context, const Cluster& cluster, const Handover& order) {
   if (!order.is_switchover()) return std::nullopt;
   std::string text = order.scheduled.value_or("");
@@ -115,6 +122,7 @@ std::string body_of(const Handover& order, const std::optional<model::WrittenTim
   json::object body;
   body["candidate"] = order.candidate ? json::value(*order.candidate) : json::value(nullptr);
   if (order.is_switchover()) body["leader"] = *order.leader;
+  if (order.make_synchronous) body["make_synchronous"] = true;
   if (time) body["scheduled_at"] = model::format_timestamp(time->at, *time->offset);
   return model::write_json(body, model::JsonSpacing::kSpaced);
 }
@@ -169,6 +177,9 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
   }
   const bool unknown = contains_without_case(answer.body, "status unknown");
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
+  if (order.make_synchronous && answer.body.ends_with("match with sync_standby")) {
+    context.out() << "The leader runs Patroni or an earlier Matriarch, which cannot do that: choose a synchronous standby, or raise synchronous_node_count first\n";
+  }
   return unknown ? 4 : 1;
 }
 
@@ -184,6 +195,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   choose_leader(context, *cluster, cluster_name, order);
   choose_candidate(context, *cluster, cluster_name, order);
   if (!tally.is_dry_run()) confirm_asynchronous(context, *cluster, order);
+  ask_for_synchronous(context, *cluster, order);
   const auto time = choose_time(context, *cluster, order);
   tally.details = details_of(*cluster, order, time);
   if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, gather(context, cluster_name, kProbe));
