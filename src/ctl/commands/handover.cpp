@@ -192,14 +192,15 @@ json::object details_of(const Cluster& cluster, const Handover& order, const std
 int hand_over(Context& context, Tally& tally, const std::string& cluster_name, Handover order) {
   const auto cluster = context.read(cluster_name);
   context.out() << "Current cluster topology\n" << list_members(*cluster, cluster_name, {});
+  if (tally.is_dry_run()) order.force = true;  // nothing is asked
   choose_leader(context, *cluster, cluster_name, order);
   choose_candidate(context, *cluster, cluster_name, order);
-  if (!tally.is_dry_run()) confirm_asynchronous(context, *cluster, order);
+  confirm_asynchronous(context, *cluster, order);
   ask_for_synchronous(context, *cluster, order);
   const auto time = choose_time(context, *cluster, order);
   tally.details = details_of(*cluster, order, time);
   if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, gather(context, cluster_name, kProbe));
-  if (!tally.is_dry_run()) confirm_handover(context, *cluster, cluster_name, order, time);
+  confirm_handover(context, *cluster, cluster_name, order, time);
   say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));
   say_on_interrupt(nullptr);
