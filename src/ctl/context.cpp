@@ -178,7 +178,7 @@ void Context::check_known(const std::string& cluster, const model::Cluster& foun
   if (is_there || !strict_ || settings_.scope.empty() || cluster == settings_.scope) return;
   const auto own = try_read(settings_.scope);
   const bool is_member = own && (*own)->find(model::MemberName(cluster)) != nullptr;
-  const std::string hint = is_member ? fmt::format("\"{0}\" is a member: name its cluster first, as in `{1} restart {2} {0}`", cluster, program_, settings_.scope)
+  const std::string hint = is_member ? fmt::format("\"{}\" is a member, and this command takes the name of its cluster: \"{}\"", cluster, settings_.scope)
                                      : fmt::format("there is no cluster \"{}\" in {}. That of this configuration is \"{}\"", cluster, store_kind(), settings_.scope);
   if (!allows_unknown_cluster_) throw Failure{hint};
   fmt::print(streams_.err, "Warning: {}\n", hint);

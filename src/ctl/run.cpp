@@ -66,10 +66,10 @@ Split split(const Words& arguments) {
 
 void print_usage(std::ostream& out, const std::string& program) {
   fmt::print(out, "Usage: {} [OPTIONS] COMMAND [ARGS]...\n\n  Command-line interface for interacting with a cluster of Matriarch or Patroni.\n\n", program);
-  fmt::print(out,
-             "Options:\n  -c, --config-file TEXT     Configuration file\n  -d, --dcs-url, --dcs TEXT  The DCS connect url\n"
-             "  -k, --insecure             Allow connections to SSL sites without certs\n  --help                     Show this message and exit.\n\n");
   print_help(out);
+  fmt::print(out,
+             "\nOptions:\n  -c, --config-file TEXT     Configuration file\n  -d, --dcs-url, --dcs TEXT  The DCS connect url\n"
+             "  -k, --insecure             Allow connections to SSL sites without certs\n  --help                     Show this message and exit.\n");
 }
 
 [[noreturn]] void fail_globally(const std::string& program, const std::string& text) {

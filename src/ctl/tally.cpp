@@ -98,7 +98,26 @@ RoleFilter role_of(const Arguments& arguments, const std::optional<std::string>&
   return *filter;
 }
 
-std::string require_cluster(const Arguments& arguments, std::vector<std::string>& names) {
+namespace {
+
+// A cluster of that name comes first, as ever.
+bool names_own_member(Context& context, const std::string& word) {
+  const std::string& own = context.settings().scope;
+  if (word == own) return false;
+  if (!context.asks_member()) {
+    const auto other = context.try_read(word);
+    if (other && ((*other)->initialize || (*other)->config || !(*other)->members.empty())) return false;
+  }
+  return context.read(own)->find(model::MemberName(word)) != nullptr;
+}
+
+}  // namespace
+
+std::string cluster_argument(const Context& context) { return context.strict() ? "[CLUSTER_NAME]" : "CLUSTER_NAME"; }
+
+std::string require_cluster(Context& context, const Arguments& arguments, std::vector<std::string>& names) {
+  const std::string& own = context.settings().scope;
+  if (context.strict() && !own.empty() && (names.empty() || names_own_member(context, names.front()))) return own;
   if (names.empty()) arguments.fail("Missing argument 'CLUSTER_NAME'.");
   std::string cluster = names.front();
   names.erase(names.begin());

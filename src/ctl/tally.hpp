@@ -56,8 +56,10 @@ class Tally {
 
 // A usage error that names the choices for anything unknown; "any" when not given.
 RoleFilter role_of(const Arguments& arguments, const std::optional<std::string>& role);
-// Takes CLUSTER_NAME from the front; a usage error when there is none.
-std::string require_cluster(const Arguments& arguments, std::vector<std::string>& names);
+// Takes CLUSTER_NAME from the front. In strict mode that of the configuration may be left out; else none is a usage error.
+std::string require_cluster(Context& context, const Arguments& arguments, std::vector<std::string>& names);
+// For the usage line of such a command: "[CLUSTER_NAME]" or "CLUSTER_NAME".
+std::string cluster_argument(const Context& context);
 
 // Asks the member if its key has none: the key is written a moment after the member has said yes.
 bool has_scheduled_restart(Context& context, const model::Member& member);

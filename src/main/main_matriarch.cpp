@@ -41,13 +41,13 @@ void print_service_help(std::FILE* stream, const std::string& name) {
 
 int usage(std::FILE* stream, int code) {
   std::fprintf(stream, "Matriarch %s: high availability for PostgreSQL\n\n", std::string(matriarch::model::kVersion).c_str());
+  print_operator_help(stream);
+  std::fputs("\n  matriarch [-c FILE | -d URL] COMMAND [ARGUMENTS]; `matriarch COMMAND --help` tells more.\n"
+             "  The cluster's name may be left out: it is that of the configuration.\n\n", stream);
   print_service_help(stream, "matriarch");
   std::fprintf(stream,
                "  matriarch run [FILE]           the same as matriarch FILE\n"
-               "  matriarch witness [FILE]       run a voter of the embedded store without PostgreSQL\n\n"
-               "Explain:\n"
-               "  matriarch rules [--markdown]   every rule, in order\n\n");
-  print_operator_help(stream);
+               "  matriarch witness [FILE]       run a voter of the embedded store without PostgreSQL\n");
   std::fprintf(stream, "\n  matriarch --version\n  matriarch --help\n");
   return code;
 }

@@ -68,11 +68,12 @@ int run_flush(Context& context, Words words) {
   std::optional<std::string> role;
   Selection selection{.action = "flush"};
   Tally tally(context, "flush");
-  Arguments arguments(context.command("flush"), "CLUSTER_NAME [MEMBER_NAMES]... {restart|switchover}", "Discard scheduled events");
+  Arguments arguments(context.command("flush"), cluster_argument(context) + " [MEMBER_NAMES]... {restart|switchover}", "Discard scheduled events");
   arguments.option("-r,--role", role, "Flush only members with this role").flag("--force", selection.force, "Do not ask for confirmation at any point").rest(selection.names);
   tally.add_to(arguments);
   arguments.parse(std::move(words));
-  const auto cluster_name = require_cluster(arguments, selection.names);
+  const bool names_only_target = context.strict() && (selection.names == Words{"restart"} || selection.names == Words{"switchover"});
+  const auto cluster_name = names_only_target ? context.cluster_name(std::nullopt) : require_cluster(context, arguments, selection.names);
   if (selection.names.empty()) arguments.fail("Missing argument '{restart|switchover}'. Choose from:\n\trestart,\n\tswitchover");
   const std::string target = selection.names.back();
   selection.names.pop_back();

@@ -12,6 +12,7 @@
 #include "ctl/local_zone.hpp"
 #include "ctl/member_listing.hpp"
 #include "ctl/roles.hpp"
+#include "ctl/tally.hpp"
 #include "ctl/watch.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
@@ -211,6 +212,10 @@ int run_version(Context& context, Words words) {
   bool as_json = false;
   Arguments arguments(context.command("version"), "[CLUSTER_NAME] [MEMBER_NAMES]...", "Output version of this program or a running instance");
   arguments.flag("--json", as_json, "As JSON (schema matriarch.version/1)").rest(names).parse(std::move(words));
+  if (!names.empty()) {
+    const auto cluster_name = require_cluster(context, arguments, names);
+    names.insert(names.begin(), cluster_name);
+  }
   const auto own = context.program() == "patronictl" ? model::kPatroniVersion : model::kVersion;
   if (!as_json) fmt::print(context.out(), "{} version {}\n{}", context.program(), own, names.empty() ? "" : "\n");
   const auto answers = names.empty() ? std::vector<std::pair<std::string, CallResult>>() : ask_versions(context, names);

@@ -20,6 +20,9 @@ void confirm_removal(Context& context, const model::Cluster& cluster, const std:
 }
 
 int remove_cluster(Context& context, Tally& tally, const std::string& cluster_name, Format format, bool force) {
+  if (context.strict() && !tally.as_json()) {
+    context.streams().err << fmt::format("`remove` erases the whole cluster from the store. To take out one member: {} member remove NAME\n", context.invocation());
+  }
   const auto cluster = context.read(cluster_name);
   context.out() << list_members(*cluster, cluster_name, {.format = format});
   if (tally.only_says("DELETE", "")) return 0;
@@ -36,11 +39,15 @@ int run_remove(Context& context, Words words) {
   bool force = false;
   Words names;
   Tally tally(context, "remove");
-  Arguments arguments(context.command("remove"), "CLUSTER_NAME", "Remove cluster from DCS");
+  Arguments arguments(context.command("remove"), cluster_argument(context), "Erase the whole cluster from the store. To take out one member: `member remove NAME`");
   arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").flag("--force", force, "Do not ask for confirmation at any point").rest(names);
   tally.add_to(arguments);
   arguments.parse(std::move(words));
-  const auto cluster_name = require_cluster(arguments, names);
+  if (context.strict() && force && names.empty()) arguments.fail("Missing argument 'CLUSTER_NAME': with --force nobody is asked for it, and this erases the whole cluster.");
+  const auto cluster_name = require_cluster(context, arguments, names);
+  if (context.strict() && !names.empty()) {
+    throw Failure{fmt::format("`remove` erases the whole cluster. Nothing was changed. To take out one member: {} member remove {}", context.invocation(), names.front())};
+  }
   const auto wanted = parse_format(format.value_or("pretty"));
   if (!wanted) arguments.fail_choice("'--format' / '-f'", *format, kFormatChoices);
   return tally.carry_out(arguments, cluster_name, [&] { return remove_cluster(context, tally, cluster_name, *wanted, force); });

@@ -173,7 +173,7 @@ int run_restart(Context& context, Words words) {
   RestartOptions options;
   Selection selection{.action = "restart"};
   Tally tally(context, "restart");
-  Arguments arguments(context.command("restart"), "CLUSTER_NAME [MEMBER_NAMES]...", "Restart cluster member");
+  Arguments arguments(context.command("restart"), cluster_argument(context) + " [MEMBER_NAMES]...", "Restart cluster member");
   arguments.option("-r,--role", options.role, "Restart only members with this role")
       .flag("--any", options.any, "Restart a single member only")
       .option("--scheduled", options.scheduled, "Timestamp of a scheduled restart in unambiguous format (e.g. ISO 8601)")
@@ -184,7 +184,7 @@ int run_restart(Context& context, Words words) {
       .rest(selection.names);
   tally.add_to(arguments);
   arguments.parse(std::move(words));
-  const auto cluster_name = require_cluster(arguments, selection.names);
+  const auto cluster_name = require_cluster(context, arguments, selection.names);
   selection.role = role_of(arguments, options.role);
   selection.role_name = options.role.value_or("any");
   selection.force = options.force;
