@@ -16,7 +16,7 @@ _matriarch() {
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
     demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
-  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor tls upgrade-minor"
+  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls upgrade-minor"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
       -c|--config-file|-d|--dcs|--dcs-url) i=$((i + 1)) ;;
@@ -87,6 +87,11 @@ _matriarch() {
     join) options="--token --replace --witness --port --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     member) options="--cluster --force --dry-run --json" ;;
+    checks) options="--json" ;;
+    config) options="--force --dry-run --strict --json" ;;
+    report) options="-o --output --json" ;;
+    hba) options="--before --first --allow-lock-out --cluster --force --dry-run --json" ;;
+    rotate-password) options="--password-file --without --timeout --allow-plain-http --cluster --force --dry-run --json" ;;
     doctor) options="--cluster --json" ;;
     leave) options="--force --json" ;;
     tls) options="status renew --tls-name --json" ;;

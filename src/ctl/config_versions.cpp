@@ -97,7 +97,8 @@ json::object whole_document(Context& context, const HistorySources& sources, con
   std::string why = "no member has it any more";
   for (const auto& [name, member] : sources.cluster.members) {
     if (!version.members.contains(name.text)) continue;
-    const auto answer = context.call({.api_url = member.api_url, .method = "POST", .endpoint = "matriarch/history/unmasked"});
+    const auto answer =
+        context.call({.api_url = member.api_url, .method = "POST", .endpoint = "matriarch/history/unmasked"});
     if (auto found = find_in(versions_told(answer, name.text))) return std::move(*found);
     if (!answer || answer->status != 200) why = fmt::format("{}: {}", name, describe(answer));
   }

@@ -5,6 +5,7 @@
 
 #include "ctl/config_change.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/hba_warning.hpp"
 #include "model/authorship.hpp"
 #include "model/json_text.hpp"
 #include "settings/dynamic.hpp"
@@ -90,6 +91,8 @@ void review_change(Context& context, Tally& tally, const std::string& cluster_na
     throw Failure{wrong + "\nNothing was changed"};
   if (!context.strict()) return;
   warn_of_doubts(context, cluster, wanted);
+  if (auto locked_out = warn_of_lock_out(context, cluster, wanted); !locked_out.empty())
+    tally.details["locks_out"] = std::move(locked_out);
   std::vector<std::string> told;
   json::array names;
   for (const auto& [name, condition] : settings::restart_needs(config_key_of(cluster).document, wanted)) {

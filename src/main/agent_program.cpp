@@ -27,6 +27,7 @@
 #include "main/kubernetes_access.hpp"
 #include "main/last_words.hpp"
 #include "main/node_history.hpp"
+#include "main/logins.hpp"
 #include "main/programs.hpp"
 #include "main/reload.hpp"
 #include "main/open_store.hpp"
@@ -184,6 +185,7 @@ class AgentProgram {
                       .process = process_,
                       .members = [this] { return inquiries_.members(); },
                       .doctor = [this] { return inquiries_.doctor(); },
+                      .logins = [this](net::HttpRequest request) { return asio::co_spawn(main_, logins_.answer(std::move(request)), asio::use_awaitable); },
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
                       .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
@@ -416,6 +418,7 @@ class AgentProgram {
   postgres::PgBouncers pgbouncers_{main_.get_executor(), board_, journal_};
   std::unique_ptr<agent::Keeper> keeper_;
   std::unique_ptr<agent::Agent> agent_;
+  Logins logins_{configuration_, board_, [this] { agent_->request_reload(); }};
   std::unique_ptr<rest::Api> api_;
   std::shared_ptr<store::kubernetes::Signpost> signpost_;
   std::atomic<bool> keeper_ended_{false};

@@ -160,7 +160,8 @@ boost::asio::awaitable<rest::Answer> NodeHistory::fetch_news(std::string member)
 boost::asio::awaitable<rest::Answer> NodeHistory::answer(rest::Target target, bool is_admin) {
   const std::string part = target.path.substr(rest::kHistoryPath.size());
   const auto secrets = is_admin ? settings::Secrets::kShown : settings::Secrets::kMasked;
-  if (part == "config" || part == "unmasked") co_return rest::document(200, settings::versions_in(records_.after(0), secrets));
+  if (part == "config" || part == "unmasked")
+    co_return rest::document(200, settings::versions_in(records_.after(0), secrets));
   if (part == "members") co_return rest::document(200, settings::members_in(records_.after(0)));
   if (part == "bell") co_return co_await fetch_news(std::string(target.parameter("from").value_or("")));
   const std::lock_guard lock(mutex_);

@@ -5,6 +5,7 @@
 #include "postgres/archive_gate.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/files/side_directory.hpp"
+#include "postgres/next_password.hpp"
 #include "postgres/start.hpp"
 #include "system/file.hpp"
 
@@ -92,6 +93,7 @@ asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
   co_await await_first_answer(site);
   if (site->observed.status) site->board.set_role(site->observed.status->in_recovery ? model::PostgresRole::kReplica : model::PostgresRole::kPrimary);
   co_await adopt_configuration(site);
+  watch_upstream_password(*site);
   co_return Outcome();
 }
 

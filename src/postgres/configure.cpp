@@ -17,6 +17,7 @@
 #include "postgres/formats/setting_text.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
+#include "postgres/next_password.hpp"
 #include "postgres/overrides.hpp"
 #include "system/process.hpp"
 
@@ -117,7 +118,8 @@ void fill_recovery(Site& site, ConfigFiles& files, std::vector<std::string>& com
   if (configuration.recovery.empty()) make_interruptible(files.conf.recovery);
   complaints.insert(complaints.end(), result.complaints.begin(), result.complaints.end());
   if (!configuration.upstream || configuration.upstream->host.empty()) return;
-  const Conninfo conninfo = upstream_conninfo(*site.settings, *configuration.upstream, site.major_version());
+  watch_upstream_password(site);
+  const Conninfo conninfo = for_wal_receiver(site, upstream_conninfo(*site.settings, *configuration.upstream, site.major_version()));
   if (auto content = passfile_content(conninfo)) files.passfile.emplace(site.postgresql().pgpass, std::move(*content));
 }
 

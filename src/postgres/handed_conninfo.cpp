@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "postgres/formats/session_options.hpp"
+#include "postgres/next_password.hpp"
 #include "postgres/process/libpq_environment.hpp"
 #include "postgres/process/waiting.hpp"
 
@@ -24,6 +25,7 @@ std::optional<std::string> take_service(Conninfo& conninfo) {
 }  // namespace
 
 asio::awaitable<model::Result<HandedConninfo, std::string>> hand_over(Site& site, Conninfo conninfo) {
+  conninfo = co_await with_accepted_password(site, std::move(conninfo));
   HandedConninfo handed;
   const auto service = take_service(conninfo);
   const std::array<std::pair<const char*, std::optional<std::string>>, 2> secrets{

@@ -65,6 +65,8 @@ struct Configuration {
   bool keeps_recovery_settings = false;
   bool hot_standby_off = false;
   std::vector<std::string> custom_hba;
+  std::string upstream_takes;                       // of the replication user's two passwords, as last tried (`next_password`)
+  bool tries_passwords = false;
 };
 
 // What the installed program says of itself; asked by `configure`.

@@ -20,7 +20,8 @@ struct History {
 // The events that a request is to get: with ?last=N only the newest.
 EventsAfter events_for(const Target& target, const History& history, const EventsAfter& of_this_agent);
 
-// An admin's POST: `unmasked` tells the versions with their secrets, `author` that the caller wrote to the store itself.
+// An admin's POST: `unmasked` tells the versions with their secrets, `author` that the caller wrote to the store
+// itself.
 boost::asio::awaitable<Answer> post_to_history(History history, ports::Journal& journal, net::HttpRequest request,
                                                std::string author);
 

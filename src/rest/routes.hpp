@@ -19,6 +19,7 @@ enum class Route {
   kMembers, kDoctor,
   kCommand, kInvite, kAdmit,   // POST below /matriarch/; who comes with a token needs no login
   kGetRecords, kPostRecords,   // below /matriarch/history/
+  kLookAtLogins, kChangeLogins,  // POST too: both are for admins
   kNotSupported,     // 501
 };
 

@@ -292,6 +292,7 @@ void add_user(Keys& keys, std::string_view user, std::string_view what_for) {
   };
   add("username", "string", what_for, is_string(), true);
   add("password", "string", "its password", is_string());
+  add("next_password", "string", "tried when the password is refused: for a rotation", is_string());
   add("sslmode", "string", "as in libpq");
   add("sslcert", "path", "as in libpq");
   add("sslkey", "path", "as in libpq");

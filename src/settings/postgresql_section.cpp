@@ -41,6 +41,7 @@ model::Options read_options(Reader& reader, std::string_view key, const Tool& to
 model::Credentials read_credentials(Reader reader) {
   model::Credentials credentials{.username = reader.text("username"), .password = reader.password("password")};
   if (credentials.password.find('\n') != std::string::npos) reader.warn("password", "has a line end in it, which no password file of PostgreSQL can hold");
+  if (reader.has("next_password")) credentials.other["next_password"] = reader.password("next_password");
   for (const std::string_view key : kConnectionKeys) {
     if (reader.has(key)) credentials.other[std::string(key)] = key == "sslpassword" ? reader.password(key) : reader.text(key);
   }

@@ -20,6 +20,8 @@ int run_version(Context& context, Words words);
 int run_query(Context& context, Words words);
 int run_show_config(Context& context, Words words);
 int run_edit_config(Context& context, Words words);
+int run_hba(Context& context, Words words);
+int run_rotate_password(Context& context, Words words);
 int run_switchover(Context& context, Words words);
 int run_failover(Context& context, Words words);
 int run_pause(Context& context, Words words);

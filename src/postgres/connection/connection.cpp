@@ -31,7 +31,8 @@ Rows read_rows(const PGresult* result) {
       if (PQgetisnull(result, row, column) != 0) {
         rows[i].emplace_back();
       } else {
-        rows[i].emplace_back(std::string(PQgetvalue(result, row, column), static_cast<std::size_t>(PQgetlength(result, row, column))));
+        rows[i].emplace_back(
+            std::string(PQgetvalue(result, row, column), static_cast<std::size_t>(PQgetlength(result, row, column))));
       }
     }
   }
@@ -41,12 +42,14 @@ Rows read_rows(const PGresult* result) {
 QueryError read_error(const PGresult* result) {
   const char* state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
   const char* primary = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-  return {.what = one_line(primary != nullptr ? primary : PQresultErrorMessage(result)), .sqlstate = state != nullptr ? state : ""};
+  return {.what = one_line(primary != nullptr ? primary : PQresultErrorMessage(result)),
+          .sqlstate = state != nullptr ? state : ""};
 }
 
 }  // namespace
 
-Connection::Connection(asio::any_io_executor executor, pg_conn* connection) : executor_(std::move(executor)), connection_(connection, PQfinish) {}
+Connection::Connection(asio::any_io_executor executor, pg_conn* connection)
+    : executor_(std::move(executor)), connection_(connection, PQfinish) {}
 
 Connection::~Connection() {
   socket_.reset();
@@ -67,16 +70,28 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open(Conni
 }
 
 asio::awaitable<QueryResult<std::unique_ptr<Connection>>> Connection::open_one(Conninfo conninfo, Deadline deadline) {
+  auto next = with_next_password(conninfo);
   auto resolved = co_await with_addresses(std::move(conninfo), deadline);
   if (!resolved) co_return tl::unexpected(QueryError{.what = resolved.error(), .connection_lost = true});
   const auto executor = co_await asio::this_coro::executor;
   std::unique_ptr<Connection> connection(new Connection(executor, start_connection(*resolved)));
   if (PQstatus(connection->connection_.get()) == CONNECTION_BAD) co_return tl::unexpected(connection->broken(false));
   const bool in_time = co_await connection->establish(deadline);
-  if (!in_time || PQstatus(connection->connection_.get()) != CONNECTION_OK) co_return tl::unexpected(connection->broken(!in_time));
+  // libpq does not tell why a login failed, only that a password was asked for.
+  const bool is_refused = in_time && PQstatus(connection->connection_.get()) != CONNECTION_OK &&
+                          PQconnectionUsedPassword(connection->connection_.get()) != 0;
+  if (is_refused && next) {
+    const std::string first = connection->broken(false).what;
+    auto second = co_await open_one(std::move(*next), deadline);
+    if (!second && second.error().what != first) second.error().what.insert(0, first + "; at the second attempt: ");
+    co_return second;
+  }
+  if (!in_time || PQstatus(connection->connection_.get()) != CONNECTION_OK)
+    co_return tl::unexpected(connection->broken(!in_time));
 
   PQsetnonblocking(connection->connection_.get(), 1);
-  PQsetNoticeReceiver(connection->connection_.get(), [](void*, const PGresult*) {}, nullptr);
+  PQsetNoticeReceiver(
+      connection->connection_.get(), [](void*, const PGresult*) {}, nullptr);
   connection->socket_.emplace(duplicate_socket(executor, connection->connection_.get()));
   connection->usable_ = true;
   co_return connection;
@@ -126,14 +141,17 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, Deadline d
   return query(std::move(sql), std::move(none), deadline);
 }
 
-asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vector<std::string> parameters, Deadline deadline) {
+asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vector<std::string> parameters,
+                                                     Deadline deadline) {
   std::vector<const char*> values;
   for (const auto& parameter : parameters) values.push_back(parameter.c_str());
   const int sent = values.empty() ? PQsendQuery(connection_.get(), sql.c_str())
-                                  : PQsendQueryParams(connection_.get(), sql.c_str(), static_cast<int>(values.size()), nullptr, values.data(), nullptr, nullptr, 0);
+                                  : PQsendQueryParams(connection_.get(), sql.c_str(), static_cast<int>(values.size()),
+                                                      nullptr, values.data(), nullptr, nullptr, 0);
   if (sent == 0) co_return tl::unexpected(broken(false));
 
-  usable_ = false;  // until the last result was read: a cancelled coroutine leaves a connection that is good for nothing
+  usable_ =
+      false;  // until the last result was read: a cancelled coroutine leaves a connection that is good for nothing
   const bool flushed = co_await flush(deadline);
   if (!flushed) co_return tl::unexpected(broken(true));
 
@@ -183,21 +201,32 @@ asio::awaitable<QueryResult<void>> Connection::await_first_wal(std::string comma
   co_return tl::unexpected(broken(true));
 }
 
-int Connection::server_version() const { return PQserverVersion(connection_.get()); }
-int Connection::backend_pid() const { return PQbackendPID(connection_.get()); }
+int Connection::server_version() const {
+  return PQserverVersion(connection_.get());
+}
+std::string Connection::password() const {
+  return PQpass(connection_.get());
+}
+int Connection::backend_pid() const {
+  return PQbackendPID(connection_.get());
+}
 
 std::string Connection::literal(std::string_view text) const {
-  const std::unique_ptr<char, void (*)(void*)> escaped(PQescapeLiteral(connection_.get(), text.data(), text.size()), PQfreemem);
+  const std::unique_ptr<char, void (*)(void*)> escaped(PQescapeLiteral(connection_.get(), text.data(), text.size()),
+                                                       PQfreemem);
   return escaped ? std::string(escaped.get()) : std::string{"NULL"};
 }
 
 std::string Connection::identifier(std::string_view text) const {
-  const std::unique_ptr<char, void (*)(void*)> escaped(PQescapeIdentifier(connection_.get(), text.data(), text.size()), PQfreemem);
+  const std::unique_ptr<char, void (*)(void*)> escaped(PQescapeIdentifier(connection_.get(), text.data(), text.size()),
+                                                       PQfreemem);
   return escaped ? std::string(escaped.get()) : std::string{};
 }
 
-std::optional<std::string> Connection::encrypt_password(const std::string& user, const std::string& password, const std::string& algorithm) const {
-  const std::unique_ptr<char, void (*)(void*)> encrypted(PQencryptPasswordConn(connection_.get(), password.c_str(), user.c_str(), algorithm.c_str()), PQfreemem);
+std::optional<std::string> Connection::encrypt_password(const std::string& user, const std::string& password,
+                                                        const std::string& algorithm) const {
+  const std::unique_ptr<char, void (*)(void*)> encrypted(
+      PQencryptPasswordConn(connection_.get(), password.c_str(), user.c_str(), algorithm.c_str()), PQfreemem);
   return encrypted ? std::optional<std::string>(encrypted.get()) : std::nullopt;
 }
 

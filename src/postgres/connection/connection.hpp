@@ -16,10 +16,10 @@ struct pg_conn;
 namespace matriarch::postgres {
 
 struct QueryError {
-  std::string what;               // one line
-  std::string sqlstate;           // empty: it was not the server that refused
-  bool connection_lost = false;   // the connection is of no use any more; a statement's outcome is unknown then
-  bool timed_out = false;         // of these: because the deadline passed
+  std::string what;              // one line
+  std::string sqlstate;          // empty: it was not the server that refused
+  bool connection_lost = false;  // the connection is of no use any more; a statement's outcome is unknown then
+  bool timed_out = false;        // of these: because the deadline passed
 };
 
 using Row = std::vector<std::optional<std::string>>;
@@ -44,13 +44,15 @@ class Connection {
   asio::awaitable<QueryResult<void>> await_first_wal(std::string command, Deadline deadline);
 
   int server_version() const;
+  std::string password() const;  // that it logged in with
   int backend_pid() const;
   bool usable() const { return usable_; }
   // The text as a literal of SQL, quotes included.
   std::string literal(std::string_view text) const;
   std::string identifier(std::string_view text) const;
   // What the server stores instead of the password: a SCRAM verifier or an MD5 hash, by its password_encryption.
-  std::optional<std::string> encrypt_password(const std::string& user, const std::string& password, const std::string& algorithm) const;
+  std::optional<std::string> encrypt_password(const std::string& user, const std::string& password,
+                                              const std::string& algorithm) const;
 
  private:
   Connection(asio::any_io_executor executor, pg_conn* connection);

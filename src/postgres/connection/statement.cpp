@@ -13,23 +13,46 @@ using Handle = std::unique_ptr<PGconn, void (*)(PGconn*)>;
 using Answer = std::unique_ptr<PGresult, void (*)(PGresult*)>;
 
 // pg_type.dat; these numbers never change.
-enum : Oid { kBool = 16, kInt8 = 20, kInt2 = 21, kInt4 = 23, kOid = 26, kFloat4 = 700, kFloat8 = 701, kTimestampWithZone = 1184 };
+enum : Oid {
+  kBool = 16,
+  kInt8 = 20,
+  kInt2 = 21,
+  kInt4 = 23,
+  kOid = 26,
+  kFloat4 = 700,
+  kFloat8 = 701,
+  kTimestampWithZone = 1184
+};
 
 ValueKind kind_of(Oid type) {
   switch (type) {
-    case kBool: return ValueKind::kBoolean;
-    case kInt8: case kInt2: case kInt4: case kOid: return ValueKind::kInteger;
-    case kFloat4: case kFloat8: return ValueKind::kReal;
-    default: return ValueKind::kText;
+    case kBool:
+      return ValueKind::kBoolean;
+    case kInt8:
+    case kInt2:
+    case kInt4:
+    case kOid:
+      return ValueKind::kInteger;
+    case kFloat4:
+    case kFloat8:
+      return ValueKind::kReal;
+    default:
+      return ValueKind::kText;
   }
 }
 
 Handle connect(const Conninfo& conninfo) {
   const ConninfoArrays arrays(conninfo);
-  return {PQconnectdbParams(arrays.keywords.data(), arrays.values.data(), 0), PQfinish};
+  Handle connection(PQconnectdbParams(arrays.keywords.data(), arrays.values.data(), 0), PQfinish);
+  const auto next = with_next_password(conninfo);
+  if (next && PQstatus(connection.get()) != CONNECTION_OK && PQconnectionUsedPassword(connection.get()) != 0)
+    return connect(*next);
+  return connection;
 }
 
-bool gives_rows(const PGresult* answer) { return PQresultStatus(answer) == PGRES_TUPLES_OK; }
+bool gives_rows(const PGresult* answer) {
+  return PQresultStatus(answer) == PGRES_TUPLES_OK;
+}
 
 // The server writes the zone of a time as "+00" or "+05:30".
 std::string with_minutes(std::string text) {
@@ -41,7 +64,8 @@ std::string with_minutes(std::string text) {
 StatementResult read(const PGresult* answer) {
   StatementResult result{.columns = {}, .rows = {}, .tag = PQcmdStatus(const_cast<PGresult*>(answer))};
   if (!gives_rows(answer)) return result;
-  for (int column = 0; column < PQnfields(answer); ++column) result.columns.push_back({PQfname(answer, column), kind_of(PQftype(answer, column))});
+  for (int column = 0; column < PQnfields(answer); ++column)
+    result.columns.push_back({PQfname(answer, column), kind_of(PQftype(answer, column))});
   for (int row = 0; row < PQntuples(answer); ++row) {
     auto& values = result.rows.emplace_back();
     for (int column = 0; column < PQnfields(answer); ++column) {
@@ -50,7 +74,8 @@ StatementResult read(const PGresult* answer) {
         continue;
       }
       std::string text = PQgetvalue(answer, row, column);
-      values.emplace_back(PQftype(answer, column) == kTimestampWithZone ? with_minutes(std::move(text)) : std::move(text));
+      values.emplace_back(PQftype(answer, column) == kTimestampWithZone ? with_minutes(std::move(text))
+                                                                        : std::move(text));
     }
   }
   return result;
@@ -58,22 +83,31 @@ StatementResult read(const PGresult* answer) {
 
 }  // namespace
 
-model::Result<StatementResult, StatementError> run_statement(const Conninfo& conninfo, const std::string& sql, std::optional<bool> in_recovery) {
+model::Result<StatementResult, StatementError> run_statement(const Conninfo& conninfo, const std::string& sql,
+                                                             std::optional<bool> in_recovery) {
   const Handle connection = connect(conninfo);
-  if (PQstatus(connection.get()) != CONNECTION_OK) return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
+  if (PQstatus(connection.get()) != CONNECTION_OK)
+    return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
   if (in_recovery) {
-    const Answer state(PQexec(connection.get(), "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.pg_is_in_recovery()"), PQclear);
-    if (!gives_rows(state.get())) return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
+    const Answer state(PQexec(connection.get(),
+                              "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.pg_is_in_recovery()"),
+                       PQclear);
+    if (!gives_rows(state.get()))
+      return tl::unexpected(StatementError{.what = one_line(PQerrorMessage(connection.get()))});
     const bool recovers = std::string_view(PQgetvalue(state.get(), 0, 0)) == "t";
-    if (recovers != *in_recovery) return tl::unexpected(StatementError{.wrong_state = true, .what = recovers ? "it is in recovery" : "it is not in recovery"});
+    if (recovers != *in_recovery)
+      return tl::unexpected(
+          StatementError{.wrong_state = true, .what = recovers ? "it is in recovery" : "it is not in recovery"});
   }
   const Answer answer(PQexec(connection.get(), sql.c_str()), PQclear);
   const auto status = PQresultStatus(answer.get());
   if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK || status == PGRES_EMPTY_QUERY) return read(answer.get());
   const char* sqlstate = PQresultErrorField(answer.get(), PG_DIAG_SQLSTATE);
   const char* primary = PQresultErrorField(answer.get(), PG_DIAG_MESSAGE_PRIMARY);
-  return tl::unexpected(StatementError{.connected = true, .sqlstate = sqlstate != nullptr ? sqlstate : "",
-                                       .what = one_line(primary != nullptr ? primary : PQerrorMessage(connection.get()))});
+  return tl::unexpected(
+      StatementError{.connected = true,
+                     .sqlstate = sqlstate != nullptr ? sqlstate : "",
+                     .what = one_line(primary != nullptr ? primary : PQerrorMessage(connection.get()))});
 }
 
 }  // namespace matriarch::postgres

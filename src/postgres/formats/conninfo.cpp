@@ -19,11 +19,31 @@ struct Keyword {
   int from;  // first version that knows it
 };
 constexpr std::array kKeywords = {
-    Keyword{"dbname", 0}, Keyword{"user", 0}, Keyword{"passfile", 0}, Keyword{"host", 0}, Keyword{"port", 0},
-    Keyword{"sslmode", 0}, Keyword{"sslcompression", 0}, Keyword{"sslcert", 0}, Keyword{"sslkey", 0}, Keyword{"sslpassword", 130000},
-    Keyword{"sslrootcert", 0}, Keyword{"sslcrl", 0}, Keyword{"sslcrldir", 140000}, Keyword{"application_name", 0}, Keyword{"krbsrvname", 0},
-    Keyword{"gssencmode", 120000}, Keyword{"channel_binding", 130000}, Keyword{"target_session_attrs", 100000}, Keyword{"sslnegotiation", 170000}, Keyword{"service", 0},
-    Keyword{"keepalives_idle", 0}, Keyword{"keepalives_interval", 0}, Keyword{"keepalives_count", 0}, Keyword{"tcp_user_timeout", 120000}, Keyword{"options", 0},
+    Keyword{"dbname", 0},
+    Keyword{"user", 0},
+    Keyword{"passfile", 0},
+    Keyword{"host", 0},
+    Keyword{"port", 0},
+    Keyword{"sslmode", 0},
+    Keyword{"sslcompression", 0},
+    Keyword{"sslcert", 0},
+    Keyword{"sslkey", 0},
+    Keyword{"sslpassword", 130000},
+    Keyword{"sslrootcert", 0},
+    Keyword{"sslcrl", 0},
+    Keyword{"sslcrldir", 140000},
+    Keyword{"application_name", 0},
+    Keyword{"krbsrvname", 0},
+    Keyword{"gssencmode", 120000},
+    Keyword{"channel_binding", 130000},
+    Keyword{"target_session_attrs", 100000},
+    Keyword{"sslnegotiation", 170000},
+    Keyword{"service", 0},
+    Keyword{"keepalives_idle", 0},
+    Keyword{"keepalives_interval", 0},
+    Keyword{"keepalives_count", 0},
+    Keyword{"tcp_user_timeout", 120000},
+    Keyword{"options", 0},
 };
 
 // A blank would end the value; without anything the next keyword would be taken for it.
@@ -67,8 +87,16 @@ std::size_t length_of_pair(std::string_view text) {
 
 }  // namespace
 
+std::optional<Conninfo> with_next_password(Conninfo conninfo) {
+  const auto next = conninfo.extract(kNextPassword);
+  if (!next || next.mapped().empty()) return std::nullopt;
+  conninfo["password"] = next.mapped();
+  return conninfo;
+}
+
 ConninfoArrays::ConninfoArrays(const Conninfo& conninfo) {
   for (const auto& [keyword, value] : conninfo) {
+    if (keyword == kNextPassword) continue;
     // An older libpq refuses the keyword, and every server takes its way to begin TLS.
     if (keyword == "sslnegotiation" && PQlibVersion() < 170000) continue;
     keywords.push_back(keyword.c_str());
@@ -90,7 +118,8 @@ std::string render(const Conninfo& conninfo, int major_version) {
 }
 
 std::optional<Conninfo> parse_conninfo(const std::string& text) {
-  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options(PQconninfoParse(text.c_str(), nullptr), PQconninfoFree);
+  const std::unique_ptr<PQconninfoOption, void (*)(PQconninfoOption*)> options(PQconninfoParse(text.c_str(), nullptr),
+                                                                               PQconninfoFree);
   if (!options) return std::nullopt;
   Conninfo conninfo;
   for (const PQconninfoOption* option = options.get(); option->keyword != nullptr; ++option) {
@@ -132,16 +161,20 @@ std::optional<std::string> passfile_content(const Conninfo& conninfo) {
   const auto ports = split(value_of(conninfo, "port"), ',');  // one for each host, or one for all
   std::string content;
   const auto add = [&](std::string_view host, std::string_view port) {
-    content += fmt::format("{}:{}:*:{}:{}\n", passfile_field(host), passfile_field(port), passfile_field(value_of(conninfo, "user")), passfile_field(password));
+    content += fmt::format("{}:{}:*:{}:{}\n", passfile_field(host), passfile_field(port),
+                           passfile_field(value_of(conninfo, "user")), passfile_field(password));
   };
   std::optional<std::string_view> port_of_socket;
   for (std::size_t i = 0; i < hosts.size(); ++i) {
-    const std::string_view port = ports.size() == hosts.size() ? ports[i] : ports.empty() ? std::string_view() : ports.front();
+    const std::string_view port = ports.size() == hosts.size() ? ports[i]
+                                  : ports.empty()              ? std::string_view()
+                                                               : ports.front();
     if (hosts[i].starts_with('/')) port_of_socket = port;
     add(hosts[i], port);
   }
   // libpq looks a socket up under this name.
-  if (port_of_socket && std::find(hosts.begin(), hosts.end(), "localhost") == hosts.end()) add("localhost", *port_of_socket);
+  if (port_of_socket && std::find(hosts.begin(), hosts.end(), "localhost") == hosts.end())
+    add("localhost", *port_of_socket);
   return content;
 }
 

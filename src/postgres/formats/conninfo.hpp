@@ -15,6 +15,11 @@ namespace matriarch::postgres {
 // libpq keyword -> value. Passwords are in here: never log one; render() leaves them out.
 using Conninfo = std::map<std::string, std::string>;
 
+// Not libpq's: the password to try when "password" is refused, while a rotation is under way.
+inline constexpr const char* kNextPassword = "next_password";
+// With that one as its only password; nothing if there is none.
+std::optional<Conninfo> with_next_password(Conninfo conninfo);
+
 // As the functions of libpq take it whose names end with "Params". Points into the conninfo.
 struct ConninfoArrays {
   explicit ConninfoArrays(const Conninfo& conninfo);
@@ -28,14 +33,15 @@ std::string render(const Conninfo& conninfo, int major_version);
 // A connection string or URL ("postgres://host:port/db") as keywords; nothing when libpq cannot read it.
 std::optional<Conninfo> parse_conninfo(const std::string& text);
 
-// The same for primary_conninfo. The server's libpq may be newer than ours: keywords that ours does not know are left out.
+// The same for primary_conninfo. The server's libpq may be newer than ours: keywords that ours does not know are left
+// out.
 std::optional<Conninfo> parse_conninfo_of_server(const std::string& text);
 
 // User name, password and TLS keywords of a credentials section.
 void add_credentials(Conninfo& conninfo, const model::Credentials& credentials);
 
-// A host that is gone, or a firewall that has forgotten the connection, answers nothing, and the system itself waits for two hours. The
-// WAL receiver has no timeout of its own while it logs in.
+// A host that is gone, or a firewall that has forgotten the connection, answers nothing, and the system itself waits
+// for two hours. The WAL receiver has no timeout of its own while it logs in.
 void give_up_after(Conninfo& conninfo, std::chrono::seconds silence);
 
 // One line for each host of a comma list, plus "localhost" beside a socket directory; nothing without a password.

@@ -1,0 +1,21 @@
+// Small changes to a YAML text that somebody else wrote: comments, order and layout stay. A result is returned only if
+// it reads as the old document with just that change; else nothing (an anchor that others share, say). Pure.
+#pragma once
+
+#include <boost/json.hpp>
+#include <optional>
+#include <string>
+
+namespace matriarch::setup {
+
+// Paths are dotted, and their keys must be there.
+std::optional<std::string> with_value(const std::string& yaml, const std::string& path,
+                                      const boost::json::value& value);
+std::optional<std::string> with_key_beside(const std::string& yaml, const std::string& path, const std::string& key,
+                                           const std::string& value);
+std::optional<std::string> without_key(const std::string& yaml, const std::string& path);
+// Of a list: `item` is put before position `at`; without one, what stands there is taken out.
+std::optional<std::string> with_list_changed(const std::string& yaml, const std::string& path, std::size_t at,
+                                             const std::optional<std::string>& item);
+
+}  // namespace matriarch::setup

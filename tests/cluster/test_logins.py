@@ -1,0 +1,196 @@
+"""`hba` and `rotate-password`, a switchover to a standby that is not synchronous, and commands without the cluster's name."""
+import json
+from contextlib import closing, contextmanager
+
+import psycopg2
+import pytest
+import requests
+import yaml
+from herd import system
+from herd.cluster import Herd
+from herd.node import PASSWORDS
+from herd.reloading import change, reload, see
+
+LINES = ["local all all trust", "host replication replication all scram-sha-256", "host all all all scram-sha-256"]
+NEW = "n3w: 'it' \\ \"is\" #1"
+
+
+@contextmanager
+def running(build):
+    dynamic = {"ttl": 12, "loop_wait": 1, "retry_timeout": 4, "synchronous_mode": True, "postgresql": {"pg_hba": LINES}}
+    with Herd(build, fsync="off", dynamic=dynamic, bare=True) as herd:
+        for node in herd.nodes:
+            change(node, "postgresql", pg_hba=None)
+            change(node, "postgresql.parameters", log_statement="ddl")
+            node.dsn = lambda node=node: f"host={node.directory} port={node.postgres_port} user=postgres"
+        herd.start(180)
+        for node in herd.nodes:
+            node.settings = lambda node=node: yaml.safe_load(node.file.read_text())
+        yield herd
+
+
+@pytest.fixture(scope="module")
+def herd(build):
+    with running(build) as herd:
+        yield herd
+
+
+def run(herd, *words, code=0, **options):
+    done = herd.ctl(*words, **options)
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def passwords(node):
+    return {user["username"]: (user["password"], user.get("next_password")) for user in node.settings()["postgresql"]["authentication"].values()}
+
+
+def assert_rotated(herd, before):
+    after = passwords(herd.nodes[0])
+    for node in herd.nodes:
+        assert passwords(node) == after
+        for user, (password, pending) in after.items():
+            assert pending is None and password != before[user][0]
+            psycopg2.connect(host=node.host, port=node.postgres_port, user=user, password=password, dbname="postgres").close()
+
+
+def execute(node, sql):
+    with closing(node.connect()) as connection:
+        connection.cursor().execute(sql)
+
+
+def post(node, path, **body):
+    return requests.post(f"http://{node.host}:{node.rest_port}{path}", json=body, timeout=30)
+
+
+def asynchronous(herd):
+    return next(node for node in herd.replicas() if node is not herd.candidate())
+
+
+def hba_of(node):
+    return [line for line in (node.data / "pg_hba.conf").read_text().splitlines() if not line.startswith("#")]
+
+
+def test_the_name_of_the_cluster_may_be_left_out(herd):
+    standby = herd.replicas()[0].name
+    for words, count in (["reload"], 3), (["restart", standby], 1), (["restart", herd.scope, standby], 1), (["reinit", standby], 1), (["flush", "restart"], 0):
+        assert len(json.loads(run(herd, *words, "--dry-run", "--json", "--force"))["would_send"]) == count, words
+    assert "no cluster" in run(herd, "restart", "nobody", "--force", code=1)
+    for words in [standby], [herd.scope, standby]:
+        assert "member remove" in run(herd, "remove", *words, "--force", code=1)
+    assert "erases the whole cluster" in run(herd, "remove", "--force", code=2)
+    assert system.run([herd.programs / "matriarch", "--help"]).stdout.splitlines()[2] == "Commands:"
+
+
+def test_a_lock_out_is_named_and_refused(herd):
+    assert "would lock out replication" in run(herd, "hba", "remove", "2", "--force", code=1)
+    assert "would lock out the agent" in run(herd, "hba", "add", "--first", "host all postgres 127.0.0.1/32 reject", "--force", code=1)
+    assert "would lock out rewind" in run(herd, "hba", "add", "--before=3", "host all rewind all reject", "--force", code=1)
+    assert "has no effect" in run(herd, "hba", "add", "host all rewind all reject", "--dry-run")
+    said = run(herd, "edit-config", "--dry-run", "-s", "postgresql.pg_hba_primary=[host all all all md5, hots]")
+    assert "would lock out replication" in said and "keep PostgreSQL from starting" in said
+    assert [found["lines"] for found in json.loads(run(herd, "hba", "list", "--json"))["lists"]] == [LINES]
+
+
+def test_a_line_is_refused_if_postgresql_would_refuse_it(herd):
+    lines = ["host a b 10.0.0.1 md5", "host a b 10.0.0.0/33 md5", "host a b 10.0.0.0 255.0.0.0 md5", "host a b ::1 255.0.0.0 md5", "host a b all",
+             "local a b all md5", "host a b all peer", "host a b all cert", "host a b all scram", "HOST a b all md5", 'host "a b", c +d ::1/128 md5 # e',
+             "host a b all md5 map=x", "local a b ident map=x", "host a b all md5 clientcert=verify-ca", "host a b all ldap", "host a b 10.0.0.256/32 md5",
+             "host a b 10.0.0.0/8,10.1.0.0/16 md5", "host a ,b all md5", "host a b .example md5", "host\ta  b samenet trust", "host a b all md5 trust"]
+    node = herd.replicas()[0]
+    file = node.data / "pg_hba.conf"
+    before = file.read_text()
+    file.write_text("\n".join(lines))
+    refused = {lines[number - 1] for number, in node.query("select line_number from pg_hba_file_rules where error is not null or type is null")}
+    file.write_text(before)
+    assert {line for line in lines if herd.ctl("hba", "add", line, "--dry-run").returncode != 0} == refused
+
+
+def test_lines_are_changed_wherever_they_live(herd):
+    _, own, unmanaged = herd.nodes
+    reload(own, "postgresql", pg_hba=LINES)
+    reload(unmanaged, "postgresql", pg_hba=[])
+    before, line = own.file.read_text(), "host shop shop 10.0.0.0/24 md5"
+    assert run(herd, "hba", "list").count("overrides the shared lines") == 2
+    own.file.chmod(0o400)
+    assert "is read-only" in run(herd, "hba", "add", line, "--force", code=1)
+    own.file.chmod(0o600)
+    assert len(json.loads(run(herd, "hba", "add", *line.split(), "--first", "--force", "--json"))["lists"]) == 3
+    see(own, lambda: all(hba_of(node) == [line, *LINES] for node in herd.nodes))
+    assert "Not changed" in run(herd, "hba", "add", line)
+    run(herd, "hba", "remove", "1", input="y\n")
+    see(own, lambda: all(hba_of(node) == LINES for node in herd.nodes))
+    assert own.file.read_text() == before
+
+
+def test_a_rotation_breaks_no_stream_and_shows_no_password(herd):
+    leader = herd.wait_healthy()
+    streams, before = leader.query("select pid from pg_stat_replication where state = 'streaming' order by 1"), passwords(leader)
+    leader.file.with_suffix(".link").hardlink_to(leader.file)  # so it is written in place, as in a directory of root's
+    said = run(herd, "rotate-password", "--dry-run")
+    assert passwords(leader) == before
+    said += run(herd, "rotate-password", "--force", "--json")
+    assert_rotated(herd, before)
+    secrets = [password for password, _ in passwords(leader).values()]
+    said += run(herd, "rotate-password", "replication", "--password-file=-", "--force", input=NEW + "\r\n")
+    assert passwords(leader)["replication"] == (NEW, None)
+    assert leader.query("select pid from pg_stat_replication where state = 'streaming' order by 1") == streams
+    said += run(herd, "events", "--json") + run(herd, "events", "--audit") + run(herd, "show-config") + "".join(node.log.read_text() for node in herd.nodes)
+    assert not [secret for secret in (*secrets, "n3w:", "SCRAM-SHA-256$") if secret in said]
+    assert leader.file.stat().st_nlink == 2 and all(node.file.stat().st_mode & 0o777 == 0o600 for node in herd.nodes)
+
+
+def test_no_step_is_taken_out_of_turn(herd):
+    leader = herd.leader()
+    before = passwords(leader)
+    assert post(leader, "/matriarch/passwords", step="offer", users={"rewind": {"password": "left over"}}).status_code == 200
+    mark = post(leader, "/matriarch/logins", about="passwords").json()["rewind"]["next"]
+    for step, asked in ("offer", {"password": "of another command"}), ("store", {"next": "another"}), ("adopt", {"next": mark}):
+        assert post(leader, "/matriarch/passwords", step=step, users={"rewind": asked}).status_code == 409
+    run(herd, "rotate-password", "--force")
+    assert_rotated(herd, before)
+
+
+def test_the_steps_are_printed_where_a_file_is_not_ours(herd):
+    node = herd.nodes[2]
+    text, before = node.file.read_text(), passwords(node)
+    node.file.write_text("# Ansible managed\n" + text)
+    said = run(herd, "rotate-password", "--force", code=1)
+    node.file.write_text(text)
+    assert "another program manages it" in said and "1. On every node, put next_password" in said
+    assert all(passwords(node) == before for node in herd.nodes)
+
+
+def test_a_switchover_makes_its_candidate_synchronous(herd):
+    leader, candidate = herd.wait_healthy(), asynchronous(herd)
+    assert post(leader, "/switchover", leader=leader.name, candidate=candidate.name).status_code == 412
+    reload(candidate, "tags", nosync=True)
+    see(leader, lambda: "nosync" in leader.get("/cluster")[1])
+    assert "it is tagged nosync" in run(herd, "switchover", "--candidate", candidate.name, "--force", code=1)
+    reload(candidate, "tags", nosync=None)
+    see(leader, lambda: "nosync" not in leader.get("/cluster")[1])
+    run(herd, "switchover", "--candidate", candidate.name, "--force")
+    assert herd.wait_healthy() is candidate
+    see(candidate, lambda: [member["role"] for member in candidate.members()].count("sync_standby") == 1)
+
+
+def test_failover_rewind_and_copy_work_in_the_middle_of_a_rotation(build):
+    with running(build) as herd:
+        old, late = herd.leader(), asynchronous(herd)
+        before = passwords(old)
+        execute(late, "select pg_wal_replay_pause()")
+        assert f"{late.name}: it has not replayed" in run(herd, "rotate-password", "--force", "--timeout=3", code=4)
+        assert passwords(old)["postgres"][0] == PASSWORDS["superuser"]
+        execute(late, "select pg_wal_replay_resume()")
+        old.kill_everything()
+        new = herd.wait_leader(60, other_than=old, without=old)
+        see(new, lambda: new.query("select count(*) from pg_stat_replication where state = 'streaming'") == [(1,)])
+        execute(new, "create table after_the_failover ()")
+        assert f"{old.name}: " in run(herd, "rotate-password", "--force", code=1, node=new)
+        old.start()
+        herd.wait_healthy(120)
+        assert "pg_rewind" in old.log.read_text()
+        run(herd, "reinit", old.name, "--force", "--wait")
+        herd.wait_healthy(120)
+        assert "finishes an earlier rotation" in run(herd, "rotate-password", "--force")
+        assert_rotated(herd, before)
