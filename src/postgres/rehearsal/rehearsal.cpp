@@ -82,11 +82,14 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
       self->follow_board();
       seen = self->stirred_.count();
       const std::uint64_t asked = self->asked_.count();
+      const Deadline began = steady_now();
       co_await self->glance();
       self->begin_what_is_due();
       self->answered_ = asked;
       self->progressed_.notify_all();
-      co_await sleep_for(kBetweenGlances);
+      // Health checks share its session: a slow glance leaves them most of the time.
+      const auto took = std::chrono::ceil<model::Milliseconds>(steady_now() - began);
+      co_await sleep_for(std::clamp(5 * took, kBetweenGlances, model::Milliseconds(20'000)));
     }
   }
 
