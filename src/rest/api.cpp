@@ -323,6 +323,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
     const std::string author = model::author_of(event_of({}, request, peer));
+    if (action == Route::kPostRecords && parse_target(request.target).path.ends_with("/unmasked") && is_unguarded(settings_->restapi) && !peer.is_unix) {
+      co_return text(403, "nothing guards this API, so it tells no former secrets: run this on a node, or set restapi.authentication");
+    }
     if (action == Route::kPostRecords) co_return co_await post_to_history(world_.history, world_.journal, std::move(request), author);
     co_return co_await actions_.answer(action, std::move(request), author);
   }
