@@ -71,12 +71,14 @@ Conninfo as_wal_receiver(const Site& site, Conninfo address, bool is_remote) {
   return conninfo;
 }
 
+ProbeFinding leaders_hba_is_untried(const std::string& where) {
+  return {.says = fmt::format("cannot try the pg_hba that {} would have as the leader", where),
+          .kind = ProbeFinding::Kind::kExcused};
+}
+
 void note_failed_login(const FailedLogin& login, const LoginTarget& target, Probed& probed) {
   ProbeFinding finding = finding_of(login);
-  if (target.has_other_pg_hba && is_refused_by_pg_hba(login.error)) {
-    finding = {.says = fmt::format("cannot try the pg_hba that {} would have as the leader", login.where),
-               .kind = ProbeFinding::Kind::kExcused};
-  }
+  if (target.has_other_pg_hba && is_refused_by_pg_hba(login.error)) finding = leaders_hba_is_untried(login.where);
   if (login.may_pass() && !target.source.remote) finding.if_serving = login.where;
   probed.wants_retry = probed.wants_retry || login.may_pass();
   probed.findings[login.section + "_login"].push_back(std::move(finding));
@@ -136,6 +138,8 @@ asio::awaitable<Probed> rehearse_logins(Site& site, LoginTarget target, bool is_
   std::string identify = "IDENTIFY_SYSTEM", read_files = kWhatRewindRuns;
   const auto identity = co_await log_in_and_run(std::move(as_receiver), std::move(identify));
   if (!identity) note_failed_login({replicator, where, "replication", identity.error(), is_retry}, target, probed);
+  if (identity && target.has_other_pg_hba)
+    probed.findings["replication_login"].push_back(leaders_hba_is_untried(where));
   if (!target.needs_rewind) co_return probed;
   if (!identity && identity.error().sqlstate.empty()) {
     probed.findings["rewind_login"].push_back(
