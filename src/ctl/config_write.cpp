@@ -110,8 +110,15 @@ void write_configuration(Context& context, const std::string& cluster_name, cons
   const model::ConfigKey old = config_key_of(cluster);
   const json::object ordered = in_old_order(wanted, old.document);
   if (context.asks_member()) return write_through_member(context, cluster_name, old.document, ordered);
-  const auto written =
-      context.wait(context.store(cluster_name).write_config(ordered, old.revision, context.store_timeout()));
+  const auto write_over = [&](model::Revision revision) {
+    return context.wait(context.store(cluster_name).write_config(ordered, revision, context.store_timeout()));
+  };
+  auto written = write_over(old.revision);
+  // In Kubernetes the revision also moves with the roster and the history.
+  if (!written && written.error().failure == ports::StoreFailure::kConflict) {
+    const model::ConfigKey now = config_key_of(*context.read(cluster_name));
+    if (now.revision != old.revision && now.document == old.document) written = write_over(now.revision);
+  }
   if (written) return own_up(context, cluster, ordered);
   if (written.error().failure == ports::StoreFailure::kConflict) throw Failure{kConcurrentChange};
   throw Failure{fmt::format("Config modification aborted: {}", said_plainly(context.settings(), written.error().what))};
