@@ -101,7 +101,20 @@ std::string mistake_of_method(const HbaRule& rule, int version) {
     return fmt::format("'{}' is no method", rule.method);
   if (rule.method == (is_local ? "gss" : "peer") || (rule.method == "cert" && rule.type != "hostssl"))
     return fmt::format("{} is no method for {}", rule.method, rule.type);
-  if (is_one_of_words(rule.method, "ldap radius oauth") && rule.options.empty()) return rule.method + " needs options";
+  // One of each group (hba.c, parse_hba_line).
+  constexpr std::pair<std::string_view, std::string_view> kNeeded[] = {
+      {"ldap", "ldapbasedn ldapprefix ldapsuffix ldapurl"},
+      {"radius", "radiusservers"},
+      {"radius", "radiussecrets"},
+      {"oauth", "issuer"},
+      {"oauth", "scope"}};
+  for (const auto& needed : kNeeded) {
+    const auto is_needed = [&](const std::string& option) {
+      return is_one_of_words(option.substr(0, option.find('=')), needed.second);
+    };
+    if (rule.method == needed.first && std::ranges::none_of(rule.options, is_needed))
+      return fmt::format("{} needs one of these options: {}", rule.method, needed.second);
+  }
   for (const auto& option : rule.options) {
     if (!fits_method(rule, option, version))
       return fmt::format("the option '{}' is wrong for {} and {}", option.substr(0, option.find('=')), rule.type,
