@@ -15,8 +15,15 @@ bool is_running_standby(const Look& look, const MemberFacts& member) {
   return !look.facts.leads(member) && member.live.state == "running";
 }
 
+bool wal_is_kept_for(const Look& look, const MemberFacts& member) {
+  const auto& slots = look.facts.cluster.status.slots;
+  return !member.live.replication_state.empty() || slots.contains(model::slot_name_of(member.stored.name));
+}
+
 std::string does_not_stream(const Look& look, const MemberFacts& member) {
   const Answered& live = member.live;
+  if (is_running_standby(look, member) && live.replay_delayed && !wal_is_kept_for(look, member))
+    return "streams again only after its delay, and no slot or archive is known to keep its WAL";
   if (!is_running_standby(look, member) || member.follows_as_meant()) return {};
   std::string text = live.replication_state.empty() ? "has no source of WAL" : "is " + live.replication_state;
   if (!live.cannot_compare.empty() && live.complaint.find("pg_hba") == std::string::npos)

@@ -103,7 +103,8 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"WARN unknown", [](Facts& f) { member(f, "pg-c").live.own_error = "timed out"; }},
       {"OK", [](Facts& f) { member(f, "pg-c").stored.tags.custom["nostream"] = true; member(f, "pg-c").live.replication_state = "in archive recovery"; }},
       {"WARN not_streaming", [](Facts& f) { member(f, "pg-c").stored.tags.custom["nostream"] = true; member(f, "pg-c").live.replication_state = ""; }},
-      {"OK", [](Facts& f) { auto& late = member(f, "pg-c").live; late.replay_delayed = true; late.replication_state = ""; late.timeline = 7; }},
+      {"OK", [](Facts& f) { auto& late = member(f, "pg-c").live; late.replay_delayed = true; late.replication_state = ""; late.timeline = 7; f.cluster.status.slots["pg_c"] = late.received; }},
+      {"WARN not_streaming", [](Facts& f) { auto& late = member(f, "pg-c").live; late.replay_delayed = true; late.replication_state = ""; }},
       {"WARN mixed_versions", [](Facts& f) { member(f, "pg-c").live.server_version = 160001; }},
       {"UNKNOWN store_unreachable", [](Facts& f) { f.store_error = "refused"; for (auto& m : f.members) m.live = {}; }},
   };
