@@ -135,6 +135,15 @@ def test_the_hosts_own_address_stays_when_the_virtual_one_came_first(way, fault)
     make_good()
 
 
+def test_status_names_an_address_that_was_left_on_a_standby(way):
+    herd, standby = way.herd, way.herd.replicas()[0]
+    address = standby.extra["matriarch"]["vip"]["address"]
+    ip("-n", standby.place.name, "address", "add", address, "dev", "eth0")
+    system.wait_until(lambda: f"on {standby.name}: ip address del {address} dev eth0" in herd.ctl("status").stdout, 10, "it is named")
+    ip("-n", standby.place.name, "address", "del", address, "dev", "eth0")
+    system.wait_until(lambda: herd.ctl("status").returncode == 0, 20, lambda: herd.ctl("status").stdout)
+
+
 def test_only_the_guardian_may_change_the_network(way):
     leader = way.herd.wait_healthy(90)
 
