@@ -160,9 +160,9 @@ std::string why_it_left(const std::vector<MemberEvent>& events, const MemberEven
 
 void find_cause(const std::vector<MemberEvent>& events, MemberEvent& change) {
   const std::string former = cell_at(change.details, "replaces"), because = cell_at(change.details, "because");
-  if (former.empty() && because.empty()) return;
+  if (former.empty() && change.kind == "leading") return;
   if (const std::string by = who_requested(events, change);
-      because == "switchover" || because == "failover" || (because.empty() && !by.empty())) {
+      because == "switchover" || because == "failover" || (change.kind == "leading" && !by.empty())) {
     change.details["cause"] =
         (because == "failover" ? "manual failover" : "switchover") + (by.empty() ? "" : " by " + by);
     return;

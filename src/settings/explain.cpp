@@ -158,6 +158,12 @@ class Explainer {
     offer(dynamic_, path, may_be_shared && counting_.contains(path));
     if (auto fallback = default_of(parameter, key); values.empty() || !fallback.value.empty())
       values.push_back(std::move(fallback));
+    if (const auto time = time_in_force(path); time && *time != values.front().value) {
+      if (dynamic_.contains(path))
+        values.insert(values.begin(), {*time, "what the store and the other two times allow"});
+      else
+        values.front().value = *time;
+    }
     if (values.front().value.empty()) values.front().value = "(not set)";
     values.insert(values.end(), ignored.begin(), ignored.end());
     return {path,
@@ -178,6 +184,15 @@ class Explainer {
   }
 
  private:
+  // Their defaults and limits depend on the store, which only a node's file names.
+  std::optional<std::string> time_in_force(const std::string& path) const {
+    const model::Timing& timing = effective_.settings.dynamic.timing;
+    const std::map<std::string, model::Milliseconds> times{
+        {"ttl", timing.ttl}, {"loop_wait", timing.loop_wait}, {"retry_timeout", timing.retry_timeout}};
+    if (layers_.local.raw.empty() || !times.contains(path)) return std::nullopt;
+    return fmt::format("{}", std::chrono::duration<double>(times.at(path)).count());
+  }
+
   static GivenValue default_of(const std::string& parameter, const Key* key) {
     if (parameter.empty()) return {key != nullptr ? key->default_text() : "", "the default"};
     const auto* controlled = model::find_shared_parameter(parameter);

@@ -95,7 +95,7 @@ def test_what_cannot_come_into_force_is_said_at_the_reload(node):
     said = command(node, "reload").stderr
     for words in ("matriarch.vip.address has changed", "no interface nothing7", "AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW", "the log stays as it was"):
         assert words in said
-    assert "reload_incomplete" in node.herd.ctl("status").stdout
+    assert "reloaded only in part" in node.herd.ctl("status").stdout
     assert node.is_leader() and agent in node.agent()
 
 

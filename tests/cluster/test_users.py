@@ -157,7 +157,7 @@ def test_a_reload_that_is_refused_shows(node):
     assert send(node, SECTION_USER, "POST", "/reload").status_code == 202
     system.wait_until(lambda: "reload_refused" in node.get("/matriarch/events")[1], 10, "an event tells")
     node.file.write_text(good)
-    assert "reload_refused" in node.herd.ctl("status").stdout
+    assert "refused a reload" in node.herd.ctl("status").stdout
 
 
 @pytest.mark.parametrize("least, method, path, body", MATRIX, ids=[" ".join(row[:3]) for row in MATRIX])

@@ -52,5 +52,5 @@ def test_the_whole_cluster_tells_it_once(cluster, failover):
 def test_the_last_change_is_rolled_back(cluster, failover):
     versions = json.loads(cluster.type("matriarch config history --json"))["versions"]
     assert [version["by"].split("@")[0] for version in versions[-2:]] == ["anna", "bob"]
-    cluster.type("matriarch config rollback", "y\n")
+    cluster.type("matriarch config rollback", answers="y\n")
     wait_for_work_mem(cluster, "7MB")

@@ -18,6 +18,7 @@
 #include "setup/node_card.hpp"
 #include "setup/sorted_entries.hpp"
 #include "system/file.hpp"
+#include "system/log_copy.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -118,8 +119,12 @@ void report_logs(const model::Settings& node, const model::Cluster& cluster, Rep
     return archive.note_missing("logs/postgres",
                                 "no data directory can be read: run this on a node, as root or postgres");
   for (const auto& run_dir : {node.run_dir, setup::usual_run_directory(node), data_dir.string() + ".run"}) {
-    if (!run_dir.empty() && system::exists(run_dir + "/postgres.log"))
-      archive.add_end_of("logs/postgres-stderr.log", run_dir + "/postgres.log");
+    if (run_dir.empty() || !system::exists(run_dir + "/postgres.log")) continue;
+    const auto text = system::read_end_of_log(run_dir + "/postgres.log");
+    if (text)
+      archive.add("logs/postgres-stderr.log", *text);
+    else
+      archive.note_missing("logs/postgres-stderr.log", text.error().message());
   }
   std::set<std::filesystem::path> directories{data_dir / "log"};
   if (node.postgresql.parameters.contains("log_directory"))

@@ -37,6 +37,12 @@ TEST(EventText, AKindOfALaterVersionShowsItsDetailsOnOneLine) {
   EXPECT_EQ(events[0].text, "reports novel: x=1\\n{kind}]");
 }
 
+TEST(EventText, APrimaryThatFindsItsLeaseAfterABootHasACauseToo) {
+  std::vector events{event_at("03:00:00", "a", "promoted")};
+  put_into_words(events);
+  EXPECT_EQ(events[0].text, "became primary: the cluster had no primary");
+}
+
 TEST(EventText, TheCauseIsOfThisChangeThoughClocksDiffer) {
   const char* crash = R"({"cause": "it crashed"})";
   for (const char* time : {"02:59:59", "03:00:02"}) {

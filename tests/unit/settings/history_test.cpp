@@ -75,6 +75,15 @@ TEST(Explain, TheLayersRankAsOnANode) {
   EXPECT_THAT(explain(layers, "work_men").error(), testing::HasSubstr("did you mean work_mem?"));
 }
 
+TEST(Explain, TimesAreThoseInForce) {
+  Layers layers;
+  layers.neighbours = model::Neighbours::kMatriarch;
+  layers.local.raw = mapping_from("embedded: {}");
+  EXPECT_EQ(explain(layers, "ttl")->keys.at(0).in_force.value, "2");
+  layers.dynamic = mapping_from("ttl: 0.5");
+  EXPECT_EQ(explain(layers, "ttl")->keys.at(0).in_force.value, "1");
+}
+
 TEST(Redaction, FindsSecretsByValueAndByLook) {
   Redaction redaction;
   redaction.learn(
