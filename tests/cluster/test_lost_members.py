@@ -24,7 +24,7 @@ def lost(herd, *options):
 
 def state_on_roster(node, name):
     code, told = node.get("/matriarch/members")
-    return code == 200 and told["roster"].get(name, {}).get("state")
+    return code == 200 and json.loads(told)["roster"].get(name, {}).get("state")
 
 
 def lose_a_standby(herd):
