@@ -1,4 +1,4 @@
-"""The figures of docs/stores.md: what a quiet cluster asks of its store, and how long the loss of the primary's host takes."""
+"""Figures of docs/benchmarks.md: what a quiet cluster asks of its store, and how long the loss of the primary's host takes."""
 import time
 
 import pytest
