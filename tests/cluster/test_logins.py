@@ -1,18 +1,29 @@
 """`hba` and `rotate-password`, a switchover to a standby that is not synchronous, and commands without the cluster's name."""
 import json
+import signal
 from contextlib import closing, contextmanager
 
 import psycopg2
 import pytest
 import requests
 import yaml
-from herd import system
+from herd import reloading, system
 from herd.cluster import Herd
 from herd.node import PASSWORDS
-from herd.reloading import change, reload, see
+from herd.reloading import change, see
 
 LINES = ["local all all trust", "host replication replication all scram-sha-256", "host all all all scram-sha-256"]
 NEW = "n3w: 'it' \\ \"is\" #1"
+
+
+def go_by_its_file(node):
+    """Or the next start or reload would bring the old passwords back."""
+    node.settings = lambda: yaml.safe_load(node.file.read_text())
+
+
+def reload(node, section, **values):
+    reloading.reload(node, section, **values)
+    go_by_its_file(node)
 
 
 @contextmanager
@@ -25,7 +36,7 @@ def running(build):
             node.dsn = lambda node=node: f"host={node.directory} port={node.postgres_port} user=postgres"
         herd.start(180)
         for node in herd.nodes:
-            node.settings = lambda node=node: yaml.safe_load(node.file.read_text())
+            go_by_its_file(node)
         yield herd
 
 
@@ -182,6 +193,8 @@ def test_failover_rewind_and_copy_work_in_the_middle_of_a_rotation(build):
         assert f"{late.name}: it has not replayed" in run(herd, "rotate-password", "--force", "--timeout=3", code=4)
         assert passwords(old)["postgres"][0] == PASSWORDS["superuser"]
         execute(late, "select pg_wal_replay_resume()")
+        system.send([pid for pid, in old.query("select pid from pg_stat_replication")], signal.SIGSTOP)
+        execute(old, "set synchronous_commit = local; create table never_sent ()")
         old.kill_everything()
         new = herd.wait_leader(60, other_than=old, without=old)
         see(new, lambda: new.query("select count(*) from pg_stat_replication where state = 'streaming'") == [(1,)])
