@@ -1,6 +1,5 @@
 #include "checks/check.hpp"
 
-#include "checks/rows/rows.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::checks {
@@ -91,17 +90,6 @@ int exit_code(Verdict verdict) {
       return 3;
   }
   return 3;
-}
-
-const std::vector<Check>& all_checks() {
-  static const std::vector<Check> table = [] {
-    std::vector<Check> rows;
-    for (const auto part : kParts) {
-      for (Check& row : part()) rows.push_back(std::move(row));
-    }
-    return rows;
-  }();
-  return table;
 }
 
 Find with_store(Find find) {

@@ -57,9 +57,6 @@ struct Check {
   Depth depth = Depth::kStatus;
 };
 
-// The table. Among equally severe rows, a cause stands before its effects.
-const std::vector<Check>& all_checks();
-
 // ---- ways to write `find` ------------------------------------------------------------------------------------------
 
 // Unknown while the store does not answer.

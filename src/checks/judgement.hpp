@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "checks/check.hpp"
+#include "checks/rows/rows.hpp"
 
 namespace matriarch::checks {
 

@@ -21,16 +21,4 @@ std::string complaint_of(const MemberFacts& member) {
   return member.live.complaint.empty() ? "" : ": " + member.live.complaint;
 }
 
-Step mend_the_setting() {
-  return {"{matriarch} edit-config {cluster}",
-          "or the node's file and reload: mend the reason above before any restart"};
-}
-
-std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {
-  if (!member.live.lacks_wal && !member.live.needs_copy) return std::nullopt;
-  return Steps{{"{matriarch} reinit {cluster} {member}",
-                member.live.lacks_wal ? "its leader has removed the WAL that it needs"
-                                      : "its data went another way, and pg_rewind cannot repair it"}};
-}
-
 }  // namespace matriarch::checks

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "checks/check.hpp"
+#include "checks/facts.hpp"
 
 namespace matriarch::checks {
 
@@ -15,10 +15,5 @@ std::string bytes_text(std::uint64_t bytes);
 std::string state_of(const MemberFacts& member);
 // ": " and the server's own words, if it has any.
 std::string complaint_of(const MemberFacts& member);
-
-// For a server that a setting keeps from its work.
-Step mend_the_setting();
-// Nothing: it needs none.
-std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member);
 
 }  // namespace matriarch::checks

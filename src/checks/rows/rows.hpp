@@ -8,6 +8,9 @@
 
 namespace matriarch::checks {
 
+// The table. Among equally severe rows, a cause stands before its effects.
+const std::vector<Check>& all_checks();
+
 std::vector<Check> primary_rows();
 std::vector<Check> member_rows();
 std::vector<Check> store_rows();

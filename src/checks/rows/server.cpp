@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "checks/rows/rows.hpp"
+#include "checks/rows/steps.hpp"
 #include "checks/words.hpp"
 #include "model/json_text.hpp"
 

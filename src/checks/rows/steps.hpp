@@ -1,0 +1,13 @@
+// Next steps that several rows share.
+#pragma once
+
+#include "checks/check.hpp"
+
+namespace matriarch::checks {
+
+// For a server that a setting keeps from its work.
+Step mend_the_setting();
+// Nothing: it needs none.
+std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member);
+
+}  // namespace matriarch::checks
