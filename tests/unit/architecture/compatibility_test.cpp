@@ -21,7 +21,7 @@ TEST(Compatibility, VariablesOfTheProcessAreThoseOfTheCode) {
   for (const auto& name : matches_in(text, R"xx("((?:MATRIARCH|MATRIARCHCTL|PATRONI|PATRONICTL)_[A-Z_]+)")xx")) in_code.insert(name);
   for (const auto& name : matches_in(text, R"xx("([A-Z_]+)=")xx")) in_code.insert(name);
   for (const auto& name : matches_in(text, R"xx(\{"\w+", "(PG[A-Z]+)", ")xx")) in_code.insert(name);
-  for (const char* not_for_people : {"MATRIARCH_GUARDED", "PATRONI_CONFIGURATION", "PATRONI_NAME", "PATRONI_POSTGRESQL_BIN_DIR"}) in_code.erase(not_for_people);  // a mark; of the configuration
+  for (const char* not_for_people : {"MATRIARCH_GUARDED", "MATRIARCH_ASIDE_", "PATRONI_CONFIGURATION", "PATRONI_NAME", "PATRONI_POSTGRESQL_BIN_DIR"}) in_code.erase(not_for_people);  // a mark; of the configuration
   expect_same(known_in("process variables", 0, 1), in_code);
 }
 

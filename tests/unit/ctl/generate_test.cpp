@@ -205,9 +205,12 @@ std::set<std::string> metrics_of_a_member() {
   reading.settings = std::make_shared<const model::Settings>();
   reading.postgres = postgres;
   const auto end = model::WallTime{};
-  return metrics_in(rest::metrics_text(
-      reading, rest::status_of(reading),
-      {.answers = {{200, 1}}, .certificate_end = end, .store_certificate_end = end, .store_disk = rest::StoreDisk{}}));
+  return metrics_in(rest::metrics_text(reading, rest::status_of(reading),
+                                       {.answers = {{200, 1}},
+                                        .certificate_end = end,
+                                        .store_certificate_end = end,
+                                        .store_disk = rest::StoreDisk{},
+                                        .checks = {{"paused", "warn"}}}));
 }
 
 TEST_F(Generate, EveryMetricExists) {
@@ -223,7 +226,8 @@ TEST_F(Generate, NamesStayNamesInRules) {
   ASSERT_TRUE(rules) << settings::to_text(rules.error());
   const auto& group = rules->value.at("groups").at(0).as_object();
   EXPECT_EQ(group.at("name"), boost::json::value("matriarch " + odd.scope));
-  const auto& gone = group.at("rules").as_array().back().as_object();
+  const auto is_gone = [](const auto& rule) { return rule.at("alert") == "PostgresMemberIsGone"; };
+  const auto& gone = std::ranges::find_if(group.at("rules").as_array(), is_gone)->as_object();
   EXPECT_THAT(std::string(gone.at("expr").as_string()),
               StartsWith(R"x(absent(patroni_version{scope="a\"b\\{{ .x }}\n- c",name="m@\"1"}) or absent()x"));
   EXPECT_THAT(std::string(gone.at("annotations").at("summary").as_string()), Not(HasSubstr("{{ .x")));

@@ -98,7 +98,7 @@ TEST_F(Json, ADryRunSendsNothingAndSaysWhat) {
     EXPECT_EQ(desk.run(with(line, {"--dry-run"})), 0) << desk.err;
     EXPECT_THAT(desk.out, HasSubstr("Would send ")) << line[0];
   }
-  EXPECT_THAT(desk.calls, IsEmpty());
+  EXPECT_THAT(desk.calls, testing::Each(StartsWith("GET "))) << "it only asks whose sessions are in the way";
   EXPECT_THAT(desk.shelf.written, IsEmpty());
 }
 
