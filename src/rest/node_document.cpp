@@ -80,12 +80,20 @@ bool watchdog_failed(const Reading& reading) {
   return reading.snapshot && reading.settings->watchdog.mode == model::WatchdogMode::kRequired && !reading.snapshot->seen.watchdog_healthy;
 }
 
+// A receiver that is turned away calls itself streaming for a moment, at every attempt.
+bool only_tries_to_stream(const model::PostgresNode& node) {
+  const bool is_new = node.wal_came_at != model::Instant{} && node.wal_came_at < node.observed_at;
+  return node.replication_state == model::ReplicationState::kStreaming && is_new &&
+         (!node.latest_end.known() || node.observed_at - node.wal_came_at > model::Milliseconds(5'000));
+}
+
 json::object own_version(const Reading& reading) {
   json::object own{{"version", model::kVersion}};
   if (reading.snapshot) own["rule"] = reading.snapshot->decision.rule;
   if (!reading.postgres->disk_trouble.empty()) own["disk_trouble"] = reading.postgres->disk_trouble;
   if (reading.postgres->replay_hold == model::ReplayHold::kDelay) own["replay_delayed"] = true;
   if (!reading.postgres->replay_blockers.empty()) own["replay_blockers"] = model::to_text(reading.postgres->replay_blockers);
+  if (only_tries_to_stream(*reading.postgres)) own["connecting"] = true;
   return own;
 }
 
