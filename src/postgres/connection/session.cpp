@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "postgres/connection/past_conflicts.hpp"
+
 namespace matriarch::postgres {
 
 void Session::point_to(Conninfo conninfo) {
@@ -16,12 +18,17 @@ void Session::change_login(Conninfo conninfo) {
   conninfo_ = std::move(conninfo);
 }
 
-std::string Session::refusal_of_new_login() const { return connection_ && failure_ ? failure_->error.what : std::string(); }
+std::string Session::refusal_of_new_login() const {
+  return connection_ && failure_ ? failure_->error.what : std::string();
+}
 
-// Each attempt is a process and a line in the server's log, and may count towards the locking of an account. A short trouble costs a short wait.
+// Each attempt is a process and a line in the server's log, and may count towards the locking of an account. A short
+// trouble costs a short wait.
 void Session::back_off(QueryError error) {
   const Deadline now = std::chrono::steady_clock::now(), since = failure_ ? failure_->since : now;
-  failure_ = Failure{.error = std::move(error), .since = since, .again_at = now + std::min<Deadline::duration>(now - since, std::chrono::seconds(1))};
+  failure_ = Failure{.error = std::move(error),
+                     .since = since,
+                     .again_at = now + std::min<Deadline::duration>(now - since, std::chrono::seconds(1))};
 }
 
 void Session::close() {
@@ -39,7 +46,8 @@ asio::awaitable<QueryResult<Connection*>> Session::connected(Deadline deadline) 
   const Conninfo login = conninfo_;
   const Deadline patience = connection_ ? halfway_to(deadline) : deadline;
   auto opened = co_await Connection::open(login, patience);
-  if (generation != generation_) co_return tl::unexpected(QueryError{.what = "the server is being restarted", .connection_lost = true});
+  if (generation != generation_)
+    co_return tl::unexpected(QueryError{.what = "the server is being restarted", .connection_lost = true});
   if (!opened) {
     // Who ran out of time has waited already, and the next caller may have more of it.
     if (login == conninfo_ && (connection_ || !opened.error().timed_out)) back_off(opened.error());
@@ -58,13 +66,19 @@ asio::awaitable<QueryResult<Rows>> Session::query(std::string sql, Deadline dead
   return query(std::move(sql), std::move(none), deadline);
 }
 
-asio::awaitable<QueryResult<Rows>> Session::query(std::string sql, std::vector<std::string> parameters, Deadline deadline) {
+asio::awaitable<QueryResult<Rows>> Session::query(std::string sql, std::vector<std::string> parameters,
+                                                  Deadline deadline) {
   const auto turn = co_await turn_.take(deadline);
-  if (!turn) co_return tl::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
+  if (!turn)
+    co_return tl::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
   const auto connection = co_await connected(deadline);
   if (!connection) co_return tl::unexpected(connection.error());
   const std::uint64_t generation = generation_;
-  auto rows = co_await (*connection)->query(std::move(sql), std::move(parameters), deadline);
+  QueryResult<Rows> rows;
+  if (parameters.empty())
+    rows = co_await query_past_conflicts(**connection, std::move(sql), deadline);
+  else
+    rows = co_await (*connection)->query(std::move(sql), std::move(parameters), deadline);
   if (generation != generation_ || !(*connection)->usable()) connection_.reset();
   co_return rows;
 }

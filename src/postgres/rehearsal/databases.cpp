@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/session_options.hpp"
@@ -68,12 +69,12 @@ asio::awaitable<QueryResult<Rows>> ask_for_needs(Site& site, Connection& open, s
   const Deadline deadline = deadline_in(model::Milliseconds(3'000));
   std::string sql = kNeedsOfDatabase;
   sql += open.server_version() >= 150000 ? kRecordedDefaultCollation : kUnrecordedDefaultCollation;
-  if (database == site.postgresql().database) co_return co_await open.query(std::move(sql), deadline);
+  if (database == site.postgresql().database) co_return co_await query_past_conflicts(open, std::move(sql), deadline);
   Conninfo conninfo = rehearsal_conninfo(site);
   conninfo["dbname"] = std::move(database);
   const auto connection = co_await Connection::open(std::move(conninfo), deadline);
   if (!connection) co_return tl::unexpected(connection.error());
-  co_return co_await (*connection)->query(std::move(sql), deadline);
+  co_return co_await query_past_conflicts(**connection, std::move(sql), deadline);
 }
 
 // Those in trouble have turns of their own, so that a repair shows soon.
@@ -117,7 +118,7 @@ Conninfo rehearsal_conninfo(const Site& site) {
 asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& connection, Databases& databases) {
   const Deadline enough = deadline_in(model::Milliseconds(4'000));
   std::string sql = "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2";  // -2: half dropped
-  const auto names = co_await connection.query(std::move(sql), enough);
+  const auto names = co_await query_past_conflicts(connection, std::move(sql), enough);
   if (!names) co_return tl::unexpected(names.error());
   databases = with_what_is_known(*names, databases);
   const std::vector<std::string> due = databases_in_turn(databases, site.board.now().access_stamp);

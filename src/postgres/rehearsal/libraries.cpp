@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/rehearsal/logins.hpp"
 
@@ -85,8 +86,8 @@ void note_libraries(const Rows& rows, Probed& probed) {
 
 asio::awaitable<QueryResult<void>> look_for_libraries(Connection& connection, const FileSettings& files,
                                                       const Databases& databases, Probed& probed) {
-  const auto rows =
-      co_await connection.query(libraries_query(connection, files, databases), deadline_in(kRehearsalPatience));
+  const auto rows = co_await query_past_conflicts(connection, libraries_query(connection, files, databases),
+                                                  deadline_in(kRehearsalPatience));
   if (!rows) co_return tl::unexpected(rows.error());
   note_libraries(*rows, probed);
   co_return QueryResult<void>();

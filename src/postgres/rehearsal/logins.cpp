@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "model/json_text.hpp"
+#include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/session_options.hpp"
@@ -60,7 +61,7 @@ asio::awaitable<QueryResult<Rows>> log_in_and_run(Conninfo conninfo, std::string
   const Deadline deadline = deadline_in(kRehearsalPatience);
   const auto connection = co_await Connection::open(std::move(conninfo), deadline);
   if (!connection) co_return tl::unexpected(connection.error());
-  co_return co_await (*connection)->query(std::move(statement), deadline);
+  co_return co_await query_past_conflicts(**connection, std::move(statement), deadline);
 }
 
 Conninfo as_wal_receiver(const Site& site, Conninfo address, bool is_remote) {

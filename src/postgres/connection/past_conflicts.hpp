@@ -1,0 +1,11 @@
+// On a delayed or lagging standby max_standby_streaming_delay is used up, and replay cancels even the shortest query.
+#pragma once
+
+#include "postgres/connection/connection.hpp"
+
+namespace matriarch::postgres {
+
+// Asks again after such a conflict. REQUIRES: `sql` is one transaction, so that nothing of it was done.
+asio::awaitable<QueryResult<Rows>> query_past_conflicts(Connection& connection, std::string sql, Deadline deadline);
+
+}  // namespace matriarch::postgres
