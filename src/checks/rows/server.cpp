@@ -133,6 +133,15 @@ std::string certificates_due(const Look&, const MemberFacts& member) {
   }
   return fmt::format("{}", fmt::join(texts, "; "));
 }
+// A member whose API has such a one cannot be asked.
+Findings certificates_ended(const Look& look) {
+  Findings findings = of_each_agent(certificates_due<true>)(look);
+  for (const MemberFacts& member : look.facts.members) {
+    if (member.live.error.find("certificate has expired") != std::string::npos)
+      findings.push_back({member.name, "has a certificate for the REST API that has ended"});
+  }
+  return findings;
+}
 const Step kRenew{"on {member}: {matriarch} tls renew", "or replace a file of your own, which is read again by itself"};
 
 }  // namespace
@@ -163,7 +172,7 @@ std::vector<Check> server_rows() {
        {"on {member}: kill the process 'matriarch agent'", "it starts again, and PostgreSQL keeps running"},
        of_each_agent(agent_is_stuck)},
       {"certificate_ended", Verdict::kRisk, "the certificates of API and store", "A certificate has ended.", kRenew,
-       of_each_agent(certificates_due<true>)},
+       certificates_ended},
       {"member_unreachable",
        Verdict::kWarn,
        "each standby's API",

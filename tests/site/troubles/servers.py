@@ -96,17 +96,14 @@ def full_disk(scene):
 
 
 def dated_certificate(scene, check, ends):
-    """The store's: with an ended one for the API the member could not be asked."""
     host = scene.standby
     host.write("/tmp/ca.cnf", "[ca]\ndefault_ca=it\n[it]\ndatabase=/tmp/index\nnew_certs_dir=/tmp\nrand_serial=yes\ndefault_md=sha256\n"
                               "copy_extensions=copy\npolicy=any\n[any]\ncommonName=supplied\n")
     host.type("cd /etc/matriarch/main && : > /tmp/index && openssl x509 -x509toreq -copy_extensions copy -in node.crt -key node.key -out /tmp/request && "
               "openssl ca -batch -notext -config /tmp/ca.cnf -cert authority.crt -keyfile authority.key -in /tmp/request -out dated.crt "
               f"-startdate 20200101000000Z -enddate $(date -u -d '{ends}' +%Y%m%d%H%M%SZ)")
-    host.type("cd /etc/matriarch/main && cp node.crt good.crt")
-    with scene.file_changed(host, lambda settings: settings["restapi"].update(certfile="/etc/matriarch/main/good.crt")):
-        host.type("cd /etc/matriarch/main && cat dated.crt > node.crt")
-        found = yield
+    host.type(f"cd /etc/matriarch/main && cat dated.crt > node.crt && systemctl reload {SERVICE}")
+    found = yield
     scene.follow(found[check])
 
 
