@@ -41,6 +41,17 @@ std::string store_kind_told_by(const std::vector<MemberFacts>& members) {
   return "store";
 }
 
+// Without the store, this node's agent still knows who the others are.
+void add_remembered_members(Context& context, model::Cluster& cluster, model::Milliseconds timeout) {
+  if (cluster.members.empty()) return;
+  const auto told = object_of(context.call({.api_url = cluster.members.begin()->second.api_url, .endpoint = "matriarch/history/members", .timeout = timeout}));
+  if (told.contains("patroni")) return;  // what Patroni and earlier versions answer to any path
+  for (const auto& entry : told) {
+    const model::MemberName name{std::string(entry.key())};
+    cluster.members.try_emplace(name, model::Member{.name = name, .api_url = model::text_at(told, entry.key())});
+  }
+}
+
 // Of the first that is in touch with its store. Patroni and earlier versions answer with another document.
 void ask_for_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout) {
   for (const auto& url : api_urls) {
@@ -80,6 +91,7 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
     facts.store_error = view.error().what.empty() ? "no answer" : view.error().what;
     facts.store_refuses = view.error().failure == ports::StoreFailure::kRejected && !context.asks_member();
     facts.cluster = only_this_node(context.settings());
+    add_remembered_members(context, facts.cluster, probe_timeout);
   }
   for (const auto& view_of_member : model::describe_members(facts.cluster)) {
     facts.members.push_back({view_of_member.member->name.text, *view_of_member.member, view_of_member, {}});

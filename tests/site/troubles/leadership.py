@@ -117,6 +117,7 @@ def store_without_majority(scene):
     for host in others:
         host.type("pkill -STOP -f 'matriarch [s]tore'")
     yield
+    assert len(json.loads(scene.primary.type("matriarch status --json", may_fail=True, quiet=True))["members"]) == 3
     for host in others:
         host.type("pkill -CONT -f 'matriarch [s]tore'")
     scene.cluster.settle()
