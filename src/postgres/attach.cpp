@@ -93,7 +93,7 @@ asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
   co_await await_first_answer(site);
   if (site->observed.status) site->board.set_role(site->observed.status->in_recovery ? model::PostgresRole::kReplica : model::PostgresRole::kPrimary);
   co_await adopt_configuration(site);
-  watch_upstream_password(*site);
+  watch_upstream_password(*site, rewrite_and_reload);
   co_return Outcome();
 }
 

@@ -118,7 +118,7 @@ void fill_recovery(Site& site, ConfigFiles& files, std::vector<std::string>& com
   if (configuration.recovery.empty()) make_interruptible(files.conf.recovery);
   complaints.insert(complaints.end(), result.complaints.begin(), result.complaints.end());
   if (!configuration.upstream || configuration.upstream->host.empty()) return;
-  watch_upstream_password(site);
+  watch_upstream_password(site, rewrite_and_reload);
   const Conninfo conninfo = for_wal_receiver(site, upstream_conninfo(*site.settings, *configuration.upstream, site.major_version()));
   if (auto content = passfile_content(conninfo)) files.passfile.emplace(site.postgresql().pgpass, std::move(*content));
 }
@@ -288,6 +288,12 @@ void run_callback(Site& site, const std::string& event) {
   argv->push_back(site.settings->scope);
   const auto limit = std::max(2 * site.settings->dynamic.timing.loop_wait, model::Milliseconds(10'000));
   site.callbacks.scripts.run(event, std::move(*argv), limit);
+}
+
+asio::awaitable<Outcome> rewrite_and_reload(Site& site) {
+  const auto written = co_await write_configuration(site, site.board.now().role, false);
+  if (!written) co_return failure(written.error());
+  co_return send_reload(site);
 }
 
 }  // namespace matriarch::postgres

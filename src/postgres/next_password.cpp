@@ -2,7 +2,6 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include "postgres/configure.hpp"
 #include "postgres/connection/connection.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 
@@ -24,23 +23,20 @@ bool streams_with_two_passwords(const Site& site) {
          upstream && !upstream->host.empty();
 }
 
-asio::awaitable<void> try_upstream(Site& site, model::Upstream upstream) {
+asio::awaitable<void> try_upstream(Site& site, model::Upstream upstream, RewriteFiles rewrite) {
   Conninfo conninfo = upstream_conninfo(*site.settings, upstream, site.major_version());
   const auto accepted = co_await accepted_password(std::move(conninfo), true, deadline_in(model::Milliseconds(2'000)));
   if (!accepted || *accepted == site.configuration.upstream_takes || !streams_with_two_passwords(site)) co_return;
   site.configuration.upstream_takes = *accepted;
   if (!site.is_running()) co_return;  // the next start writes it
-  const auto written = co_await write_configuration(site, site.board.now().role, false);
-  if (!written) {
-    site.configuration.upstream_takes.clear();
-    site.warn("could not write the password file: " + written.error());
-  } else if (const auto sent = send_reload(site); !sent) {  // it ends the wait for the next attempt to stream
-    site.warn(sent.error().what);
-  }
+  const auto written = co_await rewrite(site);
+  if (written) co_return;
+  site.configuration.upstream_takes.clear();
+  site.warn("could not put the password file into use: " + written.error().what);
 }
 
 // No event tells that another server has replayed an ALTER ROLE. A stream that stands needs no password.
-asio::awaitable<void> keep_trying_upstream(std::shared_ptr<Site> site) {
+asio::awaitable<void> keep_trying_upstream(std::shared_ptr<Site> site, RewriteFiles rewrite) {
   std::optional<model::Upstream> tried;
   Deadline tried_at{};
   while (streams_with_two_passwords(*site)) {
@@ -50,7 +46,7 @@ asio::awaitable<void> keep_trying_upstream(std::shared_ptr<Site> site) {
       tried = site->configuration.upstream;
       model::Upstream upstream = tried.value_or(model::Upstream());
       tried_at = std::chrono::steady_clock::now();
-      co_await try_upstream(*site, std::move(upstream));
+      co_await try_upstream(*site, std::move(upstream), rewrite);
     }
     co_await sleep_for(model::Milliseconds(100));
   }
@@ -66,11 +62,11 @@ asio::awaitable<Conninfo> with_accepted_password(Site& site, Conninfo conninfo) 
   co_return conninfo;
 }
 
-void watch_upstream_password(Site& site) {
+void watch_upstream_password(Site& site, RewriteFiles rewrite) {
   if (!streams_with_two_passwords(site) || std::exchange(site.configuration.tries_passwords, true)) return;
   const auto shared = site.shared_from_this();
   // It throws only when the instance is closed.
-  asio::co_spawn(site.executor, keep_trying_upstream(shared),
+  asio::co_spawn(site.executor, keep_trying_upstream(shared, rewrite),
                  [shared](const std::exception_ptr&) { shared->configuration.tries_passwords = false; });
 }
 

@@ -12,7 +12,8 @@ asio::awaitable<Conninfo> with_accepted_password(Site& site, Conninfo conninfo);
 
 // For as long as this standby has two, they are tried in the background, and the password file is written again when
 // the answer changes.
-void watch_upstream_password(Site& site);
+using RewriteFiles = asio::awaitable<Outcome> (*)(Site&);
+void watch_upstream_password(Site& site, RewriteFiles rewrite);
 // With the password that the upstream took last. Never waits.
 Conninfo for_wal_receiver(const Site& site, const Conninfo& conninfo);
 

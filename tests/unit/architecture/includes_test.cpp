@@ -37,7 +37,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"checks", {"model", "rules", "settings"}},
     {"ctl", {"model", "ports", "rules", "checks", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
-    {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "ctl", "tools"}},
+    {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "tools"}},
 };
 
 struct Include {
