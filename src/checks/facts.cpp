@@ -125,7 +125,8 @@ const MemberFacts* Facts::refused_writer() const {
 }
 
 bool Answered::has_no_free_connection() const {
-  if (probes.contains("connections_used_up")) return true;  // told only while it is so
+  if (const auto* told = probes.if_contains("connections_used_up"); told != nullptr && *told != json::array())
+    return true;
   return complaint.starts_with("the agent is not let in") && complaint.find("too many clients") != std::string::npos;
 }
 
