@@ -4,7 +4,6 @@
 
 #include "rules/facts.hpp"
 #include "rules/race.hpp"
-#include "rules/standbys.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -149,11 +148,11 @@ Plan await_synchronous_candidate(const Situation& s) {
   return {.needs = {.fresh_positions = s.seen.now >= looked + kBetweenLooks}, .wake_at = s.seen.now + kBetweenLooks};
 }
 
-std::string why_candidate_is_not_synchronous(const Situation& s) {
+std::string why_candidate_is_not_synchronous(const Situation& s, bool it_streams) {
   const model::Member* member = asynchronous_successor(s);
   if (member == nullptr) return {};
   const std::string cause = member->tags.nosync() ? "it is tagged nosync, or its sync_priority is 0"
-                            : !streams_from_here(s, member->name)
+                            : !it_streams
                                 ? "it does not stream from the primary"
                                 : fmt::format("it has not caught up within {} s", kCatchUpWithin.count() / 1000);
   return fmt::format("Member {} could not be made a synchronous standby: {}", member->name, cause);

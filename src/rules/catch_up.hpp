@@ -24,6 +24,6 @@ bool joins_for_switchover(const Situation& s, const model::MemberName& name, con
 bool candidate_must_become_synchronous(const Situation& s);
 Plan await_synchronous_candidate(const Situation& s);
 // Empty: it is, or need not be.
-std::string why_candidate_is_not_synchronous(const Situation& s);
+std::string why_candidate_is_not_synchronous(const Situation& s, bool it_streams);
 
 }  // namespace matriarch::rules

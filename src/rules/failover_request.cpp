@@ -102,7 +102,7 @@ Plan drop_overdue(const Situation& s) {
 bool nobody_can(const Situation& s) { return answer_is(s, Successors::Answer::kNo); }
 Plan drop_impossible(const Situation& s) {
   std::vector<std::string> notes = successors(s, false).notes;
-  if (std::string why = why_candidate_is_not_synchronous(s); !why.empty()) notes = {std::move(why)};
+  if (std::string why = why_candidate_is_not_synchronous(s, streams_from_here(s, request(s).candidate)); !why.empty()) notes = {std::move(why)};
   notes.push_back(fmt::format("{}: no healthy members found, {} is not possible", action_name(s), verb(s)));
   return refuse_request(s, notes);
 }
