@@ -141,7 +141,7 @@ std::optional<Conninfo> parse_conninfo_of_server(const std::string& text) {
 
 void give_up_after(Conninfo& conninfo, std::chrono::seconds silence) {
   constexpr int kProbes = 3;
-  const auto between = std::max<std::int64_t>(silence.count() / (2 * kProbes), 1);
+  const auto between = std::max<std::int64_t>(silence.count() / (std::int64_t{2} * kProbes), 1);
   conninfo["keepalives_idle"] = std::to_string(silence.count() - kProbes * between);
   conninfo["keepalives_interval"] = std::to_string(between);
   conninfo["keepalives_count"] = std::to_string(kProbes);
