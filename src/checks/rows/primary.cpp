@@ -58,7 +58,21 @@ Findings leader_without_member(const Look& look) {
   return outage(look, "holds the leader key but has no member key");
 }
 
+// The store's own row has the next step. Who knows no other member cannot tell.
+Findings no_primary_answers(const Facts& facts) {
+  const auto may_lead = [](const MemberFacts& member) {
+    return member.live.runs_as_primary() || member.live.role == "standby_leader" ||
+           member.live.has_no_free_connection();
+  };
+  const bool somebody_answers =
+      std::ranges::any_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
+  if (facts.members.size() < 2 || !somebody_answers || std::ranges::any_of(facts.members, may_lead))
+    return {{.text = "the store does not answer", .kind = Finding::Kind::kExcused}};
+  return {{.text = "no member that answers is a primary", .next = Steps{}}};
+}
+
 Findings leader_unreachable(const Look& look) {
+  if (!look.facts.store_answered()) return no_primary_answers(look.facts);
   const MemberFacts* leader = look.facts.leader();
   if (leader == nullptr || leader->live.there) return {};
   return outage(look, "holds the leader key and does not answer: " + leader->live.error);
@@ -103,7 +117,7 @@ std::vector<Check> primary_rows() {
       {"leader_without_member", Verdict::kDown, "the leader key", "The leader is no member.", kWhyNoLeader,
        with_store(leader_without_member)},
       {"leader_unreachable", Verdict::kDown, "the leader's API", "The leader does not answer.", kWhyNoLeader,
-       with_store(leader_unreachable)},
+       leader_unreachable},
       {"leader_not_running", Verdict::kDown, "the leader's server", "The leader's PostgreSQL does not serve.",
        kWhyNoLeader, with_store(leader_not_running)},
       {"leader_in_recovery",

@@ -106,6 +106,7 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"OK", [](Facts& f) { auto& late = member(f, "pg-c").live; late.replay_delayed = true; late.replication_state = ""; late.timeline = 7; f.cluster.status.slots["pg_c"] = late.received; }},
       {"WARN not_streaming", [](Facts& f) { auto& late = member(f, "pg-c").live; late.replay_delayed = true; late.replication_state = ""; }},
       {"WARN mixed_versions", [](Facts& f) { member(f, "pg-c").live.server_version = 160001; }},
+      {"DOWN leader_unreachable", [](Facts& f) { f.store_error = "no majority"; member(f, "pg-a").live = member(f, "pg-b").live = {}; }},
       {"UNKNOWN store_unreachable", [](Facts& f) { f.store_error = "refused"; for (auto& m : f.members) m.live = {}; }},
   };
   for (const auto& row : rows) {
