@@ -93,17 +93,18 @@ void NodeHistory::follow(const ports::Snapshot& snapshot) {
   config_ = config;
 }
 
-// Only a newcomer renews the list: member keys vanish just when it is needed. No other thread changes it.
+// A copy of the roster, for when the store is down. No other thread changes it.
 void NodeHistory::note_members(const model::Cluster& cluster) {
   model::RecordedEvent record;
   record.kind = "members";
-  for (const auto& [name, member] : cluster.members) {
-    if (member.data.contains("matriarch_version")) record.details[name.text] = member.api_url;
+  for (const auto& [name, member] : cluster.members) record.details[name.text] = member.api_url;
+  for (const auto& [name, entry] : cluster.roster.entries) {
+    if (entry.is_removed())
+      record.details.erase(name.text);
+    else
+      record.details.emplace(name.text, entry.api_url);
   }
-  const auto is_known = [&](const auto& member) {
-    return model::text_at(members_, member.key()) == member.value().get_string();
-  };
-  if (std::ranges::all_of(record.details, is_known)) return;
+  if (record.details.empty() || record.details == members_) return;
   keep_record(record);
   const std::lock_guard lock(mutex_);
   members_ = std::move(record.details);

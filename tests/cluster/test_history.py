@@ -140,3 +140,18 @@ def test_history_and_rollback_on_every_store(build, kind):
         output(herd.ctl("config", "rollback", str(first["version"]), "--force", env=as_user("carl")))
         wait_for_authors(herd, "anna", "bob", "carl")
         assert parameters(herd)["work_mem"] == "7MB"
+
+
+def test_without_a_store_status_knows_lost_members_and_no_removed_ones(build):
+    with Herd(build, size=4) as herd:
+        herd.start()
+        primary, (survivor, lost, removed) = herd.leader(), herd.replicas()
+        removed.kill_everything()
+        system.wait_until(lambda: herd.ctl("member", "remove", removed.name, "--force", node=primary).returncode == 0, 40, "it is removed")
+        system.wait_until(lambda: removed.name not in survivor.get("/matriarch/history/members")[1], 10, "it is forgotten")
+        primary.kill_everything()
+        lost.kill_everything()
+        done = herd.ctl("status", "--json", node=survivor, timeout=60)
+        report = json.loads(done.stdout)
+        assert (done.returncode, report["verdict"], report["store"]["ok"]) == (2, "down", False)
+        assert {member["name"] for member in report["members"]} == {primary.name, survivor.name, lost.name}
