@@ -25,7 +25,7 @@ boost::asio::awaitable<std::string> WriteCheck::refusal() {
 
 boost::asio::awaitable<void> WriteCheck::rehearse() {
   const auto taken = co_await store_.rehearse_write(kRehearsalLimit);
-  refusal_ = !taken && taken.error().failure == ports::StoreFailure::kRejected ? taken.error().what : "";
+  refusal_ = !taken && taken.error().failure != ports::StoreFailure::kConflict ? taken.error().what : "";
   const auto now = std::chrono::steady_clock::now();
   again_at_ = now + kRehearsalHolds;
   answered_.expires_at(now);
