@@ -38,15 +38,15 @@ struct Conflict {
   std::string at;                              // the position of replay
   std::vector<model::ClientSession> suspects;  // all of them, in order
   std::vector<model::ClientSession> next;      // to be ended now
+  std::string error;                           // why nothing is known
 };
 
-// A server that does not answer shows in node(), by the status query.
 asio::awaitable<Conflict> ask_for_conflict(Site& site, Deadline deadline) {
   std::string sql = fmt::format(kBlockersQuery, kSessionColumns);
   const auto rows = co_await site.session.query(std::move(sql), deadline);
   Conflict conflict;
   if (!rows) {
-    site.log(ports::Level::kDebug, "who holds up replay: " + rows.error().what);
+    conflict.error = rows.error().what;
     co_return conflict;
   }
   for (const Row& row : *rows) {
@@ -108,6 +108,8 @@ asio::awaitable<void> keep_replay_free(std::shared_ptr<Site> site) {
          left_until(site->freeing_replay->until).count() > 0) {
     const Conflict conflict = co_await ask_for_conflict(*site, deadline_in(model::Milliseconds(1000)));
     const bool lasts = conflict.at == before.at && conflict.next == before.next;
+    if (!conflict.error.empty() && before.error.empty())
+      site->warn("cannot find out who holds up replay, so nobody is ended: " + conflict.error);
     before = conflict;
     if (conflict.next.empty()) {
       co_await sleep_for(model::Milliseconds(25));
