@@ -101,9 +101,7 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.watchdog_failed = flag_of(patroni, "watchdog_failed");
   answer.pending_restart = flag_of(patroni, "pending_restart");
   answer.failsafe = flag_of(patroni, "failsafe_mode_is_active");
-  // Not of other standbys: a healthy one that has just joined is connecting, too.
-  if (answer.role == "standby_leader" && flag_of(section_of(patroni, "matriarch"), "connecting"))
-    answer.replication_state.clear();
+  if (flag_of(section_of(patroni, "matriarch"), "connecting")) answer.replication_state.clear();
   answer.replay_delayed = flag_of(section_of(patroni, "matriarch"), "replay_delayed");
   answer.replay_blockers = model::text_at(section_of(patroni, "matriarch"), "replay_blockers");
   read_agent(answer.own, answer);

@@ -82,9 +82,8 @@ bool watchdog_failed(const Reading& reading) {
 
 // A receiver that is turned away calls itself streaming for a moment, at every attempt.
 bool only_tries_to_stream(const model::PostgresNode& node) {
-  const bool is_new = node.wal_came_at != model::Instant{} && node.wal_came_at < node.observed_at;
-  return node.replication_state == model::ReplicationState::kStreaming && is_new &&
-         (!node.latest_end.known() || node.observed_at - node.wal_came_at > model::Milliseconds(5'000));
+  return node.replication_state == model::ReplicationState::kStreaming && node.wal_came_at != model::Instant{} &&
+         node.observed_at > node.wal_came_at + model::Milliseconds(3'000);
 }
 
 json::object own_version(const Reading& reading) {
