@@ -37,9 +37,8 @@ model::Result<std::string, std::string> member_to_replace(const model::Cluster& 
     if (member.is_witness && !member.is_alive) names.insert(member.name);
   }
   if (names.contains(newcomer)) return newcomer;
-  if (names.size() == 1) return *names.begin();
   if (names.empty()) return tl::unexpected(std::string("no member is lost: join without --replace"));
-  return tl::unexpected(fmt::format("several members are lost ({}): name one after --replace", fmt::join(names, ", ")));
+  return tl::unexpected(fmt::format("name the member after --replace (lost now: {})", fmt::join(names, ", ")));
 }
 
 }  // namespace matriarch::checks

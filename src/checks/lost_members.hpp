@@ -23,7 +23,7 @@ std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::o
 // "last seen 2030-03-04 10:52:27 UTC".
 std::string last_seen_text(const LostMember& member);
 
-// Whose place a new host takes: that of the lost member or witness with its name, else of the only one.
+// Whose place a new host takes: that of the lost member or witness with its name. Any other may only be rebooting.
 model::Result<std::string, std::string> member_to_replace(const model::Cluster& cluster, const StoreMembers& store,
                                                           const std::string& newcomer);
 

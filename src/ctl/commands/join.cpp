@@ -133,7 +133,7 @@ int run_join(Context& context, Words words) {
                       "Make this host a node of the cluster that gave the token");
   arguments.rest(members)
       .option("--token", token, "Of `matriarch invite`; also MATRIARCH_TOKEN in the environment")
-      .flag("--replace", replaces, "Take the place of a lost member: MEMBER, the one of this name, or the only one")
+      .flag("--replace", replaces, "Take the place of a lost member: MEMBER, or the one of this name")
       .flag("--witness", is_witness, "Only vote: no PostgreSQL, no data");
   options.add_to(arguments);
   arguments.parse(std::move(words));

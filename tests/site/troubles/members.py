@@ -39,10 +39,10 @@ def host_replaced(scene):
 
     lose()
     yield
-    assert f"the lost {host.name}" in join_anew(scene, host, "--name spare --replace")
+    assert f"the lost {host.name}" in join_anew(scene, host, f"--name spare --replace {host.name}")
     scene.primary.type("matriarch wait --for verdict=ok")
     lose()
-    assert "the lost spare" in join_anew(scene, host, "--name spare --replace spare")
+    assert "the lost spare" in join_anew(scene, host, "--name spare --replace")
     scene.primary.type("matriarch wait --for verdict=ok")
     host.type("matriarch leave --force")  # leaves no row
     join_anew(scene, host)

@@ -33,9 +33,9 @@ TEST_F(MemberRemove, AWriteThatFailsIsAFailure) {
   expect_refusal("pg-x", "can be given again");
 }
 
-TEST_F(MemberRemove, ANewHostReplacesItsNamesakeOrTheOnlyLostOne) {
+TEST_F(MemberRemove, ANewHostReplacesOnlyItsNamesakeUnasked) {
   EXPECT_FALSE(checks::member_to_replace(sample_cluster(), {}, "new"));
-  EXPECT_EQ(checks::member_to_replace(desk.shelf.cluster, {}, "new").value(), "pg-x");
+  EXPECT_FALSE(checks::member_to_replace(desk.shelf.cluster, {}, "new"));
   const checks::StoreMembers store{.all = {{.name = "w", .is_witness = true, .is_alive = false}}};
   EXPECT_EQ(checks::member_to_replace(desk.shelf.cluster, store, "w").value(), "w");
   EXPECT_THAT(checks::member_to_replace(desk.shelf.cluster, store, "new").error(), testing::HasSubstr("pg-x, w"));
