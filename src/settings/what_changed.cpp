@@ -1,5 +1,6 @@
 #include "settings/what_changed.hpp"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <string>
@@ -30,6 +31,22 @@ std::string shown_or_none(const std::string& path, const boost::json::value& val
   return value.is_null() ? "(none)" : shown_value(path, value);
 }
 
+// Long values are cut, so of two lists only the part that differs is shown.
+std::string change_text(const std::string& path, const boost::json::value& before, const boost::json::value& after) {
+  if (!before.is_array() || !after.is_array()) return shown_or_none(path, before) + " -> " + shown_or_none(path, after);
+  boost::json::array from = before.get_array(), to = after.get_array();
+  const auto differing = std::ranges::mismatch(from, to);
+  const auto same = differing.in1 - from.begin();
+  from.erase(from.begin(), differing.in1);
+  to.erase(to.begin(), differing.in2);
+  while (!from.empty() && !to.empty() && from.back() == to.back()) {
+    from.pop_back();
+    to.pop_back();
+  }
+  const std::string where = from == before.get_array() ? "" : "at item " + std::to_string(same + 1) + ": ";
+  return where + shown_value(path, from) + " -> " + shown_value(path, to);
+}
+
 }  // namespace
 
 boost::json::object what_changed(const boost::json::object& before, const boost::json::object& after) {
@@ -39,7 +56,7 @@ boost::json::object what_changed(const boost::json::object& before, const boost:
   boost::json::object changes;
   for (const auto& [path, values] : leaves) {
     if (values[0] != values[1] && changes.size() < kMostChanges)
-      changes[path] = shown_or_none(path, values[0]) + " -> " + shown_or_none(path, values[1]);
+      changes[path] = change_text(path, values[0], values[1]);
   }
   return changes;
 }

@@ -6,6 +6,7 @@
 #include "settings/explain.hpp"
 #include "settings/redaction.hpp"
 #include "settings/restart_needs.hpp"
+#include "settings/what_changed.hpp"
 #include "settings/yaml.hpp"
 
 namespace matriarch::settings {
@@ -13,6 +14,15 @@ namespace {
 
 boost::json::object mapping_from(std::string_view yaml) {
   return parse_yaml(yaml, "test").value().value.as_object();
+}
+
+TEST(ConfigHistory, ShowsTheLineThatChangedInALongList) {
+  const std::string head = "{pg_hba: [" + std::string(200, 'x');
+  const auto changes = what_changed(mapping_from(head + ", last]}"),
+                                    mapping_from(head + ", host shop ldap ldapbindpasswd=Sesame42, last]}"));
+  const std::string text(changes.at("pg_hba").as_string());
+  EXPECT_THAT(text, testing::StartsWith(R"(at item 2: [] -> ["host shop)"));
+  EXPECT_THAT(text, testing::Not(testing::HasSubstr("Sesame42")));
 }
 
 TEST(ConfigHistory, AnAuthorIsCreditedWithOneVersionOnly) {
