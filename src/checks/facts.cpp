@@ -5,6 +5,7 @@
 #include "model/json_text.hpp"
 #include "model/neighbours.hpp"
 #include "model/timestamp.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -20,12 +21,6 @@ std::uint64_t number_of(const json::object& object, std::string_view key) {
 bool flag_of(const json::object& object, std::string_view key) {
   const auto* value = object.if_contains(key);
   return value && value->is_bool() && value->get_bool();
-}
-
-const json::object& section_of(const json::object& object, std::string_view key) {
-  static const json::object kNone;
-  const auto* value = object.if_contains(key);
-  return value != nullptr && value->is_object() ? value->get_object() : kNone;
 }
 
 void read_positions(const json::object& xlog, Answered& answer) {
@@ -70,13 +65,13 @@ void read_postgres(const json::object& postgres, Answered& answer) {
 }
 
 void read_agent(const json::object& own, Answered& answer) {
-  read_postgres(section_of(own, "postgres"), answer);
-  const json::object& store = section_of(own, "store");
+  read_postgres(settings::mapping_at(own, "postgres"), answer);
+  const json::object& store = settings::mapping_at(own, "store");
   answer.write_refusal = model::text_at(store, "write_refusal");
   answer.reaches_store = !store.contains("ok") || flag_of(store, "ok");
-  answer.probes = section_of(own, "probes");
+  answer.probes = settings::mapping_at(own, "probes");
   const auto now = model::parse_timestamp(model::text_at(own, "at"));
-  const auto decided = model::parse_timestamp(model::text_at(section_of(own, "verdict"), "at"));
+  const auto decided = model::parse_timestamp(model::text_at(settings::mapping_at(own, "verdict"), "at"));
   if (now && decided) answer.decision_age = std::chrono::duration_cast<model::Milliseconds>(*now - *decided);
 }
 
@@ -101,9 +96,9 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.watchdog_failed = flag_of(patroni, "watchdog_failed");
   answer.pending_restart = flag_of(patroni, "pending_restart");
   answer.failsafe = flag_of(patroni, "failsafe_mode_is_active");
-  if (flag_of(section_of(patroni, "matriarch"), "connecting")) answer.replication_state.clear();
-  answer.replay_delayed = flag_of(section_of(patroni, "matriarch"), "replay_delayed");
-  answer.replay_blockers = model::text_at(section_of(patroni, "matriarch"), "replay_blockers");
+  if (flag_of(settings::mapping_at(patroni, "matriarch"), "connecting")) answer.replication_state.clear();
+  answer.replay_delayed = flag_of(settings::mapping_at(patroni, "matriarch"), "replay_delayed");
+  answer.replay_blockers = model::text_at(settings::mapping_at(patroni, "matriarch"), "replay_blockers");
   read_agent(answer.own, answer);
   return answer;
 }

@@ -127,13 +127,6 @@ void beside_clients(Act& act) {
   for (auto& instance : act.scene.instances) instance->hold_replay();
   play(act);
 }
-void strict_machine_lost(Act& act) {
-  SimNode& primary = act.primary();
-  act.mark();
-  primary.power_cut();
-  act.pass(Milliseconds(10'000));
-  silence_at_most(act, Milliseconds(5'000));
-}
 template <bool kPrimaryIsLost>
 void switchover_to_asynchronous(Act& act) {
   SimNode& primary = act.primary();
@@ -194,7 +187,7 @@ const std::vector<Script>& bounds() {
       {"switchover_beside_hanging_archive", "nor does a switchover", nullptr, beside_hanging_archive<switchover>},
       {"archive_is_given_up", "an asynchronous standby waits 5 s for it", asynchronous, beside_hanging_archive<archive_is_given_up>},
       {"machine_lost_beside_clients", "no reader holds up a failover", nullptr, beside_clients<machine_lost>},
-      {"strict_machine_lost_beside_clients", "nor on the standby that has to confirm", strict, beside_clients<strict_machine_lost>},
+      {"strict_machine_lost_beside_clients", "nor on the standby that has to confirm", strict, beside_clients<machine_lost>},
       {"switchover_beside_clients", "no reader or consumer holds up a switchover", nullptr, beside_clients<switchover>},
       {"quorum_switchover_beside_clients", "nor with a quorum", quorum, beside_clients<switchover>},
       {"switchover_to_asynchronous", "its candidate is made synchronous first", synchronous, switchover_to_asynchronous<false>},

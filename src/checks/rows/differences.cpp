@@ -7,20 +7,15 @@
 
 #include "checks/rows/rows.hpp"
 #include "model/json_text.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
 
 using ValueByMember = std::map<std::string, std::string>;
 
-const boost::json::object& part_of(const boost::json::object& whole, std::string_view key) {
-  static const boost::json::object kNoPart;
-  const auto* part = whole.if_contains(key);
-  return part != nullptr && part->is_object() ? part->get_object() : kNoPart;
-}
-
 const boost::json::object& inventory_of(const MemberFacts& member) {
-  return part_of(member.live.own, "inventory");
+  return settings::mapping_at(member.live.own, "inventory");
 }
 
 // "4MB on n1, n2; 8MB on n3"; empty if all have the same.
@@ -49,7 +44,7 @@ std::optional<Finding> difference_in(const std::string& name, const std::vector<
   Steps resets;
   bool is_local = false;
   for (const MemberFacts* member : members) {
-    const auto& setting = part_of(part_of(inventory_of(*member), "settings"), name);
+    const auto& setting = settings::mapping_at(settings::mapping_at(inventory_of(*member), "settings"), name);
     values[member->name] = setting.contains("value") ? model::text_at(setting, "value") : "the default";
     is_local = is_local || setting.contains("local");
     if (!setting.contains("altered")) continue;
@@ -68,7 +63,7 @@ Findings settings_differ(const Look& look) {
   const auto members = possible_leaders(look, "settings");
   std::set<std::string> names;
   for (const MemberFacts* member : members) {
-    for (const auto& setting : part_of(inventory_of(*member), "settings")) names.emplace(setting.key());
+    for (const auto& setting : settings::mapping_at(inventory_of(*member), "settings")) names.emplace(setting.key());
   }
   Findings findings;
   for (const std::string& name : names) {
@@ -81,7 +76,7 @@ Findings settings_differ(const Look& look) {
 Findings things_differ(const Look& look, std::string_view part, std::string_view what, std::string_view alike_in = {}) {
   std::map<std::pair<std::string, std::string>, ValueByMember> things;
   for (const MemberFacts& member : look.facts.members) {
-    const auto& told = part_of(inventory_of(member), part);
+    const auto& told = settings::mapping_at(inventory_of(member), part);
     const std::string group = model::text_at(inventory_of(member), alike_in);
     for (const auto& thing : told)
       things[{std::string(thing.key()), group}][member.name] = model::text_at(told, thing.key());
