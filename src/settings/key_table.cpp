@@ -443,7 +443,7 @@ void add_times_and_modes(Keys& keys) {
     {"master_start_timeout", "seconds", D, "old name of primary_start_timeout", whole_seconds(AT(dynamic.primary_start_timeout)), {.new_name = "primary_start_timeout"}},
     {"master_stop_timeout", "seconds", D, "old name of primary_stop_timeout", whole_seconds(AT(dynamic.primary_stop_timeout), -kMostInt), {.new_name = "primary_stop_timeout"}},
     {"primary_start_timeout", "seconds", D, "how long a crashed primary may recover before another takes over; 0: not at all", whole_seconds(AT(dynamic.primary_start_timeout)), {.check = integer(0, kMostInt)}},
-    {"primary_stop_timeout", "seconds", D, "in a synchronous mode: how long PostgreSQL may take to stop before it is killed; 0: any time", whole_seconds(AT(dynamic.primary_stop_timeout), -kMostInt), {.check = integer(0, kMostInt)}},
+    {"primary_stop_timeout", "seconds", D, "in a synchronous mode: how long PostgreSQL may take to stop before it is killed; 0: sessions get 5 s, the whole stop five minutes or more", whole_seconds(AT(dynamic.primary_stop_timeout), -kMostInt), {.check = integer(0, kMostInt)}},
     {"synchronous_mode", "boolean or quorum", D, "commits wait for standbys, so that a failover loses none", {}, {.default_text = "false", .check = is_synchronous_mode()}},
     {"synchronous_mode_strict", "boolean", D, "writes block while no synchronous standby is available", flag(AT(dynamic.synchronous_mode_strict)), {.check = is_boolean()}},
     {"synchronous_node_count", "integer", D, "how many standbys commits wait for", number(AT(dynamic.synchronous_node_count), -kMostInt), {.check = integer(1, kMostInt)}},
