@@ -44,7 +44,7 @@ asio::awaitable<Reading> Readings::live(model::Milliseconds max_age) {
   const model::Instant oldest = before.now - max_age;
   co_await ask_until(oldest);
   Reading reading = now();  // the lease may have ended while PostgreSQL was asked
-  const bool agent_is_newer = reading.postgres->observed_at >= oldest && (!live_ || reading.postgres->observed_at > live_->observed_at);
+  const bool agent_is_newer = reading.postgres->observed_at >= oldest && (!live_ || reading.postgres->observed_at > live_observed_at_);
   if (!may_answer(*reading.postgres) || agent_is_newer) co_return reading;
   const bool is_answered = live_ && answered_for_ >= oldest;
   reading.postgres = is_answered ? std::make_shared<const model::PostgresNode>(with_live_positions(*reading.postgres, *live_)) : without_answer(*reading.postgres);
@@ -75,6 +75,7 @@ asio::awaitable<void> Readings::query() {
   }
   if (alive.use_count() == 1) co_return;  // the API is gone
   asking_ = false;
+  if (node) live_observed_at_ = std::max(node->observed_at, asked_at_);
   if (node) node->observed_at = asked_at_;  // not older than that; both clocks are the same
   live_ = std::move(node);
   answered_for_ = asked_at_;

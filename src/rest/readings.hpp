@@ -48,6 +48,7 @@ class Readings {
   std::shared_ptr<const model::Settings> settings_;
   std::optional<model::PostgresNode> live_;
   model::Instant asked_at_{}, answered_for_{};  // start of the query under way or last; of the one that live_ is from
+  model::Instant live_observed_at_{};           // a snapshot with this stamp may hold only a part of live_
   bool asking_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   CrossThreadBell answered_;

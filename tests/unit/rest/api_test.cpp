@@ -192,6 +192,21 @@ TEST_F(ApiTest, ConcurrentPollsShareOneQuery) {
   for (const auto& pending : {first, second}) EXPECT_THAT(pending->response().body, HasSubstr(R"("replayed_location": 5000)"));
 }
 
+TEST_F(ApiTest, ASnapshotFromTheMiddleOfAQueryDoesNotReplaceItsAnswer) {
+  situation_.as_replica();
+  fresh_status_ = [&](model::Milliseconds) -> asio::awaitable<std::optional<model::PostgresNode>> {
+    situation_.now = situation_.now + model::Milliseconds(1);
+    situation_.node().observed_at = situation_.now;
+    situation_.node().replay_hold = model::ReplayHold::kSessions;
+    publish();
+    model::PostgresNode node = situation_.node();
+    node.replay_blockers.emplace_back().pid = 4711;
+    co_return node;
+  };
+  start();
+  EXPECT_THAT(ask("GET", "/patroni").body, HasSubstr("pid 4711"));
+}
+
 // Older positions would make peers believe that this node lacks what it has confirmed since.
 TEST_F(ApiTest, WithoutAnAnswerOfTheServerThereAreNoPositions) {
   situation_.as_replica();
