@@ -18,11 +18,11 @@ from herd.node import PASSWORDS
 PATIENT = {"postgresql": {"use_pg_rewind": True, "parameters": {
     "max_standby_streaming_delay": -1, "max_standby_archive_delay": -1, "wal_sender_timeout": 0, "wal_level": "logical", "autovacuum": "off"}}}
 SYNCHRONOUS = PATIENT | {"synchronous_mode": True}
-# What a reader does, and what the primary does against it.
+# What a reader does, and what the primary does against it before a vacuum.
 CONFLICTS = {
     "lock": ("BEGIN; SELECT FROM held", ["ALTER TABLE held ADD more int"]),
-    "snapshot": ("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM held", ["DELETE FROM held", "VACUUM (TRUNCATE false) held"]),
-    "buffer pin": ("BEGIN; DECLARE pin CURSOR FOR SELECT * FROM held; FETCH pin", ["VACUUM (TRUNCATE false) held"]),
+    "snapshot": ("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM held", ["DELETE FROM held"]),
+    "buffer pin": ("BEGIN; DECLARE pin CURSOR FOR SELECT * FROM held; FETCH pin", []),
 }
 WAITS = "SELECT 1 FROM pg_stat_activity WHERE backend_type = 'startup' AND (wait_event_type ~ 'Lock|Buffer' OR wait_event ~ 'Conflict')"
 
@@ -57,9 +57,14 @@ def hold_replay(herd, standbys, conflict="lock"):
         system.wait_until(lambda: node.query(f"SELECT 1 WHERE pg_last_wal_replay_lsn() >= '{end}'"), 20, "the table is there")
     reading, writing = CONFLICTS[conflict]
     readers = [session(node, "report", reading) for node in standbys]
-    execute(primary, *writing, "CHECKPOINT")
-    for node in standbys:
-        system.wait_until(lambda: node.query(WAITS), 20, f"replay waits for a {conflict}")
+    execute(primary, *writing)
+
+    def all_wait():
+        # Each time: any query under way on the primary keeps a vacuum from removing the row.
+        execute(primary, "VACUUM (TRUNCATE false) held", "CHECKPOINT")
+        return all(node.query(WAITS) for node in standbys)
+
+    system.wait_until(all_wait, 20, f"replay waits for a {conflict}")
     return readers
 
 
