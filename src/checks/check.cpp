@@ -1,6 +1,7 @@
 #include "checks/check.hpp"
 
 #include "model/json_text.hpp"
+#include "model/patience.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -116,6 +117,8 @@ Find of_each_agent(Trouble trouble) {
 
 Find by_probe(std::string name) {
   return for_all_agents([name = std::move(name)](const Look& look, const MemberFacts& member) {
+    if (model::decision_is_overdue(member.live.decision_age, look.dynamic.timing.loop_wait))
+      return excused(member.name, "has an agent that hangs");
     const auto* told = member.live.probes.if_contains(name);
     if (told == nullptr || !told->is_array()) return excused(member.name, "runs an earlier version of Matriarch");
     Findings findings;

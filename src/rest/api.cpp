@@ -269,10 +269,11 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kMetrics && world_.events_after) counters_.failovers.take(world_.events_after(counters_.failovers.seen()));
     OwnStore store = OwnStore::kNone;
     if (routed.route == Route::kReadiness && world_.own_store && settings_->uses_embedded_store()) store = co_await world_.own_store();
+    const bool asks_agent = routed.route == Route::kStatus && !readings_.agent_hangs();
     std::string write_refusal;
-    if (routed.route == Route::kStatus && world_.write_refusal) write_refusal = co_await world_.write_refusal();
+    if (asks_agent && world_.write_refusal) write_refusal = co_await world_.write_refusal();
     boost::json::object rehearsed;
-    if (routed.route == Route::kStatus && world_.rehearsed) rehearsed = co_await world_.rehearsed();
+    if (asks_agent && world_.rehearsed) rehearsed = co_await world_.rehearsed();
     if (routed.route == Route::kStatus) rehearsed.emplace("probes", boost::json::object()).first->value().as_object()["history_not_kept"] = history_probe(world_.history);
     co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(rehearsed));
   }

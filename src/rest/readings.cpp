@@ -3,11 +3,15 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "model/patience.hpp"
+
 namespace matriarch::rest {
 
 namespace asio = boost::asio;
 
 namespace {
+
+constexpr model::Milliseconds kLimitForHungAgent{250};
 
 bool may_answer(const model::PostgresNode& node) {
   return node.state == model::PostgresState::kRunning || node.state == model::PostgresState::kStarting ||
@@ -38,6 +42,12 @@ Reading Readings::now() const {
   return reading;
 }
 
+bool Readings::agent_hangs() const {
+  const auto snapshot = board_.latest();
+  if (!snapshot || !snapshot->seen.settings) return false;
+  return model::decision_is_overdue(std::chrono::floor<model::Milliseconds>(clocks_.now() - snapshot->seen.now), snapshot->seen.dynamic().timing.loop_wait);
+}
+
 asio::awaitable<Reading> Readings::live(model::Milliseconds max_age) {
   Reading before = now();
   if (!fresh_status_ || !may_answer(*before.postgres)) co_return before;
@@ -53,7 +63,7 @@ asio::awaitable<Reading> Readings::live(model::Milliseconds max_age) {
 
 // Until a query that began at `oldest` or later has ended; one that is under way may have begun before.
 asio::awaitable<void> Readings::ask_until(model::Instant oldest) {
-  const model::Instant deadline = clocks_.now() + kQueryLimit;
+  const model::Instant deadline = clocks_.now() + (agent_hangs() ? kLimitForHungAgent : kQueryLimit);
   while (answered_for_ < oldest && clocks_.now() < deadline) {
     if (!asking_) {
       asking_ = true;

@@ -26,6 +26,8 @@ class Readings {
            std::shared_ptr<const model::Settings> settings);
 
   Reading now() const;
+  // Then a question to the agent's thread may never be answered.
+  bool agent_hangs() const;
   // Positions at most `max_age` old. Requests that come at once share one query. Without an answer within kQueryLimit the reading
   // has no positions: older ones would make peers believe that this node lacks what it has confirmed since.
   boost::asio::awaitable<Reading> live(model::Milliseconds max_age);

@@ -7,6 +7,7 @@
 #include "checks/rows/steps.hpp"
 #include "checks/words.hpp"
 #include "model/json_text.hpp"
+#include "model/patience.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -102,7 +103,7 @@ std::string disk_nearly_full(const Look&, const MemberFacts& member) {
 
 std::string agent_is_stuck(const Look& look, const MemberFacts& member) {
   const auto age = member.live.decision_age;
-  return age > 2 * look.dynamic.timing.loop_wait + std::chrono::seconds(2)
+  return model::decision_is_overdue(age, look.dynamic.timing.loop_wait)
              ? fmt::format("has an agent that has decided nothing for {} s", age.count() / 1000)
              : "";
 }
