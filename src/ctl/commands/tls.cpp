@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include <csignal>
+#include <filesystem>
 #include <set>
+#include <sstream>
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/new_node.hpp"
@@ -12,6 +15,7 @@
 #include "setup/machine.hpp"
 #include "setup/tls_names.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -71,22 +75,19 @@ std::string read(const std::string& path) {
   return std::move(*content);
 }
 
-// Whoever reads a file follows it: the API and the store by themselves, PostgreSQL when it is told.
-void tell_postgresql(Context& context) {
-  const auto& postgresql = context.settings().postgresql;
-  std::map<std::string, std::string> conninfo = postgresql.superuser.other;
-  conninfo.insert({{"host", postgresql.connect_address.host},
-                   {"port", std::to_string(postgresql.connect_address.port)},
-                   {"user", postgresql.superuser.username},
-                   {"password", postgresql.superuser.password},
-                   {"dbname", "postgres"}});
-  const auto told = context.run_statement(
-      std::move(conninfo), "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT pg_catalog.pg_reload_conf()",
-      std::nullopt);
-  if (!told)
+// Whoever reads a file follows it: the API and the store by themselves, PostgreSQL when it is told. By a signal, since
+// no login may work with a certificate that has ended.
+void tell_postgresql(const std::string& data_dir) {
+  pid_t pid = 0;
+  std::istringstream(system::read_file(data_dir + "/postmaster.pid", 8 << 10).value_or("")) >> pid;
+  const auto postmaster = system::open_pidfd(pid);
+  if (!postmaster) return;  // it reads the files at its start
+  std::error_code hidden;
+  if (!std::filesystem::equivalent(fmt::format("/proc/{}/cwd", pid), data_dir, hidden) && !hidden)
+    return;  // another process has its number
+  if (hidden || !system::send_signal(*postmaster, SIGHUP))
     throw Failure{
-        fmt::format("the certificates are renewed, but PostgreSQL was not told: {}. Run there: SELECT pg_reload_conf()",
-                    told.error().what)};
+        "the certificates are renewed, but this user may not signal PostgreSQL. Run there: SELECT pg_reload_conf()"};
 }
 
 int renew_certificates(Context& context, const setup::TlsNames& added, bool as_json) {
@@ -122,7 +123,7 @@ int renew_certificates(Context& context, const setup::TlsNames& added, bool as_j
     value_of(setup::write_for_service(one.keyfile, key_before));
     throw Failure{renewed.error()};
   }
-  tell_postgresql(context);
+  tell_postgresql(settings.postgresql.data_dir);
   return show_certificates(context, as_json);
 }
 

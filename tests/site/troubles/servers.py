@@ -104,8 +104,7 @@ def dated_certificate(scene, check, ends):
               f"-startdate 20200101000000Z -enddate $(date -u -d '{ends}' +%Y%m%d%H%M%SZ)")
     host.type(f"cd /etc/matriarch/main && cat dated.crt > node.crt && systemctl reload {SERVICE}")
     found = yield
-    # With an ended certificate it cannot reach PostgreSQL, and says what to run there.
-    scene.follow(found[check], "|| runuser -u postgres -- psql -c 'SELECT pg_reload_conf()'")
+    scene.follow(found[check])
 
 
 @trouble("certificate_ends")
