@@ -46,7 +46,6 @@ struct StopRequest {
   std::function<bool()> another_archives;    // asked while the server only archives any more; true: it is left to that one
   // Called once when the control file says "shut down" though the postmaster may still be archiving.
   std::function<void(ShutdownPositions)> on_shutdown_checkpoint;
-  std::function<void()> on_no_clients;       // no client backend is left
   // A fast stop ends the wait of commits for their standbys, and for a moment others can read what the next primary may lack. With this,
   // a server where commits hang is stopped at once instead.
   bool hides_unconfirmed = false;

@@ -55,7 +55,6 @@ asio::awaitable<std::optional<WalRecord>> dump_record(Site& site, model::Timelin
 struct StopProgress {
   ports::StopRequest request;
   bool told_checkpoint = false;
-  bool told_no_clients = false;
   bool is_over = false;
 };
 
@@ -68,15 +67,11 @@ class EndOfNews {
   explicit EndOfNews(std::shared_ptr<StopProgress> progress) : progress_(std::move(progress)) {}
   EndOfNews(const EndOfNews&) = delete;
   EndOfNews& operator=(const EndOfNews&) = delete;
-  ~EndOfNews() { progress_->told_checkpoint = progress_->told_no_clients = progress_->is_over = true; }
+  ~EndOfNews() { progress_->told_checkpoint = progress_->is_over = true; }
 
  private:
   std::shared_ptr<StopProgress> progress_;
 };
-
-void tell_no_clients(StopProgress& progress) {
-  if (progress.request.on_no_clients && !std::exchange(progress.told_no_clients, true)) progress.request.on_no_clients();
-}
 
 asio::awaitable<void> look_for_shutdown_checkpoint(std::shared_ptr<Site> site, std::shared_ptr<StopProgress> progress) {
   const auto control = co_await read_control_data(*site);
@@ -102,11 +97,6 @@ asio::awaitable<void> follow_control_file(std::shared_ptr<Site> site, ProcessId 
     co_await look_for_shutdown_checkpoint(site, progress);
     if (!progress->told_checkpoint) co_await changed->wait_beyond(seen, deadline_in(model::Milliseconds(500)));
   }
-}
-
-asio::awaitable<void> follow_clients(std::shared_ptr<Site> site, ProcessId process, std::shared_ptr<StopProgress> progress) {
-  while (site->postmaster.is(process) && has_client_backends(process.pid)) co_await sleep_for(model::Milliseconds(10));
-  if (!site->closed) tell_no_clients(*progress);
 }
 
 // Each restartpoint of a standby's stop calls it anew.
@@ -237,7 +227,6 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   const auto progress = std::make_shared<StopProgress>(StopProgress{.request = options.request});
   const EndOfNews end_of_news(progress);
   if (!site->is_running()) {
-    tell_no_clients(*progress);
     if (!options.is_restart) site->set_state(model::PostgresState::kStopped);
     if (site->board.now().disk_stalls) co_return ports::ShutdownPositions{};
     (void)co_await read_control_data(*site);  // a directory without control data has no positions to tell
@@ -271,7 +260,6 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
     co_return ports::ShutdownPositions{};
   }
   const ProcessId process = *site->postmaster.process;
-  if (options.request.on_no_clients) asio::co_spawn(site->executor, follow_clients(site, process, progress), asio::detached);
   if (options.request.on_shutdown_checkpoint && mode != ports::StopMode::kImmediate) {
     asio::co_spawn(site->executor, follow_control_file(site, process, progress), asio::detached);
   }
@@ -284,7 +272,6 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
     site->set_state(model::PostgresState::kStopFailed);
     co_return failure("could not stop PostgreSQL: " + ended.error());
   }
-  tell_no_clients(*progress);
   finish(*site, options, *progress);
   ports::ShutdownPositions result;
   if (mode == ports::StopMode::kImmediate && site->board.now().disk_stalls) co_return result;  // the lease must not wait for it

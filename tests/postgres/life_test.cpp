@@ -42,8 +42,7 @@ TEST_F(Life, NoPasswordReachesALogOrACommandLine) {
 TEST_F(Life, AStoppedServerTellsWhereItEnded) {
   Member first(loop, directory.path(), "node-1");
   first.become_first();
-  bool no_clients = false;
-  ports::StopRequest request{.mode = ports::StopMode::kFast, .checkpoint_first = true, .limit = 20s, .on_no_clients = [&] { no_clients = true; }};
+  ports::StopRequest request{.mode = ports::StopMode::kFast, .checkpoint_first = true, .limit = 20s};
   const auto stopped = loop.run(first.instance().stop(std::move(request)));
   ASSERT_TRUE(stopped) << why(stopped);
   EXPECT_TRUE(stopped->checkpoint.known());
@@ -51,7 +50,6 @@ TEST_F(Life, AStoppedServerTellsWhereItEnded) {
   EXPECT_EQ(first.node().control->checkpoint_lsn, stopped->checkpoint);
   EXPECT_EQ(first.node().state, model::PostgresState::kStopped);
   EXPECT_FALSE(first.node().is_running);
-  EXPECT_TRUE(no_clients);
 }
 
 TEST_F(Life, AKilledPostmasterIsNoticedAtOnce) {

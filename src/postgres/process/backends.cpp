@@ -79,15 +79,6 @@ bool is_client_backend(std::string_view title) {
   return colon == std::string_view::npos || !begins_with_own_name(title.substr(colon + 2));
 }
 
-bool has_client_backends(pid_t postmaster) {
-  system::ProcessTree tree(1024);
-  const auto children = tree.children(postmaster);
-  return std::any_of(children.begin(), children.end(), [](const system::ProcessStat& child) {
-    const auto arguments = system::process_arguments(child.pid);
-    return !child.has_ended() && arguments && !arguments->empty() && is_client_backend(arguments->front());
-  });
-}
-
 Backends backends_of(pid_t postmaster) {
   Backends backends;
   system::ProcessTree tree;

@@ -12,8 +12,6 @@ namespace matriarch::postgres {
 
 // "postgres: CLUSTER: user db host idle" is one, "postgres: CLUSTER: checkpointer " is not.
 bool is_client_backend(std::string_view title);
-// Among the children of a postmaster, from /proc.
-bool has_client_backends(pid_t postmaster);
 
 // The children of a postmaster that its stop waits for, and that others have a hand in.
 struct Backend {
