@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
-#include <iomanip>
-#include <sstream>
 
+#include "ctl/hba_rules.hpp"
 #include "main/configuration.hpp"
 #include "main/preflight.hpp"
 #include "model/member_view.hpp"
@@ -125,17 +125,15 @@ json::array configured_hba(const model::Settings& settings) {
                                                                                : settings.postgresql.pg_hba;
   if (lines.empty()) return list_of(field_of("error", "has no pg_hba in its settings, and no server to ask"));
   json::array rules;
-  for (const auto& line : lines) {
-    std::istringstream words(line);
-    std::string type, skipped, address, method;
-    words >> type >> std::quoted(skipped) >> std::quoted(skipped) >> address >> method;
-    if (method.find_first_of(".:") != std::string::npos) {  // a netmask
-      address += "/" + method;
-      words >> method;
-    }
-    if (!type.starts_with("host")) address = method = "";
-    rules.push_back(hba_json({std::to_string(rules.size() + 1), type, address, method,
-                              line.find("clientcert=") == std::string::npos ? "" : "clientcert="}));
+  for (const ctl::HbaRule& rule : ctl::parse_hba(lines)) {
+    if (!rule.mistake.empty()) continue;
+    const bool has_netmask = rule.network && rule.host.text.find('/') == std::string::npos;
+    const std::string address =
+        has_netmask ? fmt::format("{}/{}", rule.host.text, rule.network->size() - 1) : rule.host.text;
+    const bool wants_certificate =
+        std::ranges::any_of(rule.options, [](const std::string& option) { return option.starts_with("clientcert="); });
+    rules.push_back(hba_json(
+        {std::to_string(rule.at + 1), rule.type, address, rule.method, wants_certificate ? "clientcert=" : ""}));
   }
   return rules;
 }
