@@ -43,8 +43,9 @@ std::string store_kind_told_by(const std::vector<MemberFacts>& members) {
 
 // Without the store, this node's agent still knows who the others are.
 void add_remembered_members(Context& context, model::Cluster& cluster, model::Milliseconds timeout) {
-  if (cluster.members.empty()) return;
-  const auto told = object_of(context.call({.api_url = cluster.members.begin()->second.api_url, .endpoint = "matriarch/history/members", .timeout = timeout}));
+  const std::string agent = cluster.members.empty() ? context.api_url() : cluster.members.begin()->second.api_url;
+  if (agent.empty()) return;
+  const auto told = object_of(context.call({.api_url = agent, .endpoint = "matriarch/history/members", .timeout = timeout}));
   if (told.contains("patroni")) return;  // what Patroni and earlier versions answer to any path
   for (const auto& entry : told) {
     const model::MemberName name{std::string(entry.key())};

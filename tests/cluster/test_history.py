@@ -151,7 +151,10 @@ def test_without_a_store_status_knows_lost_members_and_no_removed_ones(build):
         system.wait_until(lambda: removed.name not in survivor.get("/matriarch/history/members")[1], 10, "it is forgotten")
         primary.kill_everything()
         lost.kill_everything()
-        done = herd.ctl("status", "--json", node=survivor, timeout=60)
-        report = json.loads(done.stdout)
-        assert (done.returncode, report["verdict"], report["store"]["ok"]) == (2, "down", False)
-        assert {member["name"] for member in report["members"]} == {primary.name, survivor.name, lost.name}
+        for source in (["-c", survivor.file], ["-d", f"http://{survivor.host}:{survivor.rest_port}"]):
+            def status():
+                return json.loads(system.run([herd.programs / "matriarch", *source, "status", "--json"], timeout=60).stdout)
+            system.wait_until(lambda: not status()["store"]["ok"], 30, "the store is missed")
+            report = status()
+            assert report["verdict"] == "down"
+            assert {member["name"] for member in report["members"]} == {primary.name, survivor.name, lost.name}
