@@ -46,8 +46,8 @@ std::string guarantee_of(const Facts& facts, const model::DynamicSettings& dynam
   const std::string names = fmt::format("{}", fmt::join(voters, ", "));
   if (modes.synchronous == SynchronousMode::kOn) {
     return voters.size() == 1
-               ? fmt::format(
-                     "one standby may be lost without losing a commit: every commit is on the primary and on {}", names)
+               ? fmt::format("every commit is on the primary and on {}: either may be lost without losing a commit",
+                             names)
                : fmt::format(
                      "every commit is on the primary and on {}: all but one of them may be lost without losing a "
                      "commit",

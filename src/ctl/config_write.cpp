@@ -101,7 +101,8 @@ void review_change(Context& context, Tally& tally, const std::string& cluster_na
   }
   if (told.empty()) return;
   tally.details["needs_restart"] = std::move(names);
-  fmt::print(context.out(), "PostgreSQL needs a restart for {}. After the change: {} rolling-restart {}\n",
+  fmt::print(context.out(),
+             "PostgreSQL needs a restart for {}. If `status` then shows it as pending: {} rolling-restart {}\n",
              fmt::join(told, ", "), context.invocation(), cluster_name);
 }
 

@@ -178,7 +178,7 @@ std::vector<Check> host_rows() {
        Verdict::kRisk,
        "connections from each member to the others",
        "A member cannot reach a port of another.",
-       {"open that port to {member}", "look at the firewall, listen and connect_address"},
+       {"if that host runs, open the port to {member}", "look at the firewall, listen and connect_address"},
        by_measurement("ports", told_trouble)},
       {"api_unguarded",
        Verdict::kRisk,

@@ -177,7 +177,7 @@ TEST(Judgement, WeighsCandidates) {
   EXPECT_EQ(judgement.candidates[0].name, "pg-b") << "the lag limit is not for a synchronous standby";
   EXPECT_TRUE(judgement.candidates[0].eligible());
   EXPECT_FALSE(judgement.candidates[1].eligible());
-  EXPECT_EQ(judgement.guarantee, "one standby may be lost without losing a commit: every commit is on the primary and on pg-b");
+  EXPECT_EQ(judgement.guarantee, "every commit is on the primary and on pg-b: either may be lost without losing a commit");
 }
 
 // As between two steps of a move: its PostgreSQL serves on, and a failover would make a second primary.
