@@ -129,7 +129,7 @@ json::array configured_hba(const model::Settings& settings) {
     if (!rule.mistake.empty()) continue;
     const bool has_netmask = rule.network && rule.host.text.find('/') == std::string::npos;
     const std::string address =
-        has_netmask ? fmt::format("{}/{}", rule.host.text, rule.network->size() - 1) : rule.host.text;
+        has_netmask ? fmt::format("{}/{}", rule.host.text, rule.fields[4].front().text) : rule.host.text;
     const bool wants_certificate =
         std::ranges::any_of(rule.options, [](const std::string& option) { return option.starts_with("clientcert="); });
     rules.push_back(hba_json(
