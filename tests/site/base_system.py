@@ -7,7 +7,7 @@ from pathlib import Path
 PROJECT = Path(__file__).resolve().parents[2]
 CACHE = PROJECT / "build/site"
 # Neither Matriarch nor a PostgreSQL server: those are installed as the README says.
-INSTALLED = ("systemd systemd-sysv systemd-container dbus ca-certificates procps iproute2 man-db curl socat "
+INSTALLED = ("systemd systemd-sysv systemd-container dbus ca-certificates procps iproute2 man-db curl socat strace libfaketime "
              "pgbackrest pgbouncer haproxy python3-psycopg2")
 FINISH = """
 systemctl -q enable systemd-networkd

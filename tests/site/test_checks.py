@@ -39,6 +39,12 @@ def test_the_metrics_have_the_same_checks(cluster):
         cluster.type("matriarch resume --wait")
 
 
+def test_doctor_names_what_the_kernel_lacks(cluster):
+    found = causes(cluster.settle(), "doctor")
+    assert "no_watchdog" in found
+    assert ("memory_overcommit" in found) == (cluster.type("cat /proc/sys/vm/overcommit_memory").strip() != "2")
+
+
 @pytest.mark.parametrize("trouble", troubles.TROUBLES, ids=lambda trouble: "+".join(trouble.checks))
 def test_it_is_named_and_mended(cluster, repository, trouble, record_property):
     scene = troubles.Scene(cluster, repository)

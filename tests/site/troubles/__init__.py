@@ -15,6 +15,7 @@ import re
 from typing import Callable, NamedTuple
 
 import yaml
+from manual import until
 
 FILE, SERVICE, DATA = "/etc/matriarch/main.yml", "matriarch@main", "/var/lib/postgresql/15/main"
 
@@ -65,6 +66,38 @@ class Scene:
         finally:
             host.write(FILE, before)
             host.type(then)
+
+    @contextlib.contextmanager
+    def calls_delayed(self, host, process, calls, delay, threads="-f"):
+        """Of the process "agent" or "store". With threads="", of its main thread alone."""
+        host.type(f"systemd-run -G -u delay strace -qo /dev/null {threads} -e inject={calls}:delay_enter={delay} "
+                  f"-p $(pgrep -of 'matriarch [{process[0]}]{process[1:]}')")
+        try:
+            yield
+        finally:
+            host.type("systemctl kill -s KILL delay", may_fail=True)
+
+    @contextlib.contextmanager
+    def service_changed(self, host, lines):
+        file, restart = f"/run/systemd/system/{SERVICE}.service.d/trouble.conf", f"systemctl daemon-reload && systemctl restart {SERVICE}"
+        host.write(file, f"[Service]\n{lines}\n")
+        host.type(restart)
+        try:
+            yield
+        finally:
+            host.type(f"rm {file} && {restart}")
+
+    @contextlib.contextmanager
+    def long_ttl(self):
+        """A member that hangs is not lost so soon."""
+        def ttl():
+            return json.loads(self.standby.type("curl -sk https://127.0.0.1:8008/matriarch/status", quiet=True))["lease"]["ttl_seconds"]
+        self.configure("-s ttl=30")
+        until(lambda: ttl() == 30, 20, "a long ttl")
+        try:
+            yield
+        finally:
+            self.primary.type("matriarch edit-config --force -s ttl=null")
 
     def write_key(self, key, value):
         """Past every check, as etcdctl would. None deletes it."""

@@ -1,8 +1,30 @@
 """What only doctor looks for."""
+import contextlib
+
 from troubles import DATA, NOT_AT_A_SITE, trouble
 
-NOT_AT_A_SITE.update(dict.fromkeys(("fsync_slow", "clocks_differ", "memory_overcommit", "one_failure_domain", "no_watchdog"),
-                                   "all hosts have one kernel and one disk; tests/unit/ctl"))
+NOT_AT_A_SITE.update(dict.fromkeys(("memory_overcommit", "no_watchdog"), "named in test_checks.py, but the kernel is not the site's to mend"))
+
+
+@trouble("fsync_slow", command="doctor")
+def slow_disk(scene):
+    with scene.calls_delayed(scene.standby, "agent", "fsync,fdatasync", "600ms"):
+        yield
+
+
+@trouble("clocks_differ", command="doctor")
+def clock_ahead(scene):
+    library = scene.standby.type("echo -n /usr/lib/*/faketime/libfaketimeMT.so.1")
+    with scene.service_changed(scene.standby, f"Environment=LD_PRELOAD={library} FAKETIME=+5 FAKETIME_DONT_FAKE_MONOTONIC=1"):
+        yield
+
+
+@trouble("one_failure_domain", command="doctor")
+def one_zone(scene):
+    with contextlib.ExitStack() as files:
+        for host in scene.hosts:
+            files.enter_context(scene.file_changed(host, lambda settings: settings.update(tags={"zone": "cellar"})))
+        yield
 
 
 @trouble("cannot_start", command="doctor")

@@ -6,10 +6,7 @@ from manual import until
 from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
 
 NOT_AT_A_SITE.update({
-    "never_synchronous": "join refuses such a name; tests/unit/ctl",
-    "system_identifiers_differ": "an agent with another cluster's data ends at once; tests/unit/ctl",
     "store_takes_no_writes": "needs a store outside; tests/cluster",
-    "store_disk_slow": "all hosts have one disk; tests/unit/ctl",
 })
 
 
@@ -101,12 +98,20 @@ def stopped_service(scene):
 
 @trouble("member_without_store")
 def store_process_hangs(scene):
-    scene.configure("-s ttl=30")  # after that it is a lost member
-    until(lambda: json.loads(scene.standby.type("curl -sk https://127.0.0.1:8008/matriarch/status", quiet=True))["lease"]["ttl_seconds"] == 30, 20, "a long ttl")
-    scene.standby.type("pkill -STOP -f 'matriarch [s]tore'")
-    yield
-    scene.standby.type("pkill -CONT -f 'matriarch [s]tore'")
-    scene.primary.type("matriarch edit-config --force -s ttl=null")
+    with scene.long_ttl():
+        scene.standby.type("pkill -STOP -f 'matriarch [s]tore'")
+        yield
+        scene.standby.type("pkill -CONT -f 'matriarch [s]tore'")
+
+
+@trouble("store_disk_slow")
+def slow_disk_of_the_store(scene):
+    with scene.long_ttl(), scene.calls_delayed(scene.standby, "store", "io_submit,fsync,fdatasync", "600ms"):
+        for number in range(8):
+            scene.configure(f"-p work_mem={5 + number}MB")
+        yield scene.standby
+    scene.configure("-p work_mem=null")
+    scene.standby.type(f"systemctl restart {SERVICE}")  # as after a move to another disk
 
 
 @trouble("store_unreachable", "failsafe_active")

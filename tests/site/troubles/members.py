@@ -1,7 +1,9 @@
 """Hosts that are lost, removed and replaced."""
 from manual import until
 
-from troubles import DATA, SERVICE, trouble
+from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
+
+NOT_AT_A_SITE["never_synchronous"] = "join refuses such a name; tests/unit/ctl"
 
 
 def join_anew(scene, host, options=""):
@@ -46,3 +48,22 @@ def host_replaced(scene):
     scene.primary.type("matriarch wait --for verdict=ok")
     host.type("matriarch leave --force")  # leaves no row
     join_anew(scene, host)
+
+
+@trouble("store_few_voters")
+def third_host_leaves(scene):
+    scene.standby.type("matriarch leave --force")
+    yield
+    until(lambda: scene.standby.name not in scene.primary.type("matriarch list", quiet=True), 20, "its key has expired")
+    join_anew(scene, scene.standby)
+
+
+@trouble("store_member_silent")
+def fourth_member_is_lost(scene):
+    [host] = scene.cluster.site.begin("db4")
+    host.type(f"{scene.primary.type('matriarch invite').strip()} --witness")
+    until(lambda: "db4" in scene.primary.type("matriarch store status", may_fail=True), 30, "it is let in")
+    host.destroy()
+    found = yield
+    assert "db4" in scene.follow(found["store_member_silent"], "|| true")
+    scene.primary.type("matriarch member remove db4 --force")

@@ -1,14 +1,12 @@
 """One member's server, disk and files, and the configuration."""
 import json
 
-from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
+import yaml
+
+from troubles import DATA, FILE, NOT_AT_A_SITE, SERVICE, trouble
 
 NOT_AT_A_SITE.update({
     "mixed_versions": "the hosts have one version of PostgreSQL; tests/unit/ctl",
-    "mixed_agents": "the hosts have one package; tests/unit/ctl",
-    "agent_stuck": "takes a debugger; tests/unit/ctl",
-    "store_few_voters": "the site has three hosts; tests/unit/ctl",
-    "store_member_silent": "the site has three hosts; tests/unit/ctl",
     "not_compared": "lasts only between a promotion and the first login there; tests/unit/ctl",
 })
 
@@ -67,6 +65,35 @@ def postmaster_hangs(scene):
     scene.primary.type(f"kill -CONT $(head -1 {DATA}/postmaster.pid)")
     scene.primary.type("matriarch wait --for verdict=ok")
     scene.configure("-s matriarch.health.unresponsive_after=null")
+
+
+@trouble("agent_stuck")
+def main_thread_hangs(scene):
+    with scene.long_ttl():
+        with scene.calls_delayed(scene.standby, "agent", "epoll_wait,epoll_pwait", "100s", threads=""):
+            yield
+            scene.standby.type("pkill -KILL -f 'matriarch [a]gent'")
+
+
+@trouble("mixed_agents", command="doctor")
+def other_version(scene):
+    version = scene.standby.type("matriarch --version").split()[1]
+    scene.standby.type(f"cp -p /usr/bin/matriarch /opt/matriarch && LC_ALL=C sed -i 's/{version}/9{version[1:]}/g' /opt/matriarch")
+    with scene.service_changed(scene.standby, "BindReadOnlyPaths=/opt/matriarch:/usr/bin/matriarch"):
+        yield
+
+
+@trouble("system_identifiers_differ")
+def data_of_another_cluster(scene):
+    host, programs = scene.standby, "runuser -u postgres -- /usr/lib/postgresql/15/bin"
+    password = yaml.safe_load(host.read(FILE))["postgresql"]["authentication"]["superuser"]["password"]
+    host.write("/tmp/password", password)
+    scene.primary.type("matriarch pause --wait")  # otherwise its agent ends at once
+    host.type(f"{programs}/pg_ctl stop -D {DATA} && systemctl stop {SERVICE} && mv {DATA} {DATA}.own && {programs}/initdb -N --pwfile /tmp/password {DATA} && "
+              f"cp -p {DATA}.own/*.conf {DATA}.own/standby.signal {DATA} && {programs}/pg_ctl start -l /dev/null -D {DATA} && systemctl start {SERVICE}")
+    yield
+    host.type(f"{programs}/pg_ctl stop -D {DATA} && systemctl stop {SERVICE} && rm -r {DATA} && mv {DATA}.own {DATA} && systemctl start {SERVICE}")
+    scene.primary.type("matriarch resume --wait")
 
 
 @trouble("watchdog_unusable")
