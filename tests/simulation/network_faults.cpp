@@ -4,6 +4,7 @@
 #include <set>
 
 #include "simulation/faults.hpp"
+#include "simulation/healing.hpp"
 
 namespace matriarch::simulation {
 namespace {
@@ -156,6 +157,24 @@ void restored_store(Scene& scene, Random& dice) {
   });
 }
 
+// It names the former primary, which comes back while its successor is away.
+void forgotten_failover(Scene& scene, Random& dice) {
+  SimNode* former = scene.leader();
+  if (!what_is_not_healed(scene).empty() || !scene.configuration().synchronous() || !scene.modes.patronis.empty()) return;
+  scene.say(-1, "the store is saved, and " + former->name() + " loses power");
+  former->power_cut();
+  const Milliseconds failover = scene.longest_ttl + Milliseconds(3'000), off = dice.between(Milliseconds(3'000), Milliseconds(20'000));
+  scene.after(failover + Milliseconds(100), [former] { former->start_service(); });
+  scene.after(failover, [&scene, off, snapshot = scene.raft.machine().snapshot()] {
+    SimNode* successor = scene.leader();
+    if (scene.faults_are_over || !successor) return;
+    scene.say(-1, "the store is restored to before the failover, and " + successor->name() + " loses power");
+    scene.restore_store(snapshot);
+    scene.after(Milliseconds(50), [successor] { successor->power_cut(); });
+    scene.after(off, [successor] { successor->start_service(); });
+  });
+}
+
 // The cluster moves to a store that knows nothing: everything stops, and comes up again in any order, but the nodes with data first
 // (SimNode::would_create_another_cluster).
 void new_store(Scene& scene, Random& dice) {
@@ -187,6 +206,7 @@ const std::vector<Fault>& network_faults() {
       {"store outage", store_outage},
       {"store from the past", old_store},
       {"restored store", restored_store},
+      {"forgotten failover", forgotten_failover},
       {"new store", new_store},
   };
   return faults;

@@ -176,6 +176,35 @@ void older_copy(Scene& scene, Random& dice) {
     scene.after(off, [&node] { node.start_service(); });
   });
 }
+// No standby is synchronous, and the snapshot may be newer than all that was published.
+void lone_primary_restored(Scene& scene, Random& dice) {
+  SimNode* primary = scene.leader();
+  if (!what_is_not_healed(scene).empty() || !scene.configuration().synchronous() || !scene.modes.patronis.empty()) return;
+  scene.say(-1, "every member is tagged nosync");
+  for (auto& node : scene.nodes) {
+    if (!node->tags().emplace("nosync", true).second) continue;
+    node->ask({.kind = ports::Request::Kind::kReload});
+    scene.after(Milliseconds(8'000), [&node] {
+      node->tags().erase("nosync");
+      node->ask({.kind = ports::Request::Kind::kReload});
+    });
+  }
+  const auto is_alone = [&scene, primary] {
+    return scene.leader() == primary && scene.instance_of(*primary).may_write() && scene.raft.cluster()->sync.voters.empty() &&
+           !scene.configuration().pause && !scene.faults_are_over;
+  };
+  const Milliseconds age = dice.between(Milliseconds(100), Milliseconds(600)), off = dice.between(Milliseconds(10), Milliseconds(5'000));
+  scene.after(Milliseconds(2'000), [&scene, primary, is_alone, age, off] {
+    if (!is_alone()) return;
+    scene.after(age, [&scene, primary, is_alone, off, copy = scene.instance_of(*primary).disk()] {
+      if (!is_alone() || !scene.wal.missing(copy.position).empty()) return;
+      scene.say(-1, primary->name() + ": power cut, and it comes back from a snapshot");
+      primary->power_cut();
+      scene.instance_of(*primary).put_back(copy);
+      scene.after(off, [primary] { primary->start_service(); });
+    });
+  });
+}
 void unreadable_data(Scene& scene, Random& dice) {
   SimNode& node = scene.target(dice);
   trouble(scene, dice, node, "the data directory cannot be read", [](Troubles& t) { t.data_is_unreadable = true; }, [](Troubles& t) { t.data_is_unreadable = false; });
@@ -221,6 +250,7 @@ const std::vector<Fault>& postgres_faults() {
       {"suspended WAL senders", suspended_senders},
       {"crashed server process", crashed_child},
       {"older copy", older_copy},
+      {"lone primary restored", lone_primary_restored},
       {"failing promotion", failing_promotion},
       {"hanging promotion", hanging_promotion},
       {"failing pre_promote", failing_pre_promote},
