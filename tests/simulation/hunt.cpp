@@ -100,6 +100,10 @@ Totals work(std::uint64_t first, std::uint64_t end, std::uint64_t stride, const 
     if (campaign.twice && report.violations.empty() && run(options).fingerprint != report.fingerprint) {
       report.violations.push_back("the same seed ran differently the second time");
     }
+    if (campaign.prints_digests) {
+      fmt::print("digest {} {:016x}\n", seed, report.digest);
+      std::fflush(stdout);
+    }
     totals.add(report);
     if (stop_at_first && totals.bad > 0) break;
   }

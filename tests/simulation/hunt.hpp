@@ -15,6 +15,7 @@ struct Campaign {
   int virtual_minutes = 5;
   int jobs = 2;
   bool twice = false;                   // each seed twice, comparing the traces
+  bool prints_digests = false;
   std::set<std::string> without = {};   // modes and kinds of faults
   std::string progress_file = {};       // empty: none. Many seeds: what was done is kept there, and gone on from
   std::optional<std::set<int>> only = {};  // one seed: the strikes that are done

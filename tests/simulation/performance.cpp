@@ -1,5 +1,6 @@
 #include "simulation/performance.hpp"
 
+#include "simulation/digest.hpp"
 #include "simulation/faults.hpp"
 #include "simulation/sites.hpp"
 
@@ -8,6 +9,7 @@ namespace matriarch::simulation {
 Performance::Performance(const Options& options) : scene(options), monitors(scene), subscriber(scene) {
   scene.stage.decided = [this](NodeId node, const model::Observation& seen, const model::Decision& decision) {
     monitors.decided(node, seen, decision);
+    scene.report.digest = digest_with(scene.report.digest, node, seen.now, decision);
     spring_ambushes(scene, node, decision);
   };
   scene.stage.promotes = [this](NodeId node, bool may_lose) { monitors.promotes(node, {.may_lose = may_lose}); };

@@ -35,6 +35,7 @@ struct Report {
   std::uint64_t steps = 0, commits = 0, failovers = 0, elections = 0;
   std::size_t late_commits = 0;              // of nodes that had just woken
   std::uint64_t fingerprint = 0;             // of the trace: equal seeds give equal fingerprints
+  std::uint64_t digest = 0;                  // of the decisions alone
   Milliseconds virtual_time{0};
   Milliseconds longest_outage{0};            // between two acknowledged commits
 };
