@@ -120,7 +120,7 @@ void Agent::keep_page_truthful() {
   const auto node = world_.postgres.node();
   world_.guardian.publish_pause(settings_->dynamic.pause);
   const auto& task = tasks_.running();
-  const bool bootstrapping = memory_.bootstrapping || (task && (task->request.kind == model::TaskKind::kBootstrap || task->request.kind == model::TaskKind::kPostBootstrap));
+  const bool bootstrapping = memory_.bootstrap || (task && (task->request.kind == model::TaskKind::kBootstrap || task->request.kind == model::TaskKind::kPostBootstrap));
   const bool about_to_write = task && (task->phase == model::TaskPhase::kPromoteSignalled || model::brings_up_a_primary(task->request));
   const bool may_write = about_to_write || (node->is_running && node->is_primary && !bootstrapping);
   if (may_write) world_.guardian.publish_writable(true);

@@ -77,8 +77,10 @@ bool asks_for_the_lock(const model::Decision& decision) {
 Expectation expect(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down, const model::DynamicSettings& dynamic) {
   if (!member.live.there) return {.name = member.name, .rule = "-", .says = "does not answer: " + member.live.error};
   model::Observation seen = observation(facts, member, down, dynamic);
-  model::Memory memory{.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .last_lsn = seen.postgres.lsn, .kept_up_to = seen.postgres.lsn, .rewind = model::RewindState::kNotNeeded,
-                       .role_event_seen = true, .last_timeline = seen.postgres.replica_timeline};
+  model::Memory memory{.evidence = {.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .kept_up_to = seen.postgres.lsn},
+                       .comparison = {.state = model::RewindState::kNotNeeded},
+                       .starts = {.role_event_seen = true},
+                       .standby = {.last_lsn = seen.postgres.lsn, .last_timeline = seen.postgres.replica_timeline}};
   model::Decision decision;
   for (int look = 0; look < kMostLooks; ++look) {
     decision = rules::decide(memory, seen);

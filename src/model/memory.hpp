@@ -1,4 +1,6 @@
-// What the rules remember from one decision to the next. Lost when the agent restarts, and nothing here is needed for safety.
+// What the rules remember from one decision to the next. It is lost when the agent restarts.
+//
+// Safety depends on `Evidence` and `SyncProgress`. Without the rest a node is only slower, or repeats itself.
 #pragma once
 
 #include <map>
@@ -6,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <variant>
 
 #include "model/restart.hpp"
 #include "model/cluster.hpp"
@@ -14,19 +17,24 @@
 
 namespace matriarch::model {
 
+// When something happened, if it has. What has not is before every instant, also with a time added: `now < tried_at + pause` is false.
+using Moment = std::optional<Instant>;
+inline Moment operator+(const Moment& moment, Instant::duration later) { return moment ? Moment(*moment + later) : std::nullopt; }
+inline Instant latest(Instant instant, const Moment& moment) { return moment > instant ? *moment : instant; }
+
 // What is known about divergence from the leader (docs/rules.md, "rewind").
 enum class RewindState { kInitial, kCheckpointDone, kCheck, kNeeded, kNotNeeded, kSucceeded, kFailed };
 
 // Who confirmed what since synchronous_standby_names last changed.
 struct SyncProgress {
   std::string text;               // the names in effect, as last seen
-  Instant changed_at{};           // when they were first seen; the walsenders may take a moment longer
+  Moment changed_at;              // when they were first seen; the walsenders may take a moment longer
   Lsn flush_at_change;            // own flush LSN after the change took effect everywhere; 0: not known yet
   std::set<MemberName> ready;     // reached flush_at_change since
   std::string asked;              // the names that were last asked for
-  Instant asked_at{};             // when; 0: nothing is awaited
+  Moment asked_at;                // when, while they are awaited
   std::map<MemberName, Lsn> silent;  // standbys that neither confirmed nor answered, and the position at which each stopped
-  Instant silence_at{};           // when one was last found to be silent
+  Moment silence_at;              // when one was last found to be silent
   Milliseconds patience{0};       // how long commits hang before the next one is
   bool strict_warned = false;
   bool operator==(const SyncProgress&) const = default;
@@ -34,7 +42,7 @@ struct SyncProgress {
 
 // When something periodic was last done, so that changes of positions alone are written once a loop_wait.
 struct Rhythm {
-  Instant member_written_at{}, status_written_at{}, slots_synced_at{}, position_noted_at{};
+  Moment member_written_at, status_written_at, slots_synced_at, position_noted_at;
   std::uint64_t status_term = 0;  // of the lease under which that was
   Lsn status_optime;              // the position that was written then
   std::string slots_synced_for;   // members and role the slots were last reconciled for
@@ -43,7 +51,7 @@ struct Rhythm {
 
 // When each kind of input was last asked for, so that an answer that changes nothing does not ask for itself again.
 struct Asked {
-  Instant positions{}, view{}, control{}, history{}, divergence{};
+  Moment positions, view, control, history, divergence;
   bool operator==(const Asked&) const = default;
 };
 
@@ -86,9 +94,9 @@ struct UpstreamState {
 struct Stream {
   std::optional<UpstreamState> upstream;
   bool is_up = false;
-  Instant since{};                // it has been up, or down
-  Instant awaited_since{};        // the last reason to reconnect
-  Instant reconnected_at{};
+  Moment since;                   // it has been up, or down
+  Moment awaited_since;           // the last reason to reconnect
+  Moment reconnected_at;
   bool operator==(const Stream&) const = default;
 };
 
@@ -99,69 +107,136 @@ struct FailedRewind {
   bool operator==(const FailedRewind&) const = default;
 };
 
-struct Memory {
+// ---- by role: forgotten when the leader key changes hands -------------------------------------------------------------
+
+struct Following {
+  bool operator==(const Following&) const = default;
+};
+
+struct Electing {
+  Instant since;                  // safety: a position counts only if it was measured after this (S6)
+  bool operator==(const Electing&) const = default;
+};
+
+struct Leading {
+  std::optional<Takeover> takeover;  // until the promotion has ended
+  Revision request_seen_on;       // version of the last /failover...
+  Moment request_seen_at;         // ...and when it was first seen
+  bool operator==(const Leading&) const = default;
+};
+
+// ---- what outlives a role ---------------------------------------------------------------------------------------------
+
+struct Pause {
+  bool is_on = false;
+  Moment ended_at;                // the last one
+  bool primary_has_stopped = false;  // the primary of that one, for certain
+  bool operator==(const Pause&) const = default;
+};
+
+// Who may lead is judged by this (docs/invariants.md S6, S10, S13).
+struct Evidence {
   std::shared_ptr<const Cluster> last_locked_view;  // last view that had a leader
-  Lsn last_lsn;                                     // own LSN at the last beat of loop_wait
-  Lsn kept_up_to;                                   // own LSN when this standby last had all that its leader had published; 0: never
-  Instant unresponsive_at{};                        // when a primary that took no connections was last killed
-  bool unresponsive_again = false;                  // ... and that was not the first time lately
-  bool was_paused = false;
-  bool owes_a_start = false;                        // the agent stopped the server, for a switchover or a repair: a pause does not keep it down
-  Instant resumed_at{};                             // when the last pause ended; 0: none since the agent started
-  std::optional<Instant> stopped_after_pause;       // of the pause that ended then, its primary is known to have stopped
-  bool recovering = false;                          // a start was tried and not judged yet
-  bool start_failed = false;                        // ... and it failed
-  int failed_starts = 0;                            // in a row; also clones and rewinds
-  Instant retry_at{};                               // no other start, clone or rewind before
-  Instant crash_recovery_at{};                      // when single-user recovery began; 0: it does not run
-  std::optional<Milliseconds> start_timeout;        // of a requested restart
-  Instant leaderless_since{};                       // 0: there is a leader
-  std::optional<Takeover> takeover;                 // of the present term, until the promotion has ended
-  Instant acquire_asked_at{};                       // when the lease was last asked for; 0: not since there was a leader
-  Revision acquire_asked_on;                        // the view it was asked on
-  MemberName failover_witness;                      // it answered from a timeline that the store does not know...
-  Revision failover_witnessed_on;                   // ...while /sync had this version
-  Revision sync_revision_won_on;                    // version of /sync that the won race was judged by
-  Instant abstain_until{};                          // after a failed pre_promote or repeated failed promotions
+  Lsn kept_up_to;                 // own LSN when this standby last had all that its leader had published
+  Pause pause;
+  MemberName failover_witness;    // it answered from a timeline that the store does not know...
+  Revision failover_witnessed_on; // ...while /sync had this version
+  Revision sync_revision_won_on;  // version of /sync that the won race was judged by
+  int sync_overrides_answered = 0;  // of PostgresNode::sync_overrides_ended
+  bool operator==(const Evidence&) const = default;
+};
+
+// Of this node's WAL with the leader's.
+struct Comparison {
+  RewindState state = RewindState::kInitial;
+  FailedRewind failed_rewind;     // with kFailed
+  bool only_a_copy_helps = false; // with kNeeded: pg_rewind would not see the difference
+  Moment wanted_at;               // the last trigger: an older comparison does not answer it
+  std::string with;               // leader and timeline that were compared last
+  bool operator==(const Comparison&) const = default;
+};
+
+// Attempts to bring the server up.
+struct Starts {
+  bool is_owed = false;           // the agent stopped it, for a switchover or a repair: a pause does not keep it down
+  bool recovering = false;        // a start was tried and not judged yet
+  bool last_failed = false;
+  int failures = 0;               // in a row; also clones and rewinds
+  Moment retry_at;                // no other start, clone or rewind before
+  Moment crash_recovery_at;       // when single-user recovery began, while it runs
+  std::optional<Milliseconds> timeout;  // of a requested restart
+  Moment unresponsive_at;         // when a primary that took no connections was last killed
+  bool unresponsive_again = false;  // ... and that was not the first time lately
+  bool role_event_seen = false;   // this agent has started, stopped or adopted the server
+  bool operator==(const Starts&) const = default;
+};
+
+// Attempts to get the lock and to be promoted.
+struct Candidacy {
+  Moment asked_at;                // when the lease was last asked for, since another member led
+  Revision asked_on;              // the view it was asked on
+  Moment abstain_until;           // after a failed pre_promote or repeated failed promotions
   bool pre_promote_failed = false;
   int failed_promotions = 0;
   std::optional<PromotionProgress> promotion;
-  Instant promoted_at{};                            // 0: not promoted by this process
-  bool bootstrapping = false;
-  Revision claimed_at;                              // version of /initialize that says so
-  bool bootstrap_ended = false;                     // the task that creates the system ended, well or not
+  bool operator==(const Candidacy&) const = default;
+};
+
+struct Bootstrap {
+  Revision claimed_at;            // version of /initialize that says so
+  bool has_ended = false;         // the task that creates the system, well or not
   std::optional<bool> post_bootstrap_ok;
-  RewindState rewind = RewindState::kInitial;
-  FailedRewind failed_rewind;                       // with kFailed
-  bool only_a_copy_helps = false;                   // with kNeeded: pg_rewind would not see the difference
-  Instant divergence_wanted_at{};                   // of the last trigger: an older comparison does not answer it
-  std::string divergence_compared_with;             // leader and timeline that were compared last
-  std::string follow_asked;                         // upstream that was last asked for
-  Instant follow_asked_at{};
+  bool operator==(const Bootstrap&) const = default;
+};
+
+// Of the server in recovery. It is so in every role: in an election, and as the leader of a standby cluster.
+struct AsStandby {
+  Lsn last_lsn;                   // at the last beat of loop_wait
+  Timeline last_timeline;
+  std::string follow_asked;       // upstream that was last asked for
+  Moment follow_asked_at;
   Stream stream;
-  std::string restarted_to_stream_from;             // leader and timeline for whose WAL this standby was restarted
-  Instant checkpoint_asked_at{};                    // the one after a promotion; 0: not asked for
-  bool role_event_seen = false;                     // some start/stop/role event was processed by this process
-  SyncProgress sync;
-  int sync_overrides_answered = 0;  // of PostgresNode::sync_overrides_ended
-  std::optional<ScheduledRestart> scheduled_restart;
-  std::map<std::string, Instant> retained_slots;    // slot -> last time its member was seen
-  Instant copies_slots_since{};                     // when this standby began to await its turn to copy logical slots; 0: it lacks none
-  Instant slot_copy_failed_at{};
-  Instant copied_at{};                              // when this node's data was last copied from another one, or rewound
-  Timeline last_timeline;                           // last known own timeline as a standby
-  std::uint64_t request_term = 0;                   // lease term in which /failover is a request to this leader
-  Instant leads_since{};                            // when that term began
-  Revision request_seen_on;                         // version of the last /failover that this leader saw...
-  Instant request_seen_at{};                        // ...and when it first did
+  std::string restarted_to_stream_from;  // leader and timeline for whose WAL it was restarted
+  Moment copied_at;               // when its data was last copied from another node, or rewound
+  Moment copies_slots_since;      // while it awaits its turn to copy logical slots
+  Moment slot_copy_failed_at;
+  Moment leaving_sync_since;      // while it asks for its release
+  Moment left_sync_at;            // when that was granted
+  bool operator==(const AsStandby&) const = default;
+};
+
+// Of the server as a primary. It can outlast the leader key: in a pause, and by the members' consent.
+struct AsPrimary {
+  Moment promoted_at;             // by this agent
+  std::optional<std::uint64_t> serving_term;  // the lease's term in which /failover is a request to this leader
   std::optional<CatchUp> catch_up;
-  Instant leaving_sync_since{};                     // when this standby began to ask for its release; 0: it does not
-  Instant left_sync_at{};                           // when that was granted
+  Moment leads_since;             // when it last began to serve under a new lease
+  Moment checkpoint_asked_at;     // the one after a promotion
+  std::map<std::string, Instant> retained_slots;  // slot -> last time its member was seen
+  Moment failsafe_extended_from;  // send time of the round the lease was last extended by
+  Moment failsafe_asked_at;
+  bool is_unprotected = false;    // synchronous mode asked for, but no synchronous standby
+  bool operator==(const AsPrimary&) const = default;
+};
+
+struct Memory {
+  std::variant<Following, Electing, Leading> role;  // by the leader key; the prologue sets it
+  Evidence evidence;
+  SyncProgress sync;
+  Comparison comparison;
+  Starts starts;
+  Candidacy candidacy;
+  std::optional<Bootstrap> bootstrap;  // while this node creates the cluster
+  AsStandby standby;
+  AsPrimary primary;
+  std::optional<ScheduledRestart> scheduled_restart;
   Rhythm rhythm;
   Asked asked;
-  Instant failsafe_extended_from{};                 // send time of the round the lease was last extended by
-  Instant failsafe_asked_at{};
-  Instant unprotected_since{};                      // synchronous mode asked for, but no synchronous standby
+
+  Moment leaderless_since() const {
+    const auto* electing = std::get_if<Electing>(&role);
+    return electing ? Moment(electing->since) : std::nullopt;
+  }
   bool operator==(const Memory&) const = default;
 };
 

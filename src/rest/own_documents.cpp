@@ -74,7 +74,7 @@ json::object store_object(const Reading& reading, const NodeStatus& status) {
 
 // A wrong password, say: the reason of many a standby that does not stream.
 json::value why_it_cannot_compare(const Reading& reading) {
-  const bool is_due = reading.snapshot && reading.snapshot->decision.memory.rewind == model::RewindState::kCheck;
+  const bool is_due = reading.snapshot && reading.snapshot->decision.memory.comparison.state == model::RewindState::kCheck;
   const auto* report = is_due && reading.snapshot->seen.divergence ? &*reading.snapshot->seen.divergence : nullptr;
   if (!report || report->verdict != model::DivergenceReport::Verdict::kUnknown) return nullptr;
   return json::value(report->says);
@@ -109,7 +109,7 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["complaint"] = node.complaint.empty() ? json::value(nullptr) : json::value(node.complaint);
   postgres["may_have_own_wal"] = node.may_have_own_wal;
   postgres["upstream_lacks_wal"] = node.upstream_lacks_wal;
-  postgres["needs_copy"] = reading.snapshot && reading.snapshot->decision.memory.only_a_copy_helps && reading.snapshot->decision.memory.rewind == model::RewindState::kNeeded;
+  postgres["needs_copy"] = reading.snapshot && reading.snapshot->decision.memory.comparison.only_a_copy_helps && reading.snapshot->decision.memory.comparison.state == model::RewindState::kNeeded;
   postgres["disk_trouble"] = node.disk_trouble.empty() ? json::value(nullptr) : json::value(node.disk_trouble);
   if (!node.archive.trouble.empty()) postgres["archive_trouble"] = node.archive.trouble;
   postgres["disk_used_percent"] = node.disk_used;
@@ -189,7 +189,7 @@ json::object status_document(const Reading& reading, const NodeStatus& status) {
   document["shutting_down"] = status.shutting_down;
   if (reading.snapshot) {
     document["watchdog"] = {{"active", reading.snapshot->seen.watchdog_active}, {"healthy", reading.snapshot->seen.watchdog_healthy}};
-    document["unprotected"] = reading.snapshot->decision.memory.unprotected_since != model::Instant{};
+    document["unprotected"] = reading.snapshot->decision.memory.primary.is_unprotected;
   }
   if (reading.settings->lock_commands) document["lock_commands"] = true;
   document["peers"] = peer_rows(reading);

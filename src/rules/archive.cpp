@@ -32,7 +32,7 @@ Plan note(const Situation& s, model::Stream stream, bool is_reason) {
     plan.actions.emplace_back(model::Reconnect{});
     stream.awaited_since = stream.reconnected_at = s.seen.now;
   }
-  plan.memory = remembering(s, [&](Memory& memory) { memory.stream = stream; });
+  plan.memory = remembering(s, [&](Memory& memory) { memory.standby.stream = stream; });
   return plan;
 }
 
@@ -44,10 +44,10 @@ model::UpstreamState upstream_state(const Situation& s) {
   return {member->name, member->state, leader->timeline, s.seen.store.reachable};
 }
 bool upstream_moved(const Situation& s) {
-  return follows(s) && s.memory.stream.upstream != upstream_state(s);
+  return follows(s) && s.memory.standby.stream.upstream != upstream_state(s);
 }
 Plan note_upstream(const Situation& s) {
-  model::Stream stream = s.memory.stream;
+  model::Stream stream = s.memory.standby.stream;
   const bool is_news = stream.upstream.has_value();
   stream.upstream = upstream_state(s);
   stream.awaited_since = s.seen.now;
@@ -55,12 +55,12 @@ Plan note_upstream(const Situation& s) {
 }
 
 bool stream_came_or_went(const Situation& s) {
-  return streams(s) != s.memory.stream.is_up;
+  return streams(s) != s.memory.standby.stream.is_up;
 }
 // A receiver that is turned away calls itself streaming for a moment, at every attempt.
 Plan note_stream(const Situation& s) {
   constexpr Milliseconds kLasted{1'000};
-  model::Stream stream = s.memory.stream;
+  model::Stream stream = s.memory.standby.stream;
   const bool was_lost = stream.is_up && s.seen.now >= stream.since + kLasted;
   stream.is_up = streams(s);
   stream.since = s.seen.now;
@@ -72,13 +72,13 @@ bool gets_no_wal(const Situation& s) {
   constexpr model::Instant::duration kFirstPause = Milliseconds(30'000), kLongestPause = Milliseconds(600'000);
   const auto& node = s.seen.postgres;
   if (!is_standby(s) || streams(s) || !(node.is_starting() || could_stream(s))) return false;
-  const auto since = std::max({s.memory.stream.awaited_since, node.wal_came_at, node.state_since});
-  const auto last = std::max(since, s.memory.stream.reconnected_at);
+  const auto since = latest(std::max(node.wal_came_at, node.state_since), s.memory.standby.stream.awaited_since);
+  const auto last = latest(since, s.memory.standby.stream.reconnected_at);
   return s.seen.now >= last + std::clamp(last - since, kFirstPause, kLongestPause);
 }
 Plan reconnect_again(const Situation& s) {
   return {.actions = {model::Reconnect{}},
-          .memory = remembering(s, [&](Memory& memory) { memory.stream.reconnected_at = s.seen.now; })};
+          .memory = remembering(s, [&](Memory& memory) { memory.standby.stream.reconnected_at = s.seen.now; })};
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ model::ArchiveReading archive_reading(const Situation& s) {
   const auto& node = s.seen.postgres;
   // No client of this cluster waits yet, and the other one's last commits may be nowhere else.
   if (node.role == model::PostgresRole::kStandbyLeader) return {.patience = kPatienceWithOnlySource};
-  const auto& takeover = s.memory.takeover;
+  const auto& takeover = as_leader(s).takeover;
   const bool wrote_it_all = node.may_have_own_wal && (!takeover || takeover->from == me(s));
   if (wrote_it_all || (takeover && takeover->has_all_wal)) return {};
   const Milliseconds patience = my_tags(s).nostream() ? kPatienceWithOnlySource : kPatienceBesideStream;

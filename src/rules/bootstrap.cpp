@@ -14,7 +14,6 @@
 namespace matriarch::rules {
 namespace {
 
-using model::Instant;
 using model::Member;
 using model::MemberName;
 using model::Memory;
@@ -30,7 +29,7 @@ bool initialize_is_free(const Situation& s) { return !cluster(s).initialize; }
 bool initialize_is_mine(const Situation& s) {
   if (!cluster(s).initialize || !cluster(s).initialize->empty()) return false;
   const bool has_my_session = s.seen.lease.session.valid() && cluster(s).initialize_session == s.seen.lease.session.value;
-  return has_my_session || (s.memory.bootstrapping && cluster(s).initialize_revision == s.memory.claimed_at);
+  return has_my_session || (s.memory.bootstrap && cluster(s).initialize_revision == s.memory.bootstrap->claimed_at);
 }
 bool initialize_is_my_system_id(const Situation& s) {
   return system_id_is_known(s) && cluster(s).system_id() == s.seen.postgres.system_id;
@@ -77,10 +76,7 @@ Plan claim(const Situation&) { return {.actions = {model::CreateInitialize{}}, .
 
 Memory begun(const Situation& s) {
   return remembering(s, [&](Memory& memory) {
-    memory.bootstrapping = true;
-    memory.claimed_at = cluster(s).initialize_revision;
-    memory.bootstrap_ended = false;
-    memory.post_bootstrap_ok.reset();
+    memory.bootstrap = {.claimed_at = cluster(s).initialize_revision};
   });
 }
 
@@ -100,9 +96,9 @@ Plan create_cluster(const Situation& s) {
 
 // ---- copies --------------------------------------------------------------------------------------------------------
 
-bool copy_failed_lately(const Situation& s) { return s.seen.now < s.memory.retry_at; }
+bool copy_failed_lately(const Situation& s) { return s.seen.now < s.memory.starts.retry_at; }
 Plan wait_before_copy(const Situation& s) {
-  return {.says = "waiting before another attempt to copy the data", .wake_at = s.memory.retry_at};
+  return {.says = "waiting before another attempt to copy the data", .wake_at = s.memory.starts.retry_at};
 }
 
 bool has_clone_source(const Situation& s) { return !unlocked(s) && clone_source(s); }
@@ -151,12 +147,12 @@ Plan give_way(const Situation& s) {
 
 bool not_begun(const Situation& s) {
   const bool may_begin = unlocked(s) && !paused(s) && s.seen.postgres.data_directory == model::DataDirectory::kEmpty;
-  return may_begin && !s.memory.bootstrap_ended && !s.seen.postgres.is_running && !s.memory.post_bootstrap_ok;
+  return may_begin && !s.memory.bootstrap->has_ended && !s.seen.postgres.is_running && !s.memory.bootstrap->post_bootstrap_ok;
 }
 Plan begin(const Situation& s) { return in_standby_cluster(s) ? create_standby_cluster(s) : create_cluster(s); }
 
 bool creation_failed(const Situation& s) {
-  return (s.memory.post_bootstrap_ok && !*s.memory.post_bootstrap_ok) || (!s.seen.postgres.is_running && !s.seen.is_leader());
+  return (s.memory.bootstrap->post_bootstrap_ok && !*s.memory.bootstrap->post_bootstrap_ok) || (!s.seen.postgres.is_running && !s.seen.is_leader());
 }
 Plan clean_up(const Situation& s) {
   return {.actions = {model::CancelInitialize{}, exit_because(s, "Failed to bootstrap cluster")},
@@ -164,13 +160,13 @@ Plan clean_up(const Situation& s) {
 }
 
 bool recovers_after_bootstrap(const Situation& s) {
-  return !s.memory.post_bootstrap_ok && (!s.seen.postgres.is_primary || s.seen.postgres.is_starting());
+  return !s.memory.bootstrap->post_bootstrap_ok && (!s.seen.postgres.is_primary || s.seen.postgres.is_starting());
 }
 Plan await_end_of_recovery(const Situation& s) {
   return {.says = "waiting for end of recovery after bootstrap", .needs = {.fresh_positions = true}, .wake_at = s.seen.now + model::Milliseconds(500)};
 }
 
-bool is_ready_for_users(const Situation& s) { return !s.memory.post_bootstrap_ok; }
+bool is_ready_for_users(const Situation& s) { return !s.memory.bootstrap->post_bootstrap_ok; }
 Plan create_users(const Situation&) {
   return {.actions = {model::SetRole{PostgresRole::kPrimary},
                       model::StartTask{{.kind = TaskKind::kPostBootstrap, .name = "post_bootstrap", .role = PostgresRole::kPrimary}}},
@@ -206,7 +202,7 @@ Plan write_initialize(const Situation& s) {
 // Create-if-absent rather than Patroni's unconditional write: if anybody leads by now, ours is not the cluster.
 bool lease_must_be_taken(const Situation& s) { return !s.seen.is_leader(); }
 Plan take_lease(const Situation& s) {
-  if (asked_for_the_lock_already(s)) return {.says = "taking the leader lock of the new cluster", .keep_lease = true, .wake_at = s.memory.acquire_asked_at + loop_wait(s)};
+  if (asked_for_the_lock_already(s)) return {.says = "taking the leader lock of the new cluster", .keep_lease = true, .wake_at = s.memory.candidacy.asked_at + loop_wait(s)};
   Plan plan = acquire(s, "taking the leader lock of the new cluster");
   plan.actions.emplace_back(model::ActivateWatchdog{});
   return plan;
@@ -217,9 +213,8 @@ Plan finish(const Situation& s) {
             .says = "initialized a new cluster",
             .keep_lease = true,
             .memory = remembering(s, [&](Memory& memory) {
-              memory.bootstrapping = false;
-              memory.post_bootstrap_ok.reset();
-              memory.promoted_at = s.seen.now;
+              memory.bootstrap.reset();
+              memory.primary.promoted_at = s.seen.now;
             })};
   if (sync_requested(s)) plan.actions.emplace_back(model::SetSyncNames{sync_names_text({}, min_sync(s), quorum_requested(s))});
   return plan;

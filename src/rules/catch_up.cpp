@@ -23,7 +23,7 @@ bool switchover_is_due(const Situation& s) {
 }
 // A primary that has started again begins anew.
 bool catch_up_is_timed(const Situation& s) {
-  const auto& known = s.memory.catch_up;
+  const auto& known = s.memory.primary.catch_up;
   return known && known->request == cluster(s).failover->revision && known->since >= s.seen.postgres.state_since;
 }
 
@@ -32,19 +32,19 @@ bool catch_up_begins(const Situation& s) {
 }
 Plan note_beginning(const Situation& s) {
   return {.needs = {.fresh_positions = true}, .memory = remembering(s, [&](Memory& memory) {
-                                                memory.catch_up = {.request = cluster(s).failover->revision,
-                                                                   .since = s.seen.now};
+                                                memory.primary.catch_up = {.request = cluster(s).failover->revision,
+                                                                           .since = s.seen.now};
                                               })};
 }
 
 bool goal_was_measured(const Situation& s) {
-  if (!switchover_is_due(s) || !catch_up_is_timed(s) || s.memory.catch_up->goal) return false;
-  return s.seen.postgres.observed_at >= s.memory.catch_up->since || s.seen.postgres.query_failed;
+  if (!switchover_is_due(s) || !catch_up_is_timed(s) || s.memory.primary.catch_up->goal) return false;
+  return s.seen.postgres.observed_at >= s.memory.primary.catch_up->since || s.seen.postgres.query_failed;
 }
 Plan note_goal(const Situation& s) {
   const auto& node = s.seen.postgres;
   return {.memory = remembering(
-              s, [&](Memory& memory) { memory.catch_up->goal = node.is_primary ? node.lsn : node.replayed; })};
+              s, [&](Memory& memory) { memory.primary.catch_up->goal = node.is_primary ? node.lsn : node.replayed; })};
 }
 
 // Empty: it has caught up. A member that reads the archive gets the last WAL only by the stop.
@@ -74,7 +74,7 @@ CandidatesProgress progress_of_candidates(const Situation& s) {
   for (const model::MemberName& name : candidates(s, false)) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
     if (!limitation_of(answer).empty() || !answer->disk_trouble.empty()) continue;
-    const std::string why = why_behind(*s.memory.catch_up, *answer);
+    const std::string why = why_behind(*s.memory.primary.catch_up, *answer);
     if (why.empty())
       progress.one_is_ready = true;
     else
@@ -110,17 +110,18 @@ bool candidates_must_catch_up(const Situation& s) {
   const CandidatesProgress progress = progress_of_candidates(s);
   if (!progress.one_is_ready) return !progress.behind.empty();
   const bool answers_are_coming = poll_is_under_way(s, s.seen.now - kForAllAnswers);
-  return (answers_are_coming || !progress.behind.empty()) && s.seen.now < s.memory.catch_up->since + kForAllCandidates;
+  return (answers_are_coming || !progress.behind.empty()) &&
+         s.seen.now < s.memory.primary.catch_up->since + kForAllCandidates;
 }
 
 Plan await_catch_up(const Situation& s) {
-  Plan plan{.needs = {.fresh_positions = !s.memory.catch_up->goal}, .wake_at = s.seen.now + kBetweenQuestions};
+  Plan plan{.needs = {.fresh_positions = !s.memory.primary.catch_up->goal}, .wake_at = s.seen.now + kBetweenQuestions};
   if (s.seen.now >= s.seen.peers_asked_at + kBetweenQuestions) plan.needs.poll_peers = candidates(s, false);
   return plan;
 }
 
 bool catch_up_is_overdue(const Situation& s) {
-  return candidates_must_catch_up(s) && s.seen.now >= s.memory.catch_up->since + kCatchUpWithin;
+  return candidates_must_catch_up(s) && s.seen.now >= s.memory.primary.catch_up->since + kCatchUpWithin;
 }
 
 std::vector<std::string> why_candidates_are_behind(const Situation& s) {
@@ -131,20 +132,20 @@ bool joins_for_switchover(const Situation& s, const model::MemberName& name, con
   const model::Member* member = named_successor(s);
   if (member == nullptr || member->name != name) return false;
   if (cluster(s).sync.is_voter(name)) return true;
-  return catch_up_is_timed(s) && s.memory.catch_up->goal && sender.replay.known() &&
-         model::bytes_behind(sender.replay, *s.memory.catch_up->goal) <= model::kSmallBacklog &&
-         model::reaches(sender.flush, *s.memory.catch_up->goal);
+  return catch_up_is_timed(s) && s.memory.primary.catch_up->goal && sender.replay.known() &&
+         model::bytes_behind(sender.replay, *s.memory.primary.catch_up->goal) <= model::kSmallBacklog &&
+         model::reaches(sender.flush, *s.memory.primary.catch_up->goal);
 }
 
 bool candidate_must_become_synchronous(const Situation& s) {
   const model::Member* member = asynchronous_successor(s);
   return member != nullptr && member->is_running() && !member->tags.nosync() && catch_up_is_timed(s) &&
-         s.seen.now < s.memory.catch_up->since + kCatchUpWithin;
+         s.seen.now < s.memory.primary.catch_up->since + kCatchUpWithin;
 }
 
 Plan await_synchronous_candidate(const Situation& s) {
   constexpr Milliseconds kBetweenLooks{50};
-  const model::Instant looked = std::max(s.seen.postgres.observed_at, s.memory.asked.positions);
+  const model::Instant looked = latest(s.seen.postgres.observed_at, s.memory.asked.positions);
   return {.needs = {.fresh_positions = s.seen.now >= looked + kBetweenLooks}, .wake_at = s.seen.now + kBetweenLooks};
 }
 

@@ -17,7 +17,7 @@ using model::TaskKind;
 using model::TaskPhase;
 
 bool is_in_charge(const Situation& s) {
-  return holds_lease(s) && has_lock(s) && !paused(s) && !s.memory.bootstrapping;
+  return holds_lease(s) && has_lock(s) && !paused(s) && !s.memory.bootstrap;
 }
 bool somebody_else_can(const Situation& s) {
   return successors(s, false).answer == Successors::Answer::kYes;
@@ -30,7 +30,7 @@ Plan stop_and_give_way(const Situation& s, const std::string& why) {
                       model::RecordEvent{"gave_way", {{"reason", why}}}},
           .says = "giving way: " + why,
           .keep_lease = true,
-          .memory = remembering(s, [&](Memory& memory) { memory.abstain_until = s.seen.now + 2 * ttl(s); })};
+          .memory = remembering(s, [&](Memory& memory) { memory.candidacy.abstain_until = s.seen.now + 2 * ttl(s); })};
 }
 
 // ---- a promotion ---------------------------------------------------------------------------------------------------
@@ -42,31 +42,31 @@ bool is_told_to_promote(const Situation& s) {
          (s.seen.task && s.seen.task->phase == TaskPhase::kPromoteSignalled);
 }
 bool promotion_moved(const Situation& s) {
-  const auto& known = s.memory.promotion;
+  const auto& known = s.memory.candidacy.promotion;
   return is_told_to_promote(s) ? !known || known->replayed != s.seen.postgres.replayed : known.has_value();
 }
 Plan note_progress(const Situation& s) {
   std::optional<model::PromotionProgress> progress;
   if (is_told_to_promote(s)) {
     progress = {.replayed = s.seen.postgres.replayed, .since = s.seen.now};
-    if (s.memory.promotion)
-      progress->for_archive = s.memory.promotion->for_archive;
+    if (s.memory.candidacy.promotion)
+      progress->for_archive = s.memory.candidacy.promotion->for_archive;
     else if (s.seen.task)
       progress->for_archive = s.seen.task->request.archive.patience;
   }
-  return {.memory = remembering(s, [&](Memory& memory) { memory.promotion = progress; })};
+  return {.memory = remembering(s, [&](Memory& memory) { memory.candidacy.promotion = progress; })};
 }
 
 // Counted from the last WAL that it replayed: whoever came next would have to replay the same.
 Milliseconds promotion_limit(const Situation& s) {
   constexpr Milliseconds kAtLeast{10'000};
-  return std::max(s.seen.dynamic().primary_start_timeout, kAtLeast + s.memory.promotion->for_archive);
+  return std::max(s.seen.dynamic().primary_start_timeout, kAtLeast + s.memory.candidacy.promotion->for_archive);
 }
 bool promotion_is_overdue(const Situation& s) {
-  if (!s.memory.promotion || !is_in_charge(s)) return false;
+  if (!s.memory.candidacy.promotion || !is_in_charge(s)) return false;
   // Positions are read once a loop_wait: only one from after the deadline shows that nothing has moved.
   const auto seen_at = s.seen.postgres.query_failed ? s.seen.now : s.seen.postgres.observed_at;
-  return seen_at >= s.memory.promotion->since + promotion_limit(s);
+  return seen_at >= s.memory.candidacy.promotion->since + promotion_limit(s);
 }
 std::string standstill(const Situation& s) {
   return fmt::format("the promotion has made no progress for {} s", promotion_limit(s).count() / 1000);
@@ -80,7 +80,7 @@ bool next_would_hang_too(const Situation& s) {
     return postgresql != nullptr && postgresql->find_pointer(path, absent) != nullptr;
   };
   return has("/recovery_conf/recovery_end_command") || has("/parameters/recovery_end_command") ||
-         s.memory.abstain_until > s.memory.leads_since;
+         s.memory.candidacy.abstain_until > s.memory.primary.leads_since;
 }
 
 bool promotion_can_be_given_up(const Situation& s) {
@@ -91,15 +91,15 @@ Plan give_up_promotion(const Situation& s) {
 }
 
 bool promotion_must_succeed(const Situation& s) {
-  return promotion_is_overdue(s) && !s.memory.promotion->was_interrupted &&
+  return promotion_is_overdue(s) && !s.memory.candidacy.promotion->was_interrupted &&
          (next_would_hang_too(s) || successors(s, false).answer == Successors::Answer::kNo);
 }
 Plan interrupt_command(const Situation& s) {
   return {.actions = {model::InterruptRecoveryEnd{}},
           .memory = remembering(s,
                                 [&](Memory& memory) {
-                                  memory.promotion->was_interrupted = true;
-                                  memory.promotion->since = s.seen.now;
+                                  memory.candidacy.promotion->was_interrupted = true;
+                                  memory.candidacy.promotion->since = s.seen.now;
                                 }),
           .warnings = {standstill(s) + ", and nobody else would do better; a failover to another member ends it"}};
 }
@@ -116,7 +116,7 @@ bool failover_waits(const Situation& s) {
   const bool is_starting = node.is_running && node.is_starting() && !runs_task(s, TaskKind::kDemote);
   const bool is_for_this_term = static_cast<std::uint64_t>(request->revision.value) > s.seen.lease.term;
   return (is_promoting || is_starting) && is_for_this_term && request_is_in_force(s) &&
-         s.seen.now >= s.memory.request_seen_at + kToComeUp;
+         s.seen.now >= as_leader(s).request_seen_at + kToComeUp;
 }
 bool failover_can_be_met(const Situation& s) {
   return failover_waits(s) && request_can_be_met(s);

@@ -40,8 +40,8 @@ void add(model::Needs& all, const model::Needs& more) {
 constexpr model::Milliseconds kPositionsPause{25}, kViewPause{50}, kControlPause{200}, kHistoryPause{500}, kDivergencePause{200};
 
 // Whether the input is wanted now; else `wake_at` is the time when it may be.
-bool may_ask(model::Instant now, model::Instant& last, model::Milliseconds pause, std::optional<model::Instant>& wake_at) {
-  if (last == model::Instant{} || now >= last + pause || now < last) {
+bool may_ask(model::Instant now, model::Moment& last, model::Milliseconds pause, std::optional<model::Instant>& wake_at) {
+  if (now >= last + pause || now < last) {
     last = now;
     return true;
   }

@@ -56,7 +56,7 @@ Plan give_way(const Situation& s) {
 // the others receive it. What else keeps the other one from leading is not known here: it is waited for no longer than
 // a ttl.
 bool disk_allows(const Situation& s) {
-  return s.seen.postgres.disk_trouble.empty() || s.seen.now >= s.memory.leaderless_since + ttl(s) ||
+  return s.seen.postgres.disk_trouble.empty() || s.seen.now >= s.memory.leaderless_since() + ttl(s) ||
          !somebody_can_write_all_of_mine(s);
 }
 Plan stand_back_for_disk(const Situation& s) {

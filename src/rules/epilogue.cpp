@@ -30,10 +30,10 @@ bool server_is_ours(const Situation& s) {
 
 // ---- an adopted server ---------------------------------------------------------------------------------------------
 
-bool adopted(const Situation& s) { return !s.memory.role_event_seen && server_is_ours(s) && !s.memory.bootstrapping; }
+bool adopted(const Situation& s) { return !s.memory.starts.role_event_seen && server_is_ours(s) && !s.memory.bootstrap; }
 Plan welcome(const Situation& s) {
   return {.actions = {model::RunCallback{"on_start"}}, .memory = remembering(s, [&](Memory& memory) {
-            memory.role_event_seen = true;
+            memory.starts.role_event_seen = true;
             if (is_standby(s)) want_comparison(s, memory);
           })};
 }
@@ -76,7 +76,7 @@ bool is_physical_permanent_slot(const Situation& s, const std::string& slot) {
 
 // The slots of members that were seen within member_slots_ttl, with the time each was last seen.
 std::map<std::string, Instant> retained_slots(const Situation& s) {
-  std::map<std::string, Instant> retained = s.memory.retained_slots;
+  std::map<std::string, Instant> retained = s.memory.primary.retained_slots;
   const auto lifetime = s.seen.dynamic().member_slots_ttl;
   if (lifetime.count() <= 0) return {};
   for (const std::string& slot : cluster(s).status.retain_slots) retained.emplace(slot, s.seen.now);
@@ -160,7 +160,7 @@ bool status_is_outdated(const Situation& s) {
 Plan write_status(const Situation& s) {
   return {.actions = {model::WriteStatus{status_now(s)}}, .memory = remembering(s, [&](Memory& memory) {
             note_status(s, s.seen.postgres.lsn, memory);
-            memory.retained_slots = retained_slots(s);
+            memory.primary.retained_slots = retained_slots(s);
           })};
 }
 
@@ -176,7 +176,7 @@ std::string slots_depend_on(const Situation& s) {
   return text;
 }
 bool slots_are_due(const Situation& s) {
-  if (!server_is_ours(s) || s.seen.postgres.query_failed || s.memory.bootstrapping) return false;
+  if (!server_is_ours(s) || s.seen.postgres.query_failed || s.memory.bootstrap) return false;
   return s.seen.now >= s.memory.rhythm.slots_synced_at + loop_wait(s) || s.memory.rhythm.slots_synced_for != slots_depend_on(s);
 }
 Plan sync_slots(const Situation& s) {
@@ -191,14 +191,14 @@ Plan sync_slots(const Situation& s) {
 bool is_unprotected(const Situation& s) {
   return leads(s) && sync_requested(s) && s.seen.postgres.is_primary && cluster(s).sync.voters.empty();
 }
-bool became_unprotected(const Situation& s) { return is_unprotected(s) && s.memory.unprotected_since == Instant{}; }
+bool became_unprotected(const Situation& s) { return is_unprotected(s) && !s.memory.primary.is_unprotected; }
 Plan note_unprotected(const Situation& s) {
   return {.actions = {model::RecordEvent{"unprotected", {{"reason", "no synchronous standby: a commit is on this node alone"}}}},
-          .memory = remembering(s, [&](Memory& memory) { memory.unprotected_since = s.seen.now; })};
+          .memory = remembering(s, [&](Memory& memory) { memory.primary.is_unprotected = true; })};
 }
-bool became_protected(const Situation& s) { return !is_unprotected(s) && s.memory.unprotected_since != Instant{}; }
+bool became_protected(const Situation& s) { return !is_unprotected(s) && s.memory.primary.is_unprotected; }
 Plan note_protected(const Situation& s) {
-  return {.actions = {model::RecordEvent{"protected", {}}}, .memory = remembering(s, [](Memory& memory) { memory.unprotected_since = Instant{}; })};
+  return {.actions = {model::RecordEvent{"protected", {}}}, .memory = remembering(s, [](Memory& memory) { memory.primary.is_unprotected = false; })};
 }
 
 }  // namespace

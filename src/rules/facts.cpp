@@ -107,6 +107,13 @@ bool new_copy_is_asked(const Situation& s) {
 
 // ---- small parts ---------------------------------------------------------------------------------------------------
 
+const model::Leading& as_leader(const Situation& s) {
+  static const model::Leading nothing;
+  const auto* leading = std::get_if<model::Leading>(&s.memory.role);
+  return leading ? *leading : nothing;
+}
+Instant::duration time_without_leader(const Situation& s) { return s.seen.now - s.memory.leaderless_since().value_or(s.seen.now); }
+
 model::WriteConfig write_own_config(const Situation& s) {
   return {.document = s.seen.dynamic().document, .expected = cluster(s).config ? cluster(s).config->revision : model::Revision{}};
 }

@@ -59,7 +59,13 @@ bool system_id_is_known(const Situation& s);
 bool data_belongs_to_another_cluster(const Situation& s);  // by the system identifier that the store had last
 bool new_copy_is_asked(const Situation& s);  // by an operator (reinitialize), and another node leads
 
-// ---- changes of memory ---------------------------------------------------------------------------------------------
+// ---- memory --------------------------------------------------------------------------------------------------------
+// Empty in the other roles.
+const model::Leading& as_leader(const Situation& s);
+// REQUIRES: the leader key names this node.
+inline model::Leading& as_leader(model::Memory& memory) { return std::get<model::Leading>(memory.role); }
+model::Instant::duration time_without_leader(const Situation& s);
+
 template <typename Change>
 model::Memory remembering(const Situation& s, Change change) {
   model::Memory memory = s.memory;

@@ -68,7 +68,7 @@ bool a_successor_streams(const Situation& s) {
 }
 bool standbys_are_connecting(const Situation& s) {
   constexpr model::Milliseconds kConnectWithin{6'000};  // a WAL receiver tries every 5 s
-  const bool is_new = s.seen.now < std::max(s.memory.leads_since, s.seen.postgres.state_since) + kConnectWithin;
+  const bool is_new = s.seen.now < latest(s.seen.postgres.state_since, s.memory.primary.leads_since) + kConnectWithin;
   return s.seen.postgres.is_primary && is_new && !a_successor_streams(s);
 }
 Plan await_stream(const Situation& s) {

@@ -48,8 +48,8 @@ std::shared_ptr<const model::Cluster> view_with_exchanged_positions(const Situat
 bool relies_on_failsafe(const Situation& s) { return s.seen.dynamic().failsafe_mode && may_write(s) && holds_lease(s); }
 
 std::optional<Instant> members_are_bound_until(const Situation& s) {
-  const Instant until = s.memory.failsafe_asked_at + ttl(s);
-  if (s.memory.failsafe_asked_at == Instant{} || s.seen.now >= until) return std::nullopt;
+  const model::Moment until = s.memory.primary.failsafe_asked_at + ttl(s);
+  if (s.seen.now >= until) return std::nullopt;
   return until;
 }
 
@@ -67,21 +67,21 @@ bool needs_consent(const Situation& s) {
 bool may_need_consent(const Situation& s) { return relies_on_failsafe(s) && !needs_consent(s); }
 Plan look_in_time(const Situation& s) { return {.wake_at = lease_runs_short(s)}; }
 
-bool round_is_due(const Situation& s) { return needs_consent(s) && s.seen.now >= s.memory.failsafe_asked_at + failsafe_interval(s); }
+bool round_is_due(const Situation& s) { return needs_consent(s) && s.seen.now >= s.memory.primary.failsafe_asked_at + failsafe_interval(s); }
 Plan ask_everybody(const Situation& s) {
   return {.needs = {.failsafe_round = true},
           .wake_at = s.seen.now + failsafe_interval(s),
-          .memory = remembering(s, [&](Memory& memory) { memory.failsafe_asked_at = s.seen.now; })};
+          .memory = remembering(s, [&](Memory& memory) { memory.primary.failsafe_asked_at = s.seen.now; })};
 }
 
 bool all_agreed(const Situation& s) {
   const auto& round = s.seen.failsafe_round;
-  return relies_on_failsafe(s) && round && round->accepted && round->sent_at > s.memory.failsafe_extended_from;
+  return relies_on_failsafe(s) && round && round->accepted && round->sent_at > s.memory.primary.failsafe_extended_from;
 }
 Plan extend_by_consent(const Situation& s) {
   const Instant sent_at = s.seen.failsafe_round->sent_at;
   return {.actions = {model::ExtendLease{sent_at}},
-          .memory = remembering(s, [&](Memory& memory) { memory.failsafe_extended_from = sent_at; })};
+          .memory = remembering(s, [&](Memory& memory) { memory.primary.failsafe_extended_from = sent_at; })};
 }
 
 }  // namespace

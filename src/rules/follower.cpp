@@ -88,7 +88,7 @@ Plan set_role(const Situation& s) {
   return plan;
 }
 
-bool restarts_lately_failed(const Situation& s) { return s.seen.now < s.memory.retry_at; }
+bool restarts_lately_failed(const Situation& s) { return s.seen.now < s.memory.starts.retry_at; }
 
 // An upstream without a host: the tag "nostream" leaves a standby with the archive alone.
 std::optional<model::Upstream> wanted_upstream(const Situation& s) { return streams_from_nobody(s) ? model::Upstream{} : upstream_for(s); }
@@ -119,10 +119,10 @@ Memory with_comparison_wanted(const Situation& s) {
 bool must_compare_first(const Situation& s) { return upstream_changed(s) && !streams_from_nobody(s) && must_compare_before_following(s); }
 Plan await_comparison(const Situation& s) {
   Plan plan{.says = fmt::format("comparing timelines with {} before following", reference(s)->name()), .keep_lease = holds_lease(s), .wake_at = s.seen.now + loop_wait(s)};
-  if (s.memory.rewind == model::RewindState::kCheck) return plan;
+  if (s.memory.comparison.state == model::RewindState::kCheck) return plan;
   plan.memory = remembering(s, [&](Memory& memory) {
-    memory.rewind = model::RewindState::kCheck;
-    memory.divergence_wanted_at = s.seen.now;
+    memory.comparison.state = model::RewindState::kCheck;
+    memory.comparison.wanted_at = s.seen.now;
   });
   return plan;
 }
@@ -136,13 +136,13 @@ Plan restart_to_follow(const Situation& s) {
 // A reload shows in the next status query; the same one is not asked for again before.
 std::string text_of(const model::Upstream& upstream) { return fmt::format("{}:{}/{}", upstream.host, upstream.port, upstream.slot); }
 bool asked_for_it_lately(const Situation& s) {
-  return s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.seen.now < s.memory.follow_asked_at + kReloadTakes;
+  return s.memory.standby.follow_asked == text_of(*wanted_upstream(s)) && s.seen.now < s.memory.standby.follow_asked_at + kReloadTakes;
 }
 // After a rewind the start itself needs WAL of the leader. A server that starts cannot be asked whom it follows: it is told once a minute.
 bool may_be_told(const Situation& s) {
   const auto& node = s.seen.postgres;
   if (!node.is_starting()) return true;
-  const bool was_told = s.memory.follow_asked == text_of(*wanted_upstream(s)) && s.memory.follow_asked_at >= std::max(node.state_since, s.seen.now - std::chrono::minutes(1));
+  const bool was_told = s.memory.standby.follow_asked == text_of(*wanted_upstream(s)) && s.memory.standby.follow_asked_at >= std::max(node.state_since, s.seen.now - std::chrono::minutes(1));
   return node.role == PostgresRole::kReplica && s.seen.now >= node.state_since + kStandbyStartsWithin && !was_told;
 }
 bool upstream_changed_needs_reload(const Situation& s) {
@@ -150,8 +150,8 @@ bool upstream_changed_needs_reload(const Situation& s) {
 }
 Plan reload_to_follow(const Situation& s) {
   Memory memory = with_comparison_wanted(s);
-  memory.follow_asked = text_of(*wanted_upstream(s));
-  memory.follow_asked_at = s.seen.now;
+  memory.standby.follow_asked = text_of(*wanted_upstream(s));
+  memory.standby.follow_asked_at = s.seen.now;
   return {.actions = {model::FollowByReload{*wanted_upstream(s)}}, .keep_lease = holds_lease(s), .needs = {.fresh_positions = true}, .memory = std::move(memory)};
 }
 
@@ -187,9 +187,9 @@ bool cannot_go_on(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool may_be_copied = s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && !is_kept_in_the_past(s) && !is_in_maintenance(s);
   const bool lacks_wal = node.upstream_lacks_wal && node.upstream && cluster(s).is_led_by(node.upstream->name) && has_waited_for_wal(s, kPatience);
-  const bool kept_up = node.wal_came_at >= s.memory.copied_at + kKeepsUp;
-  const auto next_copy = s.memory.copied_at + (kept_up ? kBetweenCopies : kBetweenVainCopies);
-  const bool is_time = s.seen.now >= s.memory.retry_at && (s.memory.copied_at == model::Instant{} || s.seen.now >= next_copy);
+  const bool kept_up = node.wal_came_at >= s.memory.standby.copied_at + kKeepsUp;
+  const auto next_copy = s.memory.standby.copied_at + (kept_up ? kBetweenCopies : kBetweenVainCopies);
+  const bool is_time = s.seen.now >= s.memory.starts.retry_at && s.seen.now >= next_copy;
   return lacks_wal && may_be_copied && is_time && !paused(s) && is_standby(s) && !in_standby_cluster(s) && !unlocked(s) &&
          node.replication_state != model::ReplicationState::kStreaming && is_same_as_leader(s) && is_my_turn_to_be_copied(s);
 }
@@ -209,14 +209,14 @@ bool clings_to_an_abandoned_timeline(const Situation& s) {
   // A receiver tells of the timeline that it asks for, not of the one that is replayed.
   const bool leader_refuses = node.awaits_other_timeline && node.upstream && cluster(s).is_led_by(node.upstream->name);
   const bool is_behind = mine.known() && reference(s) && (mine < reference(s)->timeline || leader_refuses);
-  const bool had_time = has_waited_for_wal(s, kPatience) && s.seen.now >= s.memory.follow_asked_at + kPatience;
+  const bool had_time = has_waited_for_wal(s, kPatience) && s.seen.now >= s.memory.standby.follow_asked_at + kPatience;
   return is_to_stream && !has_another_trouble && !paused(s) && !is_in_maintenance(s) && !unlocked(s) && node.replication_state != model::ReplicationState::kStreaming &&
          is_same_as_leader(s) && is_behind && had_time &&
-         s.memory.restarted_to_stream_from != s.memory.divergence_compared_with && !restarts_lately_failed(s);
+         s.memory.standby.restarted_to_stream_from != s.memory.comparison.with && !restarts_lately_failed(s);
 }
 Plan restart_to_stream(const Situation& s) {
   Memory memory = with_comparison_wanted(s);
-  memory.restarted_to_stream_from = s.memory.divergence_compared_with;
+  memory.standby.restarted_to_stream_from = s.memory.comparison.with;
   const std::string name = fmt::format("restarting, because the server does not find its way to timeline {}", reference(s)->timeline);
   return {.actions = {model::StartTask{{.kind = TaskKind::kFollow, .name = name, .upstream = wanted_upstream(s), .role = role_here(s)}}},
           .keep_lease = holds_lease(s),

@@ -7,7 +7,6 @@
 namespace matriarch::rules {
 
 using model::HistoryLine;
-using model::Instant;
 using model::Memory;
 using model::RewindState;
 using model::Timeline;
@@ -81,12 +80,12 @@ Plan write_history(const Situation& s) { return {.actions = {model::WriteHistory
 
 // ---- the checkpoint after a promotion ------------------------------------------------------------------------------
 
-bool checkpoint_is_pending(const Situation& s) { return serving(s) && s.memory.rewind != RewindState::kCheckpointDone; }
+bool checkpoint_is_pending(const Situation& s) { return serving(s) && s.memory.comparison.state != RewindState::kCheckpointDone; }
 bool control_shows_timeline(const Situation& s) {
   const auto& control = s.seen.postgres.control;
   return control && control->checkpoint_timeline == s.seen.postgres.timeline;
 }
-bool asked_for_checkpoint(const Situation& s) { return s.memory.checkpoint_asked_at != Instant{}; }
+bool asked_for_checkpoint(const Situation& s) { return s.memory.primary.checkpoint_asked_at.has_value(); }
 
 bool checkpoint_is_done(const Situation& s) {
   const bool finished = asked_for_checkpoint(s) && s.seen.background_checkpoint.value_or(false) && !s.seen.background_checkpoint_running;
@@ -94,8 +93,8 @@ bool checkpoint_is_done(const Situation& s) {
 }
 Plan note_checkpoint(const Situation& s) {
   return {.memory = remembering(s, [](Memory& memory) {
-            memory.rewind = RewindState::kCheckpointDone;
-            memory.checkpoint_asked_at = Instant{};
+            memory.comparison.state = RewindState::kCheckpointDone;
+            memory.primary.checkpoint_asked_at.reset();
           })};
 }
 
@@ -105,16 +104,16 @@ Plan read_control(const Situation&) { return {.needs = {.control_data = true}}; 
 // A checkpoint in haste keeps the server from making commits wait: for a moment a synchronous standby comes first.
 constexpr model::Milliseconds kStandbyFirst{2000};
 bool standby_comes_first(const Situation& s) {
-  return checkpoint_is_pending(s) && sync_requested(s) && cluster(s).sync.voters.empty() && s.seen.now < s.memory.promoted_at + kStandbyFirst;
+  return checkpoint_is_pending(s) && sync_requested(s) && cluster(s).sync.voters.empty() && s.seen.now < s.memory.primary.promoted_at + kStandbyFirst;
 }
-Plan await_standby(const Situation& s) { return {.wake_at = s.memory.promoted_at + kStandbyFirst}; }
+Plan await_standby(const Situation& s) { return {.wake_at = s.memory.primary.promoted_at + kStandbyFirst}; }
 
 bool checkpoint_is_missing(const Situation& s) {
-  const bool may_ask = !asked_for_checkpoint(s) || s.seen.now >= s.memory.checkpoint_asked_at + loop_wait(s);
+  const bool may_ask = !asked_for_checkpoint(s) || s.seen.now >= s.memory.primary.checkpoint_asked_at + loop_wait(s);
   return checkpoint_is_pending(s) && !standby_comes_first(s) && s.seen.postgres.control && may_ask && !s.seen.background_checkpoint_running;
 }
 Plan start_checkpoint(const Situation& s) {
-  return {.actions = {model::StartCheckpoint{}}, .memory = remembering(s, [&](Memory& memory) { memory.checkpoint_asked_at = s.seen.now; })};
+  return {.actions = {model::StartCheckpoint{}}, .memory = remembering(s, [&](Memory& memory) { memory.primary.checkpoint_asked_at = s.seen.now; })};
 }
 
 }  // namespace

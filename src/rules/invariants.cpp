@@ -63,7 +63,7 @@ template <typename Test>
 bool any_peer(const Observation& seen, const Decision& decision, Test test) {
   return std::any_of(seen.peers.begin(), seen.peers.end(), [&](const auto& peer) {
     const PeerStatus& answer = peer.second;
-    return answer.reachable && answer.asked_at >= decision.memory.leaderless_since && test(answer);
+    return answer.reachable && answer.asked_at >= decision.memory.leaderless_since() && test(answer);
   });
 }
 
@@ -156,7 +156,7 @@ class Checker {
     return seen_.postgres.data_directory == DataDirectory::kPresent && expected && seen_.postgres.system_id && seen_.postgres.system_id->valid() && *expected != *seen_.postgres.system_id;
   }
 
-  bool is_new_cluster() const { return decision_.memory.bootstrapping; }
+  bool is_new_cluster() const { return decision_.memory.bootstrap.has_value(); }
 
   // ---- the whole step ----------------------------------------------------------------------------------------------
 
@@ -210,7 +210,7 @@ class Checker {
     const DynamicSettings& dynamic = seen_.dynamic();
     const auto allowed = static_cast<std::uint64_t>(std::max<std::int64_t>(dynamic.maximum_lag_on_failover, 0));
     if (dynamic.synchronous() && cluster.sync.active() && is_in_sync_set(cluster.sync, seen_.me())) {
-      const Lsn seen_here = decision_.memory.kept_up_to.known() ? decision_.memory.kept_up_to : cluster.status.optime;
+      const Lsn seen_here = decision_.memory.evidence.kept_up_to.known() ? decision_.memory.evidence.kept_up_to : cluster.status.optime;
       const bool has_all_it_had = reaches(seen_.postgres.lsn, published_position(cluster, seen_.me()).value_or(seen_here));
       if (!has_all_it_had) broken("S10", "a member of the synchronous set asks for the lease with less than it had");
     } else if (bytes_behind(seen_.postgres.lsn, cluster.status.optime) > allowed) {
@@ -245,7 +245,7 @@ class Checker {
     int votes = 0;
     for (const auto& [name, answer] : seen_.peers) {
       const bool has_all_it_had = reaches(answer.lsn, published_position(cluster, name).value_or(Lsn{}));
-      const bool counts = answer.reachable && answer.lsn.known() && has_all_it_had && answer.asked_at >= decision_.memory.leaderless_since;
+      const bool counts = answer.reachable && answer.lsn.known() && has_all_it_had && answer.asked_at >= decision_.memory.leaderless_since();
       const bool is_later = answer.timeline.known() && timeline.known() && answer.timeline > timeline;
       const bool is_certainly_ahead = is_later || (answer.timeline == timeline && position_in_history(cluster, answer.lsn, timeline) > mine);
       if (counts && !is_certainly_ahead && is_in_sync_set(sync, name)) ++votes;

@@ -17,7 +17,6 @@
 namespace matriarch::rules {
 namespace {
 
-using model::Instant;
 using model::Memory;
 using model::Milliseconds;
 using model::PostgresRole;
@@ -51,7 +50,7 @@ Plan write_config(const Situation& s) { return {.actions = {write_own_config(s)}
 
 // The request that this lease answers was there when the lease was won; one that came later is judged as a request to this leader, and so
 // is a switchover that it is to make at another time.
-bool is_new_term(const Situation& s) { return serving(s) && s.memory.request_term != s.seen.lease.term; }
+bool is_new_term(const Situation& s) { return serving(s) && s.memory.primary.serving_term != s.seen.lease.term; }
 bool request_was_answered(const Situation& s) {
   const auto& request = cluster(s).failover;
   if (!is_new_term(s) || !request || under_way(s, WriteKind::kFailover)) return false;
@@ -65,16 +64,16 @@ Plan clear_answered_request(const Situation& s) {
 bool term_begins(const Situation& s) { return is_new_term(s) && !request_was_answered(s) && !under_way(s, WriteKind::kFailover); }
 Plan begin_term(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.request_term = s.seen.lease.term;
-            memory.leads_since = s.seen.now;
-            for (auto& [slot, seen_at] : memory.retained_slots) seen_at = s.seen.now;  // and those of the published ones
+            memory.primary.serving_term = s.seen.lease.term;
+            memory.primary.leads_since = s.seen.now;
+            for (auto& [slot, seen_at] : memory.primary.retained_slots) seen_at = s.seen.now;  // and those of the published ones
           })};
 }
 
 // An outage of the store takes the members' keys along, and a new leader may be there before they have come back: without them it
 // would ask nobody for consent (S14). Until they had time enough, names are only added.
 bool absent_members_are_gone(const Situation& s) {
-  return in_standby_cluster(s) || (s.memory.request_term == s.seen.lease.term && s.seen.now >= s.memory.leads_since + 2 * ttl(s));
+  return in_standby_cluster(s) || (s.memory.primary.serving_term == s.seen.lease.term && s.seen.now >= s.memory.primary.leads_since + 2 * ttl(s));
 }
 std::map<model::MemberName, std::string> failsafe_topology(const Situation& s) {
   std::map<model::MemberName, std::string> members;
@@ -91,7 +90,7 @@ bool failsafe_topology_changed(const Situation& s) {
 Plan write_failsafe_topology(const Situation& s) { return {.actions = {model::WriteFailsafe{failsafe_topology(s)}}}; }
 
 bool request_is_pending(const Situation& s) {
-  const bool is_addressed_to_me = s.memory.request_term == s.seen.lease.term || in_standby_cluster(s);
+  const bool is_addressed_to_me = s.memory.primary.serving_term == s.seen.lease.term || in_standby_cluster(s);
   return holder(s) && is_addressed_to_me && cluster(s).failover && (!paused(s) || serving(s)) && !under_way(s, WriteKind::kFailover);
 }
 
@@ -111,10 +110,10 @@ bool own_key_is_not_bound(const Situation& s) {
 
 // The key is in the view before the keeper's own news of it, or the request was lost: it is asked for again a little later.
 bool asked_lately(const Situation& s) {
-  return !s.seen.is_leader() && s.memory.acquire_asked_at != Instant{} && s.seen.now < s.memory.acquire_asked_at + kAskAgainAfter;
+  return !s.seen.is_leader() && s.seen.now < s.memory.candidacy.asked_at + kAskAgainAfter;
 }
 Plan await_news(const Situation& s) {
-  return {.says = "trying to obtain the leader lock", .keep_lease = true, .wake_at = s.memory.acquire_asked_at + kAskAgainAfter};
+  return {.says = "trying to obtain the leader lock", .keep_lease = true, .wake_at = s.memory.candidacy.asked_at + kAskAgainAfter};
 }
 
 bool lost_in_pause(const Situation& s) { return paused(s) && !holds_lease(s); }
@@ -195,27 +194,27 @@ Plan demote_without_watchdog(const Situation&) {
 Plan give_back_without_watchdog(const Situation& s) {
   return {.actions = {model::ReleaseLease{.reason = "the watchdog could not be activated"}},
           .says = "Not promoting self because watchdog could not be activated",
-          .memory = remembering(s, [&](Memory& memory) { memory.abstain_until = s.seen.now + kAbstainForTtls * ttl(s); })};
+          .memory = remembering(s, [&](Memory& memory) { memory.candidacy.abstain_until = s.seen.now + kAbstainForTtls * ttl(s); })};
 }
 
-bool pre_promote_refused(const Situation& s) { return !paused(s) && s.memory.pre_promote_failed && !may_write(s); }
+bool pre_promote_refused(const Situation& s) { return !paused(s) && s.memory.candidacy.pre_promote_failed && !may_write(s); }
 Plan give_back_after_pre_promote(const Situation& s) {
   return {.actions = {model::ReleaseLease{.reason = "the pre_promote script failed"}},
           .says = "Promotion cancelled because the pre-promote script failed",
           .memory = remembering(s, [&](Memory& memory) {
-            memory.abstain_until = s.seen.now + kAbstainForTtls * ttl(s);
-            memory.pre_promote_failed = false;
+            memory.candidacy.abstain_until = s.seen.now + kAbstainForTtls * ttl(s);
+            memory.candidacy.pre_promote_failed = false;
           })};
 }
 
-bool cannot_be_promoted(const Situation& s) { return !paused(s) && s.memory.failed_promotions >= kMaxFailedPromotions && is_standby(s); }
+bool cannot_be_promoted(const Situation& s) { return !paused(s) && s.memory.candidacy.failed_promotions >= kMaxFailedPromotions && is_standby(s); }
 Plan give_back_after_failures(const Situation& s) {
   return {.actions = {model::ReleaseLease{.reason = "the promotion failed repeatedly"},
-                      model::RecordEvent{"promotion_failed", {{"attempts", s.memory.failed_promotions}}}},
+                      model::RecordEvent{"promotion_failed", {{"attempts", s.memory.candidacy.failed_promotions}}}},
           .says = "released the leader lock because the promotion failed repeatedly",
           .memory = remembering(s, [&](Memory& memory) {
-            memory.abstain_until = s.seen.now + kAbstainForTtls * ttl(s);
-            memory.failed_promotions = 0;
+            memory.candidacy.abstain_until = s.seen.now + kAbstainForTtls * ttl(s);
+            memory.candidacy.failed_promotions = 0;
           })};
 }
 

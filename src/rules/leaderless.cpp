@@ -34,7 +34,7 @@ Plan read_the_store_again(const Situation&) {
 bool asked_already(const Situation& s) { return asked_for_the_lock_already(s); }
 Plan await_newer_view(const Situation& s) {
   return {.says = "following new leader after trying and failing to obtain lock", .keep_lease = s.seen.is_leader(),
-          .needs = {.linearizable_view = true}, .wake_at = s.memory.acquire_asked_at + kAskAgainAfter};
+          .needs = {.linearizable_view = true}, .wake_at = s.memory.candidacy.asked_at + kAskAgainAfter};
 }
 
 // ---- pause ---------------------------------------------------------------------------------------------------------
@@ -47,7 +47,7 @@ Plan take_lock_in_pause(const Situation& s) { return acquire(s, kAcquired); }
 // Somebody started an old primary by hand, or promoted another while this one was cut off: what was confirmed since may be missing on it. Not so
 // the one that led last: if /sync names another then, and nobody began a newer timeline, the store was brought back from a backup.
 bool replaced_primary_in_pause(const Situation& s) {
-  const auto& last = s.memory.last_locked_view;
+  const auto& last = s.memory.evidence.last_locked_view;
   const bool led_last = last && last->leader && last->leader->name == me(s) && s.seen.postgres.timeline >= cluster(s).timeline();
   const bool was_renamed = !s.seen.former_name.empty() && cluster(s).sync.leader == s.seen.former_name;
   const bool is_asked_for = cluster(s).failover && cluster(s).failover->candidate == me(s);
@@ -67,14 +67,14 @@ bool requested_in_pause(const Situation& s) {
 // In pause nobody stops a primary whose agent is gone. While it streams to this node it runs, and clients may write to it.
 bool old_primary_still_runs(const Situation& s) {
   if (!requested_in_pause(s) || s.seen.postgres.replication_state != model::ReplicationState::kStreaming) return false;
-  const auto& last = s.memory.last_locked_view;
+  const auto& last = s.memory.evidence.last_locked_view;
   const auto* answer = last && last->leader ? answer_of(s, last->leader->name, since_leaderless(s)) : nullptr;
   return !answer || !answer->reachable || !answer->in_recovery.value_or(false);
 }
 Plan leave_one_primary(const Situation& s) {
   Plan plan{.says = "not promoting in pause: the old primary still runs, it streams to this node; stop its PostgreSQL, or start its agent again",
             .needs = {.fresh_positions = true}, .wake_at = s.seen.now + kAskAgainAfter};
-  const auto& last = s.memory.last_locked_view;
+  const auto& last = s.memory.evidence.last_locked_view;
   if (last && last->leader && last->leader->name != me(s) && must_ask(s, {last->leader->name}, since_leaderless(s))) plan.needs.poll_peers = {last->leader->name};
   return plan;
 }
@@ -149,10 +149,10 @@ Plan take_lock_as_primary(const Situation& s) { return acquire(s, kAcquired); }
 bool still_starting(const Situation& s) { return s.seen.postgres.is_starting(); }
 Plan let_it_start(const Situation& s) { return {.says = kNotHealthiest, .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(500)}; }
 
-bool abstaining(const Situation& s) { return s.seen.now < s.memory.abstain_until; }
+bool abstaining(const Situation& s) { return s.seen.now < s.memory.candidacy.abstain_until; }
 Plan abstain(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest, "backoff: skip leader race after pre_promote script failure and releasing the lock voluntarily");
-  plan.wake_at = earliest(plan.wake_at, s.memory.abstain_until);
+  plan.wake_at = earliest(plan.wake_at, s.memory.candidacy.abstain_until);
   return plan;
 }
 
@@ -163,11 +163,11 @@ Plan stand_back_as_not_allowed(const Situation& s) {
 
 bool requested(const Situation& s) { return request_is_in_force(s); }
 
-Instant backoff_end(const Situation& s) { return s.memory.leaderless_since + s.seen.dynamic().primary_race_backoff; }
+Instant backoff_end(const Situation& s) { return *s.memory.leaderless_since() + s.seen.dynamic().primary_race_backoff; }
 bool wal_still_moves(const Situation& s) {
   const auto backoff = s.seen.dynamic().primary_race_backoff;
-  return backoff.count() > 0 && !in_standby_cluster(s) && s.memory.last_lsn.known() && s.seen.now < backoff_end(s) &&
-         s.seen.postgres.replication_state == model::ReplicationState::kStreaming && s.seen.postgres.lsn > s.memory.last_lsn;
+  return backoff.count() > 0 && !in_standby_cluster(s) && s.memory.standby.last_lsn.known() && s.seen.now < backoff_end(s) &&
+         s.seen.postgres.replication_state == model::ReplicationState::kStreaming && s.seen.postgres.lsn > s.memory.standby.last_lsn;
 }
 Plan postpone_race(const Situation& s) {
   const auto left = std::chrono::ceil<std::chrono::seconds>(backoff_end(s) - s.seen.now);

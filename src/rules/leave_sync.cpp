@@ -23,20 +23,18 @@ constexpr Milliseconds kNamesFollowWithin{1000};
 }  // namespace
 
 bool must_leave_sync_first(const Situation& s) {
-  const Instant since = s.memory.leaving_sync_since, left = s.memory.left_sync_at;
-  if (is_waited_for(s)) return since == Instant{} || s.seen.now < since + 2 * loop_wait(s);
-  return since != Instant{} && (left == Instant{} || s.seen.now < left + kNamesFollowWithin);
+  const model::Moment since = s.memory.standby.leaving_sync_since, left = s.memory.standby.left_sync_at;
+  if (is_waited_for(s)) return !since || s.seen.now < since + 2 * loop_wait(s);
+  return since && (!left || s.seen.now < left + kNamesFollowWithin);
 }
 Plan leave_sync(const Situation& s) {
-  const Instant since = s.memory.leaving_sync_since == Instant{} ? s.seen.now : s.memory.leaving_sync_since;
-  const Instant left = is_waited_for(s)                     ? Instant{}
-                       : s.memory.left_sync_at == Instant{} ? s.seen.now
-                                                            : s.memory.left_sync_at;
+  const Instant since = s.memory.standby.leaving_sync_since.value_or(s.seen.now);
+  const model::Moment left = is_waited_for(s) ? model::Moment() : s.memory.standby.left_sync_at.value_or(s.seen.now);
   return {.says = "Waiting for primary to release us from synchronous standby",
-          .wake_at = left == Instant{} ? since + 2 * loop_wait(s) : left + kNamesFollowWithin,
+          .wake_at = left ? left + kNamesFollowWithin : since + 2 * loop_wait(s),
           .memory = remembering(s, [&](Memory& memory) {
-            memory.leaving_sync_since = since;
-            memory.left_sync_at = left;
+            memory.standby.leaving_sync_since = since;
+            memory.standby.left_sync_at = left;
           })};
 }
 

@@ -83,12 +83,12 @@ bool may_believe_in_pause(const Situation& s, const MemberName& name) {
   if (name.empty() || name == me(s)) return false;
   const model::Member* key = own_key_of(cluster(s), name);
   if (!key || key->paused) return true;
-  const auto& last = s.memory.last_locked_view;
+  const auto& last = s.memory.evidence.last_locked_view;
   const model::Member* in_pause = last && model::modes_of(*last).paused ? last->find(name) : nullptr;
   return in_pause && in_pause->revision == key->revision;
 }
 MemberName lost_in_pause(const Situation& s) {
-  const auto& last = s.memory.last_locked_view;
+  const auto& last = s.memory.evidence.last_locked_view;
   if (!last || !last->leader) return {};
   const MemberName& leader = last->leader->name;
   const model::Member* key = own_key_of(*last, leader);
@@ -132,16 +132,16 @@ bool owes_a_start(const Situation& s) {
   using model::TaskKind;
   const auto& task = s.seen.finished;
   if (s.seen.postgres.is_running && !s.seen.task) return false;
-  if (!task) return s.memory.owes_a_start;
+  if (!task) return s.memory.starts.is_owed;
   const TaskKind kind = task->request.kind;
   const bool succeeded = task->result == model::TaskResult::kSucceeded;
   if (kind == TaskKind::kDemote) return task->request.demote == model::DemoteMode::kGraceful;
   if (kind == TaskKind::kRewind) return succeeded || (paused(s) && !task->rewind_impossible);
-  return succeeded && s.memory.owes_a_start;
+  return succeeded && s.memory.starts.is_owed;
 }
-bool owed_start_changed(const Situation& s) { return owes_a_start(s) != s.memory.owes_a_start; }
+bool owed_start_changed(const Situation& s) { return owes_a_start(s) != s.memory.starts.is_owed; }
 Plan note_owed_start(const Situation& s) {
-  return {.memory = remembering(s, [&](model::Memory& memory) { memory.owes_a_start = owes_a_start(s); })};
+  return {.memory = remembering(s, [&](model::Memory& memory) { memory.starts.is_owed = owes_a_start(s); })};
 }
 
 }  // namespace
@@ -154,18 +154,18 @@ MemberName primary_of_the_pause(const Situation& s) {
 // A leader can outlast its own key, by the members' consent or by a moment; and a short pause can end before it has said that it heard of it. If
 // it keeps its lock for long after that, it is in touch with the store.
 bool would_forget_a_pause(const Situation& s) {
-  const auto& last = s.memory.last_locked_view;
+  const auto& last = s.memory.evidence.last_locked_view;
   const MemberName& leader = cluster(s).leader->name;
   if (!last || !last->is_led_by(leader) || primary_of_the_pause(s) != leader) return false;
   const model::Member* key = own_key_of(cluster(s), leader);
   if (!key) return !paused(s) || (model::modes_of(*last).paused && own_key_of(*last, leader));
-  const bool ended_lately = !paused(s) && (s.memory.was_paused || s.seen.now < s.memory.resumed_at + 2 * ttl(s));
+  const bool ended_lately = !paused(s) && (s.memory.evidence.pause.is_on || s.seen.now < s.memory.evidence.pause.ended_at + 2 * ttl(s));
   return !key->paused && ended_lately;
 }
 
 bool is_in_maintenance(const Situation& s) { return s.seen.dynamic().maintenance.contains(me(s)); }
 
-bool stays_down_in_pause(const Situation& s) { return paused(s) && !s.memory.owes_a_start; }
+bool stays_down_in_pause(const Situation& s) { return paused(s) && !s.memory.starts.is_owed; }
 bool stays_down_in_maintenance(const Situation& s) { return is_in_maintenance(s) && !holds_lease(s) && !has_lock(s); }
 bool stays_down_for_manual_work(const Situation& s) {
   const auto& work = s.seen.postgres.manual_work;

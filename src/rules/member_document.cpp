@@ -56,7 +56,7 @@ void add_pending_restart(const Situation& s, boost::json::object& document) {
 }
 
 // The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
-bool leads_on_from_pause(const Situation& s) { return s.memory.resumed_at != model::Instant{} && may_write(s) && !s.seen.is_leader(); }
+bool leads_on_from_pause(const Situation& s) { return s.memory.evidence.pause.ended_at && may_write(s) && !s.seen.is_leader(); }
 
 }  // namespace
 
@@ -80,7 +80,7 @@ boost::json::object published_tags(const Situation& s) {
   for (const auto& [name, is_on] : switches) {
     if (is_said(name, is_on)) published.emplace(name, is_on);
   }
-  if (s.memory.leaving_sync_since != model::Instant{}) {
+  if (s.memory.standby.leaving_sync_since) {
     published["nosync"] = true;
     published["sync_priority"] = 0;
   }
@@ -100,7 +100,7 @@ boost::json::object member_document(const Situation& s) {
   document["role"] = model::to_text(node.is_running && node.is_primary ? model::PostgresRole::kPrimary : node.role);
   document["version"] = model::kPatroniVersion;
   if (postgresql.proxy_address) document["proxy_url"] = url_of(*postgresql.proxy_address, postgresql.database);
-  if (s.seen.is_leader() && s.memory.rewind != RewindState::kCheckpointDone) document["checkpoint_after_promote"] = false;
+  if (s.seen.is_leader() && s.memory.comparison.state != RewindState::kCheckpointDone) document["checkpoint_after_promote"] = false;
   if (auto tags = published_tags(s); !tags.empty()) document["tags"] = std::move(tags);
   add_pending_restart(s, document);
   if (positions_are_published(s)) add_positions(s, document);

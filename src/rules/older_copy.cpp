@@ -39,9 +39,9 @@ bool may_be_an_older_copy(const Situation& s) {
 
 // Not so if it was shut down, has served under this agent, or has only just been written into /sync by it.
 bool may_be_a_snapshot(const Situation& s) {
-  if (!may_be_an_older_copy(s) || s.memory.rhythm.status_written_at != model::Instant{}) return false;
-  const bool has_raced = s.memory.acquire_asked_at != model::Instant{};
-  if (has_raced && s.memory.sync_revision_won_on != cluster(s).sync.revision) return false;
+  if (!may_be_an_older_copy(s) || s.memory.rhythm.status_written_at) return false;
+  const bool has_raced = s.memory.candidacy.asked_at.has_value();
+  if (has_raced && s.memory.evidence.sync_revision_won_on != cluster(s).sync.revision) return false;
   return misses_last_promotion(s) || !s.seen.postgres.control->was_cleanly_shut_down();
 }
 
@@ -113,13 +113,14 @@ model::MemberName witness_of_a_failover(const Situation& s) {
     if (answer.reachable && answer.asked_at >= since_lately(s) && is_beyond) return name;
   }
   // Its silence takes nothing back.
-  return s.memory.failover_witnessed_on == cluster(s).sync.revision ? s.memory.failover_witness : model::MemberName();
+  return s.memory.evidence.failover_witnessed_on == cluster(s).sync.revision ? s.memory.evidence.failover_witness
+                                                                             : model::MemberName();
 }
 
 // ---- rows ----------------------------------------------------------------------------------------------------------
 
 bool standbys_are_silent(const Situation& s) {
-  const auto since = std::max(s.seen.postgres.state_since, s.memory.acquire_asked_at);
+  const auto since = latest(s.seen.postgres.state_since, s.memory.candidacy.asked_at);
   const bool has_patience = s.seen.now < since + kPatienceWithStandbys;
   return may_be_a_snapshot(s) && has_patience && !enough_have_told(s) && heir(s).empty();
 }
@@ -177,8 +178,8 @@ Plan stand_back_for_voters(const Situation& s) {
                   "to the member that has the most of that timeline; if it began with a promotion by hand, to {1}",
                   witness_of_a_failover(s), me(s)));
   plan.memory = remembering(s, [&](model::Memory& memory) {
-    memory.failover_witness = witness_of_a_failover(s);
-    memory.failover_witnessed_on = cluster(s).sync.revision;
+    memory.evidence.failover_witness = witness_of_a_failover(s);
+    memory.evidence.failover_witnessed_on = cluster(s).sync.revision;
   });
   return plan;
 }

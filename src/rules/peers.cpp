@@ -39,7 +39,7 @@ std::string_view limitation_of(const PeerStatus* answer) {
   return {};
 }
 
-Instant since_leaderless(const Situation& s) { return std::max(s.memory.leaderless_since, since_lately(s)); }
+Instant since_leaderless(const Situation& s) { return latest(since_lately(s), s.memory.leaderless_since()); }
 Instant since_lately(const Situation& s) { return s.seen.now - kAnswerLife; }
 
 }  // namespace matriarch::rules

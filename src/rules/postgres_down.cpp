@@ -20,7 +20,6 @@
 namespace matriarch::rules {
 namespace {
 
-using model::Instant;
 using model::Memory;
 using model::Milliseconds;
 using model::PostgresRole;
@@ -74,7 +73,7 @@ bool asked_for_during_manual_work(const Situation& s) { return stays_down_for_ma
 Plan leave_to_operator(const Situation& s) {
   Plan plan = holds_lease(s) ? drop_lock_in_pause(s) : mirror_stopped(s);
   plan.warnings.push_back(s.seen.postgres.manual_work->what);
-  plan.memory = remembering(s, [](Memory& memory) { memory.rewind = RewindState::kInitial; });  // what was compared is other data
+  plan.memory = remembering(s, [](Memory& memory) { memory.comparison.state = RewindState::kInitial; });  // what was compared is other data
   return plan;
 }
 
@@ -101,9 +100,9 @@ Plan read_control(const Situation& s) {
 
 // What was dirty when the primary went down must be compared with whoever leads next.
 bool comparison_is_due(const Situation& s) {
-  const bool is_settled = s.memory.rewind == RewindState::kSucceeded || rewind_failed_lately(s) ||
-                          s.memory.rewind == RewindState::kCheck || s.memory.rewind == RewindState::kNeeded ||
-                          s.memory.rewind == RewindState::kNotNeeded;
+  const bool is_settled = s.memory.comparison.state == RewindState::kSucceeded || rewind_failed_lately(s) ||
+                          s.memory.comparison.state == RewindState::kCheck || s.memory.comparison.state == RewindState::kNeeded ||
+                          s.memory.comparison.state == RewindState::kNotNeeded;
   return !stays_down(s) && !holds_lease(s) && !is_settled;
 }
 Plan want_it(const Situation& s) {
@@ -116,21 +115,21 @@ int extra_starts(const Situation& s) { return std::min(2 * changes_too_many(s), 
 
 // The longer the more often the primary has moved lately.
 bool may_try_again(const Situation& s) {
-  return s.memory.start_failed && holds_lease(s) && was_primary(s) && s.memory.failed_starts <= extra_starts(s);
+  return s.memory.starts.last_failed && holds_lease(s) && was_primary(s) && s.memory.starts.failures <= extra_starts(s);
 }
-bool waits_to_try_again(const Situation& s) { return may_try_again(s) && s.seen.now < s.memory.retry_at; }
+bool waits_to_try_again(const Situation& s) { return may_try_again(s) && s.seen.now < s.memory.starts.retry_at; }
 Plan await_next_try(const Situation& s) {
-  return {.says = "the primary has moved too often lately: starting PostgreSQL here again", .keep_lease = true, .wake_at = s.memory.retry_at};
+  return {.says = "the primary has moved too often lately: starting PostgreSQL here again", .keep_lease = true, .wake_at = s.memory.starts.retry_at};
 }
 
-bool lost_its_start(const Situation& s) { return s.memory.start_failed && !may_try_again(s) && (has_lock(s) || s.seen.is_leader()); }
+bool lost_its_start(const Situation& s) { return s.memory.starts.last_failed && !may_try_again(s) && (has_lock(s) || s.seen.is_leader()); }
 Plan give_up_after_failed_start(const Situation& s) {
   return {.actions = {model::SetRole{PostgresRole::kDemoted}, model::RunCallback{"on_role_change"},
                       model::ReleaseLease{.reason = "PostgreSQL could not be started"}},
           .says = "removed leader key after trying and failing to start postgres",
           .memory = remembering(s, [&](Memory& memory) {
-            memory.recovering = false;
-            memory.start_failed = false;
+            memory.starts.recovering = false;
+            memory.starts.last_failed = false;
             want_comparison(s, memory);
           })};
 }
@@ -154,7 +153,7 @@ Plan give_way(const Situation& s) {
                       model::ReleaseLease{.reason = "PostgreSQL died and a standby has everything that was confirmed"}},
           .says = "stopped PostgreSQL to fail over after a crash",
           .memory = remembering(s, [&](Memory& memory) {
-            memory.unresponsive_again = false;
+            memory.starts.unresponsive_again = false;
             want_comparison(s, memory);
           })};
 }
@@ -172,8 +171,8 @@ Plan ask_successors(const Situation& s) {
 
 Plan with_recovery_judged(const Situation& s, Plan plan) {
   Memory memory = plan.memory.value_or(s.memory);
-  memory.recovering = true;
-  memory.start_failed = false;
+  memory.starts.recovering = true;
+  memory.starts.last_failed = false;
   plan.memory = std::move(memory);
   return plan;
 }
@@ -202,14 +201,14 @@ Plan start_read_only(const Situation& s) {
                                           .timeout = s.seen.dynamic().primary_start_timeout}}},
             .says = "starting as readonly because i had the session lock",
             .keep_lease = true};
-  plan.memory = remembering(s, [](Memory& memory) { memory.rewind = RewindState::kInitial; });
+  plan.memory = remembering(s, [](Memory& memory) { memory.comparison.state = RewindState::kInitial; });
   return with_recovery_judged(s, std::move(plan));
 }
 
 // ---- everybody else ------------------------------------------------------------------------------------------------
 
-bool start_failed_lately(const Situation& s) { return s.seen.now < s.memory.retry_at; }
-Plan wait_before_start(const Situation& s) { return {.says = "failed to start postgres", .wake_at = s.memory.retry_at}; }
+bool start_failed_lately(const Situation& s) { return s.seen.now < s.memory.starts.retry_at; }
+Plan wait_before_start(const Situation& s) { return {.says = "failed to start postgres", .wake_at = s.memory.starts.retry_at}; }
 
 // What it writes itself is no part of the leader's WAL, so it comes after everything else that may tell.
 bool must_recover_first(const Situation& s) { return !holds_lease(s) && !s.seen.postgres.was_restored && recovery_is_needed(s); }
@@ -218,8 +217,8 @@ bool must_recover_first(const Situation& s) { return !holds_lease(s) && !s.seen.
 bool waits_to_rewind_again(const Situation& s) { return rewind_failed_lately(s) && !holds_lease(s); }
 Plan stay_stopped(const Situation& s) {
   return {.says = fmt::format("PostgreSQL stays stopped: this node diverged from {} and pg_rewind fails. Mend the cause, it is tried again every 30 s, or build "
-                              "the node anew (matriarch reinit). {}", leader_name(s), s.memory.failed_rewind.why),
-          .wake_at = s.memory.failed_rewind.again_at};
+                              "the node anew (matriarch reinit). {}", leader_name(s), s.memory.comparison.failed_rewind.why),
+          .wake_at = s.memory.comparison.failed_rewind.again_at};
 }
 
 bool waits_for_comparison(const Situation& s) { return comparison_is_awaited(s); }
@@ -235,7 +234,7 @@ bool may_be_waited_for(const Situation& s) {
 bool leader_is_not_ready(const Situation& s) {
   if (may_be_waited_for(s)) return false;
   const auto leader = reference(s);
-  return s.memory.rewind == RewindState::kCheck && !unlocked(s) && (!leader || !leader->is_primary) && !holds_lease(s) &&
+  return s.memory.comparison.state == RewindState::kCheck && !unlocked(s) && (!leader || !leader->is_primary) && !holds_lease(s) &&
          !in_standby_cluster(s);
 }
 Plan await_leader(const Situation& s) {
@@ -247,7 +246,7 @@ Plan await_leader(const Situation& s) {
 // before this node had WAL of its own.
 std::optional<model::Upstream> first_upstream(const Situation& s) {
   const bool differs_perhaps = reference(s) ? must_compare_before_following(s) : s.seen.postgres.may_have_own_wal;
-  const bool is_to_be_compared = s.memory.rewind == RewindState::kCheck && differs_perhaps;
+  const bool is_to_be_compared = s.memory.comparison.state == RewindState::kCheck && differs_perhaps;
   return is_to_be_compared ? model::Upstream{} : upstream_for(s);
 }
 
@@ -259,7 +258,7 @@ Plan start_as_standby(const Situation& s, PostgresRole role, std::string says) {
             .keep_lease = holds_lease(s)};
   plan = with_recovery_judged(s, std::move(plan));
   // The server itself tells it some moments later.
-  if (s.seen.postgres.control) plan.memory->last_timeline = timeline_of(*s.seen.postgres.control);
+  if (s.seen.postgres.control) plan.memory->standby.last_timeline = timeline_of(*s.seen.postgres.control);
   return plan;
 }
 

@@ -22,43 +22,49 @@ using model::TaskResult;
 
 // ---- the leader ----------------------------------------------------------------------------------------------------
 
+bool has_role_of_the_key(const Situation& s) {
+  return has_lock(s) ? std::holds_alternative<model::Leading>(s.memory.role) : std::holds_alternative<model::Following>(s.memory.role);
+}
 // Most looks see the view that is remembered already.
 bool leader_is_known(const Situation& s) {
-  const bool is_remembered = s.memory.last_locked_view == s.seen.store.cluster && s.memory.leaderless_since == Instant{};
-  const bool has_asked = !has_lock(s) && s.memory.acquire_asked_at != Instant{};
+  const bool is_remembered = s.memory.evidence.last_locked_view == s.seen.store.cluster && has_role_of_the_key(s);
+  const bool has_asked = !has_lock(s) && s.memory.candidacy.asked_at;
   return !unlocked(s) && (!is_remembered || has_asked);
 }
-model::Takeover takeover(const Situation& s) {
-  const auto& before = s.memory.last_locked_view;
+std::optional<model::Takeover> takeover(const Situation& s) {
+  if (!s.memory.leaderless_since()) return std::nullopt;
+  const auto& before = s.memory.evidence.last_locked_view;
   const auto& request = cluster(s).failover;
-  return {.from = before && before->leader ? before->leader->name : model::MemberName(),
+  return model::Takeover{
+          .from = before && before->leader ? before->leader->name : model::MemberName(),
           .because = !request || !request_is_in_force(s) ? "no leader" : request->is_switchover() ? "switchover" : "failover",
-          .noticed_at = s.memory.leaderless_since,
+          .noticed_at = *s.memory.leaderless_since(),
           .won_at = s.seen.now,
           .has_all_wal = has_all_confirmed_wal(s)};
 }
 Plan remember_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            if (has_lock(s) && memory.leaderless_since != Instant{}) memory.takeover = takeover(s);
-            if (!would_forget_a_pause(s)) memory.last_locked_view = s.seen.store.cluster;
-            memory.leaderless_since = Instant{};
-            if (!has_lock(s)) memory.acquire_asked_at = Instant{};
+            if (!would_forget_a_pause(s)) memory.evidence.last_locked_view = s.seen.store.cluster;
+            if (!has_lock(s)) memory.candidacy.asked_at.reset();
+            if (has_role_of_the_key(s)) return;
+            if (has_lock(s)) memory.role = model::Leading{.takeover = takeover(s)};
+            else memory.role = model::Following{};
           })};
 }
 
-bool leader_is_newly_missing(const Situation& s) { return unlocked(s) && s.memory.leaderless_since == Instant{}; }
+bool leader_is_newly_missing(const Situation& s) { return unlocked(s) && !s.memory.leaderless_since(); }
 Plan note_missing_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.leaderless_since = s.seen.now;
-            if (!memory.last_locked_view) memory.last_locked_view = s.seen.store.cluster;
+            memory.role = model::Electing{s.seen.now};
+            if (!memory.evidence.last_locked_view) memory.evidence.last_locked_view = s.seen.store.cluster;
           })};
 }
 
-bool request_is_new(const Situation& s) { return has_lock(s) && cluster(s).failover && cluster(s).failover->revision != s.memory.request_seen_on; }
+bool request_is_new(const Situation& s) { return has_lock(s) && cluster(s).failover && cluster(s).failover->revision != as_leader(s).request_seen_on; }
 Plan note_request(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.request_seen_on = cluster(s).failover->revision;
-            memory.request_seen_at = s.seen.now;
+            as_leader(memory).request_seen_on = cluster(s).failover->revision;
+            as_leader(memory).request_seen_at = s.seen.now;
           })};
 }
 
@@ -71,15 +77,15 @@ bool with(const Situation& s, TaskResult result) { return s.seen.finished->resul
 
 // Each failure in a row waits longer, up to loop_wait.
 void back_off(const Situation& s, Memory& memory) {
-  memory.failed_starts = std::min(memory.failed_starts + 1, 16);
+  memory.starts.failures = std::min(memory.starts.failures + 1, 16);
   const Milliseconds longest = std::max(loop_wait(s), Milliseconds(1000));
-  memory.retry_at = s.seen.now + std::min(Milliseconds(250) * (1 << memory.failed_starts), longest);
+  memory.starts.retry_at = s.seen.now + std::min(Milliseconds(250) * (1 << memory.starts.failures), longest);
 }
 // An operator, or a setting, has to change something before it works.
 constexpr Milliseconds kRewindPause{30'000};
 void forget_failures(Memory& memory) {
-  memory.failed_starts = 0;
-  memory.retry_at = Instant{};
+  memory.starts.failures = 0;
+  memory.starts.retry_at.reset();
 }
 
 bool promotion_succeeded(const Situation& s) { return ended(s, {TaskKind::kPromote}) && with(s, TaskResult::kSucceeded); }
@@ -89,16 +95,16 @@ boost::json::object describe(const model::Takeover& takeover, Instant promoted_a
           {"promotion_ms", between(takeover.won_at, promoted_at)}};
 }
 Plan note_promotion(const Situation& s) {
-  const auto details = s.memory.takeover ? describe(*s.memory.takeover, s.seen.now) : boost::json::object();
+  const auto details = as_leader(s).takeover ? describe(*as_leader(s).takeover, s.seen.now) : boost::json::object();
   return {.actions = {model::RecordEvent{"promoted", details}}, .memory = remembering(s, [&](Memory& memory) {
-            memory.takeover.reset();
-            memory.promoted_at = s.seen.now;
-            memory.failed_promotions = 0;
-            memory.role_event_seen = true;
-            memory.rewind = RewindState::kInitial;
-            memory.last_timeline = {};
-            memory.kept_up_to = {};  // what it confirms from now on it must not lack later
-            memory.checkpoint_asked_at = Instant{};
+            if (has_lock(s)) as_leader(memory).takeover.reset();
+            memory.primary.promoted_at = s.seen.now;
+            memory.candidacy.failed_promotions = 0;
+            memory.starts.role_event_seen = true;
+            memory.comparison.state = RewindState::kInitial;
+            memory.standby.last_timeline = {};
+            memory.evidence.kept_up_to = {};  // what it confirms from now on it must not lack later
+            memory.primary.checkpoint_asked_at.reset();
             memory.sync = {};
           })};
 }
@@ -107,10 +113,10 @@ bool promotion_failed(const Situation& s) { return ended(s, {TaskKind::kPromote}
 Plan note_failed_promotion(const Situation& s) {
   return {.memory = remembering(s,
                                 [&](Memory& memory) {
-                                  if (s.seen.finished->pre_promote_failed) memory.pre_promote_failed = true;
-                                  else ++memory.failed_promotions;
+                                  if (s.seen.finished->pre_promote_failed) memory.candidacy.pre_promote_failed = true;
+                                  else ++memory.candidacy.failed_promotions;
                                   // Nobody else is to lead in pause: it is tried for ever, but not all the time.
-                                  if (paused(s)) memory.retry_at = s.seen.now + loop_wait(s);
+                                  if (paused(s)) memory.starts.retry_at = s.seen.now + loop_wait(s);
                                 }),
           .warnings = {"the promotion failed: " + s.seen.finished->error}};
 }
@@ -121,11 +127,12 @@ bool bootstrap_step_ended(const Situation& s) {
 Plan note_bootstrap_step(const Situation& s) {
   const FinishedTask& task = *s.seen.finished;
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.role_event_seen = true;
-            memory.bootstrap_ended = true;
+            memory.starts.role_event_seen = true;
+            if (!memory.bootstrap) return;
+            memory.bootstrap->has_ended = true;
             const bool is_last_step = task.request.kind != TaskKind::kBootstrap;
-            if (task.result == TaskResult::kFailed || task.result == TaskResult::kCancelled) memory.post_bootstrap_ok = false;
-            else if (is_last_step) memory.post_bootstrap_ok = true;
+            if (task.result == TaskResult::kFailed || task.result == TaskResult::kCancelled) memory.bootstrap->post_bootstrap_ok = false;
+            else if (is_last_step) memory.bootstrap->post_bootstrap_ok = true;
           })};
 }
 
@@ -133,12 +140,12 @@ bool copy_ended(const Situation& s) { return ended(s, {TaskKind::kClone, TaskKin
 Plan note_copy(const Situation& s) {
   const FinishedTask& task = *s.seen.finished;
   Plan plan{.memory = remembering(s, [&](Memory& memory) {
-              memory.role_event_seen = true;
-              memory.rewind = RewindState::kInitial;
-              memory.only_a_copy_helps = false;
+              memory.starts.role_event_seen = true;
+              memory.comparison.state = RewindState::kInitial;
+              memory.comparison.only_a_copy_helps = false;
               if (task.result == TaskResult::kFailed) back_off(s, memory);
               else forget_failures(memory);
-              if (task.result == TaskResult::kSucceeded) memory.copied_at = s.seen.now;
+              if (task.result == TaskResult::kSucceeded) memory.standby.copied_at = s.seen.now;
             })};
   if (task.result == TaskResult::kFailed) plan.warnings.push_back("failed to bootstrap: " + task.error);
   return plan;
@@ -151,8 +158,8 @@ bool start_failed(const Situation& s) {
 Plan note_failed_start(const Situation& s) {
   return {.memory = remembering(s,
                                 [&](Memory& memory) {
-                                  memory.role_event_seen = true;
-                                  memory.start_failed = true;
+                                  memory.starts.role_event_seen = true;
+                                  memory.starts.last_failed = true;
                                   back_off(s, memory);
                                 }),
           .warnings = {"failed to start PostgreSQL: " + s.seen.finished->error}};
@@ -162,7 +169,7 @@ bool crash_recovery_ended(const Situation& s) { return ended(s, {TaskKind::kCras
 Plan note_crash_recovery(const Situation& s) {
   const FinishedTask& task = *s.seen.finished;
   Plan plan{.memory = remembering(s, [&](Memory& memory) {
-              memory.crash_recovery_at = Instant{};
+              memory.starts.crash_recovery_at.reset();
               if (task.result == TaskResult::kFailed) back_off(s, memory);
               else forget_failures(memory);
               want_comparison(s, memory);  // what was compared before, if anything, was another end of WAL
@@ -175,16 +182,16 @@ bool rewind_ended(const Situation& s) { return ended(s, {TaskKind::kRewind}) && 
 Plan note_rewind(const Situation& s) {
   const FinishedTask& task = *s.seen.finished;
   Plan plan{.memory = remembering(s, [&](Memory& memory) {
-              memory.role_event_seen = true;
+              memory.starts.role_event_seen = true;
               if (task.result == TaskResult::kSucceeded) {
-                memory.rewind = RewindState::kSucceeded;
-                memory.copied_at = s.seen.now;  // pg_rewind leaves no replication slot
+                memory.comparison.state = RewindState::kSucceeded;
+                memory.standby.copied_at = s.seen.now;  // pg_rewind leaves no replication slot
                 forget_failures(memory);
                 return;
               }
               if (!task.rewind_impossible) return back_off(s, memory);
-              memory.rewind = RewindState::kFailed;
-              memory.failed_rewind = {.why = task.error, .again_at = s.seen.now + kRewindPause};
+              memory.comparison.state = RewindState::kFailed;
+              memory.comparison.failed_rewind = {.why = task.error, .again_at = s.seen.now + kRewindPause};
             })};
   if (task.result != TaskResult::kSucceeded) plan.warnings.push_back("pg_rewind failed: " + task.error);
   return plan;
@@ -196,9 +203,9 @@ bool demotion_ended(const Situation& s) {
 }
 Plan note_demotion(const Situation& s) {
   return {.actions = {model::RecordEvent{"demoted", {{"by", s.seen.finished->request.name}}}}, .memory = remembering(s, [&](Memory& memory) {
-            memory.role_event_seen = true;
-            memory.promoted_at = Instant{};
-            memory.recovering = false;
+            memory.starts.role_event_seen = true;
+            memory.primary.promoted_at.reset();
+            memory.starts.recovering = false;
             want_comparison(s, memory);
           })};
 }
@@ -207,27 +214,27 @@ Plan note_demotion(const Situation& s) {
 
 bool came_up(const Situation& s) {
   const auto& memory = s.memory;
-  const bool something_to_forget = memory.recovering || memory.start_failed || memory.start_timeout || memory.unresponsive_again ||
-                                   memory.rewind == RewindState::kSucceeded;
+  const bool something_to_forget = memory.starts.recovering || memory.starts.last_failed || memory.starts.timeout || memory.starts.unresponsive_again ||
+                                   memory.comparison.state == RewindState::kSucceeded;
   return something_to_forget && s.seen.postgres.is_running && !s.seen.postgres.is_starting() && !s.seen.task;
 }
 Plan note_recovery(const Situation& s) {
   return {.memory = remembering(s, [](Memory& memory) {
-            memory.recovering = false;
-            memory.start_failed = false;
-            memory.start_timeout.reset();
-            memory.unresponsive_again = false;
-            memory.role_event_seen = true;
-            if (memory.rewind == RewindState::kSucceeded) memory.rewind = RewindState::kInitial;
+            memory.starts.recovering = false;
+            memory.starts.last_failed = false;
+            memory.starts.timeout.reset();
+            memory.starts.unresponsive_again = false;
+            memory.starts.role_event_seen = true;
+            if (memory.comparison.state == RewindState::kSucceeded) memory.comparison.state = RewindState::kInitial;
             forget_failures(memory);
           })};
 }
 
 bool timeline_moved(const Situation& s) {
-  return is_standby(s) && standby_timeline(s).known() && standby_timeline(s) != s.memory.last_timeline;
+  return is_standby(s) && standby_timeline(s).known() && standby_timeline(s) != s.memory.standby.last_timeline;
 }
 Plan note_timeline(const Situation& s) {
-  return {.memory = remembering(s, [&](Memory& memory) { memory.last_timeline = standby_timeline(s); })};
+  return {.memory = remembering(s, [&](Memory& memory) { memory.standby.last_timeline = standby_timeline(s); })};
 }
 
 // The position of the last beat, for the race's back-off: "moved since the last heartbeat".
@@ -236,23 +243,23 @@ bool beat_passed(const Situation& s) {
 }
 Plan note_position(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.last_lsn = s.seen.postgres.lsn;
+            memory.standby.last_lsn = s.seen.postgres.lsn;
             memory.rhythm.position_noted_at = s.seen.now;
           })};
 }
 
 bool keeps_up(const Situation& s) {
-  return is_standby(s) && !unlocked(s) && s.seen.postgres.lsn > s.memory.kept_up_to && cluster(s).status.optime.known() &&
+  return is_standby(s) && !unlocked(s) && s.seen.postgres.lsn > s.memory.evidence.kept_up_to && cluster(s).status.optime.known() &&
          s.seen.postgres.lsn >= cluster(s).status.optime;
 }
 Plan note_keeping_up(const Situation& s) {
-  return {.memory = remembering(s, [&](Memory& memory) { memory.kept_up_to = s.seen.postgres.lsn; })};
+  return {.memory = remembering(s, [&](Memory& memory) { memory.evidence.kept_up_to = s.seen.postgres.lsn; })};
 }
 
 // /status may vanish, too, and this agent may have seen nothing else.
-bool has_gone_back_since(const Situation& s) { return unlocked(s) && !s.memory.kept_up_to.known() && may_lack_commits(s); }
+bool has_gone_back_since(const Situation& s) { return unlocked(s) && !s.memory.evidence.kept_up_to.known() && may_lack_commits(s); }
 Plan note_what_it_had(const Situation& s) {
-  return {.memory = remembering(s, [&](Memory& memory) { memory.kept_up_to = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime); })};
+  return {.memory = remembering(s, [&](Memory& memory) { memory.evidence.kept_up_to = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime); })};
 }
 
 // ---- pause ---------------------------------------------------------------------------------------------------------
@@ -268,22 +275,21 @@ bool is_harmless(const Situation& s) {
 bool watchdog_is_not_needed(const Situation& s) { return s.seen.watchdog_active && is_harmless(s) && (!holds_lease(s) || store_is_unreachable(s)); }
 Plan disable_watchdog(const Situation&) { return {.actions = {model::DisableWatchdog{}}}; }
 
-bool in_pause(const Situation& s) { return paused(s) && (!s.memory.was_paused || s.seen.watchdog_active); }
+bool in_pause(const Situation& s) { return paused(s) && (!s.memory.evidence.pause.is_on || s.seen.watchdog_active); }
 Plan note_pause(const Situation& s) {
-  Plan plan{.memory = remembering(s, [](Memory& memory) { memory.was_paused = true; })};
+  Plan plan{.memory = remembering(s, [](Memory& memory) { memory.evidence.pause.is_on = true; })};
   if (s.seen.watchdog_active) plan.actions.emplace_back(model::DisableWatchdog{});
   return plan;
 }
 
 // Anything may have been done to the server by hand: compare again, read the identifier again.
-bool leaves_pause(const Situation& s) { return !paused(s) && s.memory.was_paused; }
+bool leaves_pause(const Situation& s) { return !paused(s) && s.memory.evidence.pause.is_on; }
 Plan note_end_of_pause(const Situation& s) {
   return {.needs = {.control_data = true, .fresh_positions = true},
           .memory = remembering(s, [&](Memory& memory) {
-            memory.was_paused = false;
-            memory.resumed_at = s.seen.now;
-            memory.rewind = RewindState::kInitial;
-            memory.rhythm.slots_synced_at = Instant{};
+            memory.evidence.pause = {.ended_at = s.seen.now};
+            memory.comparison.state = RewindState::kInitial;
+            memory.rhythm.slots_synced_at.reset();
           })};
 }
 

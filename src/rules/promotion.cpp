@@ -30,7 +30,7 @@ constexpr Milliseconds kPromoteBudget{200};
 
 bool not_armed(const Situation& s) { return !s.seen.lease.armed || s.seen.lease.outcome != model::LeaseOutcome::kHeld; }
 // It is asked again with each renewal; one that still refuses must not keep the others from leading.
-bool never_armed(const Situation& s) { return not_armed(s) && s.memory.acquire_asked_at != model::Instant{} && s.seen.now > s.memory.acquire_asked_at + 2 * ttl(s); }
+bool never_armed(const Situation& s) { return not_armed(s) && s.memory.candidacy.asked_at && s.seen.now > s.memory.candidacy.asked_at + 2 * ttl(s); }
 Plan give_back_unguarded(const Situation& s);
 Plan await_guardian(const Situation& s) {
   return {.says = "waiting for the guardian to watch the lease before promoting", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(200)};
@@ -56,7 +56,7 @@ Plan give_back_outside_sync(const Situation& s) { return give_back(s, "this node
 
 // Votes were counted for one version of /sync; another version has other voters.
 bool votes_are_for_another_version(const Situation& s) {
-  return votes_are_counted(s) && !sync_is_ours(s) && cluster(s).sync.revision != s.memory.sync_revision_won_on;
+  return votes_are_counted(s) && !sync_is_ours(s) && cluster(s).sync.revision != s.memory.evidence.sync_revision_won_on;
 }
 Plan give_back_for_votes(const Situation& s) { return give_back(s, "/sync changed since the votes were counted"); }
 
@@ -194,9 +194,9 @@ Plan await_renewal(const Situation& s) {
 }
 
 bool failed_lately_in_pause(const Situation& s) {
-  return paused(s) && (s.memory.failed_promotions > 0 || s.memory.pre_promote_failed) && s.seen.now < s.memory.retry_at;
+  return paused(s) && (s.memory.candidacy.failed_promotions > 0 || s.memory.candidacy.pre_promote_failed) && s.seen.now < s.memory.starts.retry_at;
 }
-Plan await_next_try(const Situation& s) { return {.says = "the promotion failed, trying again soon", .keep_lease = true, .wake_at = s.memory.retry_at}; }
+Plan await_next_try(const Situation& s) { return {.says = "the promotion failed, trying again soon", .keep_lease = true, .wake_at = s.memory.starts.retry_at}; }
 
 Plan promote(const Situation& s) {
   model::SyncNames names = model::parse_sync_names(own_sync_names(s));

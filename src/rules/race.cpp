@@ -49,7 +49,7 @@ bool is_far_behind(const Situation& s, Lsn lsn) {
 bool has_gone_back(const Situation& s, const MemberName& name, Lsn lsn) {
   if (const auto published = model::published_position(cluster(s), name)) return !model::reaches(lsn, *published);
   if (name != me(s)) return false;
-  return !model::reaches(lsn, s.memory.kept_up_to.known() ? s.memory.kept_up_to : cluster(s).status.optime);
+  return !model::reaches(lsn, s.memory.evidence.kept_up_to.known() ? s.memory.evidence.kept_up_to : cluster(s).status.optime);
 }
 
 bool may_lack_commits(const Situation& s) { return is_in_sync_set(s, me(s)) && has_gone_back(s, me(s), s.seen.postgres.lsn) && !was_asked_for(s); }
@@ -111,7 +111,7 @@ Names known_members(const Situation& s) {
       if (!member.api_url.empty()) names.insert(name);
     }
   };
-  if (s.memory.last_locked_view) add_reachable(s.memory.last_locked_view->members);
+  if (s.memory.evidence.last_locked_view) add_reachable(s.memory.evidence.last_locked_view->members);
   if (s.seen.dynamic().failsafe_mode && cluster(s).failsafe) {
     for (const auto& [name, url] : *cluster(s).failsafe) names.insert(name);
   }
@@ -122,7 +122,7 @@ Names known_members(const Situation& s) {
 
 MemberName former_leader(const Situation& s) {
   if (sync_active(s)) return cluster(s).sync.leader;
-  const auto& view = s.memory.last_locked_view;
+  const auto& view = s.memory.evidence.last_locked_view;
   return view && view->leader ? view->leader->name : MemberName();
 }
 
@@ -146,7 +146,7 @@ bool is_left_behind(const Situation& s, const PeerStatus& answer) {
 
 // A member that cannot reach the store itself would block us for ever by being ahead; its word is good for one ttl.
 bool cannot_win_itself(const Situation& s, const PeerStatus& answer) {
-  if (sync_active(s) || !answer.dcs_last_seen || s.seen.now - s.memory.leaderless_since <= ttl(s)) return false;
+  if (sync_active(s) || !answer.dcs_last_seen || time_without_leader(s) <= ttl(s)) return false;
   return s.seen.wall_now - *answer.dcs_last_seen > ttl(s);
 }
 
@@ -221,7 +221,7 @@ std::optional<std::string> somebody_is_preferred(const Situation& s, const Conte
 std::optional<std::string> somebody_has_my_slots(const Situation& s, const Contest& contest) {
   const std::vector<std::string> missing = missing_slots(s);
   const bool is_anywhere = std::any_of(missing.begin(), missing.end(), [&](const std::string& name) { return cluster(s).status.slots.contains(name); });
-  if (!is_anywhere || s.seen.now >= s.memory.leaderless_since + kHeadStartWithSlots) return std::nullopt;
+  if (!is_anywhere || s.seen.now >= s.memory.leaderless_since() + kHeadStartWithSlots) return std::nullopt;
   return first_answer(s, contest, [&](const MemberName& name, const PeerStatus& answer) -> std::optional<std::string> {
     const model::Member* member = cluster(s).find(name);
     if (!member || member->data.contains("copies_slots") || member->data.contains("lacks_slots") || !is_as_far(s, contest, name, answer)) return std::nullopt;
@@ -321,7 +321,7 @@ namespace {
 // held against. After a switchover whole WAL files lie between the two.
 bool is_overtaken(const Situation& s, const PeerStatus& answer) {
   constexpr Milliseconds kJustNow{100};
-  if (answer.asked_at < s.memory.request_seen_at) return true;
+  if (answer.asked_at < as_leader(s).request_seen_at) return true;
   return answer.asked_at < s.memory.rhythm.status_written_at && s.seen.now > answer.asked_at + kJustNow;
 }
 
@@ -351,15 +351,15 @@ Successors successors(const Situation& s, bool exclude_candidate) {
 }
 
 bool prefers_to_give_way(const Situation& s) {
-  if (!holds_lease(s) || s.memory.recovering || in_standby_cluster(s) || members_are_bound_until(s)) return false;
-  return s.seen.dynamic().primary_start_timeout.count() == 0 || s.memory.unresponsive_again || (sync_active(s) && changes_too_many(s) == 0);
+  if (!holds_lease(s) || s.memory.starts.recovering || in_standby_cluster(s) || members_are_bound_until(s)) return false;
+  return s.seen.dynamic().primary_start_timeout.count() == 0 || s.memory.starts.unresponsive_again || (sync_active(s) && changes_too_many(s) == 0);
 }
 
 // ---- plans that many rows share ------------------------------------------------------------------------------------
 
 bool asked_for_the_lock_already(const Situation& s) {
-  return s.memory.acquire_asked_at != Instant{} && s.seen.now < s.memory.acquire_asked_at + kAcquireAgainAfter &&
-         s.memory.acquire_asked_on == cluster(s).revision;
+  return s.seen.now < s.memory.candidacy.asked_at + kAcquireAgainAfter &&
+         s.memory.candidacy.asked_on == cluster(s).revision;
 }
 
 // The versions of /sync and /failover that the decision was based on go along: if one moved, the race is judged again.
@@ -372,9 +372,9 @@ Plan acquire(const Situation& s, std::string says) {
           .keep_lease = true,
           .wake_at = s.seen.now + kAcquireAgainAfter,
           .memory = remembering(s, [&](model::Memory& memory) {
-            memory.acquire_asked_at = s.seen.now;
-            memory.acquire_asked_on = cluster(s).revision;
-            memory.sync_revision_won_on = cluster(s).sync.revision;
+            memory.candidacy.asked_at = s.seen.now;
+            memory.candidacy.asked_on = cluster(s).revision;
+            memory.evidence.sync_revision_won_on = cluster(s).sync.revision;
           })};
 }
 
@@ -386,7 +386,7 @@ Plan take_over_own_key(const Situation& s) {
 
 Plan give_back(const Situation& s, std::string why) {
   Plan plan{.actions = {model::ReleaseLease{.reason = why}}, .says = "released the leader lock: " + why};
-  plan.memory = remembering(s, [&](model::Memory& memory) { memory.acquire_asked_at = s.seen.now; });
+  plan.memory = remembering(s, [&](model::Memory& memory) { memory.candidacy.asked_at = s.seen.now; });
   return plan;
 }
 

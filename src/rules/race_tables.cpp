@@ -22,11 +22,11 @@ constexpr const char* kPromotedStandbyLeader = "promoted self to a standby leade
 
 // ---- without a request ---------------------------------------------------------------------------------------------
 
-Instant since_resumed(const Situation& s) { return std::max(since_leaderless(s), s.memory.resumed_at); }
+Instant since_resumed(const Situation& s) { return latest(since_leaderless(s), s.memory.evidence.pause.ended_at); }
 // Also where commits wait for standbys: such a primary confirms nothing, but it goes on answering reads.
 bool pause_may_go_on(const Situation& s) {
   const MemberName primary = primary_of_the_pause(s);
-  if (primary.empty() || s.memory.stopped_after_pause == s.memory.resumed_at) return false;
+  if (primary.empty() || s.memory.evidence.pause.primary_has_stopped) return false;
   const auto* answer = answer_of(s, primary, since_resumed(s));
   return !answer || !answer->reachable || answer->in_recovery != true;
 }
@@ -41,20 +41,19 @@ Plan await_primary_of_the_pause(const Situation& s) {
 
 // Until it stopped it confirmed commits: what the others answered before, and where this node stood, says nothing about those.
 bool leader_was_lost_in_pause(const Situation& s) {
-  const Instant resumed = s.memory.resumed_at;
-  const bool lost_it_then = resumed != Instant{} && s.memory.leaderless_since <= resumed;
-  return !paused(s) && !pause_may_go_on(s) && s.memory.stopped_after_pause != resumed && (lost_it_then || !primary_of_the_pause(s).empty());
+  const bool lost_it_then = s.memory.leaderless_since() <= s.memory.evidence.pause.ended_at;
+  return !paused(s) && !pause_may_go_on(s) && !s.memory.evidence.pause.primary_has_stopped && (lost_it_then || !primary_of_the_pause(s).empty());
 }
 Plan begin_after_pause(const Situation& s) {
   return {.says = "the pause is over: asking the other members before the leader race", .wake_at = s.seen.now + Milliseconds(1),
           .memory = remembering(s, [&](Memory& memory) {
-            memory.stopped_after_pause = memory.resumed_at;
-            memory.leaderless_since = s.seen.now;
+            memory.evidence.pause.primary_has_stopped = true;
+            memory.role = model::Electing{s.seen.now};
           })};
 }
 
 bool position_is_old(const Situation& s) {
-  return !s.seen.postgres.query_failed && s.seen.postgres.observed_at < s.memory.leaderless_since;
+  return !s.seen.postgres.query_failed && s.seen.postgres.observed_at < s.memory.leaderless_since();
 }
 Plan measure(const Situation& s) {
   Plan plan{.says = "measuring my wal position before the leader race", .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(200)};
@@ -74,7 +73,7 @@ bool switchover_after_pause(const Situation& s) { return !paused(s) && cluster(s
 
 bool went_back(const Situation& s) { return !position_is_old(s) && may_lack_commits(s); }
 Plan stand_back_as_replaced(const Situation& s) {
-  const Lsn had = model::published_position(cluster(s), me(s)).value_or(std::max(s.memory.kept_up_to, cluster(s).status.optime));
+  const Lsn had = model::published_position(cluster(s), me(s)).value_or(std::max(s.memory.evidence.kept_up_to, cluster(s).status.optime));
   Plan plan = stand_back(s, "not leading because the data here is older than what this node had confirmed");
   plan.warnings.push_back(fmt::format("the data here reached {} and does not any more: it was brought back from an older copy, or its WAL is still being replayed. Confirmed commits may be "
                                       "missing; a failover to {} makes it lead all the same, and loses them", had, me(s)));
@@ -113,7 +112,7 @@ Plan stand_back_for_primary(const Situation& s) { return stand_back(s, kNotHealt
 // Whoever is ahead, or preferred, is given a ttl to take the lock. It may be unable to, as a former primary with WAL of its own is; and
 // enough votes prove that nothing confirmed is missing here.
 bool votes_decide(const Situation& s) {
-  return votes_are_counted(s) && s.seen.now - s.memory.leaderless_since > ttl(s) && votes_suffice(s, contest(s));
+  return votes_are_counted(s) && time_without_leader(s) > ttl(s) && votes_suffice(s, contest(s));
 }
 
 bool peer_ahead(const Situation& s) { return somebody_is_ahead(s, contest(s)) && !votes_decide(s); }
@@ -132,7 +131,7 @@ bool former_leader_is_surer(const Situation& s) {
   // Who gave way has published where its WAL ends, and leaves the lock to the others for a ttl.
   if (is_requested && (!cluster(s).failover->is_switchover() || node.lsn >= cluster(s).status.optime)) return false;
   const Milliseconds head_start = is_requested ? ttl(s) + kHeadStart : kHeadStart;
-  if (!sync_active(s) || node.received >= node.replayed || s.seen.now >= s.memory.leaderless_since + head_start) return false;
+  if (!sync_active(s) || node.received >= node.replayed || s.seen.now >= s.memory.leaderless_since() + head_start) return false;
   const model::Member* former = cluster(s).find(cluster(s).sync.leader);
   if (!former || former->name == me(s) || former->tags.nofailover()) return false;
   const auto* answer = answer_of(s, former->name, since_leaderless(s));
@@ -174,7 +173,7 @@ Plan stand_back_outside_sync(const Situation& s) {
 bool candidate_without_watchdog(const Situation& s) { return i_am_the_candidate(s) && !paused(s) && !watchdog_allows(s); }
 Plan stand_back_without_watchdog(const Situation& s) { return stand_back(s, kNotHealthiest, "Watchdog device is not usable"); }
 
-bool waited_long_for_the_candidate(const Situation& s) { return s.seen.now - s.memory.leaderless_since > ttl(s); }
+bool waited_long_for_the_candidate(const Situation& s) { return time_without_leader(s) > ttl(s); }
 
 // The old leader published where its WAL ends; the candidate of a switchover must have all of it.
 bool candidate_lacks_wal(const Situation& s) {
@@ -227,7 +226,7 @@ bool candidate_can_lead(const Situation& s) {
 }
 Plan leave_it_to_candidate(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest, fmt::format("{}: to {}, i am {}", action_name(s), request(s).candidate, me(s)));
-  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since + ttl(s));
+  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + ttl(s));
   return plan;
 }
 
@@ -235,11 +234,11 @@ bool i_gave_way(const Situation& s) { return request(s).leader == me(s); }
 bool successor_serves(const Situation& s) { return i_gave_way(s) && primary_alive(s); }
 // Whoever could has a ttl to do it: something may keep it from that which only it can judge, as votes that it does not get.
 bool somebody_else_could(const Situation& s) {
-  return i_gave_way(s) && s.seen.now < s.memory.leaderless_since + ttl(s) && successors(s, has_candidate(s)).answer == Successors::Answer::kYes;
+  return i_gave_way(s) && s.seen.now < s.memory.leaderless_since() + ttl(s) && successors(s, has_candidate(s)).answer == Successors::Answer::kYes;
 }
 Plan leave_it_to_others(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest);
-  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since + ttl(s));
+  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + ttl(s));
   return plan;
 }
 bool others_are_asked(const Situation& s) {

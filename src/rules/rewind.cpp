@@ -9,7 +9,6 @@
 
 namespace matriarch::rules {
 
-using model::Instant;
 using model::Memory;
 using model::Milliseconds;
 using model::RewindState;
@@ -20,7 +19,7 @@ namespace {
 
 // Patroni leaves a standby cluster out; where pg_rewind cannot help there is no other way.
 bool may_replace_diverged_data(const Situation& s) {
-  return s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && (!in_standby_cluster(s) || s.memory.only_a_copy_helps);
+  return s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && (!in_standby_cluster(s) || s.memory.comparison.only_a_copy_helps);
 }
 
 // Unknown control data counts as "possible": pg_rewind itself refuses what it cannot do.
@@ -31,22 +30,22 @@ bool can_be_rewound(const Situation& s) {
 
 std::string identity_of(const Reference& leader) { return fmt::format("{}@{}", leader.name(), leader.timeline); }
 
-bool needs_repair(const Situation& s) { return s.memory.rewind == RewindState::kNeeded && reference(s); }
+bool needs_repair(const Situation& s) { return s.memory.comparison.state == RewindState::kNeeded && reference(s); }
 
-bool may_try_again(const Situation& s) { return s.seen.now >= s.memory.retry_at; }
+bool may_try_again(const Situation& s) { return s.seen.now >= s.memory.starts.retry_at; }
 
 }  // namespace
 
 Timeline timeline_of(const model::ControlData& control) { return std::max(control.checkpoint_timeline, control.min_recovery_timeline); }
 
-bool rewind_is_possible(const Situation& s) { return can_be_rewound(s) && !s.memory.only_a_copy_helps; }
+bool rewind_is_possible(const Situation& s) { return can_be_rewound(s) && !s.memory.comparison.only_a_copy_helps; }
 
 void want_comparison(const Situation& s, Memory& memory) {
-  if (memory.rewind == RewindState::kNeeded && !memory.only_a_copy_helps) return;
+  if (memory.comparison.state == RewindState::kNeeded && !memory.comparison.only_a_copy_helps) return;
   const bool can_be_repaired = can_be_rewound(s) || s.seen.postgres.upstream_lacks_wal || s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines;
   if (!can_be_repaired && !s.seen.postgres.may_have_own_wal) return;
-  memory.rewind = RewindState::kCheck;
-  memory.divergence_wanted_at = s.seen.now;
+  memory.comparison.state = RewindState::kCheck;
+  memory.comparison.wanted_at = s.seen.now;
 }
 
 std::string Reference::name() const { return address.remote ? fmt::format("remote member {}", address.host) : address.name.text; }
@@ -73,13 +72,13 @@ constexpr Milliseconds kPatienceWithLeader{10'000};
 
 bool can_compare(const Situation& s) {
   const auto leader = reference(s);
-  return s.memory.rewind == RewindState::kCheck && leader && leader->is_primary;
+  return s.memory.comparison.state == RewindState::kCheck && leader && leader->is_primary;
 }
 
 const model::DivergenceReport* report(const Situation& s) {
   const auto leader = reference(s);
   const auto& arrived = s.seen.divergence;
-  if (!arrived || !leader || arrived->leader != leader->address.name || arrived->asked_at < s.memory.divergence_wanted_at) return nullptr;
+  if (!arrived || !leader || arrived->leader != leader->address.name || arrived->asked_at < s.memory.comparison.wanted_at) return nullptr;
   return &*arrived;
 }
 
@@ -98,9 +97,9 @@ Plan take_comparison(const Situation& s) {
   const bool diverged = report(s)->verdict != Verdict::kCompatible;
   const bool only_a_copy_helps = report(s)->verdict == Verdict::kNeedsCopy;
   Plan plan{.memory = remembering(s, [&](Memory& memory) {
-              memory.rewind = diverged ? RewindState::kNeeded : RewindState::kNotNeeded;
-              memory.only_a_copy_helps = only_a_copy_helps;
-              memory.divergence_compared_with = identity_of(*reference(s));
+              memory.comparison.state = diverged ? RewindState::kNeeded : RewindState::kNotNeeded;
+              memory.comparison.only_a_copy_helps = only_a_copy_helps;
+              memory.comparison.with = identity_of(*reference(s));
             })};
   if (diverged) plan.notes.push_back(fmt::format("this node diverged from {}: {}", reference(s)->name(), report(s)->says));
   if (only_a_copy_helps && !s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines) {
@@ -118,19 +117,19 @@ bool comparison_is_awaited(const Situation& s) {
   if (!can_compare(s) || comparison_arrived(s) || recovery_is_needed(s)) return false;
   const auto& node = s.seen.postgres;
   const bool may_have_own_wal = node.may_have_own_wal || (node.control && node.control->was_primary());
-  return !report(s) || (may_have_own_wal && s.seen.now < s.memory.divergence_wanted_at + kPatienceWithLeader);
+  return !report(s) || (may_have_own_wal && s.seen.now < s.memory.comparison.wanted_at + kPatienceWithLeader);
 }
 bool rewind_failed_lately(const Situation& s) {
   const auto leader = reference(s);
-  return s.memory.rewind == RewindState::kFailed && leader && s.memory.divergence_compared_with == identity_of(*leader) &&
-         s.seen.now < s.memory.failed_rewind.again_at;
+  return s.memory.comparison.state == RewindState::kFailed && leader && s.memory.comparison.with == identity_of(*leader) &&
+         s.seen.now < s.memory.comparison.failed_rewind.again_at;
 }
 bool repair_is_due(const Situation& s) {
   return needs_repair(s) && (rewind_is_possible(s) || may_replace_diverged_data(s));
 }
 
 bool is_same_as_leader(const Situation& s) {
-  return s.memory.rewind == RewindState::kNotNeeded && reference(s) && s.memory.divergence_compared_with == identity_of(*reference(s));
+  return s.memory.comparison.state == RewindState::kNotNeeded && reference(s) && s.memory.comparison.with == identity_of(*reference(s));
 }
 
 // ---- rows ----------------------------------------------------------------------------------------------------------
@@ -140,15 +139,15 @@ namespace {
 // The same leader on a new timeline, or another one: what was compared before says nothing any more.
 bool leader_is_on_a_newer_timeline(const Situation& s) {
   const auto leader = reference(s);
-  const auto mine = s.memory.last_timeline;
-  return leader && leader->timeline.known() && mine.known() && mine < leader->timeline && s.memory.rewind != RewindState::kCheck &&
-         (s.memory.rewind != RewindState::kNeeded || s.memory.only_a_copy_helps) && s.memory.divergence_compared_with != identity_of(*leader);
+  const auto mine = s.memory.standby.last_timeline;
+  return leader && leader->timeline.known() && mine.known() && mine < leader->timeline && s.memory.comparison.state != RewindState::kCheck &&
+         (s.memory.comparison.state != RewindState::kNeeded || s.memory.comparison.only_a_copy_helps) && s.memory.comparison.with != identity_of(*leader);
 }
 
 Plan compare_again(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            if (memory.rewind == RewindState::kSucceeded) memory.rewind = RewindState::kInitial;
-            memory.divergence_compared_with = identity_of(*reference(s));
+            if (memory.comparison.state == RewindState::kSucceeded) memory.comparison.state = RewindState::kInitial;
+            memory.comparison.with = identity_of(*reference(s));
             want_comparison(s, memory);
           })};
 }
@@ -157,20 +156,20 @@ Plan compare_again(const Situation& s) {
 bool does_not_stream(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool is_to_stream = is_standby(s) && !node.is_starting() && node.upstream && !node.upstream->host.empty();
-  const bool is_settled = s.memory.rewind == RewindState::kCheck || s.memory.rewind == RewindState::kNeeded || s.memory.rewind == RewindState::kFailed;
+  const bool is_settled = s.memory.comparison.state == RewindState::kCheck || s.memory.comparison.state == RewindState::kNeeded || s.memory.comparison.state == RewindState::kFailed;
   return is_to_stream && !is_settled && node.replication_state != model::ReplicationState::kStreaming && reference(s) &&
-         s.seen.now >= s.memory.divergence_wanted_at + loop_wait(s);
+         s.seen.now >= s.memory.comparison.wanted_at + loop_wait(s);
 }
 
 bool may_differ_unnoticed(const Situation& s) {
-  const auto state = s.memory.rewind;
+  const auto state = s.memory.comparison.state;
   const bool is_settled = state == RewindState::kCheck || state == RewindState::kNeeded || state == RewindState::kFailed;
   return s.seen.postgres.may_have_own_wal && is_standby(s) && !s.seen.postgres.is_starting() && !is_settled && reference(s) && !is_same_as_leader(s);
 }
 
 Timeline timeline_here(const Situation& s) {
   if (const Timeline known = standby_timeline(s); known.known()) return known;
-  return s.seen.postgres.control ? timeline_of(*s.seen.postgres.control) : s.memory.last_timeline;
+  return s.seen.postgres.control ? timeline_of(*s.seen.postgres.control) : s.memory.standby.last_timeline;
 }
 
 // PostgreSQL itself refuses to stream from another timeline, but for that it has only the number. A leader that is still to be promoted gets a
@@ -198,7 +197,7 @@ constexpr int kMostRecoveries = 3;
 bool must_recover_before_rewind(const Situation& s) {
   const auto& node = s.seen.postgres;
   return needs_repair(s) && rewind_is_possible(s) && !node.is_running && node.control && !node.control->was_cleanly_shut_down() &&
-         s.memory.failed_starts < kMostRecoveries;
+         s.memory.starts.failures < kMostRecoveries;
 }
 
 // Until its checkpoint is done the new primary's control file still shows the old timeline, and pg_rewind would be misled.
@@ -211,7 +210,7 @@ Plan wait_for_checkpoint(const Situation& s) {
 
 bool repair_failed_lately(const Situation& s) { return !may_try_again(s); }
 Plan wait_before_repair(const Situation& s) {
-  return {.says = "waiting before another attempt to rewind", .wake_at = s.memory.retry_at};
+  return {.says = "waiting before another attempt to rewind", .wake_at = s.memory.starts.retry_at};
 }
 
 bool can_rewind(const Situation& s) { return needs_repair(s) && rewind_is_possible(s); }
@@ -236,12 +235,12 @@ Plan single_user_recovery(const Situation& s) {
   const std::string name = "doing crash recovery in a single user mode";
   return {.actions = {model::StartTask{{.kind = TaskKind::kCrashRecovery, .name = name}}},
           .says = name,
-          .memory = remembering(s, [&](Memory& memory) { memory.crash_recovery_at = s.seen.now; })};
+          .memory = remembering(s, [&](Memory& memory) { memory.starts.crash_recovery_at = s.seen.now; })};
 }
 
 // A leader that cannot be asked is followed all the same, unless it is on a timeline of the same number.
 bool must_compare_before_following(const Situation& s) {
-  const auto state = s.memory.rewind;
+  const auto state = s.memory.comparison.state;
   if (state == RewindState::kNeeded || state == RewindState::kFailed || !reference(s) || is_same_as_leader(s)) return false;
   return number_proves_nothing(s) || (s.seen.postgres.may_have_own_wal && !report(s));
 }
@@ -250,17 +249,17 @@ namespace {
 // What differed from one leader may be the history of the next one, and the other way round.
 bool was_compared_with_another_leader(const Situation& s) {
   const auto leader = reference(s);
-  const bool has_verdict = s.memory.rewind == RewindState::kNeeded || s.memory.rewind == RewindState::kNotNeeded;
-  return has_verdict && !s.memory.divergence_compared_with.empty() && leader && leader->is_primary && s.memory.divergence_compared_with != identity_of(*leader);
+  const bool has_verdict = s.memory.comparison.state == RewindState::kNeeded || s.memory.comparison.state == RewindState::kNotNeeded;
+  return has_verdict && !s.memory.comparison.with.empty() && leader && leader->is_primary && s.memory.comparison.with != identity_of(*leader);
 }
-bool diverged_from_another_leader(const Situation& s) { return s.memory.rewind == RewindState::kNeeded && was_compared_with_another_leader(s); }
+bool diverged_from_another_leader(const Situation& s) { return s.memory.comparison.state == RewindState::kNeeded && was_compared_with_another_leader(s); }
 // A comparison leaves marks and history files in the data directory.
 bool must_compare_stopped_data(const Situation& s) { return must_ask_for_comparison(s) && !stays_down(s); }
 Plan drop_verdict(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.rewind = RewindState::kCheck;
-            memory.only_a_copy_helps = false;
-            memory.divergence_wanted_at = s.seen.now;
+            memory.comparison.state = RewindState::kCheck;
+            memory.comparison.only_a_copy_helps = false;
+            memory.comparison.wanted_at = s.seen.now;
           })};
 }
 }  // namespace

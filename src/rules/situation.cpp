@@ -39,7 +39,7 @@ bool is_not_identified(const Situation& s) {
 }
 bool unidentified_primary_without_lease(const Situation& s) {
   const bool is_gone = another_holds_the_lock(s) || (had_a_lease(s) && !s.seen.is_leader());
-  return !paused(s) && may_write(s) && !s.memory.bootstrapping && is_gone && is_not_identified(s);
+  return !paused(s) && may_write(s) && !s.memory.bootstrap && is_gone && is_not_identified(s);
 }
 Plan fence_unidentified(const Situation&) {
   return {.actions = {model::FencePostgres{"a primary without the lease, whose data is not identified"}},
@@ -51,9 +51,9 @@ Plan fence_unidentified(const Situation&) {
 bool task_runs(const Situation& s) { return s.seen.task.has_value(); }
 // A server that ended while it started, or recovered from the crash of a process, is down like any other.
 bool is_starting_as_holder(const Situation& s) {
-  return s.seen.postgres.is_running && s.seen.postgres.is_starting() && !paused(s) && !s.memory.bootstrapping && (has_lock(s) || s.seen.is_leader());
+  return s.seen.postgres.is_running && s.seen.postgres.is_starting() && !paused(s) && !s.memory.bootstrap && (has_lock(s) || s.seen.is_leader());
 }
-bool is_bootstrapping(const Situation& s) { return s.memory.bootstrapping; }
+bool is_bootstrapping(const Situation& s) { return s.memory.bootstrap.has_value(); }
 bool has_no_data(const Situation& s) { return s.seen.postgres.data_directory != DataDirectory::kPresent; }
 
 bool replaces_unreadable(const Situation& s) { return new_copy_is_asked(s) && !s.seen.postgres.is_running && !system_id_is_known(s); }
@@ -92,7 +92,7 @@ Plan warn_of_other_data(const Situation& s) {
 // ---- a store that knows nothing of existing data -------------------------------------------------------------------
 
 bool store_is_uninitialised(const Situation& s) {
-  return !cluster(s).system_id() && unlocked(s) && !paused(s) && !s.memory.role_event_seen;
+  return !cluster(s).system_id() && unlocked(s) && !paused(s) && !s.memory.starts.role_event_seen;
 }
 bool replica_in_uninitialised_store(const Situation& s) { return store_is_uninitialised(s) && is_standby(s); }
 // One that is still starting may turn out to be a primary, which nobody would watch.

@@ -25,7 +25,7 @@ constexpr Milliseconds kOthersKnowWithin{500};
 constexpr Milliseconds kNewCopyWaits{15'000};
 
 bool slot_copy_failed_lately(const Situation& s) {
-  return s.memory.slot_copy_failed_at != Instant{} && s.seen.now < s.memory.slot_copy_failed_at + kAfterFailure;
+  return s.seen.now < s.memory.standby.slot_copy_failed_at + kAfterFailure;
 }
 
 // Behind a "nostream" member, or in a circle, the primary hears no feedback of this standby: it keeps no logical slot.
@@ -42,8 +42,8 @@ bool feedback_reaches_primary(const Situation& s) {
 
 bool has_announced_it(const Situation& s) {
   const Member* published = cluster(s).find(me(s));
-  return published && published->data.contains("copies_slots") && s.memory.copies_slots_since != Instant{} &&
-         s.seen.now >= s.memory.copies_slots_since + kOthersKnowWithin;
+  return published && published->data.contains("copies_slots") && s.memory.standby.copies_slots_since &&
+         s.seen.now >= s.memory.standby.copies_slots_since + kOthersKnowWithin;
 }
 bool goes_before_me(const Situation& s, const Member& other) {
   if (other.name == me(s) || cluster(s).is_led_by(other.name) || !other.data.contains("copies_slots")) return false;
@@ -57,9 +57,9 @@ bool must_await_turn(const Situation& s) {
                                              [&](const auto& member) { return goes_before_me(s, member.second); });
 }
 Plan await_turn(const Situation& s) {
-  const Instant since = s.memory.copies_slots_since == Instant{} ? s.seen.now : s.memory.copies_slots_since;
+  const Instant since = s.memory.standby.copies_slots_since.value_or(s.seen.now);
   return {.wake_at = std::max(since, s.seen.now) + kOthersKnowWithin,
-          .memory = remembering(s, [&](Memory& memory) { memory.copies_slots_since = since; })};
+          .memory = remembering(s, [&](Memory& memory) { memory.standby.copies_slots_since = since; })};
 }
 
 bool commits_wait_for_me(const Situation& s) {
@@ -71,7 +71,7 @@ Plan copy_slots(const Situation& s) {
               {.kind = TaskKind::kCopySlots, .name = "copy_logical_slots", .source = cluster(s).leader->name}}},
           .says = fmt::format("Copying logical slots [{}] from the primary",
                               fmt::join(s.seen.postgres.slots_to_copy, ", ")),
-          .memory = remembering(s, [](Memory& memory) { memory.recovering = true; })};
+          .memory = remembering(s, [](Memory& memory) { memory.starts.recovering = true; })};
 }
 
 bool copy_failed(const Situation& s) {
@@ -80,15 +80,15 @@ bool copy_failed(const Situation& s) {
          finished->result != model::TaskResult::kSucceeded;
 }
 Plan note_failed_copy(const Situation& s) {
-  return {.memory = remembering(s, [&](Memory& memory) { memory.slot_copy_failed_at = s.seen.now; }),
+  return {.memory = remembering(s, [&](Memory& memory) { memory.standby.slot_copy_failed_at = s.seen.now; }),
           .notes = {"could not copy logical slots: " + s.seen.finished->error}};
 }
 
 bool turn_is_over(const Situation& s) {
-  return s.memory.copies_slots_since != Instant{} && !must_copy_slots(s) && !runs_task(s, TaskKind::kCopySlots);
+  return s.memory.standby.copies_slots_since && !must_copy_slots(s) && !runs_task(s, TaskKind::kCopySlots);
 }
 Plan let_others_go(const Situation& s) {
-  return {.memory = remembering(s, [](Memory& memory) { memory.copies_slots_since = Instant{}; })};
+  return {.memory = remembering(s, [](Memory& memory) { memory.standby.copies_slots_since.reset(); })};
 }
 
 }  // namespace
@@ -110,8 +110,7 @@ std::vector<std::string> missing_slots(const Situation& s) {
 
 bool new_copy_lacks_slots(const Situation& s) {
   const bool is_being_made = runs_task(s, TaskKind::kClone) || runs_task(s, TaskKind::kReinitialize);
-  const bool is_new =
-      is_being_made || (s.memory.copied_at != Instant{} && s.seen.now < s.memory.copied_at + kNewCopyWaits);
+  const bool is_new = is_being_made || (s.seen.now < s.memory.standby.copied_at + kNewCopyWaits);
   if (!is_new || paused(s) || unlocked(s) || slot_copy_failed_lately(s) || my_tags(s).nofailover() ||
       !feedback_reaches_primary(s))
     return false;
@@ -133,7 +132,7 @@ bool must_copy_slots(const Situation& s) {
 }
 
 bool awaits_or_copies_slots(const Situation& s) {
-  return runs_task(s, TaskKind::kCopySlots) || (s.memory.copies_slots_since != Instant{} && must_copy_slots(s));
+  return runs_task(s, TaskKind::kCopySlots) || (s.memory.standby.copies_slots_since && must_copy_slots(s));
 }
 
 std::vector<Rule> slot_copying_duties() {

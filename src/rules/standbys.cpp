@@ -159,7 +159,7 @@ bool serves(const Situation& s) { return holds_lease(s) && s.seen.postgres.is_ru
 
 // A new primary inherits the names: its standbys get a moment to turn to it.
 bool nobody_may_confirm(const Situation& s) {
-  const bool is_new = s.memory.promoted_at != Instant{} && s.seen.now < s.memory.promoted_at + loop_wait(s);
+  const bool is_new = s.seen.now < s.memory.primary.promoted_at + loop_wait(s);
   return serves(s) && min_sync(s) > 0 && !is_new && !s.seen.postgres.query_failed && picked_standbys(s).empty();
 }
 bool commits_are_delayed(const Situation& s) { return nobody_may_confirm(s) && !s.memory.sync.strict_warned; }
@@ -179,14 +179,14 @@ Plan note_names(const Situation& s) {
             memory.sync.changed_at = s.seen.now;
             memory.sync.flush_at_change = Lsn{};
             memory.sync.ready.clear();
-            if (memory.sync.asked == memory.sync.text) memory.sync.asked_at = Instant{};
+            if (memory.sync.asked == memory.sync.text) memory.sync.asked_at.reset();
           })};
 }
 
 bool flush_is_unmeasured(const Situation& s) {
   return serves(s) && !s.memory.sync.flush_at_change.known() && !waited_for_now(s).empty();
 }
-Instant change_reached_all(const Situation& s) { return s.memory.sync.changed_at + kReloadReachesAll; }
+model::Moment change_reached_all(const Situation& s) { return s.memory.sync.changed_at + kReloadReachesAll; }
 bool flush_can_be_measured(const Situation& s) {
   return flush_is_unmeasured(s) && !s.seen.postgres.sync_names_pending && s.seen.postgres.observed_at >= change_reached_all(s) &&
          s.seen.postgres.lsn.known();
@@ -272,7 +272,7 @@ Plan note_mute(const Situation& s) {
     sync.silent[name] = confirming_position(s, *sender_of(s, name));
     plan.notes.push_back(fmt::format("{} neither confirms commits nor answers: they do not wait for it any more", name));
   }
-  const bool is_relapse = sync.silence_at != Instant{} && s.seen.now < sync.silence_at + kRelapseWithin;
+  const bool is_relapse = s.seen.now < sync.silence_at + kRelapseWithin;
   sync.patience = is_relapse ? std::clamp(2 * sync.patience, kPatienceAfterRelapse, kLongestPatience) : Milliseconds(0);
   sync.silence_at = s.seen.now;
   return plan;
@@ -280,7 +280,7 @@ Plan note_mute(const Situation& s) {
 
 bool somebody_is_silent(const Situation& s) { return serves(s) && !s.memory.sync.silent.empty(); }
 Plan listen(const Situation& s) {
-  Plan plan{.wake_at = std::max(s.seen.postgres.observed_at, s.memory.asked.positions) + kListenAgainAfter};
+  Plan plan{.wake_at = latest(s.seen.postgres.observed_at, s.memory.asked.positions) + kListenAgainAfter};
   if (s.seen.now >= *plan.wake_at) plan = {.needs = {.fresh_positions = true}, .wake_at = s.seen.now + kListenAgainAfter};
   plan.memory = remembering(s, [&](Memory& memory) {
     std::erase_if(memory.sync.silent, [&](const auto& entry) {

@@ -10,7 +10,7 @@ namespace {
 
 using model::Milliseconds;
 
-Milliseconds start_timeout(const Situation& s) { return s.memory.start_timeout.value_or(s.seen.dynamic().primary_start_timeout); }
+Milliseconds start_timeout(const Situation& s) { return s.memory.starts.timeout.value_or(s.seen.dynamic().primary_start_timeout); }
 Milliseconds waited(const Situation& s) { return std::chrono::duration_cast<Milliseconds>(s.seen.now - s.seen.postgres.state_since); }
 bool starts_as_primary(const Situation& s) { return may_write(s) || s.seen.postgres.role == model::PostgresRole::kPrimary; }
 
@@ -41,7 +41,7 @@ constexpr Milliseconds kRecoveryPatience{1'000};
 // One that this agent has not seen serving may do so all the while, and only answer slowly.
 bool recovers_by_itself(const Situation& s) {
   const auto& node = s.seen.postgres;
-  return prefers_to_give_way(s) && !s.memory.start_timeout && node.role == model::PostgresRole::kPrimary && !node.postmaster_start_time.empty();
+  return prefers_to_give_way(s) && !s.memory.starts.timeout && node.role == model::PostgresRole::kPrimary && !node.postmaster_start_time.empty();
 }
 bool recovers_too_long(const Situation& s) { return recovers_by_itself(s) && waited(s) >= kRecoveryPatience; }
 bool successor_is_sooner_ready(const Situation& s) { return recovers_too_long(s) && successors(s, false).answer == Successors::Answer::kYes; }

@@ -40,7 +40,7 @@ bool is_being_fenced(const Situation& s) {
 Plan await_fence(const Situation&) { return {.says = kDemoted}; }
 
 // No lease was ever needed to create the cluster, and nobody else can lead it before it exists.
-bool is_creating_the_cluster(const Situation& s) { return s.memory.bootstrapping && !s.seen.is_leader(); }
+bool is_creating_the_cluster(const Situation& s) { return s.memory.bootstrap && !s.seen.is_leader(); }
 Plan go_on_creating(const Situation&) { return {.says = kNotAccessible}; }
 
 bool writes_without_lease(const Situation& s) { return may_write(s) && (!holds_lease(s) || s.seen.now >= last_moment_to_fence(s)); }
@@ -58,7 +58,7 @@ bool goes_on_by_consent(const Situation& s) {
 Plan serve_by_consent(const Situation& s) {
   return {.says = "continue to run as a leader because failsafe mode is enabled and all members are accessible",
           .keep_lease = true,
-          .wake_at = std::min(last_moment_to_stop(s), s.memory.failsafe_asked_at + failsafe_interval(s))};
+          .wake_at = earliest(last_moment_to_stop(s), s.memory.primary.failsafe_asked_at + failsafe_interval(s))};
 }
 
 // ---- stepping down in time -----------------------------------------------------------------------------------------
@@ -92,7 +92,7 @@ Plan serve_on(const Situation& s) {
 bool was_demoted(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool is_stopped = !node.is_running && !s.seen.task && node.data_directory == model::DataDirectory::kPresent;
-  return is_stopped && !data_belongs_to_another_cluster(s) && had_a_lease(s) && node.role == model::PostgresRole::kDemoted && s.seen.now >= s.memory.retry_at;
+  return is_stopped && !data_belongs_to_another_cluster(s) && had_a_lease(s) && node.role == model::PostgresRole::kDemoted && s.seen.now >= s.memory.starts.retry_at;
 }
 Plan start_read_only(const Situation&) {
   return {.actions = {model::StartTask{{.kind = TaskKind::kFollow, .name = "starting as readonly without the store", .role = model::PostgresRole::kReplica}}},

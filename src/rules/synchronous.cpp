@@ -54,21 +54,23 @@ Plan set_names(const Situation& s, const std::string& text) {
 
 // At once at first, then ever more rarely: a standby may need minutes to catch up.
 Plan look_again(const Situation& s) {
-  const auto waited = std::chrono::duration_cast<Milliseconds>(s.seen.now - s.memory.sync.changed_at) / 4;
-  const Instant next = s.seen.postgres.observed_at + std::clamp(waited, kLookAgainAfter, Milliseconds(1'000));
+  constexpr Milliseconds kLongest{1'000};
+  const auto& changed_at = s.memory.sync.changed_at;
+  const auto pause = changed_at ? std::chrono::duration_cast<Milliseconds>(s.seen.now - *changed_at) / 4 : kLongest;
+  const Instant next = s.seen.postgres.observed_at + std::clamp(pause, kLookAgainAfter, kLongest);
   if (s.seen.now >= next) return {.needs = {.fresh_positions = true}, .wake_at = s.seen.now + kLookAgainAfter};
   return {.wake_at = next};
 }
 Plan nothing(const Situation&) { return {}; }
 
 const std::string& names_in_effect(const Situation& s) { return s.seen.postgres.sync_names.text; }
-bool names_are_settled(const Situation& s) { return s.memory.sync.asked_at == Instant{} || s.memory.sync.asked == names_in_effect(s); }
+bool names_are_settled(const Situation& s) { return !s.memory.sync.asked_at || s.memory.sync.asked == names_in_effect(s); }
 
 // ---- ALTER SYSTEM --------------------------------------------------------------------------------------------------
 
 // Whether an override was ever in force cannot be known: it may have come and gone between two looks.
 bool names_are_overridden(const Situation& s) { return s.seen.postgres.sync_names_overridden; }
-bool override_has_ended(const Situation& s) { return s.seen.postgres.sync_overrides_ended != s.memory.sync_overrides_answered; }
+bool override_has_ended(const Situation& s) { return s.seen.postgres.sync_overrides_ended != s.memory.evidence.sync_overrides_answered; }
 
 bool override_voids_record(const Situation& s) {
   return (names_are_overridden(s) || override_has_ended(s)) && (!cluster(s).sync.voters.empty() || s.seen.store.sync_is_in_doubt);
@@ -78,7 +80,7 @@ Plan void_record(const Situation& s) {
 }
 Plan prove_anew(const Situation& s) {
   return {.wake_at = s.seen.now + kLookAgainAfter, .memory = remembering(s, [&](Memory& memory) {
-            memory.sync_overrides_answered = s.seen.postgres.sync_overrides_ended;
+            memory.evidence.sync_overrides_answered = s.seen.postgres.sync_overrides_ended;
             memory.sync.changed_at = s.seen.now;
             memory.sync.flush_at_change = {};
             memory.sync.ready.clear();
@@ -96,7 +98,7 @@ Plan delete_record(const Situation& s) {
   return {.actions = {model::DeleteSync{cluster(s).sync.revision}}, .notes = {"Disabled synchronous replication"}};
 }
 bool names_are_left_over(const Situation& s) {
-  const bool has_asked = s.memory.sync.asked == own_sync_names(s) && s.memory.sync.asked_at != Instant{};
+  const bool has_asked = s.memory.sync.asked == own_sync_names(s) && s.memory.sync.asked_at;
   const bool is_in_vain = has_asked && (s.seen.now < s.memory.sync.asked_at + kReloadTakes || names_are_overridden(s));
   return !sync_requested(s) && names_in_effect(s) != own_sync_names(s) && !is_in_vain;
 }
@@ -185,10 +187,10 @@ bool somebody_must_catch_up(const Situation& s) { return !every_pick_votes(s); }
 
 // A new primary gives its standbys a moment to turn to it before it stops waiting for them.
 bool standbys_may_still_come(const Situation& s) {
-  const bool is_new = s.memory.promoted_at != Instant{} && s.seen.now < s.memory.promoted_at + loop_wait(s);
+  const bool is_new = s.seen.now < s.memory.primary.promoted_at + loop_wait(s);
   return is_new && picked_standbys(s).empty() && !waited_for_now(s).empty();
 }
-Plan await_standbys(const Situation& s) { return {.wake_at = s.memory.promoted_at + loop_wait(s)}; }
+Plan await_standbys(const Situation& s) { return {.wake_at = s.memory.primary.promoted_at + loop_wait(s)}; }
 
 // With votes on record but the mode turned to a plain list, all of the chosen ones are waited for; then no vote is needed.
 int confirmations_wanted(const Situation& s) {

@@ -29,7 +29,7 @@ bool may_begin_to_write(const Situation& s) {
 }
 
 bool lost_while_writing(const Situation& s) {
-  return !paused(s) && may_begin_to_write(s) && !holds_lease(s) && !s.memory.bootstrapping;
+  return !paused(s) && may_begin_to_write(s) && !holds_lease(s) && !s.memory.bootstrap;
 }
 Plan pre_empt(const Situation& s) {
   return {.actions = {model::FencePostgres{fmt::format("lost leader lock during {}", task(s).name)}},
@@ -39,14 +39,14 @@ Plan pre_empt(const Situation& s) {
 bool lost_before_promotion(const Situation& s) { return !paused(s) && task(s).kind == TaskKind::kPromote && !holds_lease(s); }
 Plan cancel_promotion(const Situation&) { return {.actions = {model::CancelTask{}}, .says = "lost leader before promote"}; }
 
-bool lost_before_start(const Situation& s) { return !paused(s) && model::brings_up_a_primary(task(s)) && !holds_lease(s) && !s.memory.bootstrapping; }
+bool lost_before_start(const Situation& s) { return !paused(s) && model::brings_up_a_primary(task(s)) && !holds_lease(s) && !s.memory.bootstrap; }
 Plan cancel_start(const Situation& s) {
   return {.actions = {model::CancelTask{}}, .says = fmt::format("lost leader lock during {}", task(s).name)};
 }
 
 bool recovery_takes_too_long(const Situation& s) {
-  return holds_lease(s) && task(s).kind == TaskKind::kCrashRecovery && !s.seen.task->cancelled &&
-         s.seen.now >= s.memory.crash_recovery_at + s.seen.dynamic().primary_start_timeout;
+  return holds_lease(s) && !may_write(s) && task(s).kind == TaskKind::kCrashRecovery && !s.seen.task->cancelled &&
+         s.seen.now >= s.memory.starts.crash_recovery_at + s.seen.dynamic().primary_start_timeout;
 }
 bool give_up_recovery(const Situation& s) {
   return recovery_takes_too_long(s) && successors(s, false).answer == Successors::Answer::kYes;

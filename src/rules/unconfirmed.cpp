@@ -58,7 +58,7 @@ bool own_wal_is_only_here(const Situation& s) {
   const auto& node = s.seen.postgres;
   if (voters_lack_own_wal(s)) {
     return !was_asked_for(s) &&
-           s.seen.now < std::max(node.state_since, s.memory.acquire_asked_at) + kPatienceWithVoters;
+           s.seen.now < latest(node.state_since, s.memory.candidacy.asked_at) + kPatienceWithVoters;
   }
   const bool led_last = node.may_have_own_wal && cluster(s).sync.leader == me(s);
   const bool has_patience = s.seen.now < node.state_since + kPatienceWithReceivers;

@@ -32,7 +32,7 @@ bool is_over_time(const Situation& s) {
 
 // A new start did not help. Then only another node can, and as long as there is none the open sessions are worth more.
 bool is_relapse(const Situation& s) {
-  return s.memory.unresponsive_at != Instant{} && s.seen.now < s.memory.unresponsive_at + s.seen.dynamic().failover_window;
+  return s.seen.now < s.memory.starts.unresponsive_at + s.seen.dynamic().failover_window;
 }
 bool is_to_be_killed(const Situation& s) {
   return is_over_time(s) && (!is_relapse(s) || successors(s, false).answer == Successors::Answer::kYes);
@@ -49,8 +49,8 @@ Plan kill_it(const Situation& s) {
           .says = "stopping PostgreSQL because it takes no connections",
           .keep_lease = true,
           .memory = remembering(s, [&](Memory& memory) {
-            memory.unresponsive_again = is_relapse(s);
-            memory.unresponsive_at = s.seen.now;
+            memory.starts.unresponsive_again = is_relapse(s);
+            memory.starts.unresponsive_at = s.seen.now;
           })};
 }
 

@@ -73,7 +73,7 @@ bool leads_back_to_me(const Situation& s, const Member* member) {
 
 // Data of another history on a timeline of the same number would be overwritten in the middle (docs/invariants.md S18).
 bool streams_from_nobody(const Situation& s) {
-  return my_tags(s).nostream() || (s.memory.rewind == model::RewindState::kNeeded && s.memory.only_a_copy_helps);
+  return my_tags(s).nostream() || (s.memory.comparison.state == model::RewindState::kNeeded && s.memory.comparison.only_a_copy_helps);
 }
 
 std::optional<Upstream> upstream_for(const Situation& s) {

@@ -14,7 +14,6 @@
 namespace matriarch::rules {
 namespace {
 
-using model::Instant;
 using model::Memory;
 using model::Milliseconds;
 using model::OperatorWish;
@@ -97,8 +96,8 @@ Plan restart(const Situation& s) {
   Plan plan{.says = "restart initiated",
             .keep_lease = holds_lease(s),
             .memory = remembering(s, [&](Memory& memory) {
-              memory.recovering = true;
-              memory.start_timeout = timeout;
+              memory.starts.recovering = true;
+              memory.starts.timeout = timeout;
               if (!wish_of(s, Kind::kRestart)) memory.scheduled_restart.reset();
             })};
   if (!s.seen.postgres.is_running && role != s.seen.postgres.role) plan.actions.emplace_back(model::SetRole{role});
@@ -157,10 +156,10 @@ bool schedule_is_ahead(const Situation& s) {
 Plan await_schedule(const Situation& s) { return {.wake_at = instant_of(s, s.memory.scheduled_restart->time.at)}; }
 
 bool release_is_not_needed(const Situation& s) {
-  return s.memory.leaving_sync_since != Instant{} && !wish_needs_the_server(s) && !must_copy_slots(s) && !s.seen.task && !s.seen.shutting_down;
+  return s.memory.standby.leaving_sync_since && !wish_needs_the_server(s) && !must_copy_slots(s) && !s.seen.task && !s.seen.shutting_down;
 }
 Plan serve_as_sync_again(const Situation& s) {
-  return {.memory = remembering(s, [](Memory& memory) { memory.leaving_sync_since = memory.left_sync_at = Instant{}; })};
+  return {.memory = remembering(s, [](Memory& memory) { memory.standby.leaving_sync_since = memory.standby.left_sync_at = std::nullopt; })};
 }
 
 }  // namespace

@@ -276,7 +276,7 @@ std::optional<Instant> SimNode::counts_on_lease_until() const {
 }
 bool SimNode::is_creating_the_cluster() const {
   const auto last = snapshot();
-  return last && last->decision.memory.bootstrapping;
+  return last && last->decision.memory.bootstrap;
 }
 bool SimNode::is_paused() const { return patroni_ ? patroni_->is_paused() : page_.posture.status == guardian::ReadStatus::kGood && page_.posture.value.paused != 0; }
 bool SimNode::was_paused_just_now() const { return is_paused() || stage_.world.now() <= page_.unpaused_at + Milliseconds(200); }

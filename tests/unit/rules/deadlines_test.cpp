@@ -18,7 +18,7 @@ Scene a_promotion_that_stands_for(Milliseconds time) {
                           TaskPhase::kPromoteSignalled, time);
   scene.settings.dynamic.primary_start_timeout = 20s;
   scene.seen.postgres.role = PostgresRole::kPromoted;
-  scene.memory.promotion = {.replayed = scene.seen.postgres.replayed, .since = scene.seen.now - time};
+  scene.memory.candidacy.promotion = {.replayed = scene.seen.postgres.replayed, .since = scene.seen.now - time};
   return scene;
 }
 
@@ -55,7 +55,7 @@ TEST(Deadlines, ACommandThatAllShareIsEndedBeforeTheLeadGoesRound) {
       boost::json::parse(R"({"recovery_conf": {"recovery_end_command": "x"}})");
   EXPECT_TRUE(has<InterruptRecoveryEnd>(decided(scene)));
   EXPECT_THAT(decided(scene), FiredRule("lease-during-task"));
-  scene.memory.promotion->was_interrupted = true;
+  scene.memory.candidacy.promotion->was_interrupted = true;
   EXPECT_THAT(decided(scene), FiredRule("promotion-overdue"));
 }
 

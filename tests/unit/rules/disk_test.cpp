@@ -66,7 +66,7 @@ TEST(Disk, AStandbyThatCannotWriteLeavesTheLeadToOneThatCan) {
   scene.seen.postgres.disk_trouble = "only 3 MB are free";
   EXPECT_THAT(decided(scene).notes, Contains("the disk: only 3 MB are free"));
   auto late = scene;
-  late.memory.leaderless_since = scene.seen.now - scene.settings.dynamic.timing.ttl;
+  late.memory.role = model::Electing{scene.seen.now - scene.settings.dynamic.timing.ttl};
   EXPECT_THAT(decided(late), Not(FiredRule("disk-in-trouble"))) << "something keeps the other one from leading";
   auto ahead = scene;
   for (auto& [name, answer] : ahead.seen.peers) answer.lsn = Lsn{ahead.seen.postgres.lsn.value - 1};
@@ -81,9 +81,9 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   scene.seen.postgres.upstream_lacks_wal = true;
   scene.seen.postgres.wal_came_at = scene.seen.now - 9s;
   for (auto& [name, member] : scene.cluster.members) member.data["replication_state"] = "streaming";
-  scene.memory.rewind = RewindState::kNotNeeded;
-  scene.memory.divergence_compared_with = fmt::format("n2@{}", scene.member("n2").timeline);
-  scene.memory.divergence_wanted_at = scene.seen.now;
+  scene.memory.comparison.state = RewindState::kNotNeeded;
+  scene.memory.comparison.with = fmt::format("n2@{}", scene.member("n2").timeline);
+  scene.memory.comparison.wanted_at = scene.seen.now;
   EXPECT_FALSE(task_in(decided(scene)));
   scene.seen.postgres.wal_came_at -= 1s;
   EXPECT_FALSE(task_in(decided(scene))) << "data are not replaced without consent";
@@ -106,11 +106,11 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   EXPECT_EQ(turns_beside("z", "running"), "x...x...");
   EXPECT_EQ(turns_beside("a", "stopped"), "..x...x.");
   EXPECT_EQ(turns_beside("z", "creating replica"), "........");
-  scene.memory.copied_at = scene.seen.now - 70s;
+  scene.memory.standby.copied_at = scene.seen.now - 70s;
   EXPECT_TRUE(task_in(decided(scene))) << "the last copy went on for some time";
-  scene.memory.copied_at = scene.seen.now - 29s;
+  scene.memory.standby.copied_at = scene.seen.now - 29s;
   EXPECT_FALSE(task_in(decided(scene)));
-  scene.memory.copied_at = scene.seen.now - 70s;
+  scene.memory.standby.copied_at = scene.seen.now - 70s;
   scene.seen.postgres.wal_came_at = scene.seen.now - 60s;
   EXPECT_FALSE(task_in(decided(scene))) << "the last copy could not keep up, and the next one will not either";
 }

@@ -27,7 +27,7 @@ TEST(Bootstrap, OnlyTheNodeWhoseClaimItIsCreatesTheCluster) {
   EXPECT_THAT(decision, FiredRule("bootstrap-cluster"));
   ASSERT_TRUE(task_in(decision));
   EXPECT_EQ(task_in(decision)->kind, TaskKind::kBootstrap);
-  EXPECT_TRUE(decision.memory.bootstrapping);
+  EXPECT_TRUE(decision.memory.bootstrap);
 }
 
 TEST(Bootstrap, ANofailoverNodeNeverCreatesTheCluster) {
@@ -40,11 +40,11 @@ TEST(Bootstrap, GoesFromTheNewServerToTheLeaderLock) {
   auto scene = an_empty_node();
   scene.cluster.initialize = "";
   scene.cluster.initialize_session = kMySession;
-  scene.memory.bootstrapping = scene.memory.bootstrap_ended = true;
+  scene.memory.bootstrap = {.has_ended = true};
   scene.seen.postgres = a_healthy_leader().seen.postgres;
   EXPECT_EQ(task_in(decided(scene))->kind, TaskKind::kPostBootstrap);
 
-  scene.memory.post_bootstrap_ok = true;
+  scene.memory.bootstrap->post_bootstrap_ok = true;
   EXPECT_THAT(decided(scene), FiredRule("write-new-system-id"));
   EXPECT_THAT(decided(scene).actions, Contains(Action(SetInitialize{kSystemId})));
 
@@ -56,14 +56,14 @@ TEST(Bootstrap, GoesFromTheNewServerToTheLeaderLock) {
   scene.led_by("n1");
   const auto done = decided(scene);
   EXPECT_THAT(done, Says("initialized a new cluster"));
-  EXPECT_FALSE(done.memory.bootstrapping);
+  EXPECT_FALSE(done.memory.bootstrap);
 }
 
 TEST(Bootstrap, AFailureWithdrawsTheClaimAndKeepsTheDataAside) {
   auto scene = an_empty_node();
   scene.cluster.initialize = "";
   scene.cluster.initialize_session = kMySession;
-  scene.memory.bootstrapping = true;
+  scene.memory.bootstrap.emplace();
   scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kBootstrap}, .result = TaskResult::kFailed, .error = "initdb: disk full"};
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("bootstrap-failed"));
@@ -75,7 +75,7 @@ TEST(Bootstrap, AFailureWithdrawsTheClaimAndKeepsTheDataAside) {
 TEST(Bootstrap, AServerThatMayBeAPrimaryIsNotLeftAloneWithoutACluster) {
   auto scene = a_streaming_replica();
   scene.cluster = {};
-  scene.memory.role_event_seen = false;
+  scene.memory.starts.role_event_seen = false;
   for (const bool is_starting : {false, true}) {
     if (is_starting) scene.seen.postgres.state = PostgresState::kStarting;
     const auto exits = actions_of<Exit>(decided(scene));
@@ -91,7 +91,7 @@ TEST(Bootstrap, AClaimOutlivesTheSessionItWasMadeUnder) {
   scene.cluster.initialize_session = kMySession;
   scene.cluster.initialize_revision = {4};
   scene.memory = decided(scene).memory;
-  ASSERT_TRUE(scene.memory.bootstrapping);
+  ASSERT_TRUE(scene.memory.bootstrap);
   scene.cluster.initialize_session = kMySession - 1;
   EXPECT_THAT(decided(scene), testing::Not(FiredRule("cluster-created-elsewhere")));
   scene.cluster.initialize_revision = {9};
@@ -168,7 +168,7 @@ TEST(Watchdog, SleepsWhenTheStoreGoesInTheMiddleOfAHandOver) {
 
 TEST(Watchdog, WakesBeforeAPrimaryIsStarted) {
   auto scene = a_crashed_leader();
-  scene.memory.recovering = true;
+  scene.memory.starts.recovering = true;
   EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
   EXPECT_TRUE(has<ActivateWatchdog>(decided(scene)));
 }
@@ -193,7 +193,7 @@ TEST(Race, AsksTheMembersFirst) {
 
 TEST(Race, AnswersFromBeforeTheLeaderWasGoneDoNotCount) {
   auto scene = a_leaderless_cluster();
-  scene.memory.leaderless_since = scene.seen.now - 1ms;
+  scene.memory.role = model::Electing{scene.seen.now - 1ms};
   EXPECT_THAT(decided(scene), FiredRule("ask-members"));
 }
 
@@ -274,7 +274,7 @@ TEST(Race, WithEqualWalWhoeverHasTheLogicalSlotsGoesFirst) {
   scene.seen.postgres.slots = {{.name = "changes"}};
   EXPECT_THAT(decided(scene), FiredRule("take-lock")) << "they are here";
   scene.seen.postgres.slots.clear();
-  scene.seen.now = scene.memory.leaderless_since + 500ms;
+  scene.seen.now = *scene.memory.leaderless_since() + 500ms;
   EXPECT_THAT(decided(scene), FiredRule("take-lock")) << "it did not";
 }
 
@@ -341,8 +341,8 @@ TEST(Race, APromotionTellsWhomItReplacedAndHowLongItTook) {
   auto scene = a_healthy_leader();
   auto before = std::make_shared<Cluster>(scene.cluster);
   before->leader = LeaderKey{.name = MemberName("n2")};
-  scene.memory.last_locked_view = before;
-  scene.memory.leaderless_since = scene.seen.now - 40ms;
+  scene.memory.evidence.last_locked_view = before;
+  scene.memory.role = model::Electing{scene.seen.now - 40ms};
   scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kPromote}};
   const auto decision = decided(scene);
   const auto events = actions_of<RecordEvent>(decision);
@@ -452,9 +452,9 @@ TEST(Promotion, ASyncRecordOfItsOwnEarlierTermIsRewrittenFirst) {
 TEST(Promotion, AGuardianThatNeverWatchesTheLeaseCostsTheLock) {
   auto scene = a_winner_before_promotion();
   scene.seen.lease.armed = false;
-  scene.memory.acquire_asked_at = scene.seen.now - 1s;
+  scene.memory.candidacy.asked_at = scene.seen.now - 1s;
   EXPECT_THAT(decided(scene), FiredRule("guardian-not-armed"));
-  scene.memory.acquire_asked_at = scene.seen.now - 3 * scene.settings.dynamic.timing.ttl;
+  scene.memory.candidacy.asked_at = scene.seen.now - 3 * scene.settings.dynamic.timing.ttl;
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("guardian-never-armed"));
   EXPECT_TRUE(has<ReleaseLease>(decision));
@@ -474,7 +474,7 @@ TEST(Promotion, WhoBeginsTheSynchronousRecordWithALagIsNoOlderCopy) {
     auto scene = a_winner_before_promotion();
     scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
     scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 4096};
-    if (has_kept_up) scene.memory.kept_up_to = scene.seen.postgres.lsn;
+    if (has_kept_up) scene.memory.evidence.kept_up_to = scene.seen.postgres.lsn;
     if (has_slots) scene.cluster.status.slots["n1"] = scene.cluster.status.optime;
     const auto decision = decided(scene);
     EXPECT_THAT(decision, FiredRule("mark-own-position"));
@@ -484,7 +484,7 @@ TEST(Promotion, WhoBeginsTheSynchronousRecordWithALagIsNoOlderCopy) {
     scene.cluster.status = writes.front().status;
     EXPECT_THAT(decided(scene), FiredRule("write-sync-first"));
     scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
-    scene.memory.kept_up_to = {};  // as after a restart of the agent
+    scene.memory.evidence.kept_up_to = {};  // as after a restart of the agent
     EXPECT_THAT(decided(scene), FiredRule("promote"));
   }
 }
@@ -496,9 +496,9 @@ TEST(Race, AVoterNeedsNoBytesUnlessItWasSetBack) {
   scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}};
   scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 2 * 1048576};
   EXPECT_FALSE(has<AcquireLease>(decided(scene)));
-  scene.memory.kept_up_to = scene.seen.postgres.lsn;
+  scene.memory.evidence.kept_up_to = scene.seen.postgres.lsn;
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
-  scene.memory.kept_up_to.value += 1;
+  scene.memory.evidence.kept_up_to.value += 1;
   EXPECT_FALSE(has<AcquireLease>(decided(scene)));
 }
 
@@ -535,7 +535,7 @@ TEST(Race, AVoterThatNeverStreamedLetsTheFormerLeaderGoFirst) {
   auto as_far = scene, gone = scene, late = scene;
   as_far.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
   gone.cluster.members.erase(MemberName("n2"));
-  late.memory.leaderless_since -= 10s;
+  late.memory.role = model::Electing{late.seen.now - 11s};
   for (const auto& other : {as_far, gone, late}) EXPECT_TRUE(has<AcquireLease>(decided(other)));
 }
 
@@ -574,9 +574,9 @@ TEST(Race, AVoterThatWasSetBackHasNoVote) {
 // The lease of a primary that believes in the pause ends nothing.
 TEST(Race, AfterAPauseNobodyLeadsBeforeItsPrimaryWasHeard) {
   auto scene = a_leaderless_cluster();
-  Cluster before = *scene.memory.last_locked_view;
+  Cluster before = *scene.memory.evidence.last_locked_view;
   before.members.at(MemberName("n2")).paused = true;
-  scene.memory.last_locked_view = std::make_shared<const Cluster>(before);
+  scene.memory.evidence.last_locked_view = std::make_shared<const Cluster>(before);
   scene.cluster.members.erase(MemberName("n2"));
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("pause-may-go-on"));
@@ -584,7 +584,7 @@ TEST(Race, AfterAPauseNobodyLeadsBeforeItsPrimaryWasHeard) {
   // It was cut off before it could say that it had heard of the pause,
   before.members.at(MemberName("n2")).paused = false;
   before.config = ConfigKey{.document = {{"pause", true}}, .valid = true, .revision = {50}};
-  scene.memory.last_locked_view = std::make_shared<const Cluster>(before);
+  scene.memory.evidence.last_locked_view = std::make_shared<const Cluster>(before);
   EXPECT_THAT(decided(scene), FiredRule("pause-may-go-on"));
   // also where it can confirm nothing: it still answers reads;
   auto synchronous = scene;
@@ -596,14 +596,14 @@ TEST(Race, AfterAPauseNobodyLeadsBeforeItsPrimaryWasHeard) {
   scene.answers("n2", a_standby_at(scene, Lsn{0x5000000}));
   const auto heard = decided(scene);
   EXPECT_THAT(heard, FiredRule("race-after-pause"));  // what others answered before counts no more
-  scene.memory.stopped_after_pause = heard.memory.stopped_after_pause;
+  scene.memory.evidence.pause.primary_has_stopped = heard.memory.evidence.pause.primary_has_stopped;
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
   // but said so before the pause was over;
-  scene.memory.resumed_at = scene.seen.now;
+  scene.memory.evidence.pause = {.ended_at = scene.seen.now};
   EXPECT_FALSE(has<AcquireLease>(decided(scene)));
   // or it has published since that it knows, and went then.
   scene.add_member("n2", "primary", Lsn{0x5000000}).revision = {41};
-  scene.memory.resumed_at = {};
+  scene.memory.evidence.pause = {.primary_has_stopped = true};
   scene.answers("n2", {.error = "connection refused"});
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 }
@@ -613,7 +613,7 @@ TEST(Race, APauseIsNotForgottenWhileItsPrimaryOutlastsItsKey) {
   for (const bool by_consent : {true, false}) {
     auto scene = a_streaming_replica();
     scene.member("n2").paused = true;
-    scene.memory.last_locked_view = std::make_shared<const Cluster>(scene.cluster);
+    scene.memory.evidence.last_locked_view = std::make_shared<const Cluster>(scene.cluster);
     scene.cluster.members.erase(MemberName("n2"));
     if (by_consent) {
       scene.cluster.leader.reset();
@@ -621,7 +621,7 @@ TEST(Race, APauseIsNotForgottenWhileItsPrimaryOutlastsItsKey) {
     }
     auto later = a_leaderless_cluster();
     later.cluster.members.erase(MemberName("n2"));
-    later.memory.last_locked_view = decided(scene).memory.last_locked_view;
+    later.memory.evidence.last_locked_view = decided(scene).memory.evidence.last_locked_view;
     EXPECT_THAT(decided(later), FiredRule("pause-may-go-on")) << by_consent;
   }
 }
@@ -630,18 +630,18 @@ TEST(Race, AKeyFromBeforeAShortPauseDoesNotSayThatItIsOver) {
   auto scene = a_streaming_replica();
   Cluster in_pause = scene.cluster;
   in_pause.config = ConfigKey{.document = {{"pause", true}}, .valid = true, .revision = {50}};
-  const auto remembered = scene.memory.last_locked_view = std::make_shared<const Cluster>(in_pause);
-  scene.memory.resumed_at = scene.seen.now;
+  const auto remembered = scene.memory.evidence.last_locked_view = std::make_shared<const Cluster>(in_pause);
+  scene.memory.evidence.pause.ended_at = scene.seen.now;
   auto later = a_leaderless_cluster();
   later.add_member("n2", "primary", Lsn{0x5000000});
-  later.memory.last_locked_view = decided(scene).memory.last_locked_view;
+  later.memory.evidence.last_locked_view = decided(scene).memory.evidence.last_locked_view;
   EXPECT_THAT(decided(later), FiredRule("pause-may-go-on"));
   // It writes its key, or keeps its lock.
   auto written = scene;
   written.member("n2").revision = {51};
-  EXPECT_NE(decided(written).memory.last_locked_view, remembered);
-  scene.memory.resumed_at -= 2 * scene.settings.dynamic.timing.ttl;
-  EXPECT_NE(decided(scene).memory.last_locked_view, remembered);
+  EXPECT_NE(decided(written).memory.evidence.last_locked_view, remembered);
+  *scene.memory.evidence.pause.ended_at -= 2 * scene.settings.dynamic.timing.ttl;
+  EXPECT_NE(decided(scene).memory.evidence.last_locked_view, remembered);
 }
 
 TEST(Follower, ForgetsThePrimaryOfAPauseOnBehalfOfPatroni) {
@@ -683,7 +683,7 @@ TEST(Promotion, TheLastPrimaryThatIsBackAfterACrashWaitsForItsVoters) {
   scene.memory.rhythm.status_written_at = {};
   scene.seen.postgres.received = {};
   scene.seen.postgres.state_since = scene.seen.now - Milliseconds(14'000);
-  scene.memory.acquire_asked_at = {};
+  scene.memory.candidacy.asked_at = {};
   scene.seen.postgres.control = ControlData{.cluster_state = "in production", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
   scene.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
   scene.answers("n3", {.reachable = false});
@@ -707,7 +707,7 @@ TEST(Promotion, ACopyFromBeforeThePromotionLeavesTheLockToAStandbyOnItsTimeline)
   auto scene = a_winner_before_promotion();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
   scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}};
-  scene.memory.sync_revision_won_on = scene.cluster.sync.revision;
+  scene.memory.evidence.sync_revision_won_on = scene.cluster.sync.revision;
   scene.memory.rhythm.status_written_at = {};
   scene.seen.postgres.state_since = scene.seen.now;
   scene.cluster.claimed_timeline = {scene.seen.postgres.replica_timeline.value + 1};
@@ -715,8 +715,8 @@ TEST(Promotion, ACopyFromBeforeThePromotionLeavesTheLockToAStandbyOnItsTimeline)
   scene.answers("n3", {.reachable = false});
   EXPECT_THAT(decided(scene), FiredRule("standbys-are-silent"));
   auto just_elected = scene;
-  just_elected.memory.acquire_asked_at = scene.seen.now;
-  just_elected.memory.sync_revision_won_on = {59};
+  just_elected.memory.candidacy.asked_at = scene.seen.now;
+  just_elected.memory.evidence.sync_revision_won_on = {59};
   EXPECT_THAT(decided(just_elected), FiredRule("promote"));
   auto later = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
   later.timeline = scene.cluster.claimed_timeline;
@@ -769,7 +769,7 @@ TEST(PostgresDown, AStandbyStartsForALockHolderThatMayWaitForIt) {
   scene.seen.postgres.is_running = false;
   scene.seen.postgres.state = PostgresState::kStopped;
   scene.seen.postgres.control = ControlData{.cluster_state = "in archive recovery", .wal_log_hints = true};
-  scene.memory.rewind = RewindState::kCheck;
+  scene.memory.comparison.state = RewindState::kCheck;
   scene.member("n2").role = "replica";
   EXPECT_THAT(decided(scene), FiredRule("leader-not-a-primary-yet"));
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
@@ -811,11 +811,11 @@ TEST(Promotion, WhoLeftTheFailsafeTopologyGivesTheLockBack) {
 
 TEST(Follower, NotesThatItKeepsUp) {
   auto scene = a_streaming_replica();
-  scene.memory.kept_up_to = {};
+  scene.memory.evidence.kept_up_to = {};
   scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 1};
-  EXPECT_FALSE(decided(scene).memory.kept_up_to.known());
+  EXPECT_FALSE(decided(scene).memory.evidence.kept_up_to.known());
   scene.cluster.status.optime = scene.seen.postgres.lsn;
-  EXPECT_EQ(decided(scene).memory.kept_up_to, scene.seen.postgres.lsn);
+  EXPECT_EQ(decided(scene).memory.evidence.kept_up_to, scene.seen.postgres.lsn);
 }
 
 // Whoever agreed to a primary without store stands back for a ttl: giving way before that would leave nobody.
@@ -823,11 +823,11 @@ TEST(Leader, ASwitchoverWaitsUntilTheMembersAreFree) {
   auto scene = a_healthy_leader();
   scene.answers("n2", a_standby_at(scene, Lsn{0x5000000}));
   scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .candidate = MemberName("n2"), .revision = {70}};
-  scene.memory.failsafe_asked_at = scene.seen.now - 1s;
+  scene.memory.primary.failsafe_asked_at = scene.seen.now - 1s;
   const auto waits = decided(scene);
   EXPECT_THAT(waits, FiredRule("request-awaits-consent"));
   EXPECT_THAT(waits, FiredRule("serve"));
-  scene.memory.failsafe_asked_at = scene.seen.now - 31s;
+  scene.memory.primary.failsafe_asked_at = scene.seen.now - 31s;
   EXPECT_THAT(decided(scene), FiredRule("give-way"));
 }
 
@@ -838,7 +838,7 @@ TEST(Leader, AnAnswerThatIsOvertakenRefusesNothing) {
   scene.cluster.status.optime = Lsn{0x9000000};
   scene.answers("n2", a_standby_at(scene, Lsn{0x8000000}));
   scene.seen.peers.at(MemberName("n2")).asked_at = scene.seen.now - 1s;
-  scene.memory.request_seen_on = scene.cluster.failover->revision;
+  std::get<Leading>(scene.memory.role).request_seen_on = scene.cluster.failover->revision;
   scene.memory.rhythm.status_written_at = scene.seen.now - 500ms;
   EXPECT_EQ(decided(scene).needs.poll_peers.count(MemberName("n2")), 1u);
   scene.seen.peers.at(MemberName("n2")).asked_at = scene.seen.now - 50ms;
@@ -895,9 +895,9 @@ TEST(Leader, TheFailsafeTopologyKeepsMembersThatHaveNotComeBackYet) {
   for (const auto& [name, member] : scene.cluster.members) scene.cluster.failsafe->emplace(name, member.api_url);
   scene.cluster.failsafe->insert_or_assign(MemberName("n1"), scene.settings.restapi.api_url());
   scene.cluster.members.erase(MemberName("n3"));
-  scene.memory.leads_since = scene.seen.now - 1s;
+  scene.memory.primary.leads_since = scene.seen.now - 1s;
   EXPECT_FALSE(has<WriteFailsafe>(decided(scene)));
-  scene.memory.leads_since = scene.seen.now - 61s;
+  scene.memory.primary.leads_since = scene.seen.now - 61s;
   ASSERT_TRUE(has<WriteFailsafe>(decided(scene)));
   EXPECT_FALSE(actions_of<WriteFailsafe>(decided(scene)).front().members.contains(MemberName("n3")));
 }
@@ -1001,13 +1001,13 @@ TEST(Leader, WaitsAMomentForAServerThatRecoversByItself) {
   EXPECT_THAT(decision, KeepsLease());
   ASSERT_TRUE(task_in(decision));
   EXPECT_EQ(task_in(decision)->demote, DemoteMode::kInPlace);
-  scene.memory.recovering = true;
+  scene.memory.starts.recovering = true;
   EXPECT_THAT(decided(scene), FiredRule("still-starting")) << "it was decided already to bring it up here";
-  scene.memory.recovering = false;
+  scene.memory.starts.recovering = false;
   scene.seen.postgres.postmaster_start_time.clear();
   EXPECT_THAT(decided(scene), FiredRule("still-starting")) << "an agent that has just begun does not know whether it serves";
   scene.seen.postgres.postmaster_start_time = "2030-03-04 10:00:00+00:00";
-  scene.memory.recovering = false;
+  scene.memory.starts.recovering = false;
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOff;
   EXPECT_THAT(decided(scene), FiredRule("still-starting")) << "a standby may lack commits";
 }
@@ -1054,7 +1054,7 @@ TEST(Leader, IsNotKilledAgainAndAgainWhereThatDoesNotHelp) {
   auto scene = a_healthy_leader();
   scene.seen.postgres.unanswered = 5;
   scene.seen.postgres.unanswered_since = scene.seen.now - 1min;
-  scene.memory.unresponsive_at = scene.seen.now - 3min;
+  scene.memory.starts.unresponsive_at = scene.seen.now - 3min;
   const auto asks = decided(scene);
   EXPECT_THAT(asks, FiredRule("serve"));
   EXPECT_THAT(asks.needs.poll_peers, Contains(MemberName("n2")));
@@ -1063,7 +1063,7 @@ TEST(Leader, IsNotKilledAgainAndAgainWhereThatDoesNotHelp) {
   EXPECT_THAT(killed, FiredRule("unresponsive-too-long"));
 
   auto down = a_crashed_leader();
-  down.memory.unresponsive_again = killed.memory.unresponsive_again;
+  down.memory.starts.unresponsive_again = killed.memory.starts.unresponsive_again;
   down.answers("n2", a_standby_at(down, Lsn{0x5000000}));
   EXPECT_THAT(decided(down), FiredRule("give-way-after-crash"));
 }
@@ -1099,7 +1099,7 @@ TEST(Leader, ServesOnWhileOnlyTheStatusQueryFails) {
 
 TEST(Leader, GivesTheLockBackWhenItsServerDoesNotStart) {
   auto scene = a_crashed_leader();
-  scene.memory.recovering = true;
+  scene.memory.starts.recovering = true;
   scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kStart}, .result = TaskResult::kFailed, .error = "FATAL"};
   EXPECT_THAT(decided(scene), Says("removed leader key after trying and failing to start postgres"));
 }
@@ -1128,7 +1128,7 @@ TEST(Follower, TurnsToTheNewLeader) {
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("change-upstream"));
   EXPECT_EQ(actions_of<FollowByReload>(decision).front().upstream.host, "10.0.0.3");
-  EXPECT_EQ(decision.memory.rewind, RewindState::kCheck);
+  EXPECT_EQ(decision.memory.comparison.state, RewindState::kCheck);
 }
 
 // What it receives would overwrite the WAL that tells two timelines of one number apart.
@@ -1216,8 +1216,8 @@ TEST(Follower, ADivergedNodeRewindsBeforeItStarts) {
   scene.seen.postgres.state = PostgresState::kStopped;
   scene.seen.postgres.role = PostgresRole::kDemoted;
   scene.seen.postgres.control->cluster_state = "shut down";
-  scene.memory.rewind = RewindState::kCheck;
-  scene.memory.divergence_wanted_at = scene.seen.now - 1s;
+  scene.memory.comparison.state = RewindState::kCheck;
+  scene.memory.comparison.wanted_at = scene.seen.now - 1s;
   EXPECT_THAT(decided(scene), FiredRule("comparison-before-start"));
   EXPECT_EQ(decided(scene).needs.divergence_check->name, MemberName("n2"));
   scene.seen.divergence = DivergenceReport{.leader = MemberName("n2"), .verdict = DivergenceReport::Verdict::kNeedsRewind, .asked_at = scene.seen.now};
@@ -1234,8 +1234,8 @@ Scene a_dead_former_primary() {
   scene.seen.postgres.role = PostgresRole::kDemoted;
   scene.seen.postgres.control->cluster_state = "in production";
   scene.seen.postgres.may_have_own_wal = true;
-  scene.memory.rewind = RewindState::kCheck;
-  scene.memory.divergence_wanted_at = scene.seen.now - 1s;
+  scene.memory.comparison.state = RewindState::kCheck;
+  scene.memory.comparison.wanted_at = scene.seen.now - 1s;
   return scene;
 }
 
@@ -1281,7 +1281,7 @@ TEST(Follower, RecoveryThatFailedIsTriedAgain) {
     EXPECT_THAT(decision, FiredRule("start-failed-lately"));
     scene.memory = decision.memory;
     scene.seen.finished.reset();
-    scene.seen.now = scene.memory.retry_at;
+    scene.seen.now = *scene.memory.starts.retry_at;
     scene.seen.divergence->asked_at = scene.seen.now;
   }
 }
@@ -1320,11 +1320,11 @@ TEST(Follower, AStandbyClusterIsRepairedFromThePrimaryOutside) {
     }
     scene.seen.postgres.replication_state = ReplicationState::kNone;
     scene.seen.postgres.upstream = Upstream{.host = "elsewhere", .port = "5432", .remote = true};
-    scene.memory.rewind = RewindState::kNotNeeded;
-    scene.memory.divergence_wanted_at = scene.seen.now - 1min;
+    scene.memory.comparison.state = RewindState::kNotNeeded;
+    scene.memory.comparison.wanted_at = scene.seen.now - 1min;
     const auto decision = decided(scene);
     EXPECT_THAT(decision, FiredRule("does-not-stream"));
-    ASSERT_EQ(decision.memory.rewind, RewindState::kCheck);
+    ASSERT_EQ(decision.memory.comparison.state, RewindState::kCheck);
     scene.memory = decision.memory;
     ASSERT_TRUE(decision.needs.divergence_check);
     EXPECT_EQ(decision.needs.divergence_check->host, "elsewhere");
@@ -1344,10 +1344,10 @@ TEST(Follower, AServerThatClingsToAnAbandonedTimelineIsRestartedOnce) {
   scene.seen.postgres.received_timeline = {};
   scene.seen.postgres.replica_timeline = Timeline{1};
   scene.seen.postgres.wal_came_at = scene.seen.now - 2s;
-  scene.memory.last_timeline = Timeline{1};
-  scene.memory.rewind = RewindState::kNotNeeded;
-  scene.memory.divergence_compared_with = "n2@3";
-  scene.memory.divergence_wanted_at = scene.seen.now;
+  scene.memory.standby.last_timeline = Timeline{1};
+  scene.memory.comparison.state = RewindState::kNotNeeded;
+  scene.memory.comparison.with = "n2@3";
+  scene.memory.comparison.wanted_at = scene.seen.now;
   EXPECT_FALSE(task_in(decided(scene))) << "it may still find its way";
   scene.seen.postgres.wal_came_at -= 1s;
   const auto decision = decided(scene);
@@ -1358,9 +1358,9 @@ TEST(Follower, AServerThatClingsToAnAbandonedTimelineIsRestartedOnce) {
   EXPECT_TRUE(task_in(decided(scene)));
   ASSERT_TRUE(task_in(decision));
   EXPECT_EQ(task_in(decision)->kind, TaskKind::kFollow);
-  scene.memory.restarted_to_stream_from = decision.memory.restarted_to_stream_from;
+  scene.memory.standby.restarted_to_stream_from = decision.memory.standby.restarted_to_stream_from;
   EXPECT_FALSE(task_in(decided(scene))) << "something else keeps it from streaming";
-  scene.memory.restarted_to_stream_from.clear();
+  scene.memory.standby.restarted_to_stream_from.clear();
   scene.seen.postgres.replica_timeline = Timeline{3};
   scene.seen.postgres.upstream->name = MemberName("n3");
   EXPECT_FALSE(task_in(decided(scene))) << "the standby that it streams from is catching up";
@@ -1374,8 +1374,8 @@ TEST(Follower, AServerThatClingsToAnAbandonedTimelineIsRestartedOnce) {
 // Two nodes were promoted apart from each other, to timelines of the same number.
 TEST(Follower, DataOfANamesakeIsNeverMixedIn) {
   auto scene = a_streaming_replica();
-  scene.memory.rewind = RewindState::kCheck;
-  scene.memory.divergence_wanted_at = scene.seen.now - 1s;
+  scene.memory.comparison.state = RewindState::kCheck;
+  scene.memory.comparison.wanted_at = scene.seen.now - 1s;
   scene.seen.divergence = DivergenceReport{.leader = MemberName("n2"), .verdict = DivergenceReport::Verdict::kNeedsCopy, .asked_at = scene.seen.now};
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("change-upstream"));
@@ -1392,7 +1392,7 @@ TEST(Follower, AStoppedStandbyIsStarted) {
   scene.seen.postgres.is_running = false;
   scene.seen.postgres.state = PostgresState::kStopped;
   scene.seen.postgres.control->cluster_state = "shut down in recovery";
-  scene.memory.rewind = RewindState::kNotNeeded;
+  scene.memory.comparison.state = RewindState::kNotNeeded;
   const auto decision = decided(scene);
   EXPECT_THAT(decision, Says("starting as a secondary"));
   EXPECT_EQ(task_in(decision)->upstream->host, "10.0.0.2");
@@ -1403,7 +1403,7 @@ TEST(Maintenance, OfThisMemberLeavesWhatIsStopped) {
   scene.seen.postgres.is_running = false;
   scene.seen.postgres.state = PostgresState::kStopped;
   scene.seen.postgres.control->cluster_state = "shut down in recovery";
-  scene.memory.rewind = RewindState::kNotNeeded;
+  scene.memory.comparison.state = RewindState::kNotNeeded;
   scene.settings.dynamic.maintenance[MemberName("n1")] = {.by = "root@a"};
   EXPECT_THAT(decided(scene), FiredRule("down-in-maintenance"));
   EXPECT_FALSE(has<StartTask>(decided(scene)));
@@ -1466,7 +1466,7 @@ TEST(Reinitialize, TakesTheSlotFromAFirstCopyAndFromAnEarlierReinitialization) {
     scene.seen.task->cancelled = true;
     EXPECT_FALSE(has<CancelTask>(decided(scene)));
     scene.seen.task.reset();
-    scene.memory.retry_at = scene.seen.now + 10s;
+    scene.memory.starts.retry_at = scene.seen.now + 10s;
     const auto task = task_in(decided(scene));
     ASSERT_TRUE(task);
     EXPECT_EQ(task->kind, TaskKind::kReinitialize);

@@ -28,7 +28,7 @@ Scene::Scene() {
   seen.postgres.server_version = 150020;
   seen.postgres.observed_at = seen.now;
   seen.postgres.control = ControlData{.system_id = {kSystemId}, .cluster_state = "in production", .checkpoint_timeline = {1}, .data_checksums = true};
-  memory.role_event_seen = true;
+  memory.starts.role_event_seen = true;
   memory.rhythm = {.member_written_at = seen.now, .status_written_at = seen.now, .slots_synced_at = seen.now, .position_noted_at = seen.now};
 }
 
@@ -76,7 +76,7 @@ void runs_as_standby(Scene& scene) {
   node.replication_state = ReplicationState::kStreaming;
   node.has_recovery_signal = true;
   node.upstream = Upstream{.name = MemberName("n2"), .host = "10.0.0.2", .port = "5432", .slot = "n1"};
-  scene.memory.last_timeline = {1};
+  scene.memory.standby.last_timeline = {1};
 }
 
 void holds_the_lease(Scene& scene) {
@@ -96,8 +96,9 @@ Scene a_healthy_leader() {
   runs_as_primary(scene);
   holds_the_lease(scene);
   three_members(scene, "n1");
-  scene.memory.rewind = RewindState::kCheckpointDone;
-  scene.memory.request_term = 50;
+  scene.memory.comparison.state = RewindState::kCheckpointDone;
+  scene.memory.role = Leading{};
+  scene.memory.primary.serving_term = 50;
   return scene;
 }
 
@@ -111,9 +112,9 @@ Scene a_streaming_replica() {
 
 Scene a_leaderless_cluster() {
   Scene scene = a_streaming_replica();
-  scene.memory.last_locked_view = std::make_shared<const Cluster>(scene.cluster);
+  scene.memory.evidence.last_locked_view = std::make_shared<const Cluster>(scene.cluster);
   scene.cluster.leader.reset();
-  scene.memory.leaderless_since = scene.seen.now - 100ms;
+  scene.memory.role = model::Electing{scene.seen.now - 100ms};
   scene.answers("n2", {.error = "connection refused"});
   scene.answers("n3", a_standby_at(scene, Lsn{0x5000000}));
   return scene;
@@ -124,7 +125,7 @@ Scene an_empty_node() {
   scene.seen.postgres = {};
   scene.cluster = {};
   scene.cluster.revision = {1};
-  scene.memory.role_event_seen = false;
+  scene.memory.starts.role_event_seen = false;
   return scene;
 }
 

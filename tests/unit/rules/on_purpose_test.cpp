@@ -21,7 +21,7 @@ Scene a_standby_stopped_in_pause() {
 TEST(OnPurpose, AServerStoppedInPauseIsNeitherStartedNorComparedNorRewound) {
   for (const auto state : {RewindState::kInitial, RewindState::kCheck, RewindState::kNeeded, RewindState::kSucceeded}) {
     auto scene = a_standby_stopped_in_pause();
-    scene.memory.rewind = state;
+    scene.memory.comparison.state = state;
     const auto decision = decided(scene);
     EXPECT_THAT(decision, FiredRule("down-in-pause"));
     EXPECT_FALSE(decision.needs.divergence_check);
@@ -47,10 +47,10 @@ TEST(OnPurpose, TheOldPrimaryOfASwitchoverInPauseComesBackOnce) {
 TEST(OnPurpose, ARestoreIsStartedOnlyWhereItLosesNothing) {
   auto scene = a_standby_stopped_in_pause();
   scene.settings.dynamic.pause = false;
-  scene.memory.rewind = RewindState::kNeeded;
+  scene.memory.comparison.state = RewindState::kNeeded;
   scene.seen.postgres.manual_work = ManualWork{.what = "to a target"};
   EXPECT_THAT(decided(scene), FiredRule("manual-work"));
-  scene.memory.rewind = RewindState::kNotNeeded;
+  scene.memory.comparison.state = RewindState::kNotNeeded;
   scene.seen.postgres.manual_work = ManualWork{.what = "to the end", .may_follow = true};
   EXPECT_THAT(decided(scene), FiredRule("start-standby"));
   scene.cluster.leader.reset();
@@ -70,10 +70,10 @@ TEST(OnPurpose, AStandbyWhoseReplayIsHeldIsNotRestartedForANewTimeline) {
   scene.member("n2").timeline = Timeline{3};
   node.replication_state = ReplicationState::kNone;
   node.received_timeline = {};
-  node.replica_timeline = scene.memory.last_timeline = Timeline{1};
-  scene.memory.rewind = RewindState::kNotNeeded;
-  scene.memory.divergence_compared_with = "n2@3";
-  scene.memory.divergence_wanted_at = scene.seen.now;
+  node.replica_timeline = scene.memory.standby.last_timeline = Timeline{1};
+  scene.memory.comparison.state = RewindState::kNotNeeded;
+  scene.memory.comparison.with = "n2@3";
+  scene.memory.comparison.wanted_at = scene.seen.now;
   node.replay_busy_at = node.observed_at = scene.seen.now - 5s;
   EXPECT_FALSE(task_in(decided(scene))) << "it was held when it was last asked";
   node.observed_at = scene.seen.now;

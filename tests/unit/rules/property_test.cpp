@@ -49,7 +49,7 @@ RC_GTEST_PROP(Decision, DecidingTwiceOrdersNothingNew, (std::uint64_t seed)) {
   scene.memory = first.memory;
   scene.seen.finished.reset();  // shown once
   const auto second = decided(scene);
-  if (first.memory.rewind != second.memory.rewind || first.memory.start_failed != second.memory.start_failed) return;
+  if (first.memory.comparison.state != second.memory.comparison.state || first.memory.starts.last_failed != second.memory.starts.last_failed) return;
   for (const auto& action : second.actions) {
     const bool touches = std::holds_alternative<StartTask>(action) || std::holds_alternative<AcquireLease>(action) || std::holds_alternative<ReleaseLease>(action);
     if (touches && first.rule == second.rule) RC_ASSERT(std::count(first.actions.begin(), first.actions.end(), action) == 1);

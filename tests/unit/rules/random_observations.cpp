@@ -130,14 +130,14 @@ class Chaos {
   }
   void change_memory() {
     auto& memory = scene_.memory;
-    memory.rewind = static_cast<RewindState>(below(7));
-    memory.bootstrapping = below(4) == 0;
-    memory.recovering = flip();
-    memory.start_failed = flip();
-    memory.retry_at = memory.abstain_until = instant();
-    memory.failed_promotions = static_cast<int>(below(5));
-    if (below(3) == 0) memory.post_bootstrap_ok = flip();
-    if (below(3) == 0) memory.last_locked_view.reset();
+    memory.comparison.state = static_cast<RewindState>(below(7));
+    if (below(4) == 0) memory.bootstrap.emplace();
+    memory.starts.recovering = flip();
+    memory.starts.last_failed = flip();
+    memory.starts.retry_at = memory.candidacy.abstain_until = instant();
+    memory.candidacy.failed_promotions = static_cast<int>(below(5));
+    if (memory.bootstrap && below(3) == 0) memory.bootstrap->post_bootstrap_ok = flip();
+    if (below(3) == 0) memory.evidence.last_locked_view.reset();
     memory.scheduled_restart = ScheduledRestart{.time = {.at = scene_.seen.wall_now + std::chrono::seconds(below(40)) - 20s, .text = ""}};
   }
 

@@ -49,7 +49,7 @@ TEST(LogicalSlots, ANewCopyIsNotInServiceBeforeItHasThem) {
   scene.member("n3").data["copies_slots"] = true;
   scene.member("n3").state = "creating replica";
   scene.cluster.status.slots["changes"] = Lsn{100};
-  scene.memory.copied_at = scene.memory.rhythm.member_written_at = scene.seen.now;
+  scene.memory.standby.copied_at = scene.memory.rhythm.member_written_at = scene.seen.now;
   scene.seen.now += 1s;
   EXPECT_THAT(decided(scene), FiredRule("copy-slots")) << "nobody uses it: it awaits no turn";
 
@@ -71,7 +71,7 @@ TEST(LogicalSlots, ANewCopyIsNotInServiceBeforeItHasThem) {
     if (reason == 0) scene.cluster.status.slots.erase("changes");
     if (reason == 1) scene.settings.tags.custom["nofailover"] = true;
     if (reason == 2) scene.settings.dynamic.pause = true;
-    if (reason == 3) scene.memory.slot_copy_failed_at = scene.seen.now;
+    if (reason == 3) scene.memory.standby.slot_copy_failed_at = scene.seen.now;
     EXPECT_EQ(published(), "streaming") << "no restart is at hand: " << reason;
   }
   scene = about_to_restart;
@@ -84,7 +84,7 @@ TEST(LogicalSlots, NothingIsRestartedInPauseNorForAPrimaryWithoutStoreNorAgainAt
     auto scene = a_replica_without_a_slot();
     if (reason == 0) scene.settings.dynamic.pause = true;
     if (reason == 1) scene.seen.failsafe = FailsafeRecord{.last_update = scene.seen.now, .name = MemberName("n2")};
-    if (reason == 2) scene.memory.slot_copy_failed_at = scene.seen.now - 1s;
+    if (reason == 2) scene.memory.standby.slot_copy_failed_at = scene.seen.now - 1s;
     if (reason == 3) scene.seen.postgres.replication_state = ReplicationState::kNone;
     EXPECT_THAT(decided(scene), ::testing::Not(FiredRule("slots-await-turn"))) << reason;
   }
@@ -117,7 +117,7 @@ TEST(Status, PermanentPhysicalSlotsAreNotRetainedHoweverTheyAreWritten) {
 TEST(Status, TheSlotOfARemovedMemberIsNotRetainedUnlessItIsBack) {
   auto scene = a_healthy_leader();
   for (const char* name : {"n2", "n8", "n9"}) {
-    scene.memory.retained_slots[name] = scene.seen.now;
+    scene.memory.primary.retained_slots[name] = scene.seen.now;
     scene.cluster.status.retain_slots.emplace_back(name);
     scene.seen.postgres.slots.push_back({.name = name, .restart_lsn = {100}});
     scene.cluster.roster.entries[MemberName(name)].state = model::RosterEntry::State::kRemoved;
@@ -130,8 +130,8 @@ TEST(Status, TheSlotOfARemovedMemberIsNotRetainedUnlessItIsBack) {
 
 TEST(Status, ANewTermForgetsNoAbsentMember) {
   auto scene = a_healthy_leader();
-  scene.memory.retained_slots["n9"] = scene.seen.now - 1h;
-  scene.memory.request_term = 49;
+  scene.memory.primary.retained_slots["n9"] = scene.seen.now - 1h;
+  scene.memory.primary.serving_term = 49;
   scene.seen.postgres.slots.push_back({.name = "n9", .restart_lsn = {100}});
   const auto writes = actions_of<WriteStatus>(decided(scene));
   ASSERT_EQ(writes.size(), 1u);
@@ -170,7 +170,7 @@ TEST(Failsafe, SlotsMoveWithThePositionsOfThePrimary) {
 
 TEST(Request, OneThatComesDuringAPromotionIsNotTakenForTheAnsweredOne) {
   auto scene = a_healthy_leader();
-  scene.memory.request_term = 0;
+  scene.memory.primary.serving_term = 0;
   scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .revision = {60}};  // the lease was won at 50
   EXPECT_THAT(decided(scene), ::testing::Not(FiredRule("answered-request")));
   scene.cluster.failover->revision = {40};

@@ -115,7 +115,7 @@ TEST(Strict, ItIsSaidOnceThatNobodyMayConfirm) {
   scene.settings.dynamic.synchronous_mode_strict = true;
   EXPECT_FALSE(warns(decided(scene)));
   for (const char* name : {"n2", "n3"}) disconnect(scene, name);
-  scene.memory.promoted_at = scene.seen.now;
+  scene.memory.primary.promoted_at = scene.seen.now;
   EXPECT_FALSE(warns(decided(scene)));
   scene.seen.now += 1h;
   scene.seen.lease.valid_until = scene.seen.now + 25s;
@@ -128,7 +128,7 @@ TEST(Strict, ItIsSaidOnceThatNobodyMayConfirm) {
 // It may come back as an older copy of itself: what it had is published at once, and stays published as long as it may be promoted.
 TEST(Status, KeepsHowFarAVoterWas) {
   auto scene = a_synchronous_leader({"n2"}, "n2");
-  scene.memory.leads_since = scene.seen.now - 1s;
+  scene.memory.primary.leads_since = scene.seen.now - 1s;
   scene.seen.postgres.slots = {{.name = "n2", .restart_lsn = Lsn{0x5000000}}};
   scene.cluster.status.slots = {{"n1", Lsn{0x5000000}}, {"n2", Lsn{0x4ffff00}}};
   scene.cluster.status.retain_slots = {"n1", "n2"};
@@ -337,7 +337,7 @@ TEST(Quorum, ANewPrimaryKeepsItsVotersForAMoment) {
   auto scene = a_synchronous_leader({"n2", "n3"}, "ANY 1 (n2,n3)");
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
   scene.cluster.sync.quorum = 1;
-  scene.memory.promoted_at = scene.seen.now - 1s;
+  scene.memory.primary.promoted_at = scene.seen.now - 1s;
   disconnect(scene, "n2");
   disconnect(scene, "n3");
   EXPECT_THAT(decided(scene), FiredRule("await-standbys-of-new-primary"));
@@ -356,7 +356,7 @@ TEST(Quorum, APromotionFirstSaysHowFarTheLeaderOfBeforeWas) {
   auto scene = a_winner_before_promotion();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
   scene.cluster.sync = {.leader = MemberName("n2"), .voters = names({"n1", "n3"}), .quorum = 1, .revision = {60}};
-  scene.memory.sync_revision_won_on = {60};
+  scene.memory.evidence.sync_revision_won_on = {60};
   const Lsn here = scene.seen.postgres.lsn;
   scene.cluster.status = {.optime = Lsn{here.value - 100}, .slots = {{"n2", Lsn{here.value - 100}}, {"n3", Lsn{here.value + 100}}}};
   const auto decision = decided(scene);
@@ -373,7 +373,7 @@ TEST(Quorum, APromotionKeepsTheVotersAndTheirNumber) {
   auto scene = a_winner_before_promotion();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
   scene.cluster.sync = {.leader = MemberName("n2"), .voters = names({"n1", "n3"}), .quorum = 1, .revision = {60}};
-  scene.memory.sync_revision_won_on = {60};
+  scene.memory.evidence.sync_revision_won_on = {60};
   scene.cluster.status = {.optime = scene.seen.postgres.lsn, .slots = {{"n2", scene.seen.postgres.lsn}}};
   scene.memory.rhythm.status_term = scene.seen.lease.term;
   scene.memory.rhythm.status_optime = scene.seen.postgres.lsn;
@@ -388,13 +388,13 @@ TEST(Quorum, AFormerPrimaryKeepsOnlyVotersThatGetItsWal) {
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
   scene.cluster.sync = {.leader = MemberName("n1"), .voters = names({"n2", "n3"}), .quorum = 1, .revision = {60}};
   scene.seen.postgres.may_have_own_wal = true;
-  scene.memory.acquire_asked_at = scene.seen.postgres.state_since = scene.seen.now;
+  scene.memory.candidacy.asked_at = scene.seen.postgres.state_since = scene.seen.now;
   EXPECT_THAT(decided(scene), FiredRule("own-wal-only-here"));
   auto received = scene;
   received.seen.postgres.wal_senders = {{.application_name = MemberName("n2"), .flush = scene.seen.postgres.lsn}};
   ASSERT_TRUE(task_in(decided(received)));
   EXPECT_EQ(task_in(decided(received))->sync_names_before_start.text, "ANY 1 (n2,n3)");
-  scene.memory.acquire_asked_at = scene.seen.postgres.state_since = scene.seen.now - Milliseconds(1'000);
+  scene.memory.candidacy.asked_at = scene.seen.postgres.state_since = scene.seen.now - Milliseconds(1'000);
   EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
 }
 
@@ -402,7 +402,7 @@ TEST(Quorum, VotesCountedOnAnotherVersionAreWorthNothing) {
   auto scene = a_winner_before_promotion();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
   scene.cluster.sync = {.leader = MemberName("n2"), .voters = names({"n1", "n3"}), .quorum = 1, .revision = {61}};
-  scene.memory.sync_revision_won_on = {60};
+  scene.memory.evidence.sync_revision_won_on = {60};
   EXPECT_THAT(decided(scene), FiredRule("votes-for-another-version"));
 }
 

@@ -20,7 +20,7 @@ Scene a_former_primary_with_the_lock() {
 
 TEST(Unconfirmed, ACrashedPrimaryStartsAsAStandbyWhileSomebodyCanReceive) {
   auto scene = in_strict_mode(a_crashed_leader());
-  scene.memory.recovering = true;  // nobody took over
+  scene.memory.starts.recovering = true;  // nobody took over
   EXPECT_THAT(decided(scene), FiredRule("start-read-only"));
   scene.member("n2").state = scene.member("n3").state = "stopped";
   EXPECT_THAT(decided(scene), FiredRule("start-read-only")) << "a voter may come back, and lead";
@@ -101,14 +101,14 @@ TEST(Unconfirmed, TheLastVoterIsWaitedForThoughItIsAway) {
 
 TEST(Unconfirmed, WhoMayNotBePromotedStartsInPlace) {
   auto scene = in_strict_mode(a_crashed_leader());
-  scene.memory.recovering = true;
+  scene.memory.starts.recovering = true;
   scene.settings.tags.custom["nofailover"] = true;
   EXPECT_THAT(decided(scene), FiredRule("restart-in-place"));
 }
 
 TEST(Unconfirmed, ALoopOfCrashesMakesThreeTimelinesAtMost) {
   auto scene = in_strict_mode(a_crashed_leader());
-  scene.memory.recovering = true;
+  scene.memory.starts.recovering = true;
   scene.cluster.history = HistoryKey{};
   for (std::uint32_t timeline = 1; timeline <= 3; ++timeline) {
     EXPECT_THAT(decided(scene), FiredRule("start-read-only"));
@@ -120,7 +120,7 @@ TEST(Unconfirmed, ALoopOfCrashesMakesThreeTimelinesAtMost) {
 
 TEST(Unconfirmed, ItDoesNotWaitForEver) {
   auto scene = a_former_primary_with_the_lock();
-  scene.seen.postgres.state_since = scene.memory.acquire_asked_at = scene.seen.now - 15s;
+  scene.memory.candidacy.asked_at = scene.seen.postgres.state_since = scene.seen.now - 15s;
   EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
