@@ -1,9 +1,10 @@
 # The rooms, and who may enter which: the same table as in docs/architecture.md.
 matriarch_room(system BARE LIBRARIES tl::expected Threads::Threads)
 matriarch_room(model)
-matriarch_room(rules     ROOMS model ALONE)  # rows of different tables may share a name, and a touched rule is built in seconds
+matriarch_room(succession ROOMS model)
+matriarch_room(rules     ROOMS model succession ALONE)  # rows of different tables may share a name, and a touched rule is built in seconds
 matriarch_room(ports     ROOMS model LIBRARIES matriarch_asio)
-matriarch_room(agent     ROOMS model rules ports)
+matriarch_room(agent     ROOMS model succession rules ports)
 matriarch_room(net       ROOMS system LIBRARIES matriarch_asio Boost::url OpenSSL::SSL)
 target_compile_definitions(matriarch_net PRIVATE BOOST_ENABLE_ASSERT_HANDLER)  # assertion.cpp
 matriarch_room(store     ROOMS model ports net LIBRARIES PkgConfig::CARES PkgConfig::SASL)

@@ -9,6 +9,8 @@
 #include "agent/finished.hpp"
 #include "agent/keeper.hpp"
 #include "agent/unexpected.hpp"
+#include "succession/obstacles.hpp"
+#include "succession/readiness.hpp"
 
 namespace matriarch::agent {
 
@@ -62,11 +64,7 @@ asio::awaitable<void> StepDown::write_dirty_buffers() {
 }
 
 asio::awaitable<bool> StepDown::a_successor_keeps_up() {
-  const auto keeps_up = [](const auto& successor) {
-    const auto& replay = successor.second.replay;
-    return !replay || (replay->hold != model::ReplayHold::kSessions &&
-                       model::bytes_behind(replay->position, successor.second.lsn) <= model::kSmallBacklog);
-  };
+  const auto keeps_up = [](const auto& successor) { return succession::keeps_up(successor.second); };
   const auto deadline = world_.clock.now() + Milliseconds(5'000);
   while (world_.clock.now() < deadline) {
     const auto successors = co_await ask_successors();
@@ -137,17 +135,12 @@ asio::awaitable<void> StepDown::give_way_if_stalled(bool is_overdue) {
   co_await give_lease_back(std::nullopt);
 }
 
-// With a disk that works, and without the loss of a confirmed commit.
 bool StepDown::can_take_over(const Successors& successors) const {
   const auto view = world_.store.view();
   if (!view) return false;
-  const bool is_synchronous = settings_->dynamic.synchronous() && view->sync.active();
-  const auto able = std::count_if(successors.begin(), successors.end(), [&](const auto& successor) {
-    const auto& [name, status] = successor;
-    const bool is_complete = is_synchronous ? view->sync.is_voter(name) : status.lsn >= world_.postgres.node()->lsn;
-    return is_complete && status.disk_trouble.empty() && !status.watchdog_failed;
-  });
-  return able > (is_synchronous ? view->sync.quorum : 0);
+  succession::Electorate all{*view, settings_->dynamic};
+  for (const auto& [name, answer] : successors) all.answered.push_back(succession::candidate_of(name, answer, *view));
+  return succession::can_take_over(succession::position_of(*world_.postgres.node()), all);
 }
 
 // A fast stop ends only after every connected standby has received the shutdown checkpoint; then the lease goes back
@@ -241,7 +234,9 @@ asio::awaitable<StepDown::Successors> StepDown::ask_successors() {
 
 asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last) {
   const auto successors = co_await ask_successors();
-  const auto is_complete = [last](const auto& successor) { return successor.second.lsn >= last; };
+  const auto is_complete = [last](const auto& successor) {
+    return succession::has_all(succession::position_of(successor.second), {.lsn = last});
+  };
   co_return !successors.empty() && std::all_of(successors.begin(), successors.end(), is_complete);
 }
 

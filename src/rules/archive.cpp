@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
+#include "rules/contest.hpp"
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/upstream.hpp"
 
 namespace matriarch::rules {
@@ -88,7 +89,8 @@ bool has_all_confirmed_wal(const Situation& s) {
   if (is_switchover && s.seen.postgres.lsn >= cluster(s).status.optime && !my_tags(s).nostream()) return true;
   // An operator's failover counts no votes.
   return sync_active(s) && cluster(s).sync.is_leader_or_voter(me(s)) &&
-         !(was_asked_for(s) && (cluster(s).sync.quorum > 0 || is_lagging(s, me(s), s.seen.postgres.lsn)));
+         !(was_asked_for(s) &&
+           (cluster(s).sync.quorum > 0 || contest(s).me.has == succession::Completeness::kRolledBack));
 }
 
 model::ArchiveReading archive_reading(const Situation& s) {

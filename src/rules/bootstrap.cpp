@@ -4,12 +4,12 @@
 #include <functional>
 
 #include "rules/facts.hpp"
+#include "rules/lock.hpp"
 #include "rules/maintenance.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/sync_names.hpp"
 #include "rules/tables.hpp"
 #include "rules/upstream.hpp"
-#include "rules/wishes.hpp"
 
 namespace matriarch::rules {
 namespace {

@@ -3,14 +3,15 @@
 #include <fmt/format.h>
 
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
+#include "rules/successors.hpp"
+#include "succession/readiness.hpp"
 
 namespace matriarch::rules {
 namespace {
 
 using model::Memory;
 using model::Milliseconds;
-using model::ReplayHold;
 
 // The REST API waits 20 s for the outcome.
 constexpr Milliseconds kCatchUpWithin{10'000};
@@ -47,24 +48,6 @@ Plan note_goal(const Situation& s) {
               s, [&](Memory& memory) { memory.primary.catch_up->goal = node.is_primary ? node.lsn : node.replayed; })};
 }
 
-// Empty: it has caught up. A member that reads the archive gets the last WAL only by the stop.
-std::string why_behind(const model::CatchUp& catch_up, const model::PeerStatus& answer) {
-  if (!answer.replay) return {};
-  if (!catch_up.goal || answer.asked_at < catch_up.since) return "its position is not known";
-  const model::Replay& replay = *answer.replay;
-  const model::Lsn goal = answer.tags.nostream() ? answer.lsn : *catch_up.goal;
-  const std::uint64_t backlog = model::bytes_behind(replay.position, answer.lsn);
-  if (replay.hold == ReplayHold::kSessions) return "its replay is held up by sessions: " + replay.sessions;
-  if (!model::reaches(answer.lsn, goal))
-    return fmt::format("it has not received the last {} bytes of WAL", model::bytes_behind(answer.lsn, goal));
-  const bool waits_on_purpose = replay.hold != ReplayHold::kNothing;
-  if (backlog <= model::kSmallBacklog && (waits_on_purpose || model::reaches(replay.position, goal))) return {};
-  const char* cause = replay.hold == ReplayHold::kPause   ? "is paused; pg_wal_replay_resume() ends that"
-                      : replay.hold == ReplayHold::kDelay ? "waits for recovery_min_apply_delay"
-                                                          : "is too slow, or stands still";
-  return fmt::format("it has {} bytes of WAL left to replay, and its replay {}", backlog, cause);
-}
-
 struct CandidatesProgress {
   bool one_is_ready = false;
   std::vector<std::string> behind;
@@ -73,8 +56,8 @@ CandidatesProgress progress_of_candidates(const Situation& s) {
   CandidatesProgress progress;
   for (const model::MemberName& name : candidates(s, false)) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
-    if (!limitation_of(answer).empty() || !answer->disk_trouble.empty()) continue;
-    const std::string why = why_behind(*s.memory.primary.catch_up, *answer);
+    if (!is_eligible(s, name, answer) || !answer->disk_trouble.empty()) continue;
+    const std::string why = succession::why_behind(*s.memory.primary.catch_up, *answer);
     if (why.empty())
       progress.one_is_ready = true;
     else

@@ -5,7 +5,10 @@
 #include <algorithm>
 
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/failover_request.hpp"
+#include "rules/lock.hpp"
+#include "rules/requests.hpp"
+#include "rules/successors.hpp"
 
 namespace matriarch::rules {
 namespace {

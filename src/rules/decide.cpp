@@ -66,9 +66,9 @@ class Walk {
 
   void carry_out_duties(const Table& table) {
     for (const Rule& rule : table.duties) {
-      if (!rule.holds(situation({}))) continue;
+      if (!rule.holds(situation_)) continue;
       decision_.duties.push_back(rule.name);
-      Plan plan = rule.plan(situation({}));
+      Plan plan = rule.plan(situation_);
       take(plan);
       if (!rule.next.empty()) walk_within_duty(house_.table(rule.next));
     }
@@ -79,9 +79,9 @@ class Walk {
     const Table* table = &root;
     for (int depth = 0; depth < kLongestPath; ++depth) {
       carry_out_duties(*table);
-      const Rule* rule = first_that_holds(*table, decision_.says);
+      const Rule* rule = first_that_holds(*table);
       if (!rule) return;
-      Plan plan = rule->plan(situation(decision_.says));
+      Plan plan = rule->plan(situation_);
       decision_.path.push_back(rule->name);
       if (!plan.says.empty() || decision_.says.empty()) {
         decision_.table = table->name;
@@ -97,9 +97,9 @@ class Walk {
   }
 
   Decision finish() {
-    if (keeps_lease_) decision_.actions.insert(decision_.actions.begin(), model::GrantPermit{permit_for(situation({}))});
+    if (keeps_lease_) decision_.actions.insert(decision_.actions.begin(), model::GrantPermit{permit_for(situation_)});
     std::stable_partition(decision_.actions.begin(), decision_.actions.end(), is_urgent);
-    if (paused(situation({})) && !decision_.says.empty()) decision_.says = "PAUSE: " + decision_.says;
+    if (paused(situation_) && !decision_.says.empty()) decision_.says = "PAUSE: " + decision_.says;
     pace(decision_, seen_.now);
     if (decision_.wake_at) decision_.wake_at = std::max(*decision_.wake_at, seen_.now + kShortestSleep);
     if (seen_.is_leader()) decision_.wake_at = earliest(decision_.wake_at, seen_.lease.valid_until);
@@ -107,11 +107,9 @@ class Walk {
   }
 
  private:
-  Situation situation(std::string_view because) const { return {seen_, decision_.memory, house_, because}; }
-
-  const Rule* first_that_holds(const Table& table, std::string_view because) const {
+  const Rule* first_that_holds(const Table& table) const {
     const auto found = std::find_if(table.verdicts.begin(), table.verdicts.end(),
-                                    [&](const Rule& rule) { return rule.holds(situation(because)); });
+                                    [&](const Rule& rule) { return rule.holds(situation_); });
     return found == table.verdicts.end() ? nullptr : &*found;
   }
 
@@ -119,10 +117,10 @@ class Walk {
   void walk_within_duty(const Table& root) {
     const Table* table = &root;
     for (int depth = 0; depth < kLongestPath; ++depth) {
-      const Rule* rule = first_that_holds(*table, {});
+      const Rule* rule = first_that_holds(*table);
       if (!rule) return;
       decision_.duties.push_back(rule->name);
-      Plan plan = rule->plan(situation({}));
+      Plan plan = rule->plan(situation_);
       take(plan);
       if (rule->next.empty()) return;
       table = &house_.table(rule->next);
@@ -136,12 +134,15 @@ class Walk {
     std::move(plan.warnings.begin(), plan.warnings.end(), std::back_inserter(decision_.warnings));
     add(decision_.needs, plan.needs);
     decision_.wake_at = earliest(decision_.wake_at, plan.wake_at);
-    if (plan.memory) decision_.memory = std::move(*plan.memory);
+    if (!plan.memory) return;
+    decision_.memory = std::move(*plan.memory);
+    situation_.contest.reset();
   }
 
   const House& house_;
   const Observation& seen_;
   Decision decision_;
+  Situation situation_{seen_, decision_.memory};
   bool keeps_lease_ = false;
 };
 

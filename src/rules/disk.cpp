@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/successors.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -22,18 +20,10 @@ bool is_stalled(const Situation& s) {
   return s.seen.postgres.disk_stalls && holds_lease(s) && needs_the_disk && !paused(s) && !in_standby_cluster(s);
 }
 
-bool can_write_all_of_mine(const Situation& s, const model::PeerStatus& answer) {
-  const bool is_complete = answer.in_recovery.value_or(false) && answer.lsn >= s.seen.postgres.lsn;
-  return limitation_of(&answer).empty() && answer.disk_trouble.empty() && is_complete;
-}
-bool somebody_can_write_all_of_mine(const Situation& s) {
-  return std::any_of(s.seen.peers.begin(), s.seen.peers.end(),
-                     [&](const auto& peer) { return can_write_all_of_mine(s, peer.second); });
-}
 // Where all disks stand still, as of one storage below all nodes, nobody could do better.
 bool can_give_way(const Situation& s) {
   return is_stalled(s) && successors(s, false).answer == Successors::Answer::kYes &&
-         (sync_active(s) || somebody_can_write_all_of_mine(s));  // the server still sends what its disk has
+         (sync_active(s) || somebody_can_go_on_from_here(s));  // the server still sends what its disk has
 }
 
 Plan ask_who_could(const Situation& s) {
@@ -51,18 +41,6 @@ Plan give_way(const Situation& s) {
 }
 
 }  // namespace
-
-// The data are the same everywhere, and disks fill up together; and whoever has more WAL leads all the same, so that
-// the others receive it. What else keeps the other one from leading is not known here: it is waited for no longer than
-// a ttl.
-bool disk_allows(const Situation& s) {
-  return s.seen.postgres.disk_trouble.empty() || s.seen.now >= s.memory.leaderless_since() + ttl(s) ||
-         !somebody_can_write_all_of_mine(s);
-}
-Plan stand_back_for_disk(const Situation& s) {
-  return stand_back(s, "following a different leader because i am not the healthiest node",
-                    fmt::format("the disk: {}", s.seen.postgres.disk_trouble));
-}
 
 Rule stalled_disk_duty() {
   return {"disk-stalls", is_stalled, ask_who_could,

@@ -5,10 +5,6 @@
 
 namespace matriarch::rules {
 
-// Whoever cannot write leaves the lead to another member that can.
-bool disk_allows(const Situation& s);
-Plan stand_back_for_disk(const Situation& s);
-
 // For the holder of the lease: ask who could take over, then give way.
 Rule stalled_disk_duty();
 Rule stalled_disk_verdict();

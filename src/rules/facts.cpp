@@ -4,6 +4,9 @@
 #include <chrono>
 #include <fmt/format.h>
 
+#include "model/permanent_slot.hpp"
+#include "succession/electorate.hpp"
+
 namespace matriarch::rules {
 
 using model::Instant;
@@ -38,9 +41,14 @@ const model::MemberName& me(const Situation& s) { return s.seen.me(); }
 bool unlocked(const Situation& s) { return cluster(s).is_unlocked(); }
 bool has_lock(const Situation& s) { return s.seen.has_lock(); }
 std::string leader_name(const Situation& s) { return cluster(s).leader ? cluster(s).leader->name.text : std::string(); }
+model::MemberName former_leader(const Situation& s) {
+  if (sync_active(s)) return cluster(s).sync.leader;
+  const auto& view = s.memory.evidence.last_locked_view;
+  return view && view->leader ? view->leader->name : model::MemberName();
+}
 bool under_way(const Situation& s, model::WriteKind kind) { return s.seen.store.under_way.contains(kind); }
-bool sync_active(const Situation& s) { return sync_requested(s) && cluster(s).sync.active(); }
-bool votes_are_counted(const Situation& s) { return sync_active(s) && (quorum_requested(s) || cluster(s).sync.quorum > 0); }
+bool sync_active(const Situation& s) { return succession::Electorate{cluster(s), s.seen.dynamic()}.is_synchronous(); }
+bool votes_are_counted(const Situation& s) { return succession::Electorate{cluster(s), s.seen.dynamic()}.counts_votes(); }
 
 bool store_is_unreachable(const Situation& s) {
   const bool renewal_failed = s.seen.lease.outcome == model::LeaseOutcome::kUnreachable && s.seen.lease.term != 0;
@@ -103,6 +111,21 @@ bool new_copy_is_asked(const Situation& s) {
   return !unlocked(s) && !has_lock(s) && std::any_of(s.seen.wishes.begin(), s.seen.wishes.end(), [](const model::OperatorWish& wish) {
     return wish.kind == model::OperatorWish::Kind::kReinitialize;
   });
+}
+
+std::vector<std::string> missing_slots(const Situation& s) {
+  const auto& dynamic = s.seen.dynamic();
+  std::vector<std::string> missing;
+  if (!is_standby(s) || in_standby_cluster(s) || !dynamic.use_slots || my_tags(s).nostream()) return missing;
+  const auto& present = s.seen.postgres.slots;
+  for (const auto& slot : dynamic.slots) {
+    const auto definition = model::read_permanent_slot(slot.value());
+    const bool is_wanted = definition && definition->logical && definition->cluster_type != "standby";
+    const bool is_here =
+        std::any_of(present.begin(), present.end(), [&](const auto& one) { return one.name == slot.key(); });
+    if (is_wanted && !is_here) missing.emplace_back(slot.key());
+  }
+  return missing;
 }
 
 // ---- small parts ---------------------------------------------------------------------------------------------------

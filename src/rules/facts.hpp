@@ -28,6 +28,7 @@ const model::MemberName& me(const Situation& s);
 bool unlocked(const Situation& s);
 bool has_lock(const Situation& s);
 std::string leader_name(const Situation& s);  // empty: none
+model::MemberName former_leader(const Situation& s);  // by the synchronous record, else by the last view that had one
 bool under_way(const Situation& s, model::WriteKind kind);
 bool store_is_unreachable(const Situation& s);  // the keeper could not renew, or the view is not fed any more
 bool sync_active(const Situation& s);         // requested, and /sync has a leader
@@ -58,6 +59,7 @@ bool runs_task(const Situation& s, model::TaskKind kind);
 bool system_id_is_known(const Situation& s);
 bool data_belongs_to_another_cluster(const Situation& s);  // by the system identifier that the store had last
 bool new_copy_is_asked(const Situation& s);  // by an operator (reinitialize), and another node leads
+std::vector<std::string> missing_slots(const Situation& s);  // permanent logical slots that are configured, and are not on this standby
 
 // ---- memory --------------------------------------------------------------------------------------------------------
 // Empty in the other roles.

@@ -5,10 +5,12 @@
 
 #include "rules/catch_up.hpp"
 #include "rules/facts.hpp"
+#include "rules/failover_request.hpp"
 #include "rules/failsafe.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/schedule.hpp"
 #include "rules/standbys.hpp"
+#include "rules/successors.hpp"
 #include "rules/tables.hpp"
 
 namespace matriarch::rules {

@@ -4,12 +4,11 @@
 #include "model/json_text.hpp"
 #include "rules/facts.hpp"
 #include "rules/maintenance.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/rewind.hpp"
 #include "rules/slots.hpp"
 #include "rules/tables.hpp"
 #include "rules/upstream.hpp"
-#include "rules/wishes.hpp"
 
 namespace matriarch::rules {
 namespace {

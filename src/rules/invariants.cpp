@@ -6,7 +6,6 @@
 #include <set>
 
 #include "model/letter_case.hpp"
-#include "rules/race.hpp"
 
 namespace matriarch::rules {
 
@@ -43,6 +42,14 @@ bool same_name(const MemberName& a, const MemberName& b) { return model::equal_w
 
 bool is_in_sync_set(const SyncKey& sync, const MemberName& name) {
   return same_name(sync.leader, name) || lower(sync.voters).contains(model::lower(name.text));
+}
+
+Lsn position_in_history(const Cluster& cluster, Lsn lsn, Timeline timeline) {
+  if (!cluster.history || !timeline.known()) return lsn;
+  for (const auto& line : cluster.history->lines) {
+    if (line.timeline == timeline) return std::min(lsn, line.lsn);
+  }
+  return lsn;
 }
 
 // An operator's request that names this node and is not for later.

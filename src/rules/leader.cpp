@@ -5,14 +5,15 @@
 #include <fmt/format.h>
 
 #include "rules/catch_up.hpp"
-#include "rules/facts.hpp"
-#include "rules/history.hpp"
 #include "rules/disk.hpp"
-#include "rules/race.hpp"
+#include "rules/facts.hpp"
+#include "rules/failover_request.hpp"
+#include "rules/history.hpp"
+#include "rules/lock.hpp"
+#include "rules/requests.hpp"
 #include "rules/standbys.hpp"
 #include "rules/tables.hpp"
 #include "rules/unresponsive.hpp"
-#include "rules/wishes.hpp"
 
 namespace matriarch::rules {
 namespace {

@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "rules/disk.hpp"
+#include "rules/contest.hpp"
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/lock.hpp"
+#include "rules/requests.hpp"
+#include "rules/successors.hpp"
 #include "rules/tables.hpp"
-#include "rules/wishes.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -17,7 +18,6 @@ namespace {
 using model::Instant;
 using model::Milliseconds;
 
-constexpr const char* kNotHealthiest = "following a different leader because i am not the healthiest node";
 constexpr const char* kDemotedAsNotHealthiest = "demoting self because i am not the healthiest node";
 constexpr const char* kAcquired = "acquired session lock as a leader";
 
@@ -26,12 +26,10 @@ constexpr const char* kAcquired = "acquired session lock as a leader";
 bool acquiring(const Situation& s) { return s.seen.lease.acquiring; }
 Plan await_acquisition(const Situation&) { return {.says = "trying to obtain the leader lock", .keep_lease = true}; }
 
-bool won_but_not_seen(const Situation& s) { return view_predates_lease(s); }
 Plan read_the_store_again(const Situation&) {
   return {.says = "obtained the leader lock, reading the store again", .keep_lease = true, .needs = {.linearizable_view = true}};
 }
 
-bool asked_already(const Situation& s) { return asked_for_the_lock_already(s); }
 Plan await_newer_view(const Situation& s) {
   return {.says = "following new leader after trying and failing to obtain lock", .keep_lease = s.seen.is_leader(),
           .needs = {.linearizable_view = true}, .wake_at = s.memory.candidacy.asked_at + kAskAgainAfter};
@@ -42,7 +40,6 @@ Plan await_newer_view(const Situation& s) {
 bool primary_in_pause(const Situation& s) {
   return paused(s) && may_write(s) && (!cluster(s).initialize || *cluster(s).initialize == s.seen.postgres.system_id->text);
 }
-Plan take_lock_in_pause(const Situation& s) { return acquire(s, kAcquired); }
 
 // Somebody started an old primary by hand, or promoted another while this one was cut off: what was confirmed since may be missing on it. Not so
 // the one that led last: if /sync names another then, and nobody began a newer timeline, the store was brought back from a backup.
@@ -79,7 +76,6 @@ Plan leave_one_primary(const Situation& s) {
   return plan;
 }
 
-bool in_pause(const Situation& s) { return paused(s); }
 Plan stay_as_is(const Situation&) { return {.says = kNotHealthiest}; }
 
 // ---- an operator's request ------------------------------------------------------------------------------------------
@@ -117,13 +113,13 @@ Plan demote_replaced(const Situation& s) {
   return demote(fmt::format("/sync names {} as the leader", cluster(s).sync.leader), kDemotedAsNotHealthiest);
 }
 
-bool primary_outside_failsafe(const Situation& s) { return primary(s) && is_outside_failsafe(s, me(s)); }
+bool primary_outside_failsafe(const Situation& s) { return primary(s) && has<Reason::kOutsideFailsafe>(s); }
 Plan demote_outside_failsafe(const Situation&) { return demote("this node is not in the failsafe topology", kDemotedAsNotHealthiest); }
 
 bool peer_on_higher_timeline(const Situation& s) {
   return primary(s) && std::any_of(s.seen.peers.begin(), s.seen.peers.end(), [&](const auto& peer) {
     const auto* answer = answer_of(s, peer.first, since_leaderless(s));
-    return answer && answer->reachable && answer->timeline > s.seen.postgres.timeline;
+    return answer && answer->reachable && succession::is_beyond(succession::position_of(*answer), s.seen.postgres.timeline);
   });
 }
 Plan demote_overtaken(const Situation&) { return demote("a member is on a higher timeline", kDemotedAsNotHealthiest); }
@@ -156,12 +152,9 @@ Plan abstain(const Situation& s) {
   return plan;
 }
 
-bool not_allowed(const Situation& s) { return my_tags(s).nofailover(); }
 Plan stand_back_as_not_allowed(const Situation& s) {
   return stand_back(s, "following a different leader because I am not allowed to promote");
 }
-
-bool requested(const Situation& s) { return request_is_in_force(s); }
 
 Instant backoff_end(const Situation& s) { return *s.memory.leaderless_since() + s.seen.dynamic().primary_race_backoff; }
 bool wal_still_moves(const Situation& s) {
@@ -176,13 +169,11 @@ Plan postpone_race(const Situation& s) {
           .wake_at = std::min(backoff_end(s), s.seen.now + Milliseconds(500))};
 }
 
-bool watchdog_is_unusable(const Situation& s) { return !watchdog_allows(s); }
-Plan stand_back_without_watchdog(const Situation& s) { return stand_back(s, kNotHealthiest, "Watchdog device is not usable"); }
-
-bool disk_is_in_trouble(const Situation& s) { return !disk_allows(s); }
-
-bool outside_failsafe(const Situation& s) { return is_outside_failsafe(s, me(s)); }
-Plan stand_back_outside_failsafe(const Situation& s) { return stand_back(s, kNotHealthiest, "this node is not in the failsafe topology"); }
+// Disks fill up together, and whoever has more WAL leads all the same, so that the others receive it.
+bool disk_is_in_trouble(const Situation& s) {
+  return !s.seen.postgres.disk_trouble.empty() && time_without_leader(s) < succession::kWithSoundDisk.after(ttl(s)) && somebody_can_go_on_from_here(s);
+}
+Plan stand_back_for_disk(const Situation& s) { return stand_back(s, kNotHealthiest, "the disk: " + s.seen.postgres.disk_trouble); }
 
 // A consent that was given before this agent was restarted is forgotten here, but the primary that has it counts on it.
 bool consent_may_be_forgotten(const Situation& s) {
@@ -200,14 +191,6 @@ Plan await_end_of_consent(const Situation& s) {
   return plan;
 }
 
-bool outside_sync(const Situation& s) {
-  return sync_active(s) && !votes_are_counted(s) && !cluster(s).sync.is_leader_or_voter(me(s));
-}
-Plan stand_back_outside_sync(const Situation& s) {
-  return stand_back(s, kNotHealthiest, "this node was not a synchronous standby and may lack confirmed commits");
-}
-
-
 }  // namespace
 
 Table leaderless_table() {
@@ -218,16 +201,16 @@ Table leaderless_table() {
           {
               {"primary-without-lease", primary_without_lease, demote_without_lease, "A primary whose lease was lost is killed; it may come back as a standby (S15)."},
               {"acquiring", acquiring, await_acquisition, "Our request for the lock is on its way."},
-              {"won-but-not-seen", won_but_not_seen, read_the_store_again, "We obtained the lock, but this view is older than that."},
-              {"asked-already", asked_already, await_newer_view, "We asked for the lock on this very view: read the store again before asking again."},
+              {"won-but-not-seen", view_predates_lease, read_the_store_again, "We obtained the lock, but this view is older than that."},
+              {"asked-already", asked_for_the_lock_already, await_newer_view, "We asked for the lock on this very view: read the store again before asking again."},
               {"replaced-primary-in-pause", replaced_primary_in_pause, leave_lock_free,
                "In pause an old primary was started by hand, and another node leads the synchronous set: it does not take the lock (S11')."},
-              {"primary-in-pause", primary_in_pause, take_lock_in_pause, "In pause a running primary of this cluster takes the free lock."},
+              {"primary-in-pause", primary_in_pause, take_lock_as_primary, "In pause a running primary of this cluster takes the free lock."},
               {"wishes-without-leader", standby_is_asked_for, hand_over, "An operator asked for a restart of this standby, or for a copy of a leader that is missing.", "wishes"},
               {"old-primary-still-runs", old_primary_still_runs, leave_one_primary,
                "In pause an operator asked for a failover, but the old primary has lost only its agent: there would be two (S13)."},
               {"requested-in-pause", requested_in_pause, hand_over, "In pause an operator asked for a failover.", "requested-race"},
-              {"nobody-races-in-pause", in_pause, stay_as_is, "In pause nobody else takes the lock.", "following"},
+              {"nobody-races-in-pause", paused, stay_as_is, "In pause nobody else takes the lock.", "following"},
               {"primary-of-old-timeline", primary_of_old_timeline, demote_old_timeline, "A primary whose timeline is behind the cluster's was replaced: kill it (S11)."},
               {"primary-replaced-in-sync", primary_replaced_in_sync, demote_replaced, "Another node leads the synchronous set: kill this primary (S11')."},
               {"primary-outside-failsafe", primary_outside_failsafe, demote_outside_failsafe, "This primary is not in the failsafe topology: kill it (S14)."},
@@ -238,14 +221,14 @@ Table leaderless_table() {
               {"standby-still-starting", still_starting, let_it_start, "A standby that is still starting does not race."},
               {"wal-still-moves", wal_still_moves, postpone_race, "WAL still arrives from the old primary and primary_race_backoff is set: wait for it to end."},
               {"abstaining", abstaining, abstain, "This node gave the lock back because it could not be promoted: let others go first.", "following"},
-              {"not-allowed-to-promote", not_allowed, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
+              {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
               {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
                "An agent that has just started may have agreed to a primary without store: until a ttl has passed every member must answer (S14).", "following"},
-              {"outside-failsafe", outside_failsafe, stand_back_outside_failsafe, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
-              {"requested-race", requested, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
-              {"watchdog-unusable", watchdog_is_unusable, stand_back_without_watchdog, "The watchdog is required and unusable: do not lead (S10).", "following"},
+              {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
+              {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
+              {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
               {"disk-in-trouble", disk_is_in_trouble, stand_back_for_disk, "This node's disk is full, or writes nothing, and another member has as much WAL and can write: leave the lead to that one, for a ttl at most.", "following"},
-              {"outside-sync", outside_sync, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
+              {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_for<Reason::kOutsideSyncSet>, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
               {"race", always, hand_over, "Compare with the others.", "race"},
           },
   };

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "rules/contest.hpp"
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/lock.hpp"
+#include "rules/requests.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -59,8 +61,13 @@ bool has_more(const Situation& s, const model::MemberName& name, const model::Pe
          answer.lsn >= mine;
 }
 
+bool has_gone_back(const Situation& s, const model::MemberName& name, model::Lsn lsn) {
+  return succession::candidate_of(name, {.lsn = lsn}, cluster(s)).has == succession::Completeness::kRolledBack;
+}
+
 bool could_be_heir(const Situation& s, const model::MemberName& name, const model::PeerStatus& answer) {
-  const bool may_lead = limitation_of(&answer).empty() && !is_outside_failsafe(s, name) &&
+  const bool may_lead = is_eligible(s, name, &answer) &&
+                        !succession::obstacle(Reason::kOutsideFailsafe, {.name = name}, contest(s).all) &&
                         !has_gone_back(s, name, answer.lsn) && name.text.find(',') == std::string::npos;
   return answer.asked_at >= since_lately(s) && answer.in_recovery.value_or(false) && has_more(s, name, answer) &&
          may_lead;

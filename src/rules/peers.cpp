@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "rules/facts.hpp"
+#include "succession/obstacles.hpp"
 
 namespace matriarch::rules {
 
@@ -32,11 +33,8 @@ bool must_ask(const Situation& s, const Names& whom, Instant since) {
   return !poll_is_under_way(s, since) && !without_answer(s, whom, since).empty();
 }
 
-std::string_view limitation_of(const PeerStatus* answer) {
-  if (!answer || !answer->reachable) return "not reachable";
-  if (answer->tags.nofailover()) return "not allowed to promote";
-  if (answer->watchdog_failed) return "not watchdog capable";
-  return {};
+bool is_eligible(const Situation& s, const MemberName& name, const PeerStatus* answer) {
+  return answer && answer->reachable && succession::may_be_promoted(succession::candidate_of(name, *answer, cluster(s)));
 }
 
 Instant since_leaderless(const Situation& s) { return latest(since_lately(s), s.memory.leaderless_since()); }

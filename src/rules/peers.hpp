@@ -7,6 +7,7 @@
 #include <set>
 
 #include "rules/rule.hpp"
+#include "succession/waivers.hpp"
 
 namespace matriarch::rules {
 
@@ -18,8 +19,8 @@ inline constexpr model::Milliseconds kAnswerLife{3'000};
 inline constexpr model::Milliseconds kAskAgainAfter{300};
 // How long a silent member is waited for: the leader that just vanished is probably dead, and when votes or a
 // synchronous set prove completeness a silent member can only be a nicer choice, not a safer one.
-inline constexpr model::Milliseconds kPatienceWithTheSilent{300};
-inline constexpr model::Milliseconds kPatienceWithReplicas{1'000};
+inline constexpr model::Milliseconds kPatienceWithTheSilent = succession::kSilentMember.after();
+inline constexpr model::Milliseconds kPatienceWithReplicas = succession::kSilentStandby.after();
 
 // The answer of `name` to a question asked at `since` or later; null: none yet.
 const model::PeerStatus* answer_of(const Situation& s, const model::MemberName& name, model::Instant since);
@@ -27,8 +28,8 @@ Names without_answer(const Situation& s, const Names& asked, model::Instant sinc
 bool poll_is_under_way(const Situation& s, model::Instant since);
 bool must_ask(const Situation& s, const Names& whom, model::Instant since);
 
-// "not reachable", "not allowed to promote", "not watchdog capable"; empty: eligible.
-std::string_view limitation_of(const model::PeerStatus* answer);
+// It has answered, and may be promoted.
+bool is_eligible(const Situation& s, const model::MemberName& name, const model::PeerStatus* answer);
 
 // Answers that count while the cluster has no leader, and while it has one.
 model::Instant since_leaderless(const Situation& s);

@@ -9,13 +9,14 @@
 #include "model/timestamp.hpp"
 #include "rules/facts.hpp"
 #include "rules/failsafe.hpp"
+#include "rules/lock.hpp"
 #include "rules/maintenance.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/rewind.hpp"
+#include "rules/successors.hpp"
 #include "rules/tables.hpp"
 #include "rules/unconfirmed.hpp"
 #include "rules/upstream.hpp"
-#include "rules/wishes.hpp"
 
 namespace matriarch::rules {
 namespace {

@@ -2,9 +2,10 @@
 #include <algorithm>
 
 #include "rules/archive.hpp"
+#include "rules/contest.hpp"
 #include "rules/facts.hpp"
 #include "rules/maintenance.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/rewind.hpp"
 #include "rules/slots.hpp"
 #include "rules/tables.hpp"
@@ -257,9 +258,9 @@ Plan note_keeping_up(const Situation& s) {
 }
 
 // /status may vanish, too, and this agent may have seen nothing else.
-bool has_gone_back_since(const Situation& s) { return unlocked(s) && !s.memory.evidence.kept_up_to.known() && may_lack_commits(s); }
+bool has_gone_back_since(const Situation& s) { return unlocked(s) && !s.memory.evidence.kept_up_to.known() && has<Reason::kWentBack>(s); }
 Plan note_what_it_had(const Situation& s) {
-  return {.memory = remembering(s, [&](Memory& memory) { memory.evidence.kept_up_to = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime); })};
+  return {.memory = remembering(s, [&](Memory& memory) { memory.evidence.kept_up_to = contest(s).me.had; })};
 }
 
 // ---- pause ---------------------------------------------------------------------------------------------------------

@@ -6,9 +6,11 @@
 #include <fmt/format.h>
 
 #include "rules/archive.hpp"
+#include "rules/contest.hpp"
 #include "rules/facts.hpp"
+#include "rules/lock.hpp"
 #include "rules/older_copy.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/sync_names.hpp"
 #include "rules/tables.hpp"
 #include "rules/unconfirmed.hpp"
@@ -31,7 +33,7 @@ constexpr Milliseconds kPromoteBudget{200};
 bool not_armed(const Situation& s) { return !s.seen.lease.armed || s.seen.lease.outcome != model::LeaseOutcome::kHeld; }
 // It is asked again with each renewal; one that still refuses must not keep the others from leading.
 bool never_armed(const Situation& s) { return not_armed(s) && s.memory.candidacy.asked_at && s.seen.now > s.memory.candidacy.asked_at + 2 * ttl(s); }
-Plan give_back_unguarded(const Situation& s);
+Plan give_back_unguarded(const Situation& s) { return give_back(s, "the guardian does not watch the lease"); }
 Plan await_guardian(const Situation& s) {
   return {.says = "waiting for the guardian to watch the lease before promoting", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(200)};
 }
@@ -44,15 +46,11 @@ Plan read_again(const Situation& s) {
 
 // ---- still the right one? ------------------------------------------------------------------------------------------
 
-Plan give_back_unguarded(const Situation& s) { return give_back(s, "the guardian does not watch the lease"); }
+template <Reason reason>
+Plan give_back_for(const Situation& s) { return give_back(s, *contest(s).obstacle(reason)); }
 
 // What this node already wrote as the winner names it as the leader.
 bool sync_is_ours(const Situation& s) { return cluster(s).sync.leader == me(s); }
-
-bool left_the_sync_set(const Situation& s) {
-  return sync_active(s) && !votes_are_counted(s) && !cluster(s).sync.is_leader_or_voter(me(s)) && !was_asked_for(s);
-}
-Plan give_back_outside_sync(const Situation& s) { return give_back(s, "this node is not in the synchronous set any more"); }
 
 // Votes were counted for one version of /sync; another version has other voters.
 bool votes_are_for_another_version(const Situation& s) {
@@ -60,18 +58,9 @@ bool votes_are_for_another_version(const Situation& s) {
 }
 Plan give_back_for_votes(const Situation& s) { return give_back(s, "/sync changed since the votes were counted"); }
 
-bool tagged_nofailover(const Situation& s) { return my_tags(s).nofailover() && !paused(s); }
-Plan give_back_as_not_allowed(const Situation& s) { return give_back(s, "this node is not allowed to promote"); }
+bool tagged_nofailover(const Situation& s) { return has<Reason::kNotAllowed>(s) && !paused(s); }
 
-bool outside_failsafe(const Situation& s) { return is_outside_failsafe(s, me(s)) && !(paused(s) && was_asked_for(s)); }
-Plan give_back_outside_failsafe(const Situation& s) { return give_back(s, "this node is not in the failsafe topology"); }
-
-bool timeline_is_behind(const Situation& s) {
-  return timeline_is_checked(s) && my_timeline_is_behind(s) && !was_asked_for(s);
-}
-Plan give_back_behind(const Situation& s) { return give_back(s, "this node's timeline is behind the cluster's"); }
-
-bool lags(const Situation& s) { return may_lack_commits(s) || (!request_is_in_force(s) && is_lagging(s, me(s), s.seen.postgres.lsn)); }
+bool lags(const Situation& s) { return has<Reason::kWentBack>(s) || has<Reason::kLagging>(s); }
 Plan give_back_lagging(const Situation& s) { return give_back(s, "this node lags behind the last published position"); }
 
 bool not_a_standby(const Situation& s) { return !s.seen.postgres.is_running || s.seen.postgres.is_starting(); }
@@ -101,7 +90,7 @@ std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberNam
   if (sync_is_ours(s) || votes_are_counted(s)) return voters;
   std::erase_if(voters, [&](const MemberName& name) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
-    return name != cluster(s).sync.leader && (!answer || !answer->reachable || answer->lsn < s.seen.postgres.lsn);
+    return name != cluster(s).sync.leader && (!answer || !answer->reachable || !succession::has_all(succession::position_of(*answer), ignoring_timeline(contest(s).me.at)));
   });
   return voters;
 }
@@ -157,7 +146,7 @@ Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sy
 bool own_lag_is_unmarked(const Situation& s) {
   if (!sync_requested(s) || (cluster(s).sync.active() && !was_asked_for(s)) || is_marked(s, me(s))) return false;
   const Lsn mine = s.seen.postgres.lsn, published = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime);
-  return has_gone_back(s, me(s), mine) || !model::reaches(mine, published);
+  return contest(s).me.has == succession::Completeness::kRolledBack || !model::reaches(mine, published);
 }
 Plan mark_own_position(const Situation& s) { return write_mark(s, me(s), "writing how far this node is"); }
 
@@ -219,11 +208,11 @@ Table promotion_table() {
               {"guardian-not-armed", not_armed, await_guardian, "The guardian does not watch this lease yet (S4)."},
               {"view-not-fresh", view_is_old, read_again, "The store was not read since the lease was won: read it again (S4)."},
               {"not-a-running-standby", not_a_standby, await_standby, "PostgreSQL does not run as a standby yet."},
-              {"no-longer-in-sync-set", left_the_sync_set, give_back_outside_sync, "This node left the synchronous set meanwhile: give the lock back (S10)."},
+              {"no-longer-in-sync-set", has<Reason::kOutsideSyncSet>, give_back_for<Reason::kOutsideSyncSet>, "This node left the synchronous set meanwhile: give the lock back (S10)."},
               {"votes-for-another-version", votes_are_for_another_version, give_back_for_votes, "The votes were counted for another version of /sync: give the lock back (S6)."},
-              {"no-longer-allowed", tagged_nofailover, give_back_as_not_allowed, "This node is tagged nofailover: give the lock back (S10)."},
-              {"no-longer-in-failsafe", outside_failsafe, give_back_outside_failsafe, "This node is not in the failsafe topology: give the lock back (S14)."},
-              {"timeline-fell-behind", timeline_is_behind, give_back_behind, "The cluster's timeline moved on: give the lock back (S11)."},
+              {"no-longer-allowed", tagged_nofailover, give_back_for<Reason::kNotAllowed>, "This node is tagged nofailover: give the lock back (S10)."},
+              {"no-longer-in-failsafe", has<Reason::kOutsideFailsafe>, give_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology: give the lock back (S14)."},
+              {"timeline-fell-behind", has<Reason::kTimelineBehind>, give_back_for<Reason::kTimelineBehind>, "The cluster's timeline moved on: give the lock back (S11)."},
               {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
               await_standbys_verdict(),
               ask_for_heir_verdict(),

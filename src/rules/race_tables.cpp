@@ -1,22 +1,23 @@
 // The race itself: every reason why this standby is not the one, then the lock.
 #include <fmt/format.h>
 
+#include "rules/contest.hpp"
 #include "rules/facts.hpp"
+#include "rules/lock.hpp"
 #include "rules/maintenance.hpp"
 #include "rules/older_copy.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
+#include "rules/successors.hpp"
 #include "rules/tables.hpp"
 
 namespace matriarch::rules {
 namespace {
 
 using model::Instant;
-using model::Lsn;
 using model::MemberName;
 using model::Memory;
 using model::Milliseconds;
 
-constexpr const char* kNotHealthiest = "following a different leader because i am not the healthiest node";
 constexpr const char* kPromoted = "promoted self to leader by acquiring session lock";
 constexpr const char* kPromotedStandbyLeader = "promoted self to a standby leader by acquiring session lock";
 
@@ -71,34 +72,20 @@ Plan stand_back_mute(const Situation& s) {
 
 bool switchover_after_pause(const Situation& s) { return !paused(s) && cluster(s).failover->is_switchover() && pause_may_go_on(s); }
 
-bool went_back(const Situation& s) { return !position_is_old(s) && may_lack_commits(s); }
+bool went_back(const Situation& s) { return !position_is_old(s) && has<Reason::kWentBack>(s); }
 Plan stand_back_as_replaced(const Situation& s) {
-  const Lsn had = model::published_position(cluster(s), me(s)).value_or(std::max(s.memory.evidence.kept_up_to, cluster(s).status.optime));
-  Plan plan = stand_back(s, "not leading because the data here is older than what this node had confirmed");
+  Plan plan = stand_back(s, "not leading because " + *contest(s).obstacle(Reason::kWentBack));
   plan.warnings.push_back(fmt::format("the data here reached {} and does not any more: it was brought back from an older copy, or its WAL is still being replayed. Confirmed commits may be "
-                                      "missing; a failover to {} makes it lead all the same, and loses them", had, me(s)));
+                                      "missing; a failover to {} makes it lead all the same, and loses them", contest(s).me.had, me(s)));
   plan.needs.fresh_positions = true;
   return plan;
 }
 
-bool lags(const Situation& s) { return contest(s).check_lag && is_lagging(s, me(s), s.seen.postgres.lsn); }
-Plan stand_back_lagging(const Situation& s) {
-  Plan plan = stand_back(s, kNotHealthiest, "My wal position exceeds maximum replication lag");
+template <Reason reason>
+Plan measure_again_for(const Situation& s) {
+  Plan plan = stand_back_for<reason>(s);
   plan.needs.fresh_positions = true;
   return plan;
-}
-
-bool timeline_unknown(const Situation& s) { return timeline_is_checked(s) && !s.seen.postgres.replica_timeline.known(); }
-Plan stand_back_unknown(const Situation& s) {
-  Plan plan = stand_back(s, kNotHealthiest, "Can not figure out my timeline");
-  plan.needs.fresh_positions = true;
-  return plan;
-}
-
-bool timeline_behind(const Situation& s) { return timeline_is_checked(s) && my_timeline_is_behind(s); }
-Plan stand_back_behind(const Situation& s) {
-  return stand_back(s, kNotHealthiest, fmt::format("My timeline {} is behind last known cluster timeline {}",
-                                                   s.seen.postgres.replica_timeline, cluster(s).timeline()));
 }
 
 bool members_must_be_asked(const Situation& s) { return must_ask(s, contest(s).asked, since_leaderless(s)); }
@@ -106,18 +93,19 @@ Plan ask_members(const Situation& s) {
   return {.says = "asking the other members before the leader race", .needs = {.poll_peers = contest(s).asked}, .wake_at = s.seen.now + kPatienceWithTheSilent};
 }
 
+// Whoever it is: also a member that does not compete, such as one tagged nofailover.
+std::optional<std::string> primary_still_alive(const Situation& s) {
+  for (const auto& [name, unused] : s.seen.peers) {
+    const auto* answer = answer_of(s, name, since_leaderless(s));
+    if (answer && answer->reachable && answer->in_recovery == false) return fmt::format("Primary ({}) is still alive", name);
+  }
+  return std::nullopt;
+}
 bool primary_alive(const Situation& s) { return primary_still_alive(s).has_value(); }
 Plan stand_back_for_primary(const Situation& s) { return stand_back(s, kNotHealthiest, primary_still_alive(s).value_or("")); }
 
-// Whoever is ahead, or preferred, is given a ttl to take the lock. It may be unable to, as a former primary with WAL of its own is; and
-// enough votes prove that nothing confirmed is missing here.
-bool votes_decide(const Situation& s) {
-  return votes_are_counted(s) && time_without_leader(s) > ttl(s) && votes_suffice(s, contest(s));
-}
-
-bool peer_ahead(const Situation& s) { return somebody_is_ahead(s, contest(s)) && !votes_decide(s); }
 Plan stand_back_for_peer(const Situation& s) {
-  Plan plan = stand_back(s, kNotHealthiest, somebody_is_ahead(s, contest(s)).value_or(""));
+  Plan plan = stand_back_for<Reason::kPeerAhead>(s);
   // Both sides must have measured after the old leader's last WAL, or each would think the other is ahead.
   plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
   return plan;
@@ -141,19 +129,16 @@ Plan stand_back_for_former(const Situation& s) {
   return stand_back(s, kNotHealthiest, fmt::format("this server has not streamed since its start: {}, which led last, goes first", cluster(s).sync.leader));
 }
 
-bool peer_preferred(const Situation& s) { return somebody_is_preferred(s, contest(s)) && !votes_decide(s); }
-Plan stand_back_for_preferred(const Situation& s) { return stand_back(s, kNotHealthiest, somebody_is_preferred(s, contest(s)).value_or("")); }
-
-bool peer_has_slots(const Situation& s) { return somebody_has_my_slots(s, contest(s)).has_value(); }
-Plan stand_back_for_slots(const Situation& s) { return stand_back(s, kNotHealthiest, somebody_has_my_slots(s, contest(s)).value_or("")); }
-
-bool answers_are_outstanding(const Situation& s) { return worth_waiting_until(s, contest(s)).has_value(); }
-Plan await_answers(const Situation& s) {
-  return {.says = "waiting for the other members' answers in the leader race", .wake_at = worth_waiting_until(s, contest(s))};
+std::optional<Instant> worth_waiting_until(const Situation& s) {
+  const Names silent = without_answer(s, contest(s).asked, since_leaderless(s));
+  if (silent.empty() || !poll_is_under_way(s, since_leaderless(s))) return std::nullopt;
+  const bool may_have_commits = !sync_active(s) && silent != Names{former_leader(s)};
+  return s.seen.peers_asked_at + (may_have_commits ? kPatienceWithReplicas : kPatienceWithTheSilent);
 }
-
-bool votes_are_missing(const Situation& s) { return !votes_suffice(s, contest(s)); }
-Plan stand_back_for_votes(const Situation& s) { return stand_back(s, kNotHealthiest, "not enough votes of the synchronous set"); }
+bool answers_are_outstanding(const Situation& s) { return s.seen.now < worth_waiting_until(s); }
+Plan await_answers(const Situation& s) {
+  return {.says = "waiting for the other members' answers in the leader race", .wake_at = worth_waiting_until(s)};
+}
 
 Plan take_lock(const Situation& s) { return acquire(s, in_standby_cluster(s) ? kPromotedStandbyLeader : kPromoted); }
 
@@ -163,17 +148,14 @@ const model::FailoverKey& request(const Situation& s) { return *cluster(s).failo
 bool has_candidate(const Situation& s) { return !request(s).candidate.empty(); }
 bool i_am_the_candidate(const Situation& s) { return request(s).candidate == me(s); }
 
-bool switchover_outside_sync(const Situation& s) {
-  return request(s).is_switchover() && sync_active(s) && !cluster(s).sync.is_leader_or_voter(me(s));
-}
+bool switchover_outside_sync(const Situation& s) { return request(s).is_switchover() && contest(s).all.is_outside_set(me(s)); }
 Plan stand_back_outside_sync(const Situation& s) {
   return stand_back(s, kNotHealthiest, "this node was not a synchronous standby and may lack confirmed commits");
 }
 
-bool candidate_without_watchdog(const Situation& s) { return i_am_the_candidate(s) && !paused(s) && !watchdog_allows(s); }
-Plan stand_back_without_watchdog(const Situation& s) { return stand_back(s, kNotHealthiest, "Watchdog device is not usable"); }
+bool candidate_without_watchdog(const Situation& s) { return i_am_the_candidate(s) && !paused(s) && has<Reason::kNoWatchdog>(s); }
 
-bool waited_long_for_the_candidate(const Situation& s) { return time_without_leader(s) > ttl(s); }
+bool waited_long_for_the_candidate(const Situation& s) { return contest(s).all.has_waived(succession::kRequestedCandidate); }
 
 // The old leader published where its WAL ends; the candidate of a switchover must have all of it.
 bool candidate_lacks_wal(const Situation& s) {
@@ -188,7 +170,7 @@ Plan receive_the_rest(const Situation& s) {
 // Where any few of the standbys confirm, the published end of WAL proves nothing if the old leader died before it could give way. After a
 // clean stop every standby has the same, and agrees at once.
 bool candidate_lacks_votes(const Situation& s) {
-  return i_am_the_candidate(s) && request(s).is_switchover() && !votes_suffice(s, contest(s));
+  return i_am_the_candidate(s) && request(s).is_switchover() && has<Reason::kVotesMissing>(s);
 }
 bool candidate_must_ask(const Situation& s) { return candidate_lacks_votes(s) && must_ask(s, contest(s).asked, since_leaderless(s)); }
 bool candidate_awaits_votes(const Situation& s) { return candidate_lacks_votes(s) && !waited_long_for_the_candidate(s); }
@@ -197,17 +179,14 @@ bool candidate_may_lead(const Situation& s) {
   return i_am_the_candidate(s) && (!request(s).is_switchover() || (s.seen.postgres.lsn >= cluster(s).status.optime && !candidate_lacks_votes(s)));
 }
 
-bool candidate_in_pause_elsewhere(const Situation& s) { return paused(s); }
 Plan leave_it_in_pause(const Situation& s) { return stand_back(s, kNotHealthiest); }
 
-bool outside_sync_for_request(const Situation& s) {
-  return has_candidate(s) && sync_active(s) && !votes_are_counted(s) && !cluster(s).sync.is_leader_or_voter(me(s));
-}
+bool outside_sync_for_request(const Situation& s) { return has_candidate(s) && has<Reason::kOutsideSyncSet>(s); }
 
 Names candidate_alone(const Situation& s) { return {request(s).candidate}; }
 bool candidate_is_another_member(const Situation& s) {
   // The leader was lost before it had made the candidate synchronous: that one stands back.
-  if (request(s).is_switchover() && sync_active(s) && !cluster(s).sync.is_leader_or_voter(request(s).candidate)) return false;
+  if (request(s).is_switchover() && contest(s).all.is_outside_set(request(s).candidate)) return false;
   return has_candidate(s) && !i_am_the_candidate(s) && cluster(s).find(request(s).candidate) && !waited_long_for_the_candidate(s);
 }
 const model::PeerStatus* answer_of_candidate(const Situation& s) { return answer_of(s, request(s).candidate, since_leaderless(s)); }
@@ -222,11 +201,12 @@ bool candidate_is_silent(const Situation& s) {
 Plan await_candidate(const Situation& s) { return {.says = "asking the requested candidate", .wake_at = s.seen.peers_asked_at + kPatienceWithReplicas}; }
 
 bool candidate_can_lead(const Situation& s) {
-  return candidate_is_another_member(s) && limitation_of(answer_of_candidate(s)).empty() && !is_outside_failsafe(s, request(s).candidate);
+  return candidate_is_another_member(s) && is_eligible(s, request(s).candidate, answer_of_candidate(s)) &&
+         !succession::obstacle(Reason::kOutsideFailsafe, {.name = request(s).candidate}, contest(s).all);
 }
 Plan leave_it_to_candidate(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest, fmt::format("{}: to {}, i am {}", action_name(s), request(s).candidate, me(s)));
-  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + ttl(s));
+  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + succession::kRequestedCandidate.after(ttl(s)));
   return plan;
 }
 
@@ -234,11 +214,11 @@ bool i_gave_way(const Situation& s) { return request(s).leader == me(s); }
 bool successor_serves(const Situation& s) { return i_gave_way(s) && primary_alive(s); }
 // Whoever could has a ttl to do it: something may keep it from that which only it can judge, as votes that it does not get.
 bool somebody_else_could(const Situation& s) {
-  return i_gave_way(s) && s.seen.now < s.memory.leaderless_since() + ttl(s) && successors(s, has_candidate(s)).answer == Successors::Answer::kYes;
+  return i_gave_way(s) && s.seen.now < s.memory.leaderless_since() + succession::kRequestedCandidate.after(ttl(s)) && successors(s, has_candidate(s)).answer == Successors::Answer::kYes;
 }
 Plan leave_it_to_others(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest);
-  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + ttl(s));
+  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + succession::kRequestedCandidate.after(ttl(s)));
   return plan;
 }
 bool others_are_asked(const Situation& s) {
@@ -248,8 +228,6 @@ bool others_are_asked(const Situation& s) {
 Plan ask_others(const Situation& s) {
   return {.says = "asking whether somebody else can lead", .needs = {.poll_peers = successors(s, has_candidate(s)).ask}, .wake_at = s.seen.now + kPatienceWithReplicas};
 }
-bool nobody_else_could(const Situation& s) { return i_gave_way(s); }
-
 
 }  // namespace
 
@@ -267,19 +245,19 @@ Table race_table() {
               {"server-does-not-answer", server_is_mute, stand_back_mute, "PostgreSQL does not answer queries: others are healthier.", "following"},
               {"data-went-back", went_back, stand_back_as_replaced,
                "This member of the synchronous set has less than it had: older data was put in its place, or its WAL is still being replayed (S10).", "following"},
-              {"lagging", lags, stand_back_lagging, "More WAL is missing here than maximum_lag_on_failover allows (S10).", "following"},
-              {"timeline-unknown", timeline_unknown, stand_back_unknown, "check_timeline is on and our timeline is not known (S11).", "following"},
-              {"timeline-behind", timeline_behind, stand_back_behind, "check_timeline is on and our timeline is behind the cluster's (S11).", "following"},
+              {"lagging", has<Reason::kLagging>, measure_again_for<Reason::kLagging>, "More WAL is missing here than maximum_lag_on_failover allows (S10).", "following"},
+              {"timeline-unknown", has<Reason::kTimelineUnknown>, measure_again_for<Reason::kTimelineUnknown>, "check_timeline is on and our timeline is not known (S11).", "following"},
+              {"timeline-behind", has<Reason::kTimelineBehind>, stand_back_for<Reason::kTimelineBehind>, "check_timeline is on and our timeline is behind the cluster's (S11).", "following"},
               {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
               {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
-              {"peer-ahead", peer_ahead, stand_back_for_peer, "A member that may lead has more WAL than we have.", "following"},
+              {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer, "A member that may lead has more WAL than we have.", "following"},
               {"former-leader-first", former_leader_is_surer, stand_back_for_former,
                "This synchronous standby has not streamed since its start, and may be an older copy: the leader of before, whose agent runs, gets 10 s to take the lock (S10).", "following"},
-              {"peer-preferred", peer_preferred, stand_back_for_preferred, "A member with the same WAL has a higher failover_priority.", "following"},
-              {"peer-has-slots", peer_has_slots, stand_back_for_slots,
+              {"peer-preferred", has<Reason::kPeerPreferred>, stand_back_for<Reason::kPeerPreferred>, "A member with the same WAL has a higher failover_priority.", "following"},
+              {"peer-has-slots", has<Reason::kPeerHasSlots>, stand_back_for<Reason::kPeerHasSlots>,
                "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},
               {"await-members", answers_are_outstanding, await_answers, "An answer that could change the outcome is still awaited, briefly."},
-              {"votes-missing", votes_are_missing, stand_back_for_votes, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
+              {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
               forgotten_failover_verdict(),
               {"take-lock", always, take_lock, "Nobody is ahead: take the lock. With equals the first to write it leads."},
           },
@@ -299,12 +277,12 @@ Table requested_race_table() {
                "Who was to give way led in a pause and has not heard of its end: it may still run as a primary (S13).", "following"},
               {"request-after-pause", leader_was_lost_in_pause, begin_after_pause,
                "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
-              {"candidate-without-watchdog", candidate_without_watchdog, stand_back_without_watchdog, "The requested candidate's watchdog is required and unusable.", "following"},
+              {"candidate-without-watchdog", candidate_without_watchdog, stand_back_for<Reason::kNoWatchdog>, "The requested candidate's watchdog is required and unusable.", "following"},
               {"candidate-lacks-wal", candidate_lacks_wal, receive_the_rest, "The old leader's last WAL has not arrived at the requested candidate yet.", "following"},
               {"candidate-asks-members", candidate_must_ask, ask_members, "A quorum confirms commits: ask its members whether the requested candidate has everything (S6)."},
-              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for_votes, "Too few of them have proven that, yet (S6).", "following"},
+              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for<Reason::kVotesMissing>, "Too few of them have proven that, yet (S6).", "following"},
               {"candidate-takes-lock", candidate_may_lead, take_lock, "This node was asked for: it takes the lock."},
-              {"request-in-pause", candidate_in_pause_elsewhere, leave_it_in_pause, "In pause only the requested candidate takes the lock.", "following"},
+              {"request-in-pause", paused, leave_it_in_pause, "In pause only the requested candidate takes the lock.", "following"},
               {"request-outside-sync", outside_sync_for_request, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here.", "following"},
               {"ask-candidate", candidate_must_be_asked, ask_candidate, "Ask the requested candidate whether it can lead."},
               {"await-candidate", candidate_is_silent, await_candidate, "Wait briefly for the requested candidate's answer."},
@@ -312,7 +290,7 @@ Table requested_race_table() {
               {"successor-serves", successor_serves, stand_back_for_primary, "This node gave way and a member answers as a running primary (S13).", "following"},
               {"others-could-lead", somebody_else_could, leave_it_to_others, "This node gave way and somebody else can lead.", "following"},
               {"ask-the-others", others_are_asked, ask_others, "This node gave way: ask whether anybody else can lead before taking it back."},
-              {"take-it-back", nobody_else_could, take_lock, "This node gave way and nobody else can lead: take the lock back."},
+              {"take-it-back", i_gave_way, take_lock, "This node gave way and nobody else can lead: take the lock back."},
               {"requested-race-open", always, hand_over, "The request names nobody who can lead: the members compare.", "race"},
           },
   };

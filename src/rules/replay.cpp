@@ -6,7 +6,7 @@
 
 #include "model/json_text.hpp"
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/schedule.hpp"
 #include "rules/sync_names.hpp"
 

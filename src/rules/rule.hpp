@@ -5,6 +5,7 @@
 // A row may hand over to another table; so the tables form a tree, walked from its root at each decision.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,14 +17,13 @@
 
 namespace matriarch::rules {
 
-struct House;
+struct Contest;
 
 // What a row sees. `memory` is what the previous decision left behind, as the rows before updated it.
 struct Situation {
   const model::Observation& seen;
   const model::Memory& memory;
-  const House& house;
-  std::string_view because;  // the sentence of the row that led here from another table; empty: none
+  mutable std::shared_ptr<const Contest> contest = {};  // put together for the first row that asks
 };
 
 // What a row wants.

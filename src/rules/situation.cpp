@@ -6,7 +6,6 @@
 #include "rules/failsafe.hpp"
 #include "rules/leave_sync.hpp"
 #include "rules/tables.hpp"
-#include "rules/wishes.hpp"
 
 namespace matriarch::rules {
 namespace {

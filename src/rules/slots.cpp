@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "model/permanent_slot.hpp"
 #include "rules/facts.hpp"
 #include "rules/leave_sync.hpp"
 
@@ -92,21 +91,6 @@ Plan let_others_go(const Situation& s) {
 }
 
 }  // namespace
-
-std::vector<std::string> missing_slots(const Situation& s) {
-  const auto& dynamic = s.seen.dynamic();
-  std::vector<std::string> missing;
-  if (!is_standby(s) || in_standby_cluster(s) || !dynamic.use_slots || my_tags(s).nostream()) return missing;
-  const auto& present = s.seen.postgres.slots;
-  for (const auto& slot : dynamic.slots) {
-    const auto definition = model::read_permanent_slot(slot.value());
-    const bool is_wanted = definition && definition->logical && definition->cluster_type != "standby";
-    const bool is_here =
-        std::any_of(present.begin(), present.end(), [&](const auto& one) { return one.name == slot.key(); });
-    if (is_wanted && !is_here) missing.emplace_back(slot.key());
-  }
-  return missing;
-}
 
 bool new_copy_lacks_slots(const Situation& s) {
   const bool is_being_made = runs_task(s, TaskKind::kClone) || runs_task(s, TaskKind::kReinitialize);

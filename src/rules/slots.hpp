@@ -8,8 +8,6 @@
 
 namespace matriarch::rules {
 
-// Those that are configured and are not on this standby.
-std::vector<std::string> missing_slots(const Situation& s);
 // The primary has such slots, this standby lacks them, and nothing speaks against copying them now.
 bool must_copy_slots(const Situation& s);
 // Published in the member key, so that standbys take turns: each is restarted for it.

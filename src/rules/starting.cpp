@@ -2,7 +2,8 @@
 #include <fmt/format.h>
 
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/lock.hpp"
+#include "rules/successors.hpp"
 #include "rules/tables.hpp"
 
 namespace matriarch::rules {

@@ -5,7 +5,7 @@
 #include "rules/deadlines.hpp"
 #include "rules/disk.hpp"
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/successors.hpp"
 #include "rules/tables.hpp"
 
 namespace matriarch::rules {

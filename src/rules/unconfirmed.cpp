@@ -3,28 +3,22 @@
 #include <algorithm>
 
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/requests.hpp"
 #include "rules/standbys.hpp"
+#include "rules/successors.hpp"
 #include "rules/sync_names.hpp"
+#include "succession/proof.hpp"
 
 namespace matriarch::rules {
 namespace {
 
-// A standby that must be rewound or copied needs a primary first.
-constexpr model::Milliseconds kPatienceWithReceivers{15'000};
-// Without strict mode commits would not wait for them any longer either.
-constexpr model::Milliseconds kPatienceWithVoters{1'000};
+using succession::could_elect;
+using succession::has_received_all;
+
 constexpr model::Milliseconds kBetweenLooksAtSenders{50};
 
 bool could_receive(const Situation& s, const model::Member& member) {
   return member.name != me(s) && member.is_running() && !member.tags.nostream();
-}
-
-bool has_it_all(const Situation& s, const model::MemberName& name) {
-  const auto& node = s.seen.postgres;
-  return std::any_of(node.wal_senders.begin(), node.wal_senders.end(), [&](const model::WalSender& sender) {
-    return sender.application_name == name && sender.flush >= node.lsn;
-  });
 }
 
 // As a commit is confirmed. A voter that is down leaves the record as soon as there is a primary, unless nobody can
@@ -35,14 +29,14 @@ bool awaits_receivers(const Situation& s) {
   for (const auto& [name, member] : cluster(s).members) {
     if (!could_receive(s, member)) continue;
     ++receivers;
-    if (has_it_all(s, name)) {
+    if (has_received_all(name, s.seen.postgres)) {
       ++complete;
     } else if (cluster(s).sync.is_voter(name)) {
       ++lacking_voters;
     }
   }
   if (receivers == 0) return !cluster(s).sync.voters.empty();
-  return complete == 0 || lacking_voters > cluster(s).sync.quorum;
+  return complete == 0 || could_elect(lacking_voters, cluster(s).sync);
 }
 
 // Each promotion begins a timeline, and a server that crashes again and again must not make one each time.
@@ -58,10 +52,11 @@ bool own_wal_is_only_here(const Situation& s) {
   const auto& node = s.seen.postgres;
   if (voters_lack_own_wal(s)) {
     return !was_asked_for(s) &&
-           s.seen.now < latest(node.state_since, s.memory.candidacy.asked_at) + kPatienceWithVoters;
+           s.seen.now < latest(node.state_since, s.memory.candidacy.asked_at) + succession::kOwnWalInQuorum.after();
   }
   const bool led_last = node.may_have_own_wal && cluster(s).sync.leader == me(s);
-  const bool has_patience = s.seen.now < node.state_since + kPatienceWithReceivers;
+  // A standby that must be rewound or copied needs a primary first.
+  const bool has_patience = s.seen.now < node.state_since + succession::kOwnWalInStrictMode.after();
   return led_last && has_patience && !paused(s) && !was_asked_for(s) && awaits_receivers(s);
 }
 
@@ -81,8 +76,10 @@ bool own_wal_must_be_shared(const Situation& s) {
 bool voters_lack_own_wal(const Situation& s) {
   if (!votes_are_counted(s) || min_sync(s) > 0 || !s.seen.postgres.may_have_own_wal) return false;
   const auto& sync = cluster(s).sync;
-  const auto lacks_it = [&](const model::MemberName& name) { return name != me(s) && !has_it_all(s, name); };
-  return std::ranges::count_if(voters_now(s), lacks_it) + (lacks_it(sync.leader) ? 1 : 0) > sync.quorum;
+  const auto lacks_it = [&](const model::MemberName& name) {
+    return name != me(s) && !has_received_all(name, s.seen.postgres);
+  };
+  return could_elect(std::ranges::count_if(voters_now(s), lacks_it) + (lacks_it(sync.leader) ? 1 : 0), sync);
 }
 
 bool restart_would_show_unconfirmed(const Situation& s) {
@@ -91,7 +88,7 @@ bool restart_would_show_unconfirmed(const Situation& s) {
   // The record is empty while one voter is exchanged for another, and stays so if that one stops streaming too.
   const auto is_gone = [&](const auto& member) { return is_away(member.first); };
   const bool is_alone = std::ranges::all_of(cluster(s).members, is_gone);
-  return is_alone || std::ranges::count_if(voters_now(s), is_away) > cluster(s).sync.quorum;
+  return is_alone || could_elect(std::ranges::count_if(voters_now(s), is_away), cluster(s).sync);
 }
 
 Rule share_own_wal_verdict() {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "rules/facts.hpp"
-#include "rules/race.hpp"
+#include "rules/successors.hpp"
 
 namespace matriarch::rules {
 namespace {

@@ -5,6 +5,7 @@
 
 #include "rules/facts.hpp"
 #include "rules/leave_sync.hpp"
+#include "rules/requests.hpp"
 #include "rules/schedule.hpp"
 #include "rules/slots.hpp"
 #include "rules/tables.hpp"
@@ -20,11 +21,6 @@ using model::OperatorWish;
 using model::PostgresRole;
 using model::TaskKind;
 using Kind = model::OperatorWish::Kind;
-
-const OperatorWish* wish_of(const Situation& s, Kind kind) {
-  const auto found = std::find_if(s.seen.wishes.begin(), s.seen.wishes.end(), [&](const OperatorWish& wish) { return wish.kind == kind; });
-  return found == s.seen.wishes.end() ? nullptr : &*found;
-}
 
 // ---- conditions of a restart ---------------------------------------------------------------------------------------
 
@@ -55,9 +51,6 @@ Plan reinitialize(const Situation& s) {
 
 // ---- restart -------------------------------------------------------------------------------------------------------
 
-bool schedule_is_due(const Situation& s) {
-  return s.memory.scheduled_restart && judge_schedule(s, s.memory.scheduled_restart->time.at) == Schedule::kDue;
-}
 const model::RestartConditions& conditions(const Situation& s) {
   const OperatorWish* wish = wish_of(s, Kind::kRestart);
   return wish ? wish->restart : s.memory.scheduled_restart->conditions;
@@ -163,9 +156,6 @@ Plan serve_as_sync_again(const Situation& s) {
 }
 
 }  // namespace
-
-bool server_is_asked_for(const Situation& s) { return wish_of(s, Kind::kRestart) || wish_of(s, Kind::kReinitialize); }
-bool wish_needs_the_server(const Situation& s) { return server_is_asked_for(s) || (!paused(s) && schedule_is_due(s)); }
 
 std::vector<Rule> wish_duties() {
   return {

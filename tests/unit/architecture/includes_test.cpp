@@ -21,9 +21,10 @@ using Rooms = std::set<std::string>;
 const std::map<std::string, Rooms> kMayInclude{
     {"system", {}},
     {"model", {}},
-    {"rules", {"model"}},
+    {"succession", {"model"}},
+    {"rules", {"model", "succession"}},
     {"ports", {"model"}},
-    {"agent", {"model", "rules", "ports"}},
+    {"agent", {"model", "succession", "rules", "ports"}},
     {"net", {"system"}},
     {"store", {"model", "ports", "net"}},
     {"consensus", {"model", "net", "system"}},

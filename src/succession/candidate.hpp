@@ -1,0 +1,31 @@
+// What is known of one member, and how far its data can be trusted.
+#pragma once
+
+#include "model/memory.hpp"
+#include "model/observation.hpp"
+#include "succession/position.hpp"
+
+namespace matriarch::succession {
+
+// kRolledBack: it has less than it had. Its data is an older copy, or its WAL is still being replayed.
+enum class Completeness { kComplete, kRolledBack };
+
+struct Candidate {
+  model::MemberName name;
+  Position at;
+  model::Timeline timeline_of_data;  // `at` may have the one that its receiver only asks for
+  model::Lsn had;                    // at least
+  Completeness has = Completeness::kComplete;
+  bool may_have_own_wal = false;  // then its timeline may only share a number with that of the others
+  bool is_standby = true;
+  model::Tags tags;
+  bool lacks_watchdog = false;
+  std::string disk_trouble;
+  bool lacks_slots = false;
+  std::optional<model::WallTime> saw_store_at;
+};
+
+Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster);
+Candidate own_candidate(const model::Observation& seen, const model::Evidence& evidence);
+
+}  // namespace matriarch::succession

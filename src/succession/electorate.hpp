@@ -1,0 +1,37 @@
+// What a candidate is measured against: the records in the store, and the fresh answers of the others.
+#pragma once
+
+#include "succession/candidate.hpp"
+#include "succession/waivers.hpp"
+
+namespace matriarch::succession {
+
+// kRequested: an operator asked for another leader. kForced: a failover names this candidate, whatever is lost by it.
+enum class Purpose { kAutomatic, kRequested, kForced };
+
+struct Electorate {
+  const model::Cluster& cluster;
+  const model::DynamicSettings& settings;
+  Purpose purpose = Purpose::kAutomatic;
+  model::MemberName former_leader;
+  std::vector<Candidate> answered;     // after the leader had gone
+  model::Instant::duration waited{0};  // since then
+  model::Milliseconds ttl{0};
+  model::WallTime now{};
+  bool checks_timeline_in_standby_cluster = false;
+
+  bool is_synchronous() const { return settings.synchronous() && cluster.sync.active(); }
+  // Also while a quorum is still recorded although the configured mode is another.
+  bool counts_votes() const {
+    return is_synchronous() &&
+           (settings.synchronous_mode == model::SynchronousMode::kQuorum || cluster.sync.quorum > 0);
+  }
+  bool is_in_set(const model::MemberName& name) const {
+    return is_synchronous() && cluster.sync.is_leader_or_voter(name);
+  }
+  bool is_outside_set(const model::MemberName& name) const { return is_synchronous() && !is_in_set(name); }
+  bool led_last(const model::MemberName& name) const { return is_synchronous() && cluster.sync.leader == name; }
+  bool has_waived(const Waiver& waiver) const { return waited > waiver.after(ttl); }
+};
+
+}  // namespace matriarch::succession

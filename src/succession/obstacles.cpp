@@ -1,0 +1,144 @@
+#include "succession/obstacles.hpp"
+
+#include <algorithm>
+
+#include "succession/proof.hpp"
+
+namespace matriarch::succession {
+namespace {
+
+Obstacle when(bool holds, std::string_view says) {
+  return holds ? Obstacle(says) : std::nullopt;
+}
+
+// A primary that leads by consent would not know of it (docs/invariants.md S14).
+bool is_outside_failsafe(const Candidate& member, const Electorate& all) {
+  const auto& listed = all.cluster.failsafe;
+  return all.settings.failsafe_mode && listed && !listed->empty() && !listed->contains(member.name);
+}
+
+// The synchronous set has every confirmed commit, however far the leader's own position ran ahead.
+bool lags(const Candidate& candidate, const Electorate& all) {
+  const auto allowed = static_cast<std::uint64_t>(std::max<std::int64_t>(all.settings.maximum_lag_on_failover, 0));
+  return !all.is_in_set(candidate.name) && model::bytes_behind(candidate.at.lsn, all.cluster.status.optime) > allowed;
+}
+
+// The first that could win, and of which `is_better` holds.
+const Candidate* rival(const Electorate& all, const auto& is_better) {
+  const auto found = std::ranges::find_if(all.answered, [&](const Candidate& other) {
+    const bool is_cut_off = other.saw_store_at && all.now - *other.saw_store_at > all.ttl;
+    if (is_cut_off && !all.is_synchronous() && all.has_waived(kWithoutStore)) return false;
+    return may_be_promoted(other) && !is_outside_failsafe(other, all) && !all.is_outside_set(other.name) &&
+           is_better(other);
+  });
+  return found == all.answered.end() ? nullptr : &*found;
+}
+
+const Candidate* equal_rival(const Candidate& candidate, const Electorate& all, const auto& is_better) {
+  return rival(all, [&](const Candidate& other) {
+    return other.name != all.former_leader && compare(other.at, candidate.at, all.cluster.history) == Order::kEqual &&
+           is_better(other);
+  });
+}
+
+// A better one may be unable to lead, as a former primary with WAL of its own is.
+bool votes_decide(const Candidate& candidate, const Electorate& all) {
+  return all.counts_votes() && all.has_waived(kBetterCandidate) && none_has_more(candidate, all);
+}
+
+// What only the former leader has was never confirmed.
+Obstacle peer_ahead(const Candidate& candidate, const Electorate& all) {
+  const auto* ahead =
+      rival(all, [&](const Candidate& other) { return !all.led_last(other.name) && is_ahead(other, candidate, all); });
+  if (ahead == nullptr || votes_decide(candidate, all)) return {};
+  return fmt::format("Wal position of {} is ahead of my wal position", ahead->name);
+}
+
+Obstacle peer_preferred(const Candidate& candidate, const Electorate& all) {
+  const int own = candidate.tags.failover_priority();
+  const auto* higher =
+      equal_rival(candidate, all, [&](const auto& other) { return other.tags.failover_priority() > own; });
+  if (higher == nullptr || votes_decide(candidate, all)) return {};
+  return fmt::format("{} has equally tolerable WAL position and priority {}, while this node has priority {}",
+                     higher->name, higher->tags.failover_priority(), own);
+}
+
+// Only for a moment: its key tells that it waits for no slots, not that it has them.
+Obstacle peer_has_slots(const Candidate& candidate, const Electorate& all) {
+  const auto* better = equal_rival(candidate, all, [](const auto& other) { return !other.lacks_slots; });
+  if (better == nullptr || !candidate.lacks_slots || all.waited >= kWithSlots.after()) return {};
+  return fmt::format("{} has the same WAL, and the permanent logical slots that are missing here", better->name);
+}
+
+}  // namespace
+
+Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& all) {
+  const bool is_forced = all.purpose == Purpose::kForced;
+  const bool checks_timeline = all.settings.check_timeline && !is_forced &&
+                               (!all.settings.standby_cluster || all.checks_timeline_in_standby_cluster);
+  switch (reason) {
+    case Reason::kNotAllowed:
+      return when(candidate.tags.nofailover(), "this node is not allowed to promote");
+    case Reason::kNoWatchdog:
+      return when(candidate.lacks_watchdog, "Watchdog device is not usable");
+    case Reason::kOutsideFailsafe:
+      return when(is_outside_failsafe(candidate, all) && !(is_forced && all.settings.pause),
+                  "this node is not in the failsafe topology");
+    case Reason::kOutsideSyncSet:
+      return when(all.is_outside_set(candidate.name) && !all.counts_votes() && !is_forced,
+                  "this node was not a synchronous standby and may lack confirmed commits");
+    case Reason::kWentBack:
+      return when(all.is_in_set(candidate.name) && candidate.has == Completeness::kRolledBack && !is_forced,
+                  "the data here is older than what this node had confirmed");
+    case Reason::kLagging:  // after a request the published position may be the old leader's last checkpoint
+      return when(all.purpose == Purpose::kAutomatic && lags(candidate, all),
+                  "My wal position exceeds maximum replication lag");
+    case Reason::kTimelineUnknown:
+      return when(checks_timeline && !candidate.timeline_of_data.known(), "Can not figure out my timeline");
+    case Reason::kTimelineBehind:
+      if (!checks_timeline || candidate.timeline_of_data >= all.cluster.timeline()) return {};
+      return fmt::format("My timeline {} is behind last known cluster timeline {}", candidate.timeline_of_data,
+                         all.cluster.timeline());
+    case Reason::kPeerAhead:
+      return peer_ahead(candidate, all);
+    case Reason::kPeerPreferred:
+      return peer_preferred(candidate, all);
+    case Reason::kPeerHasSlots:
+      return peer_has_slots(candidate, all);
+    case Reason::kVotesMissing:
+      return when(all.counts_votes() && !none_has_more(candidate, all), "not enough votes of the synchronous set");
+  }
+  return {};
+}
+
+bool may_be_promoted(const Candidate& member) {
+  return !member.tags.nofailover() && !member.lacks_watchdog;
+}
+
+Obstacle refusal(const Candidate& member, const Electorate& all) {
+  const auto has = [&](Reason reason) { return obstacle(reason, member, all).has_value(); };
+  const auto it = [&](std::string_view is) { return fmt::format("Member {} {}", member.name, is); };
+  if (has(Reason::kNotAllowed)) return it("is not allowed to promote");
+  if (has(Reason::kNoWatchdog)) return it("is not watchdog capable");
+  if (!member.disk_trouble.empty()) return it("has trouble with its disk: " + member.disk_trouble);
+  if (has(Reason::kOutsideFailsafe)) return it("is not in the failsafe topology");
+  if (has(Reason::kWentBack) || has(Reason::kLagging)) return it("exceeds maximum replication lag");
+  if (!has(Reason::kTimelineUnknown) && !has(Reason::kTimelineBehind)) return {};
+  return fmt::format("Timeline {} of member {} is behind the cluster timeline {}", member.timeline_of_data, member.name,
+                     all.cluster.timeline());
+}
+
+bool can_go_on_from(Position end, const Candidate& member) {
+  return member.is_standby && may_be_promoted(member) && member.disk_trouble.empty() &&
+         has_all(member.at, ignoring_timeline(end));
+}
+
+bool can_take_over(Position end, const Electorate& all) {
+  const auto able = std::ranges::count_if(all.answered, [&](const Candidate& member) {
+    return may_be_promoted(member) && member.disk_trouble.empty() &&
+           (all.is_synchronous() ? all.cluster.sync.is_voter(member.name) : can_go_on_from(end, member));
+  });
+  return all.is_synchronous() ? could_elect(able, all.cluster.sync) : able > 0;
+}
+
+}  // namespace matriarch::succession

@@ -1,0 +1,37 @@
+// What keeps a candidate from leading. The race, the promotion, a leader that gives way and `status` all ask here.
+#pragma once
+
+#include "succession/electorate.hpp"
+
+namespace matriarch::succession {
+
+enum class Reason {
+  // By the records alone.
+  kNotAllowed,
+  kNoWatchdog,
+  kOutsideFailsafe,
+  kOutsideSyncSet,
+  kWentBack,
+  kLagging,
+  kTimelineUnknown,
+  kTimelineBehind,
+  // By the answers of the others.
+  kPeerAhead,
+  kPeerPreferred,
+  kPeerHasSlots,
+  kVotesMissing,
+};
+
+// In the candidate's own words, which are Patroni's where it has some; nothing: this reason does not hold.
+using Obstacle = std::optional<std::string>;
+Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& all);
+
+bool may_be_promoted(const Candidate& member);
+// Why a leader must not count on this member to take over, in the leader's words.
+Obstacle refusal(const Candidate& member, const Electorate& all);
+// It has everything up to there, and a disk to go on with.
+bool can_go_on_from(Position end, const Candidate& member);
+// Enough of those who answered could, without the loss of a confirmed commit, if the leader were killed at `end`.
+bool can_take_over(Position end, const Electorate& all);
+
+}  // namespace matriarch::succession

@@ -1,0 +1,22 @@
+// At most `quorum` members of the synchronous set lack a confirmed commit (docs/invariants.md S5, S6). So of any
+// quorum + 1, one has it. Every count here is that inequality.
+#pragma once
+
+#include "succession/electorate.hpp"
+
+namespace matriarch::succession {
+
+inline bool could_elect(std::ptrdiff_t members, const model::SyncKey& record) {
+  return members > record.quorum;
+}
+
+// Across a fork the one with more bytes is ahead, unless the other led last: nothing was confirmed without it since.
+bool is_ahead(const Candidate& other, const Candidate& candidate, const Electorate& all);
+
+// Enough of the set show that the candidate lacks nothing that they have.
+bool none_has_more(const Candidate& candidate, const Electorate& all);
+
+// Of a primary: whether that server has flushed all its WAL, by the WAL sender.
+bool has_received_all(const model::MemberName& standby, const model::PostgresNode& server);
+
+}  // namespace matriarch::succession

@@ -1,0 +1,31 @@
+#include "succession/readiness.hpp"
+
+namespace matriarch::succession {
+
+using model::ReplayHold;
+
+// A member that reads the archive gets the last WAL only by the stop.
+std::string why_behind(const model::CatchUp& catch_up, const model::PeerStatus& answer) {
+  if (!answer.replay) return {};
+  if (!catch_up.goal || answer.asked_at < catch_up.since) return "its position is not known";
+  const model::Replay& replay = *answer.replay;
+  const model::Lsn goal = answer.tags.nostream() ? answer.lsn : *catch_up.goal;
+  const std::uint64_t backlog = model::bytes_behind(replay.position, answer.lsn);
+  if (replay.hold == ReplayHold::kSessions) return "its replay is held up by sessions: " + replay.sessions;
+  if (!model::reaches(answer.lsn, goal))
+    return fmt::format("it has not received the last {} bytes of WAL", model::bytes_behind(answer.lsn, goal));
+  const bool waits_on_purpose = replay.hold != ReplayHold::kNothing;
+  if (backlog <= model::kSmallBacklog && (waits_on_purpose || model::reaches(replay.position, goal))) return {};
+  const char* cause = replay.hold == ReplayHold::kPause   ? "is paused; pg_wal_replay_resume() ends that"
+                      : replay.hold == ReplayHold::kDelay ? "waits for recovery_min_apply_delay"
+                                                          : "is too slow, or stands still";
+  return fmt::format("it has {} bytes of WAL left to replay, and its replay {}", backlog, cause);
+}
+
+bool keeps_up(const model::PeerStatus& answer) {
+  const auto& replay = answer.replay;
+  return !replay || (replay->hold != ReplayHold::kSessions &&
+                     model::bytes_behind(replay->position, answer.lsn) <= model::kSmallBacklog);
+}
+
+}  // namespace matriarch::succession

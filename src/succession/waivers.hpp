@@ -1,0 +1,44 @@
+// Every wait for a proof that ends without it. docs/failover.md is printed from this table.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+#include "model/time.hpp"
+
+namespace matriarch::succession {
+
+struct Waiver {
+  int milliseconds, ttls;
+  std::string_view awaited, may_be_lost;
+  constexpr model::Milliseconds after(model::Milliseconds ttl = {}) const {
+    return model::Milliseconds(milliseconds) + ttls * ttl;
+  }
+};
+
+inline constexpr Waiver kSilentMember{300, 0, "an answer of the former leader; in a synchronous mode, of any member",
+                                      "no confirmed commit in a synchronous mode"};
+inline constexpr Waiver kSilentStandby{1'000, 0, "an answer of a standby, without a synchronous mode",
+                                       "commits that only this standby has"};
+inline constexpr Waiver kWithoutStore{0, 1,
+                                      "a better standby that does not reach the store, without a synchronous mode",
+                                      "commits that only this standby has"};
+inline constexpr Waiver kBetterCandidate{0, 1, "a standby with more WAL or a higher priority, in quorum mode",
+                                         "no confirmed commit"};
+inline constexpr Waiver kRequestedCandidate{0, 1, "the candidate of a switchover or failover",
+                                            "the same as in an automatic failover"};
+inline constexpr Waiver kWithSlots{500, 0, "a standby with the same WAL and all permanent logical slots",
+                                   "changes for the consumers of the missing slots"};
+inline constexpr Waiver kWithSoundDisk{0, 1, "a standby with as much WAL, while the own disk is full or hangs",
+                                       "nothing"};
+inline constexpr Waiver kOwnWalInQuorum{1'000, 0,
+                                        "the standbys' receipt of a former primary's last WAL, in quorum mode",
+                                        "nothing: they cease to be synchronous"};
+inline constexpr Waiver kOwnWalInStrictMode{15'000, 0, "the same in strict mode",
+                                            "at the next failover, commits that were visible but never confirmed"};
+
+inline constexpr std::array kWaivers{kSilentMember,    kSilentStandby,      kWithoutStore,
+                                     kBetterCandidate, kRequestedCandidate, kWithSlots,
+                                     kWithSoundDisk,   kOwnWalInQuorum,     kOwnWalInStrictMode};
+
+}  // namespace matriarch::succession
