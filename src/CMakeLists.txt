@@ -27,7 +27,7 @@ matriarch_optimise_for_size(matriarch_ctl matriarch_checks matriarch_tools matri
 
 if(MATRIARCH_BATCHES)
   # A quarter of a rule's time went into parsing these.
-  target_precompile_headers(matriarch_rules PRIVATE <algorithm> <fmt/format.h> "${CMAKE_CURRENT_SOURCE_DIR}/rules/facts.hpp")
+  target_precompile_headers(matriarch_rules PRIVATE <algorithm> <fmt/format.h> "${CMAKE_CURRENT_SOURCE_DIR}/rules/engine/facts.hpp")
   # Without it ccache does not keep what was compiled with a precompiled header.
   target_compile_options(matriarch_rules PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fpch-preprocess>)
 endif()

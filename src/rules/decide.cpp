@@ -3,9 +3,9 @@
 #include <iterator>
 #include <memory>
 
-#include "rules/facts.hpp"
-#include "rules/failsafe.hpp"
+#include "rules/engine/facts.hpp"
 #include "rules/house.hpp"
+#include "rules/modes/failsafe.hpp"
 
 namespace matriarch::rules {
 namespace {

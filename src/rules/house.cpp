@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "rules/tables.hpp"
+#include "rules/engine/tables.hpp"
 
 namespace matriarch::rules {
 namespace {

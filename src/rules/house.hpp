@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "rules/rule.hpp"
+#include "rules/engine/rule.hpp"
 
 namespace matriarch::rules {
 

@@ -33,7 +33,7 @@ TEST(Compatibility, KeysOfTheStoreAreThoseOfTheCode) {
 }
 
 TEST(Compatibility, FieldsOfAMemberAreThoseOfTheCode) {
-  expect_same(known_in("member fields", 0, 1), matches_in(text_of(kProject / "src/rules/member_document.cpp"), R"xx(document\["([a-z_]+)"\])xx"));
+  expect_same(known_in("member fields", 0, 1), matches_in(text_of(kProject / "src/rules/lifecycle/member_document.cpp"), R"xx(document\["([a-z_]+)"\])xx"));
 }
 
 }  // namespace

@@ -115,6 +115,15 @@ TEST(Architecture, NoFilesIncludeEachOtherInACircle) {
   EXPECT_THAT(circle_in(graph), testing::IsEmpty());
 }
 
+TEST(Architecture, TheFoldersOfTheRulesDependInOneDirection) {
+  const std::vector<std::string> folders{"engine", "modes", "election", "sync", "following", "leading", "lifecycle"};
+  const auto rank = [&](const std::string& path) { return std::ranges::find(folders, first_part(path.substr(path.find('/') + 1))) - folders.begin(); };
+  for (const auto& include : all_includes()) {
+    if (include.room != "rules" || first_part(include.path) != "rules") continue;
+    EXPECT_LE(rank(include.path), rank(include.file)) << include.file << " includes " << include.path;
+  }
+}
+
 // What reads and writes PostgreSQL's formats is pure: it waits for nothing and knows no other floor.
 TEST(Architecture, TheFormatsOfPostgresArePure) {
   std::size_t files = 0;

@@ -5,7 +5,7 @@
 #include <map>
 #include <random>
 
-#include "rules/quorum_planner.hpp"
+#include "rules/sync/quorum_planner.hpp"
 
 namespace matriarch::rules {
 namespace {

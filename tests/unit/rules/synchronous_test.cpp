@@ -1,5 +1,5 @@
 // Synchronous replication: what a serving primary writes where, and in which order.
-#include "rules/sync_names.hpp"
+#include "rules/sync/sync_names.hpp"
 #include "unit/rules/observations.hpp"
 
 namespace matriarch::rules::testing {

@@ -1,0 +1,81 @@
+#include "rules/election/contest.hpp"
+
+#include <algorithm>
+
+#include "rules/engine/facts.hpp"
+#include "rules/engine/requests.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::MemberName;
+using succession::Purpose;
+
+// Members of the last view with a leader, then the failsafe map, then the present view.
+Names known_members(const Situation& s) {
+  Names names;
+  const auto add_reachable = [&](const auto& members) {
+    for (const auto& [name, member] : members) {
+      if (!member.api_url.empty()) names.insert(name);
+    }
+  };
+  if (s.memory.evidence.last_locked_view) add_reachable(s.memory.evidence.last_locked_view->members);
+  if (s.seen.dynamic().failsafe_mode && cluster(s).failsafe) {
+    for (const auto& [name, url] : *cluster(s).failsafe) names.insert(name);
+  }
+  add_reachable(cluster(s).members);
+  names.erase(me(s));
+  return names;
+}
+
+// The old leader does not compete, but has a vote. Whoever said that it is a primary has to say otherwise (S13).
+Names members_for_request(const Situation& s, const succession::Electorate& all) {
+  Names names;
+  for (const auto& [name, member] : cluster(s).members) {
+    const bool is_of_use = name != all.former_leader || all.counts_votes();
+    if (name != me(s) && is_of_use && !member.api_url.empty() && !all.is_outside_set(name)) names.insert(name);
+  }
+  for (const auto& [name, answer] : s.seen.peers) {
+    if (answer.reachable && answer.in_recovery == false) names.insert(name);
+  }
+  return names;
+}
+
+Contest gather(const Situation& s) {
+  const bool is_requested = request_is_in_force(s);
+  Contest it{.me = succession::own_candidate(s.seen, s.memory.evidence),
+             .all = {.cluster = cluster(s),
+                     .settings = s.seen.dynamic(),
+                     .purpose = !is_requested      ? Purpose::kAutomatic
+                                : was_asked_for(s) ? Purpose::kForced
+                                                   : Purpose::kRequested,
+                     .former_leader = is_requested ? cluster(s).failover->leader : former_leader(s),
+                     .waited = time_without_leader(s),
+                     .ttl = ttl(s),
+                     .now = s.seen.wall_now}};
+  it.me.lacks_slots =
+      std::ranges::any_of(missing_slots(s), [&](const auto& slot) { return cluster(s).status.slots.contains(slot); });
+  it.asked = is_requested ? members_for_request(s, it.all) : known_members(s);
+  for (const MemberName& name : it.asked) {
+    const model::PeerStatus* answer = answer_of(s, name, since_leaderless(s));
+    if (answer && answer->reachable) it.all.answered.push_back(succession::candidate_of(name, *answer, cluster(s)));
+  }
+  return it;
+}
+
+}  // namespace
+
+const Contest& contest(const Situation& s) {
+  if (!s.contest) s.contest = std::make_shared<const Contest>(gather(s));
+  return *s.contest;
+}
+
+Plan stand_back(const Situation& s, std::string says, std::string note) {
+  Plan plan{.says = std::move(says), .wake_at = s.seen.now + kAskAgainAfter};
+  const bool answers_are_old = s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter;
+  if (unlocked(s) && answers_are_old) plan.needs.poll_peers = contest(s).asked;
+  if (!note.empty()) plan.notes.push_back(std::move(note));
+  return plan;
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,35 @@
+// This node as a candidate: what succession/ is asked with, and the plans that follow from its answers.
+#pragma once
+
+#include "rules/engine/peers.hpp"
+#include "succession/obstacles.hpp"
+
+namespace matriarch::rules {
+
+using succession::Reason;
+
+inline constexpr const char* kNotHealthiest = "following a different leader because i am not the healthiest node";
+
+struct Contest {
+  succession::Candidate me;
+  succession::Electorate all;
+  Names asked;  // everybody whose answer counts
+  succession::Obstacle obstacle(Reason reason) const { return succession::obstacle(reason, me, all); }
+};
+// Lives as long as `s`.
+const Contest& contest(const Situation& s);
+
+// Follow whoever leads, and ask again a little later while nobody does.
+Plan stand_back(const Situation& s, std::string says, std::string note = {});
+
+// A row of the race is `has<reason>, stand_back_for<reason>`.
+template <Reason reason>
+bool has(const Situation& s) {
+  return contest(s).obstacle(reason).has_value();
+}
+template <Reason reason>
+Plan stand_back_for(const Situation& s) {
+  return stand_back(s, kNotHealthiest, *contest(s).obstacle(reason));
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,237 @@
+// Nobody holds the leader lock: who may take it.
+//
+// A primary that still runs is judged first; then the standbys race. Every reason not to take the lock is a row, so that
+// an operator can ask which one it was.
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "rules/election/contest.hpp"
+#include "rules/election/lock.hpp"
+#include "rules/election/successors.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/engine/requests.hpp"
+#include "rules/engine/tables.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Instant;
+using model::Milliseconds;
+
+constexpr const char* kDemotedAsNotHealthiest = "demoting self because i am not the healthiest node";
+constexpr const char* kAcquired = "acquired session lock as a leader";
+
+// ---- an acquisition that is under way ------------------------------------------------------------------------------
+
+bool acquiring(const Situation& s) { return s.seen.lease.acquiring; }
+Plan await_acquisition(const Situation&) { return {.says = "trying to obtain the leader lock", .keep_lease = true}; }
+
+Plan read_the_store_again(const Situation&) {
+  return {.says = "obtained the leader lock, reading the store again", .keep_lease = true, .needs = {.linearizable_view = true}};
+}
+
+Plan await_newer_view(const Situation& s) {
+  return {.says = "following new leader after trying and failing to obtain lock", .keep_lease = s.seen.is_leader(),
+          .needs = {.linearizable_view = true}, .wake_at = s.memory.candidacy.asked_at + kAskAgainAfter};
+}
+
+// ---- pause ---------------------------------------------------------------------------------------------------------
+
+bool primary_in_pause(const Situation& s) {
+  return paused(s) && may_write(s) && (!cluster(s).initialize || *cluster(s).initialize == s.seen.postgres.system_id->text);
+}
+
+// Somebody started an old primary by hand, or promoted another while this one was cut off: what was confirmed since may be missing on it. Not so
+// the one that led last: if /sync names another then, and nobody began a newer timeline, the store was brought back from a backup.
+bool replaced_primary_in_pause(const Situation& s) {
+  const auto& last = s.memory.evidence.last_locked_view;
+  const bool led_last = last && last->leader && last->leader->name == me(s) && s.seen.postgres.timeline >= cluster(s).timeline();
+  const bool was_renamed = !s.seen.former_name.empty() && cluster(s).sync.leader == s.seen.former_name;
+  const bool is_asked_for = cluster(s).failover && cluster(s).failover->candidate == me(s);
+  return primary_in_pause(s) && sync_active(s) && cluster(s).sync.leader != me(s) && !was_renamed && !led_last && !is_asked_for;
+}
+Plan leave_lock_free(const Situation& s) {
+  return {.says = fmt::format("continue to run as primary without lock: /sync names {} as the leader, commits confirmed there may be missing here; "
+                              "ask for a failover to this node to lead all the same", cluster(s).sync.leader)};
+}
+
+bool requested_in_pause(const Situation& s) {
+  const auto expected = cluster(s).system_id();
+  const bool is_of_this_cluster = !expected || *expected == *s.seen.postgres.system_id;
+  return paused(s) && is_of_this_cluster && !my_tags(s).nofailover() && cluster(s).failover && !cluster(s).failover->scheduled_at;
+}
+
+// In pause nobody stops a primary whose agent is gone. While it streams to this node it runs, and clients may write to it.
+bool old_primary_still_runs(const Situation& s) {
+  if (!requested_in_pause(s) || s.seen.postgres.replication_state != model::ReplicationState::kStreaming) return false;
+  const auto& last = s.memory.evidence.last_locked_view;
+  const auto* answer = last && last->leader ? answer_of(s, last->leader->name, since_leaderless(s)) : nullptr;
+  return !answer || !answer->reachable || !answer->in_recovery.value_or(false);
+}
+Plan leave_one_primary(const Situation& s) {
+  Plan plan{.says = "not promoting in pause: the old primary still runs, it streams to this node; stop its PostgreSQL, or start its agent again",
+            .needs = {.fresh_positions = true}, .wake_at = s.seen.now + kAskAgainAfter};
+  const auto& last = s.memory.evidence.last_locked_view;
+  if (last && last->leader && last->leader->name != me(s) && must_ask(s, {last->leader->name}, since_leaderless(s))) plan.needs.poll_peers = {last->leader->name};
+  return plan;
+}
+
+Plan stay_as_is(const Situation&) { return {.says = kNotHealthiest}; }
+
+// ---- an operator's request ------------------------------------------------------------------------------------------
+
+bool standby_is_asked_for(const Situation& s) { return is_standby(s) && server_is_asked_for(s); }
+
+// ---- a primary that runs -------------------------------------------------------------------------------------------
+
+bool primary(const Situation& s) { return may_write(s); }
+
+Plan demote(std::string reason, std::string says) {
+  return {.actions = {model::FencePostgres{std::move(reason)}}, .says = std::move(says)};
+}
+
+// It may have acknowledged nothing since, but somebody else may lead by now.
+bool primary_without_lease(const Situation& s) {
+  return !paused(s) && primary(s) && !s.seen.is_leader() && had_a_lease(s);
+}
+Plan demote_without_lease(const Situation&) {
+  return demote("the lease was lost", "demoted self because failed to update leader lock in DCS");
+}
+
+bool primary_of_old_timeline(const Situation& s) { return primary(s) && s.seen.postgres.timeline < cluster(s).timeline(); }
+Plan demote_old_timeline(const Situation& s) {
+  Plan plan = demote("another primary was promoted since", kDemotedAsNotHealthiest);
+  plan.notes.push_back(fmt::format("My timeline {} is behind last known cluster timeline {}", s.seen.postgres.timeline, cluster(s).timeline()));
+  return plan;
+}
+
+// Somebody else was made the leader of the synchronous set: commits may have been confirmed there.
+bool primary_replaced_in_sync(const Situation& s) {
+  return primary(s) && sync_active(s) && cluster(s).sync.leader != me(s);
+}
+Plan demote_replaced(const Situation& s) {
+  return demote(fmt::format("/sync names {} as the leader", cluster(s).sync.leader), kDemotedAsNotHealthiest);
+}
+
+bool primary_outside_failsafe(const Situation& s) { return primary(s) && has<Reason::kOutsideFailsafe>(s); }
+Plan demote_outside_failsafe(const Situation&) { return demote("this node is not in the failsafe topology", kDemotedAsNotHealthiest); }
+
+bool peer_on_higher_timeline(const Situation& s) {
+  return primary(s) && std::any_of(s.seen.peers.begin(), s.seen.peers.end(), [&](const auto& peer) {
+    const auto* answer = answer_of(s, peer.first, since_leaderless(s));
+    return answer && answer->reachable && succession::is_beyond(succession::position_of(*answer), s.seen.postgres.timeline);
+  });
+}
+Plan demote_overtaken(const Situation&) { return demote("a member is on a higher timeline", kDemotedAsNotHealthiest); }
+
+bool primary_must_ask(const Situation& s) { return primary(s) && must_ask(s, contest(s).asked, since_leaderless(s)); }
+Plan ask_everybody(const Situation& s) {
+  return {.says = "asking the other members before taking the leader lock",
+          .keep_lease = s.seen.is_leader(),
+          .needs = {.poll_peers = contest(s).asked},
+          .wake_at = s.seen.now + kPatienceWithTheSilent};
+}
+bool primary_must_wait(const Situation& s) {
+  return primary(s) && !without_answer(s, contest(s).asked, since_leaderless(s)).empty() && s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
+}
+Plan await_answers(const Situation& s) {
+  return {.says = "asking the other members before taking the leader lock", .keep_lease = s.seen.is_leader(),
+          .wake_at = s.seen.peers_asked_at + kPatienceWithTheSilent};
+}
+Plan take_lock_as_primary(const Situation& s) { return acquire(s, kAcquired); }
+
+// ---- a standby -----------------------------------------------------------------------------------------------------
+
+bool still_starting(const Situation& s) { return s.seen.postgres.is_starting(); }
+Plan let_it_start(const Situation& s) { return {.says = kNotHealthiest, .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(500)}; }
+
+bool abstaining(const Situation& s) { return s.seen.now < s.memory.candidacy.abstain_until; }
+Plan abstain(const Situation& s) {
+  Plan plan = stand_back(s, kNotHealthiest, "backoff: skip leader race after pre_promote script failure and releasing the lock voluntarily");
+  plan.wake_at = earliest(plan.wake_at, s.memory.candidacy.abstain_until);
+  return plan;
+}
+
+Plan stand_back_as_not_allowed(const Situation& s) {
+  return stand_back(s, "following a different leader because I am not allowed to promote");
+}
+
+Instant backoff_end(const Situation& s) { return *s.memory.leaderless_since() + s.seen.dynamic().primary_race_backoff; }
+bool wal_still_moves(const Situation& s) {
+  const auto backoff = s.seen.dynamic().primary_race_backoff;
+  return backoff.count() > 0 && !in_standby_cluster(s) && s.memory.standby.last_lsn.known() && s.seen.now < backoff_end(s) &&
+         s.seen.postgres.replication_state == model::ReplicationState::kStreaming && s.seen.postgres.lsn > s.memory.standby.last_lsn;
+}
+Plan postpone_race(const Situation& s) {
+  const auto left = std::chrono::ceil<std::chrono::seconds>(backoff_end(s) - s.seen.now);
+  return {.says = fmt::format("My ({}) wal position moved since last heart beat loop, {} seconds until leader race", me(s), left.count()),
+          .needs = {.fresh_positions = true},
+          .wake_at = std::min(backoff_end(s), s.seen.now + Milliseconds(500))};
+}
+
+// Disks fill up together, and whoever has more WAL leads all the same, so that the others receive it.
+bool disk_is_in_trouble(const Situation& s) {
+  return !s.seen.postgres.disk_trouble.empty() && time_without_leader(s) < succession::kWithSoundDisk.after(ttl(s)) && somebody_can_go_on_from_here(s);
+}
+Plan stand_back_for_disk(const Situation& s) { return stand_back(s, kNotHealthiest, "the disk: " + s.seen.postgres.disk_trouble); }
+
+// A consent that was given before this agent was restarted is forgotten here, but the primary that has it counts on it.
+bool consent_may_be_forgotten(const Situation& s) {
+  const auto& listed = cluster(s).failsafe;
+  if (!s.seen.dynamic().failsafe_mode || !listed || s.seen.now >= s.seen.started_at + ttl(s)) return false;
+  return std::any_of(listed->begin(), listed->end(), [&](const auto& member) {
+    const auto* answer = answer_of(s, member.first, since_leaderless(s));
+    return member.first != me(s) && !(answer && answer->reachable);
+  });
+}
+Plan await_end_of_consent(const Situation& s) {
+  Plan plan = stand_back(s, kNotHealthiest, "this agent has just started: a member that does not answer may be a primary in failsafe mode");
+  if (must_ask(s, contest(s).asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).asked;
+  plan.wake_at = earliest(plan.wake_at, s.seen.started_at + ttl(s));
+  return plan;
+}
+
+}  // namespace
+
+Table leaderless_table() {
+  return {
+      .name = "leaderless",
+      .about = "Nobody holds the leader lock: who may take it.",
+      .verdicts =
+          {
+              {"primary-without-lease", primary_without_lease, demote_without_lease, "A primary whose lease was lost is killed; it may come back as a standby (S15)."},
+              {"acquiring", acquiring, await_acquisition, "Our request for the lock is on its way."},
+              {"won-but-not-seen", view_predates_lease, read_the_store_again, "We obtained the lock, but this view is older than that."},
+              {"asked-already", asked_for_the_lock_already, await_newer_view, "We asked for the lock on this very view: read the store again before asking again."},
+              {"replaced-primary-in-pause", replaced_primary_in_pause, leave_lock_free,
+               "In pause an old primary was started by hand, and another node leads the synchronous set: it does not take the lock (S11')."},
+              {"primary-in-pause", primary_in_pause, take_lock_as_primary, "In pause a running primary of this cluster takes the free lock."},
+              {"wishes-without-leader", standby_is_asked_for, hand_over, "An operator asked for a restart of this standby, or for a copy of a leader that is missing.", "wishes"},
+              {"old-primary-still-runs", old_primary_still_runs, leave_one_primary,
+               "In pause an operator asked for a failover, but the old primary has lost only its agent: there would be two (S13)."},
+              {"requested-in-pause", requested_in_pause, hand_over, "In pause an operator asked for a failover.", "requested-race"},
+              {"nobody-races-in-pause", paused, stay_as_is, "In pause nobody else takes the lock.", "following"},
+              {"primary-of-old-timeline", primary_of_old_timeline, demote_old_timeline, "A primary whose timeline is behind the cluster's was replaced: kill it (S11)."},
+              {"primary-replaced-in-sync", primary_replaced_in_sync, demote_replaced, "Another node leads the synchronous set: kill this primary (S11')."},
+              {"primary-outside-failsafe", primary_outside_failsafe, demote_outside_failsafe, "This primary is not in the failsafe topology: kill it (S14)."},
+              {"peer-on-higher-timeline", peer_on_higher_timeline, demote_overtaken, "A member is on a higher timeline than this primary: kill it (S11')."},
+              {"primary-asks-members", primary_must_ask, ask_everybody, "A running primary asks the others for their timelines before it takes the lock."},
+              {"primary-awaits-members", primary_must_wait, await_answers, "A running primary waits briefly for the answers."},
+              {"primary-takes-lock", primary, take_lock_as_primary, "A running primary that nobody has overtaken takes the free lock."},
+              {"standby-still-starting", still_starting, let_it_start, "A standby that is still starting does not race."},
+              {"wal-still-moves", wal_still_moves, postpone_race, "WAL still arrives from the old primary and primary_race_backoff is set: wait for it to end."},
+              {"abstaining", abstaining, abstain, "This node gave the lock back because it could not be promoted: let others go first.", "following"},
+              {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
+              {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
+               "An agent that has just started may have agreed to a primary without store: until a ttl has passed every member must answer (S14).", "following"},
+              {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
+              {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
+              {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
+              {"disk-in-trouble", disk_is_in_trouble, stand_back_for_disk, "This node's disk is full, or writes nothing, and another member has as much WAL and can write: leave the lead to that one, for a ttl at most.", "following"},
+              {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_for<Reason::kOutsideSyncSet>, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
+              {"race", always, hand_over, "Compare with the others.", "race"},
+          },
+  };
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,299 @@
+// The race itself: every reason why this standby is not the one, then the lock.
+#include <fmt/format.h>
+
+#include "rules/election/contest.hpp"
+#include "rules/election/lock.hpp"
+#include "rules/election/older_copy.hpp"
+#include "rules/election/successors.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/engine/requests.hpp"
+#include "rules/engine/tables.hpp"
+#include "rules/modes/maintenance.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Instant;
+using model::MemberName;
+using model::Memory;
+using model::Milliseconds;
+
+constexpr const char* kPromoted = "promoted self to leader by acquiring session lock";
+constexpr const char* kPromotedStandbyLeader = "promoted self to a standby leader by acquiring session lock";
+
+// ---- without a request ---------------------------------------------------------------------------------------------
+
+Instant since_resumed(const Situation& s) { return latest(since_leaderless(s), s.memory.evidence.pause.ended_at); }
+// Also where commits wait for standbys: such a primary confirms nothing, but it goes on answering reads.
+bool pause_may_go_on(const Situation& s) {
+  const MemberName primary = primary_of_the_pause(s);
+  if (primary.empty() || s.memory.evidence.pause.primary_has_stopped) return false;
+  const auto* answer = answer_of(s, primary, since_resumed(s));
+  return !answer || !answer->reachable || answer->in_recovery != true;
+}
+Plan await_primary_of_the_pause(const Situation& s) {
+  const MemberName primary = primary_of_the_pause(s);
+  Plan plan = stand_back(s, fmt::format("not leading because {}, the primary of the pause, has not heard of its end", primary));
+  plan.warnings.push_back(fmt::format("{} led in the pause and has not heard that it is over: its PostgreSQL may still take writes. Start its agent, or connect it again; once its "
+                                      "PostgreSQL is known to be stopped, a failover makes another member lead", primary));
+  if (must_ask(s, {primary}, since_resumed(s))) plan.needs.poll_peers = contest(s).asked;
+  return plan;
+}
+
+// Until it stopped it confirmed commits: what the others answered before, and where this node stood, says nothing about those.
+bool leader_was_lost_in_pause(const Situation& s) {
+  const bool lost_it_then = s.memory.leaderless_since() <= s.memory.evidence.pause.ended_at;
+  return !paused(s) && !pause_may_go_on(s) && !s.memory.evidence.pause.primary_has_stopped && (lost_it_then || !primary_of_the_pause(s).empty());
+}
+Plan begin_after_pause(const Situation& s) {
+  return {.says = "the pause is over: asking the other members before the leader race", .wake_at = s.seen.now + Milliseconds(1),
+          .memory = remembering(s, [&](Memory& memory) {
+            memory.evidence.pause.primary_has_stopped = true;
+            memory.role = model::Electing{s.seen.now};
+          })};
+}
+
+bool position_is_old(const Situation& s) {
+  return !s.seen.postgres.query_failed && s.seen.postgres.observed_at < s.memory.leaderless_since();
+}
+Plan measure(const Situation& s) {
+  Plan plan{.says = "measuring my wal position before the leader race", .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(200)};
+  // The others are asked meanwhile.
+  if (must_ask(s, contest(s).asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).asked;
+  return plan;
+}
+
+bool server_is_mute(const Situation& s) { return s.seen.postgres.query_failed; }
+Plan stand_back_mute(const Situation& s) {
+  Plan plan = stand_back(s, kNotHealthiest, "PostgreSQL does not answer queries");
+  plan.needs.fresh_positions = true;
+  return plan;
+}
+
+bool switchover_after_pause(const Situation& s) { return !paused(s) && cluster(s).failover->is_switchover() && pause_may_go_on(s); }
+
+bool went_back(const Situation& s) { return !position_is_old(s) && has<Reason::kWentBack>(s); }
+Plan stand_back_as_replaced(const Situation& s) {
+  Plan plan = stand_back(s, "not leading because " + *contest(s).obstacle(Reason::kWentBack));
+  plan.warnings.push_back(fmt::format("the data here reached {} and does not any more: it was brought back from an older copy, or its WAL is still being replayed. Confirmed commits may be "
+                                      "missing; a failover to {} makes it lead all the same, and loses them", contest(s).me.had, me(s)));
+  plan.needs.fresh_positions = true;
+  return plan;
+}
+
+template <Reason reason>
+Plan measure_again_for(const Situation& s) {
+  Plan plan = stand_back_for<reason>(s);
+  plan.needs.fresh_positions = true;
+  return plan;
+}
+
+bool members_must_be_asked(const Situation& s) { return must_ask(s, contest(s).asked, since_leaderless(s)); }
+Plan ask_members(const Situation& s) {
+  return {.says = "asking the other members before the leader race", .needs = {.poll_peers = contest(s).asked}, .wake_at = s.seen.now + kPatienceWithTheSilent};
+}
+
+// Whoever it is: also a member that does not compete, such as one tagged nofailover.
+std::optional<std::string> primary_still_alive(const Situation& s) {
+  for (const auto& [name, unused] : s.seen.peers) {
+    const auto* answer = answer_of(s, name, since_leaderless(s));
+    if (answer && answer->reachable && answer->in_recovery == false) return fmt::format("Primary ({}) is still alive", name);
+  }
+  return std::nullopt;
+}
+bool primary_alive(const Situation& s) { return primary_still_alive(s).has_value(); }
+Plan stand_back_for_primary(const Situation& s) { return stand_back(s, kNotHealthiest, primary_still_alive(s).value_or("")); }
+
+Plan stand_back_for_peer(const Situation& s) {
+  Plan plan = stand_back_for<Reason::kPeerAhead>(s);
+  // Both sides must have measured after the old leader's last WAL, or each would think the other is ahead.
+  plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
+  return plan;
+}
+
+// An older copy that has all that was published looks like the data that confirmed the commits since. A server that has streamed is no such copy.
+bool former_leader_is_surer(const Situation& s) {
+  constexpr Milliseconds kHeadStart{10'000};
+  const auto& node = s.seen.postgres;
+  const bool is_requested = request_is_in_force(s);
+  // Who gave way has published where its WAL ends, and leaves the lock to the others for a ttl.
+  if (is_requested && (!cluster(s).failover->is_switchover() || node.lsn >= cluster(s).status.optime)) return false;
+  const Milliseconds head_start = is_requested ? ttl(s) + kHeadStart : kHeadStart;
+  if (!sync_active(s) || node.received >= node.replayed || s.seen.now >= s.memory.leaderless_since() + head_start) return false;
+  const model::Member* former = cluster(s).find(cluster(s).sync.leader);
+  if (!former || former->name == me(s) || former->tags.nofailover()) return false;
+  const auto* answer = answer_of(s, former->name, since_leaderless(s));
+  return !answer || !answer->reachable || !model::reaches(node.lsn, answer->lsn);
+}
+Plan stand_back_for_former(const Situation& s) {
+  return stand_back(s, kNotHealthiest, fmt::format("this server has not streamed since its start: {}, which led last, goes first", cluster(s).sync.leader));
+}
+
+std::optional<Instant> worth_waiting_until(const Situation& s) {
+  const Names silent = without_answer(s, contest(s).asked, since_leaderless(s));
+  if (silent.empty() || !poll_is_under_way(s, since_leaderless(s))) return std::nullopt;
+  const bool may_have_commits = !sync_active(s) && silent != Names{former_leader(s)};
+  return s.seen.peers_asked_at + (may_have_commits ? kPatienceWithReplicas : kPatienceWithTheSilent);
+}
+bool answers_are_outstanding(const Situation& s) { return s.seen.now < worth_waiting_until(s); }
+Plan await_answers(const Situation& s) {
+  return {.says = "waiting for the other members' answers in the leader race", .wake_at = worth_waiting_until(s)};
+}
+
+Plan take_lock(const Situation& s) { return acquire(s, in_standby_cluster(s) ? kPromotedStandbyLeader : kPromoted); }
+
+// ---- with a request ------------------------------------------------------------------------------------------------
+
+const model::FailoverKey& request(const Situation& s) { return *cluster(s).failover; }
+bool has_candidate(const Situation& s) { return !request(s).candidate.empty(); }
+bool i_am_the_candidate(const Situation& s) { return request(s).candidate == me(s); }
+
+bool switchover_outside_sync(const Situation& s) { return request(s).is_switchover() && contest(s).all.is_outside_set(me(s)); }
+Plan stand_back_outside_sync(const Situation& s) {
+  return stand_back(s, kNotHealthiest, "this node was not a synchronous standby and may lack confirmed commits");
+}
+
+bool candidate_without_watchdog(const Situation& s) { return i_am_the_candidate(s) && !paused(s) && has<Reason::kNoWatchdog>(s); }
+
+bool waited_long_for_the_candidate(const Situation& s) { return contest(s).all.has_waived(succession::kRequestedCandidate); }
+
+// The old leader published where its WAL ends; the candidate of a switchover must have all of it.
+bool candidate_lacks_wal(const Situation& s) {
+  return i_am_the_candidate(s) && request(s).is_switchover() && !waited_long_for_the_candidate(s) &&
+         s.seen.postgres.lsn < cluster(s).status.optime;
+}
+Plan receive_the_rest(const Situation& s) {
+  return {.says = kNotHealthiest, .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(100),
+          .notes = {fmt::format("switchover: the last position of the old leader {} has not arrived here", cluster(s).status.optime)}};
+}
+
+// Where any few of the standbys confirm, the published end of WAL proves nothing if the old leader died before it could give way. After a
+// clean stop every standby has the same, and agrees at once.
+bool candidate_lacks_votes(const Situation& s) {
+  return i_am_the_candidate(s) && request(s).is_switchover() && has<Reason::kVotesMissing>(s);
+}
+bool candidate_must_ask(const Situation& s) { return candidate_lacks_votes(s) && must_ask(s, contest(s).asked, since_leaderless(s)); }
+bool candidate_awaits_votes(const Situation& s) { return candidate_lacks_votes(s) && !waited_long_for_the_candidate(s); }
+
+bool candidate_may_lead(const Situation& s) {
+  return i_am_the_candidate(s) && (!request(s).is_switchover() || (s.seen.postgres.lsn >= cluster(s).status.optime && !candidate_lacks_votes(s)));
+}
+
+Plan leave_it_in_pause(const Situation& s) { return stand_back(s, kNotHealthiest); }
+
+bool outside_sync_for_request(const Situation& s) { return has_candidate(s) && has<Reason::kOutsideSyncSet>(s); }
+
+Names candidate_alone(const Situation& s) { return {request(s).candidate}; }
+bool candidate_is_another_member(const Situation& s) {
+  // The leader was lost before it had made the candidate synchronous: that one stands back.
+  if (request(s).is_switchover() && contest(s).all.is_outside_set(request(s).candidate)) return false;
+  return has_candidate(s) && !i_am_the_candidate(s) && cluster(s).find(request(s).candidate) && !waited_long_for_the_candidate(s);
+}
+const model::PeerStatus* answer_of_candidate(const Situation& s) { return answer_of(s, request(s).candidate, since_leaderless(s)); }
+
+bool candidate_must_be_asked(const Situation& s) { return candidate_is_another_member(s) && must_ask(s, candidate_alone(s), since_leaderless(s)); }
+Plan ask_candidate(const Situation& s) {
+  return {.says = "asking the requested candidate", .needs = {.poll_peers = candidate_alone(s)}, .wake_at = s.seen.now + kPatienceWithReplicas};
+}
+bool candidate_is_silent(const Situation& s) {
+  return candidate_is_another_member(s) && !answer_of_candidate(s) && s.seen.now < s.seen.peers_asked_at + kPatienceWithReplicas;
+}
+Plan await_candidate(const Situation& s) { return {.says = "asking the requested candidate", .wake_at = s.seen.peers_asked_at + kPatienceWithReplicas}; }
+
+bool candidate_can_lead(const Situation& s) {
+  return candidate_is_another_member(s) && is_eligible(s, request(s).candidate, answer_of_candidate(s)) &&
+         !succession::obstacle(Reason::kOutsideFailsafe, {.name = request(s).candidate}, contest(s).all);
+}
+Plan leave_it_to_candidate(const Situation& s) {
+  Plan plan = stand_back(s, kNotHealthiest, fmt::format("{}: to {}, i am {}", action_name(s), request(s).candidate, me(s)));
+  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + succession::kRequestedCandidate.after(ttl(s)));
+  return plan;
+}
+
+bool i_gave_way(const Situation& s) { return request(s).leader == me(s); }
+bool successor_serves(const Situation& s) { return i_gave_way(s) && primary_alive(s); }
+// Whoever could has a ttl to do it: something may keep it from that which only it can judge, as votes that it does not get.
+bool somebody_else_could(const Situation& s) {
+  return i_gave_way(s) && s.seen.now < s.memory.leaderless_since() + succession::kRequestedCandidate.after(ttl(s)) && successors(s, has_candidate(s)).answer == Successors::Answer::kYes;
+}
+Plan leave_it_to_others(const Situation& s) {
+  Plan plan = stand_back(s, kNotHealthiest);
+  plan.wake_at = earliest(plan.wake_at, s.memory.leaderless_since() + succession::kRequestedCandidate.after(ttl(s)));
+  return plan;
+}
+bool others_are_asked(const Situation& s) {
+  const auto answer = i_gave_way(s) ? successors(s, has_candidate(s)).answer : Successors::Answer::kNo;
+  return answer == Successors::Answer::kAsk || answer == Successors::Answer::kWait;
+}
+Plan ask_others(const Situation& s) {
+  return {.says = "asking whether somebody else can lead", .needs = {.poll_peers = successors(s, has_candidate(s)).ask}, .wake_at = s.seen.now + kPatienceWithReplicas};
+}
+
+}  // namespace
+
+Table race_table() {
+  return {
+      .name = "race",
+      .about = "Every reason why this standby is not the one to lead; else it takes the lock.",
+      .verdicts =
+          {
+              {"pause-may-go-on", pause_may_go_on, await_primary_of_the_pause,
+               "Whoever led in a pause has not heard of its end, or has not said so: it may still run as a primary (S13).", "following"},
+              {"race-after-pause", leader_was_lost_in_pause, begin_after_pause,
+               "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
+              {"position-is-old", position_is_old, measure, "Our own position was measured before the leader had gone: measure it again."},
+              {"server-does-not-answer", server_is_mute, stand_back_mute, "PostgreSQL does not answer queries: others are healthier.", "following"},
+              {"data-went-back", went_back, stand_back_as_replaced,
+               "This member of the synchronous set has less than it had: older data was put in its place, or its WAL is still being replayed (S10).", "following"},
+              {"lagging", has<Reason::kLagging>, measure_again_for<Reason::kLagging>, "More WAL is missing here than maximum_lag_on_failover allows (S10).", "following"},
+              {"timeline-unknown", has<Reason::kTimelineUnknown>, measure_again_for<Reason::kTimelineUnknown>, "check_timeline is on and our timeline is not known (S11).", "following"},
+              {"timeline-behind", has<Reason::kTimelineBehind>, stand_back_for<Reason::kTimelineBehind>, "check_timeline is on and our timeline is behind the cluster's (S11).", "following"},
+              {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
+              {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
+              {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer, "A member that may lead has more WAL than we have.", "following"},
+              {"former-leader-first", former_leader_is_surer, stand_back_for_former,
+               "This synchronous standby has not streamed since its start, and may be an older copy: the leader of before, whose agent runs, gets 10 s to take the lock (S10).", "following"},
+              {"peer-preferred", has<Reason::kPeerPreferred>, stand_back_for<Reason::kPeerPreferred>, "A member with the same WAL has a higher failover_priority.", "following"},
+              {"peer-has-slots", has<Reason::kPeerHasSlots>, stand_back_for<Reason::kPeerHasSlots>,
+               "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},
+              {"await-members", answers_are_outstanding, await_answers, "An answer that could change the outcome is still awaited, briefly."},
+              {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
+              forgotten_failover_verdict(),
+              {"take-lock", always, take_lock, "Nobody is ahead: take the lock. With equals the first to write it leads."},
+          },
+  };
+}
+
+Table requested_race_table() {
+  return {
+      .name = "requested-race",
+      .about = "Nobody leads and an operator asked for a switchover or failover.",
+      .verdicts =
+          {
+              {"older-data-than-asked-for", went_back, stand_back_as_replaced,
+               "This member of the synchronous set has less than it had, and no failover names it (S10).", "following"},
+              {"switchover-outside-sync", switchover_outside_sync, stand_back_outside_sync, "A switchover keeps within the synchronous set (S10).", "following"},
+              {"switchover-after-pause", switchover_after_pause, await_primary_of_the_pause,
+               "Who was to give way led in a pause and has not heard of its end: it may still run as a primary (S13).", "following"},
+              {"request-after-pause", leader_was_lost_in_pause, begin_after_pause,
+               "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
+              {"candidate-without-watchdog", candidate_without_watchdog, stand_back_for<Reason::kNoWatchdog>, "The requested candidate's watchdog is required and unusable.", "following"},
+              {"candidate-lacks-wal", candidate_lacks_wal, receive_the_rest, "The old leader's last WAL has not arrived at the requested candidate yet.", "following"},
+              {"candidate-asks-members", candidate_must_ask, ask_members, "A quorum confirms commits: ask its members whether the requested candidate has everything (S6)."},
+              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for<Reason::kVotesMissing>, "Too few of them have proven that, yet (S6).", "following"},
+              {"candidate-takes-lock", candidate_may_lead, take_lock, "This node was asked for: it takes the lock."},
+              {"request-in-pause", paused, leave_it_in_pause, "In pause only the requested candidate takes the lock.", "following"},
+              {"request-outside-sync", outside_sync_for_request, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here.", "following"},
+              {"ask-candidate", candidate_must_be_asked, ask_candidate, "Ask the requested candidate whether it can lead."},
+              {"await-candidate", candidate_is_silent, await_candidate, "Wait briefly for the requested candidate's answer."},
+              {"leave-it-to-candidate", candidate_can_lead, leave_it_to_candidate, "The requested candidate can lead: leave it the lock, for a ttl at most.", "following"},
+              {"successor-serves", successor_serves, stand_back_for_primary, "This node gave way and a member answers as a running primary (S13).", "following"},
+              {"others-could-lead", somebody_else_could, leave_it_to_others, "This node gave way and somebody else can lead.", "following"},
+              {"ask-the-others", others_are_asked, ask_others, "This node gave way: ask whether anybody else can lead before taking it back."},
+              {"take-it-back", i_gave_way, take_lock, "This node gave way and nobody else can lead: take the lock back."},
+              {"requested-race-open", always, hand_over, "The request names nobody who can lead: the members compare.", "race"},
+          },
+  };
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,27 @@
+// May the leader give way?
+#pragma once
+
+#include "rules/engine/peers.hpp"
+
+namespace matriarch::rules {
+
+struct Successors {
+  enum class Answer { kYes, kNo, kAsk, kWait } answer = Answer::kNo;
+  Names ask;                       // kAsk: whom
+  std::vector<std::string> notes;  // why members were refused
+};
+// Those of whom that is asked.
+Names candidates(const Situation& s, bool exclude_candidate);
+// Could somebody lead if I gave the lease up? `exclude_candidate`: the requested one is known to be unable.
+Successors successors(const Situation& s, bool exclude_candidate);
+// With all of this node's WAL, and a disk that works.
+bool somebody_can_go_on_from_here(const Situation& s);
+
+// For a lock holder whose server has died or recovers by itself. What synchronous replication confirmed is on a voter:
+// giving way costs nothing. Otherwise only if asked for.
+bool prefers_to_give_way(const Situation& s);
+
+// How many changes of the primary there were lately beyond what is borne, and then some: 0, all is calm.
+int changes_too_many(const Situation& s);
+
+}  // namespace matriarch::rules

@@ -1,0 +1,19 @@
+// Nobody holds the lease for ever without serving. Starts have their deadline in `starting` and `task_running`.
+#pragma once
+
+#include <vector>
+
+#include "rules/engine/rule.hpp"
+
+namespace matriarch::rules {
+
+// For the table "situation": they hold with a task and between two.
+std::vector<Rule> deadline_duties();
+Rule overdue_promotion_verdict();
+Rule failover_past_holder_verdict();
+
+// For the table "task-running".
+Rule overdue_task_verdict();
+Rule overdue_repair_verdict();
+
+}  // namespace matriarch::rules

@@ -1,0 +1,237 @@
+// From the lock to the promote signal.
+//
+// The lease was won on a view that may have been old. So: the guardian watches the lease first, the store is read again,
+// and everything that made this node the right one must still be true there (docs/invariants.md S4, S10).
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "rules/election/contest.hpp"
+#include "rules/election/lock.hpp"
+#include "rules/election/older_copy.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/engine/requests.hpp"
+#include "rules/engine/tables.hpp"
+#include "rules/following/archive.hpp"
+#include "rules/sync/sync_names.hpp"
+#include "rules/sync/unconfirmed.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Lsn;
+using model::Memory;
+using model::MemberName;
+using model::Milliseconds;
+using model::SyncKey;
+using model::TaskKind;
+using model::WriteKind;
+
+constexpr const char* kPromoting = "promoted self to leader because I had the session lock";
+// A lease shorter than this is renewed before the signal is sent.
+constexpr Milliseconds kPromoteBudget{200};
+
+bool not_armed(const Situation& s) { return !s.seen.lease.armed || s.seen.lease.outcome != model::LeaseOutcome::kHeld; }
+// It is asked again with each renewal; one that still refuses must not keep the others from leading.
+bool never_armed(const Situation& s) { return not_armed(s) && s.memory.candidacy.asked_at && s.seen.now > s.memory.candidacy.asked_at + 2 * ttl(s); }
+Plan give_back_unguarded(const Situation& s) { return give_back(s, "the guardian does not watch the lease"); }
+Plan await_guardian(const Situation& s) {
+  return {.says = "waiting for the guardian to watch the lease before promoting", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(200)};
+}
+
+bool view_is_old(const Situation& s) { return !s.seen.store.fresh || view_predates_lease(s); }
+Plan read_again(const Situation& s) {
+  return {.says = "reading the store again before promoting", .keep_lease = true, .needs = {.linearizable_view = true},
+          .wake_at = s.seen.now + Milliseconds(200)};
+}
+
+// ---- still the right one? ------------------------------------------------------------------------------------------
+
+template <Reason reason>
+Plan give_back_for(const Situation& s) { return give_back(s, *contest(s).obstacle(reason)); }
+
+// What this node already wrote as the winner names it as the leader.
+bool sync_is_ours(const Situation& s) { return cluster(s).sync.leader == me(s); }
+
+// Votes were counted for one version of /sync; another version has other voters.
+bool votes_are_for_another_version(const Situation& s) {
+  return votes_are_counted(s) && !sync_is_ours(s) && cluster(s).sync.revision != s.memory.evidence.sync_revision_won_on;
+}
+Plan give_back_for_votes(const Situation& s) { return give_back(s, "/sync changed since the votes were counted"); }
+
+bool tagged_nofailover(const Situation& s) { return has<Reason::kNotAllowed>(s) && !paused(s); }
+
+bool lags(const Situation& s) { return has<Reason::kWentBack>(s) || has<Reason::kLagging>(s); }
+Plan give_back_lagging(const Situation& s) { return give_back(s, "this node lags behind the last published position"); }
+
+bool not_a_standby(const Situation& s) { return !s.seen.postgres.is_running || s.seen.postgres.is_starting(); }
+Plan await_standby(const Situation& s) {
+  return {.says = "waiting for PostgreSQL before promoting", .keep_lease = true, .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(200)};
+}
+
+// ---- the synchronous record first ----------------------------------------------------------------------------------
+
+std::set<MemberName> others_of(const SyncKey& sync, const MemberName& self) {
+  std::set<MemberName> others = sync.voters;
+  if (sync.active()) others.insert(sync.leader);
+  std::erase_if(others, [&](const MemberName& name) { return SyncKey{.voters = {name}}.is_voter(self); });
+  return others;
+}
+
+// How many confirmations the first commits of the new primary wait for, so that the recorded votes stay valid (S6).
+int confirmations_with_votes(const Situation& s) {
+  const SyncKey& sync = cluster(s).sync;
+  const int members = static_cast<int>(sync.voters.size()) + (sync.active() && !sync.is_voter(sync.leader) ? 1 : 0);
+  const int waited_for = members - sync.quorum - 1 + (sync.is_leader_or_voter(me(s)) ? 0 : 1);
+  return std::max(waited_for, min_sync(s));
+}
+
+// A commit that waited for two voters may have reached only this one, which shows it from its promotion on. The other would take it back.
+std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberName> voters) {
+  if (sync_is_ours(s) || votes_are_counted(s)) return voters;
+  std::erase_if(voters, [&](const MemberName& name) {
+    const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
+    return name != cluster(s).sync.leader && (!answer || !answer->reachable || !succession::has_all(succession::position_of(*answer), ignoring_timeline(contest(s).me.at)));
+  });
+  return voters;
+}
+
+struct SyncPlan {
+  std::set<MemberName> voters;
+  int quorum = 0;
+  model::SyncNames names;
+};
+// Votes: the universe of leader and voters stays what it was, and I become its leader. Otherwise only I may be promoted
+// without losing what is confirmed from now on, unless the strict mode makes commits wait for the old set.
+SyncPlan sync_plan(const Situation& s) {
+  const std::set<MemberName> others = others_of(cluster(s).sync, me(s));
+  if (votes_are_counted(s) && !voters_lack_own_wal(s)) {
+    const int confirmations = confirmations_with_votes(s);
+    return {.voters = others, .quorum = cluster(s).sync.quorum, .names = sync_names(others, others.empty() ? min_sync(s) : confirmations, true)};
+  }
+  if (min_sync(s) == 0) return {};
+  const std::set<MemberName> kept = without_those_behind(s, others);
+  return {.voters = kept, .names = sync_names(kept, kept.empty() ? min_sync(s) : static_cast<int>(kept.size()), quorum_requested(s))};
+}
+
+bool sync_must_be_written(const Situation& s);
+
+// The leader of before sent us all that is here, and may be promoted again while it stays in the set. An older copy of its data is known
+// by what was published, which can be as old as a loop_wait.
+bool former_leader_stays(const Situation& s) {
+  const SyncKey& sync = cluster(s).sync;
+  const bool is_known_to_have_it_all = sync.active() && sync.is_voter(me(s)) && !s.seen.postgres.may_have_own_wal;
+  return is_known_to_have_it_all && !sync_is_ours(s) && sync_must_be_written(s) && sync_plan(s).voters.contains(sync.leader);
+}
+// The same position for all attempts of a term.
+Lsn mark_of(const Situation& s) {
+  const auto& rhythm = s.memory.rhythm;
+  return rhythm.status_term == s.seen.lease.term ? rhythm.status_optime : s.seen.postgres.lsn;
+}
+bool is_marked(const Situation& s, const MemberName& name) { return published_in_this_term(s) && model::published_position(cluster(s), name) == mark_of(s); }
+Plan write_mark(const Situation& s, const MemberName& name, std::string says) {
+  const Lsn mark = mark_of(s);
+  model::StatusKey status = cluster(s).status;
+  for (auto& [slot, position] : status.slots) position = std::min(position, mark);  // what lies beyond is given up
+  status.slots[model::slot_name_of(name)] = status.optime = mark;
+  return {.actions = {model::WriteStatus{std::move(status)}},
+          .says = std::move(says),
+          .keep_lease = true,
+          .memory = remembering(s, [&](Memory& memory) { note_status(s, mark, memory); })};
+}
+bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(s) && !is_marked(s, cluster(s).sync.leader); }
+Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sync.leader, "writing how far the leader of before was"); }
+
+// Without a record, or by an operator's failover, a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
+// So too if only this agent's memory speaks for it, which a restart takes away.
+bool own_lag_is_unmarked(const Situation& s) {
+  if (!sync_requested(s) || (cluster(s).sync.active() && !was_asked_for(s)) || is_marked(s, me(s))) return false;
+  const Lsn mine = s.seen.postgres.lsn, published = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime);
+  return contest(s).me.has == succession::Completeness::kRolledBack || !model::reaches(mine, published);
+}
+Plan mark_own_position(const Situation& s) { return write_mark(s, me(s), "writing how far this node is"); }
+
+constexpr Milliseconds kMarkAgainAfter{100};
+bool mark_is_on_its_way(const Situation& s) {
+  const bool was_tried_just_now = s.memory.rhythm.status_term == s.seen.lease.term && s.seen.now < s.memory.rhythm.status_written_at + kMarkAgainAfter;
+  return (former_leader_is_unmarked(s) || own_lag_is_unmarked(s)) && (under_way(s, WriteKind::kStatus) || was_tried_just_now);
+}
+Plan await_mark(const Situation& s) {
+  return {.says = "writing /status before promoting", .keep_lease = true, .wake_at = s.memory.rhythm.status_written_at + kMarkAgainAfter};
+}
+
+bool sync_write_is_under_way(const Situation& s) { return sync_requested(s) && under_way(s, WriteKind::kSync); }
+Plan await_sync_write(const Situation&) { return {.says = "writing /sync before promoting", .keep_lease = true}; }
+
+// Also when it names us from an earlier term: its voters may miss what we are going to confirm without them (S5).
+bool sync_must_be_written(const Situation& s) {
+  if (!sync_requested(s)) return false;
+  const SyncPlan planned = sync_plan(s);
+  return s.seen.store.sync_is_in_doubt || !sync_is_ours(s) || cluster(s).sync.voters != planned.voters || cluster(s).sync.quorum != planned.quorum;
+}
+Plan write_sync(const Situation& s) {
+  const SyncPlan planned = sync_plan(s);
+  return {.actions = {model::WriteSync{.leader = me(s), .voters = planned.voters, .quorum = planned.quorum, .expected = cluster(s).sync.revision}},
+          .says = "writing /sync before promoting",
+          .keep_lease = true};
+}
+
+// ---- the signal ----------------------------------------------------------------------------------------------------
+
+bool lease_is_short(const Situation& s) { return lease_left(s) < s.seen.fence_budget + kPromoteBudget; }
+Plan await_renewal(const Situation& s) {
+  return {.says = "waiting for the lease to be renewed before promoting", .keep_lease = true, .wake_at = s.seen.now + Milliseconds(100)};
+}
+
+bool failed_lately_in_pause(const Situation& s) {
+  return paused(s) && (s.memory.candidacy.failed_promotions > 0 || s.memory.candidacy.pre_promote_failed) && s.seen.now < s.memory.starts.retry_at;
+}
+Plan await_next_try(const Situation& s) { return {.says = "the promotion failed, trying again soon", .keep_lease = true, .wake_at = s.memory.starts.retry_at}; }
+
+Plan promote(const Situation& s) {
+  model::SyncNames names = model::parse_sync_names(own_sync_names(s));
+  if (sync_requested(s)) names = sync_plan(s).names;
+  return {.actions = {model::StartTask{{.kind = TaskKind::kPromote, .name = "promote", .role = model::PostgresRole::kPrimary,
+                                        .sync_names_before_start = names, .archive = archive_reading(s)}}},
+          .says = kPromoting,
+          .keep_lease = true};
+}
+
+}  // namespace
+
+Table promotion_table() {
+  return {
+      .name = "promotion",
+      .about = "From the lock to the promote signal: everything that made this node the right one must be true on a fresh view.",
+      .verdicts =
+          {
+              {"guardian-never-armed", never_armed, give_back_unguarded, "The guardian refuses to watch this lease: give the lock back (S4)."},
+              {"guardian-not-armed", not_armed, await_guardian, "The guardian does not watch this lease yet (S4)."},
+              {"view-not-fresh", view_is_old, read_again, "The store was not read since the lease was won: read it again (S4)."},
+              {"not-a-running-standby", not_a_standby, await_standby, "PostgreSQL does not run as a standby yet."},
+              {"no-longer-in-sync-set", has<Reason::kOutsideSyncSet>, give_back_for<Reason::kOutsideSyncSet>, "This node left the synchronous set meanwhile: give the lock back (S10)."},
+              {"votes-for-another-version", votes_are_for_another_version, give_back_for_votes, "The votes were counted for another version of /sync: give the lock back (S6)."},
+              {"no-longer-allowed", tagged_nofailover, give_back_for<Reason::kNotAllowed>, "This node is tagged nofailover: give the lock back (S10)."},
+              {"no-longer-in-failsafe", has<Reason::kOutsideFailsafe>, give_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology: give the lock back (S14)."},
+              {"timeline-fell-behind", has<Reason::kTimelineBehind>, give_back_for<Reason::kTimelineBehind>, "The cluster's timeline moved on: give the lock back (S11)."},
+              {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
+              await_standbys_verdict(),
+              ask_for_heir_verdict(),
+              forgotten_failover_under_lock_verdict(),
+              name_heir_verdict(),
+              leave_lock_to_heir_verdict(),
+              share_own_wal_verdict(),
+              {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was, or this node is, is on its way to the store."},
+              {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,
+               "The leader of before stays in the synchronous set: publish that it had all that is here, so that an older copy of it never leads (S10)."},
+              {"mark-own-position", own_lag_is_unmarked, mark_own_position,
+               "This node lags, as is allowed without a synchronous record or in a failover: publish its position, or it would count as an older copy."},
+              {"sync-on-its-way", sync_write_is_under_way, await_sync_write, "The new synchronous record is on its way to the store."},
+              {"write-sync-first", sync_must_be_written, write_sync, "The new primary leads the synchronous set before its first commit (S7')."},
+              {"lease-too-short", lease_is_short, await_renewal, "Too little of the lease is left to promote within it (S4')."},
+              {"promotion-failed-in-pause", failed_lately_in_pause, await_next_try, "In pause a promotion failed: try again after a loop_wait."},
+              {"promote", always, promote, "Promote."},
+          },
+  };
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,133 @@
+#include "rules/lifecycle/member_document.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fmt/format.h>
+
+#include "model/version.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/engine/schedule.hpp"
+#include "rules/following/slots.hpp"
+
+namespace matriarch::rules {
+
+using model::PostgresState;
+using model::RewindState;
+
+namespace {
+
+std::string url_of(const model::HostPort& address, const std::string& database) {
+  return model::postgres_url(address.host, std::to_string(address.port), database);
+}
+
+bool positions_are_published(const Situation& s) {
+  const bool task_allows = !s.seen.task || runs_task(s, model::TaskKind::kPromote);
+  const auto state = s.seen.postgres.state;
+  const bool is_up = state == PostgresState::kRunning || state == PostgresState::kRestarting || state == PostgresState::kStarting;
+  return task_allows && is_up && !s.seen.postgres.query_failed && s.seen.postgres.lsn.known();
+}
+
+model::Timeline published_timeline(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  if (node.is_primary) return node.timeline;
+  return node.received_timeline.known() ? node.received_timeline : node.replica_timeline;
+}
+
+void add_positions(const Situation& s, boost::json::object& document) {
+  const auto& node = s.seen.postgres;
+  document["xlog_location"] = node.lsn.value;
+  if (!node.is_primary) {
+    if (node.replayed.known()) document["replay_lsn"] = node.replayed.value;
+    if (node.received.known()) document["receive_lsn"] = node.received.value;
+    if (node.replication_state == model::ReplicationState::kStreaming) document["replication_state"] = "streaming";
+    if (node.replication_state == model::ReplicationState::kInArchiveRecovery) document["replication_state"] = "in archive recovery";
+  }
+  if (const auto timeline = published_timeline(s); timeline.known()) document["timeline"] = timeline.value;
+}
+
+void add_pending_restart(const Situation& s, boost::json::object& document) {
+  if (s.seen.postgres.pending_restart.empty()) return;
+  document["pending_restart"] = true;
+  boost::json::object reasons;
+  for (const auto& [name, values] : s.seen.postgres.pending_restart) {
+    reasons[name] = boost::json::object{{"old_value", values.first}, {"new_value", values.second}};
+  }
+  document["pending_restart_reason"] = reasons;
+}
+
+// The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
+bool leads_on_from_pause(const Situation& s) { return s.memory.evidence.pause.ended_at && may_write(s) && !s.seen.is_leader(); }
+
+}  // namespace
+
+// In the order of the file. A tag that is off is left out, but where a priority of its own says otherwise.
+boost::json::object published_tags(const Situation& s) {
+  const model::Tags& tags = my_tags(s);
+  const std::array<std::pair<std::string_view, bool>, 5> switches{{{"clonefrom", tags.clonefrom()},
+                                                                   {"nofailover", tags.nofailover()},
+                                                                   {"noloadbalance", tags.noloadbalance()},
+                                                                   {"nosync", tags.nosync()},
+                                                                   {"nostream", tags.nostream()}}};
+  const auto is_said = [&](std::string_view name, bool is_on) {
+    return is_on || (name == "nofailover" && tags.custom.contains("failover_priority")) || (name == "nosync" && tags.custom.contains("sync_priority"));
+  };
+  boost::json::object published;
+  for (const auto& [name, value] : tags.custom) {
+    const auto* found = std::find_if(switches.begin(), switches.end(), [&](const auto& one) { return one.first == std::string_view(name); });
+    if (found == switches.end()) published[name] = value;
+    else if (is_said(found->first, found->second)) published[name] = found->second;
+  }
+  for (const auto& [name, is_on] : switches) {
+    if (is_said(name, is_on)) published.emplace(name, is_on);
+  }
+  if (s.memory.standby.leaving_sync_since) {
+    published["nosync"] = true;
+    published["sync_priority"] = 0;
+  }
+  return published;
+}
+
+boost::json::object member_document(const Situation& s) {
+  const auto& postgresql = s.seen.settings->postgresql;
+  const auto& node = s.seen.postgres;
+  boost::json::object document;
+  document.reserve(16);
+  document["conn_url"] = url_of(postgresql.connect_address, postgresql.database);
+  document["api_url"] = s.seen.settings->restapi.api_url();
+  const bool is_unready = node.state == model::PostgresState::kRunning && new_copy_lacks_slots(s);
+  document["state"] = model::to_text(is_unready ? model::PostgresState::kCreatingReplica : node.state);
+  // With its new timeline, which a standby compares with its own: not after the task that promoted it.
+  document["role"] = model::to_text(node.is_running && node.is_primary ? model::PostgresRole::kPrimary : node.role);
+  document["version"] = model::kPatroniVersion;
+  if (postgresql.proxy_address) document["proxy_url"] = url_of(*postgresql.proxy_address, postgresql.database);
+  if (s.seen.is_leader() && s.memory.comparison.state != RewindState::kCheckpointDone) document["checkpoint_after_promote"] = false;
+  if (auto tags = published_tags(s); !tags.empty()) document["tags"] = std::move(tags);
+  add_pending_restart(s, document);
+  if (positions_are_published(s)) add_positions(s, document);
+  if (is_unready) document.erase("replication_state");  // readers take "streaming" for a member that serves
+  if (!s.seen.postgres.disk_trouble.empty()) document["disk_trouble"] = true;
+  if (s.memory.scheduled_restart) document["scheduled_restart"] = model::to_json(*s.memory.scheduled_restart);
+  if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
+  document["matriarch_version"] = model::kVersion;
+  if (!node.access_stamp.empty()) document["access_stamp"] = node.access_stamp;
+  if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
+  if (node.is_primary && node.archive.has_the_rest) document["completes_archive"] = true;
+  if (is_standby(s) && node.may_have_own_wal && sync_requested(s)) document["own_wal"] = true;
+  if (is_standby(s) && !node.slots_to_copy.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(node.slots_to_copy, ", "));
+  return document;
+}
+
+bool same_apart_from_positions(const boost::json::object& a, const boost::json::object& b) {
+  const auto is_position = [](std::string_view key) { return key == "xlog_location" || key == "replay_lsn" || key == "receive_lsn"; };
+  const auto next = [&](const auto* field, const boost::json::object& document) {
+    return std::find_if_not(field, document.end(), [&](const auto& one) { return is_position(one.key()); });
+  };
+  const auto* x = next(a.begin(), a);
+  const auto* y = next(b.begin(), b);
+  for (; x != a.end() && y != b.end(); x = next(x + 1, a), y = next(y + 1, b)) {
+    if (x->key() != y->key() || x->value() != y->value()) return false;
+  }
+  return x == a.end() && y == b.end();
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,330 @@
+// What every look begins with: what changed since the last one is noted, nothing is decided.
+#include <algorithm>
+
+#include "rules/election/contest.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/engine/requests.hpp"
+#include "rules/engine/tables.hpp"
+#include "rules/following/archive.hpp"
+#include "rules/following/rewind.hpp"
+#include "rules/following/slots.hpp"
+#include "rules/modes/maintenance.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::FinishedTask;
+using model::Instant;
+using model::Memory;
+using model::Milliseconds;
+using model::RewindState;
+using model::TaskKind;
+using model::TaskResult;
+
+// ---- the leader ----------------------------------------------------------------------------------------------------
+
+bool has_role_of_the_key(const Situation& s) {
+  return has_lock(s) ? std::holds_alternative<model::Leading>(s.memory.role) : std::holds_alternative<model::Following>(s.memory.role);
+}
+// Most looks see the view that is remembered already.
+bool leader_is_known(const Situation& s) {
+  const bool is_remembered = s.memory.evidence.last_locked_view == s.seen.store.cluster && has_role_of_the_key(s);
+  const bool has_asked = !has_lock(s) && s.memory.candidacy.asked_at;
+  return !unlocked(s) && (!is_remembered || has_asked);
+}
+std::optional<model::Takeover> takeover(const Situation& s) {
+  if (!s.memory.leaderless_since()) return std::nullopt;
+  const auto& before = s.memory.evidence.last_locked_view;
+  const auto& request = cluster(s).failover;
+  return model::Takeover{
+          .from = before && before->leader ? before->leader->name : model::MemberName(),
+          .because = !request || !request_is_in_force(s) ? "no leader" : request->is_switchover() ? "switchover" : "failover",
+          .noticed_at = *s.memory.leaderless_since(),
+          .won_at = s.seen.now,
+          .has_all_wal = has_all_confirmed_wal(s)};
+}
+Plan remember_leader(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            if (!would_forget_a_pause(s)) memory.evidence.last_locked_view = s.seen.store.cluster;
+            if (!has_lock(s)) memory.candidacy.asked_at.reset();
+            if (has_role_of_the_key(s)) return;
+            if (has_lock(s)) memory.role = model::Leading{.takeover = takeover(s)};
+            else memory.role = model::Following{};
+          })};
+}
+
+bool leader_is_newly_missing(const Situation& s) { return unlocked(s) && !s.memory.leaderless_since(); }
+Plan note_missing_leader(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            memory.role = model::Electing{s.seen.now};
+            if (!memory.evidence.last_locked_view) memory.evidence.last_locked_view = s.seen.store.cluster;
+          })};
+}
+
+bool request_is_new(const Situation& s) { return has_lock(s) && cluster(s).failover && cluster(s).failover->revision != as_leader(s).request_seen_on; }
+Plan note_request(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            as_leader(memory).request_seen_on = cluster(s).failover->revision;
+            as_leader(memory).request_seen_at = s.seen.now;
+          })};
+}
+
+// ---- the task that ended -------------------------------------------------------------------------------------------
+
+bool ended(const Situation& s, std::initializer_list<TaskKind> kinds) {
+  return s.seen.finished && std::find(kinds.begin(), kinds.end(), s.seen.finished->request.kind) != kinds.end();
+}
+bool with(const Situation& s, TaskResult result) { return s.seen.finished->result == result; }
+
+// Each failure in a row waits longer, up to loop_wait.
+void back_off(const Situation& s, Memory& memory) {
+  memory.starts.failures = std::min(memory.starts.failures + 1, 16);
+  const Milliseconds longest = std::max(loop_wait(s), Milliseconds(1000));
+  memory.starts.retry_at = s.seen.now + std::min(Milliseconds(250) * (1 << memory.starts.failures), longest);
+}
+// An operator, or a setting, has to change something before it works.
+constexpr Milliseconds kRewindPause{30'000};
+void forget_failures(Memory& memory) {
+  memory.starts.failures = 0;
+  memory.starts.retry_at.reset();
+}
+
+bool promotion_succeeded(const Situation& s) { return ended(s, {TaskKind::kPromote}) && with(s, TaskResult::kSucceeded); }
+boost::json::object describe(const model::Takeover& takeover, Instant promoted_at) {
+  const auto between = [](Instant from, Instant to) { return std::chrono::duration_cast<Milliseconds>(to - from).count(); };
+  return {{"replaces", takeover.from.text}, {"because", takeover.because}, {"election_ms", between(takeover.noticed_at, takeover.won_at)},
+          {"promotion_ms", between(takeover.won_at, promoted_at)}};
+}
+Plan note_promotion(const Situation& s) {
+  const auto details = as_leader(s).takeover ? describe(*as_leader(s).takeover, s.seen.now) : boost::json::object();
+  return {.actions = {model::RecordEvent{"promoted", details}}, .memory = remembering(s, [&](Memory& memory) {
+            if (has_lock(s)) as_leader(memory).takeover.reset();
+            memory.primary.promoted_at = s.seen.now;
+            memory.candidacy.failed_promotions = 0;
+            memory.starts.role_event_seen = true;
+            memory.comparison.state = RewindState::kInitial;
+            memory.standby.last_timeline = {};
+            memory.evidence.kept_up_to = {};  // what it confirms from now on it must not lack later
+            memory.primary.checkpoint_asked_at.reset();
+            memory.sync = {};
+          })};
+}
+
+bool promotion_failed(const Situation& s) { return ended(s, {TaskKind::kPromote}) && with(s, TaskResult::kFailed); }
+Plan note_failed_promotion(const Situation& s) {
+  return {.memory = remembering(s,
+                                [&](Memory& memory) {
+                                  if (s.seen.finished->pre_promote_failed) memory.candidacy.pre_promote_failed = true;
+                                  else ++memory.candidacy.failed_promotions;
+                                  // Nobody else is to lead in pause: it is tried for ever, but not all the time.
+                                  if (paused(s)) memory.starts.retry_at = s.seen.now + loop_wait(s);
+                                }),
+          .warnings = {"the promotion failed: " + s.seen.finished->error}};
+}
+
+bool bootstrap_step_ended(const Situation& s) {
+  return ended(s, {TaskKind::kBootstrap, TaskKind::kPostBootstrap, TaskKind::kBootstrapStandbyLeader});
+}
+Plan note_bootstrap_step(const Situation& s) {
+  const FinishedTask& task = *s.seen.finished;
+  return {.memory = remembering(s, [&](Memory& memory) {
+            memory.starts.role_event_seen = true;
+            if (!memory.bootstrap) return;
+            memory.bootstrap->has_ended = true;
+            const bool is_last_step = task.request.kind != TaskKind::kBootstrap;
+            if (task.result == TaskResult::kFailed || task.result == TaskResult::kCancelled) memory.bootstrap->post_bootstrap_ok = false;
+            else if (is_last_step) memory.bootstrap->post_bootstrap_ok = true;
+          })};
+}
+
+bool copy_ended(const Situation& s) { return ended(s, {TaskKind::kClone, TaskKind::kReinitialize}); }
+Plan note_copy(const Situation& s) {
+  const FinishedTask& task = *s.seen.finished;
+  Plan plan{.memory = remembering(s, [&](Memory& memory) {
+              memory.starts.role_event_seen = true;
+              memory.comparison.state = RewindState::kInitial;
+              memory.comparison.only_a_copy_helps = false;
+              if (task.result == TaskResult::kFailed) back_off(s, memory);
+              else forget_failures(memory);
+              if (task.result == TaskResult::kSucceeded) memory.standby.copied_at = s.seen.now;
+            })};
+  if (task.result == TaskResult::kFailed) plan.warnings.push_back("failed to bootstrap: " + task.error);
+  return plan;
+}
+
+bool start_failed(const Situation& s) {
+  const bool stays_down = ended(s, {TaskKind::kCopySlots}) && !s.seen.postgres.is_running;  // most of its failures come before its restart
+  return (stays_down || ended(s, {TaskKind::kStart, TaskKind::kFollow, TaskKind::kRestart})) && with(s, TaskResult::kFailed);
+}
+Plan note_failed_start(const Situation& s) {
+  return {.memory = remembering(s,
+                                [&](Memory& memory) {
+                                  memory.starts.role_event_seen = true;
+                                  memory.starts.last_failed = true;
+                                  back_off(s, memory);
+                                }),
+          .warnings = {"failed to start PostgreSQL: " + s.seen.finished->error}};
+}
+
+bool crash_recovery_ended(const Situation& s) { return ended(s, {TaskKind::kCrashRecovery}); }
+Plan note_crash_recovery(const Situation& s) {
+  const FinishedTask& task = *s.seen.finished;
+  Plan plan{.memory = remembering(s, [&](Memory& memory) {
+              memory.starts.crash_recovery_at.reset();
+              if (task.result == TaskResult::kFailed) back_off(s, memory);
+              else forget_failures(memory);
+              want_comparison(s, memory);  // what was compared before, if anything, was another end of WAL
+            })};
+  if (task.result == TaskResult::kFailed) plan.notes.push_back("crash recovery failed, and is tried again: " + task.error);
+  return plan;
+}
+
+bool rewind_ended(const Situation& s) { return ended(s, {TaskKind::kRewind}) && !with(s, TaskResult::kCancelled); }
+Plan note_rewind(const Situation& s) {
+  const FinishedTask& task = *s.seen.finished;
+  Plan plan{.memory = remembering(s, [&](Memory& memory) {
+              memory.starts.role_event_seen = true;
+              if (task.result == TaskResult::kSucceeded) {
+                memory.comparison.state = RewindState::kSucceeded;
+                memory.standby.copied_at = s.seen.now;  // pg_rewind leaves no replication slot
+                forget_failures(memory);
+                return;
+              }
+              if (!task.rewind_impossible) return back_off(s, memory);
+              memory.comparison.state = RewindState::kFailed;
+              memory.comparison.failed_rewind = {.why = task.error, .again_at = s.seen.now + kRewindPause};
+            })};
+  if (task.result != TaskResult::kSucceeded) plan.warnings.push_back("pg_rewind failed: " + task.error);
+  return plan;
+}
+
+// Whatever was demoted may have written what nobody else has.
+bool demotion_ended(const Situation& s) {
+  return ended(s, {TaskKind::kDemote}) && s.seen.finished->request.demote != model::DemoteMode::kInPlace;
+}
+Plan note_demotion(const Situation& s) {
+  return {.actions = {model::RecordEvent{"demoted", {{"by", s.seen.finished->request.name}}}}, .memory = remembering(s, [&](Memory& memory) {
+            memory.starts.role_event_seen = true;
+            memory.primary.promoted_at.reset();
+            memory.starts.recovering = false;
+            want_comparison(s, memory);
+          })};
+}
+
+// ---- the server ----------------------------------------------------------------------------------------------------
+
+bool came_up(const Situation& s) {
+  const auto& memory = s.memory;
+  const bool something_to_forget = memory.starts.recovering || memory.starts.last_failed || memory.starts.timeout || memory.starts.unresponsive_again ||
+                                   memory.comparison.state == RewindState::kSucceeded;
+  return something_to_forget && s.seen.postgres.is_running && !s.seen.postgres.is_starting() && !s.seen.task;
+}
+Plan note_recovery(const Situation& s) {
+  return {.memory = remembering(s, [](Memory& memory) {
+            memory.starts.recovering = false;
+            memory.starts.last_failed = false;
+            memory.starts.timeout.reset();
+            memory.starts.unresponsive_again = false;
+            memory.starts.role_event_seen = true;
+            if (memory.comparison.state == RewindState::kSucceeded) memory.comparison.state = RewindState::kInitial;
+            forget_failures(memory);
+          })};
+}
+
+bool timeline_moved(const Situation& s) {
+  return is_standby(s) && standby_timeline(s).known() && standby_timeline(s) != s.memory.standby.last_timeline;
+}
+Plan note_timeline(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) { memory.standby.last_timeline = standby_timeline(s); })};
+}
+
+// The position of the last beat, for the race's back-off: "moved since the last heartbeat".
+bool beat_passed(const Situation& s) {
+  return s.seen.postgres.lsn.known() && s.seen.now >= s.memory.rhythm.position_noted_at + loop_wait(s);
+}
+Plan note_position(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            memory.standby.last_lsn = s.seen.postgres.lsn;
+            memory.rhythm.position_noted_at = s.seen.now;
+          })};
+}
+
+bool keeps_up(const Situation& s) {
+  return is_standby(s) && !unlocked(s) && s.seen.postgres.lsn > s.memory.evidence.kept_up_to && cluster(s).status.optime.known() &&
+         s.seen.postgres.lsn >= cluster(s).status.optime;
+}
+Plan note_keeping_up(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) { memory.evidence.kept_up_to = s.seen.postgres.lsn; })};
+}
+
+// /status may vanish, too, and this agent may have seen nothing else.
+bool has_gone_back_since(const Situation& s) { return unlocked(s) && !s.memory.evidence.kept_up_to.known() && has<Reason::kWentBack>(s); }
+Plan note_what_it_had(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) { memory.evidence.kept_up_to = contest(s).me.had; })};
+}
+
+// ---- pause ---------------------------------------------------------------------------------------------------------
+
+// Nothing takes writes, nor is on its way there. After a hand-over the server may go on archiving for long.
+bool is_harmless(const Situation& s) {
+  const auto& task = s.seen.task;
+  if (task && task->phase == model::TaskPhase::kHandedOver) return true;
+  if (runs_task(s, model::TaskKind::kDemote)) return !s.seen.postgres.is_running;
+  const bool is_down_or_follows = !s.seen.postgres.is_running || (!may_write(s) && s.seen.postgres.role == model::PostgresRole::kReplica);
+  return is_down_or_follows && (!task || runs_task(s, model::TaskKind::kFollow));
+}
+bool watchdog_is_not_needed(const Situation& s) { return s.seen.watchdog_active && is_harmless(s) && (!holds_lease(s) || store_is_unreachable(s)); }
+Plan disable_watchdog(const Situation&) { return {.actions = {model::DisableWatchdog{}}}; }
+
+bool in_pause(const Situation& s) { return paused(s) && (!s.memory.evidence.pause.is_on || s.seen.watchdog_active); }
+Plan note_pause(const Situation& s) {
+  Plan plan{.memory = remembering(s, [](Memory& memory) { memory.evidence.pause.is_on = true; })};
+  if (s.seen.watchdog_active) plan.actions.emplace_back(model::DisableWatchdog{});
+  return plan;
+}
+
+// Anything may have been done to the server by hand: compare again, read the identifier again.
+bool leaves_pause(const Situation& s) { return !paused(s) && s.memory.evidence.pause.is_on; }
+Plan note_end_of_pause(const Situation& s) {
+  return {.needs = {.control_data = true, .fresh_positions = true},
+          .memory = remembering(s, [&](Memory& memory) {
+            memory.evidence.pause = {.ended_at = s.seen.now};
+            memory.comparison.state = RewindState::kInitial;
+            memory.rhythm.slots_synced_at.reset();
+          })};
+}
+
+}  // namespace
+
+Table prologue_table() {
+  std::vector<Rule> duties{
+      {"leader-known", leader_is_known, remember_leader, "There is a leader: remember this view of the members."},
+      {"leader-missing", leader_is_newly_missing, note_missing_leader,
+       "The leader has just gone: remember since when; answers of peers count only from here."},
+      {"request-new", request_is_new, note_request, "An operator has just asked for another leader: no candidate is refused for an answer from before."},
+      {"promotion-succeeded", promotion_succeeded, note_promotion, "The promotion ended well: a new timeline begins."},
+      {"promotion-failed", promotion_failed, note_failed_promotion,
+       "The promotion failed: count it; after several the lease is given to somebody who can."},
+      {"bootstrap-step-ended", bootstrap_step_ended, note_bootstrap_step, "A step of the bootstrap ended: remember how."},
+      {"copy-ended", copy_ended, note_copy, "A copy ended: forget the divergence of the old data, or wait before the next attempt."},
+      {"start-failed", start_failed, note_failed_start, "PostgreSQL did not start: remember it and wait before the next attempt."},
+      {"crash-recovery-ended", crash_recovery_ended, note_crash_recovery,
+       "Single-user recovery ended: now its end of WAL can be compared, or it is tried again."},
+      {"rewind-ended", rewind_ended, note_rewind, "pg_rewind ended: remember how."},
+      {"demotion-ended", demotion_ended, note_demotion, "This node was demoted: its history must be compared with the next leader's."},
+      {"came-up", came_up, note_recovery, "PostgreSQL runs: the attempts to bring it up are forgotten."},
+      {"timeline-moved", timeline_moved, note_timeline, "The standby is on another timeline than before: remember it."},
+      {"beat", beat_passed, note_position, "A loop_wait has passed: remember the position."},
+      {"keeps-up", keeps_up, note_keeping_up, "This standby has all that its leader published: remember how far it was."},
+      {"went-back", has_gone_back_since, note_what_it_had, "This member of the synchronous set has less than it had: remember how far it was (S10)."},
+      {"watchdog-not-needed", watchdog_is_not_needed, disable_watchdog, "Nothing here can take writes, and no lease is renewed: the watchdog sleeps."},
+      {"pause", in_pause, note_pause, "Maintenance mode is on: the watchdog sleeps."},
+      {"pause-ended", leaves_pause, note_end_of_pause,
+       "Maintenance mode has ended: whatever was done by hand is found out first."},
+  };
+  for (const Rule& rule : maintenance_duties()) duties.push_back(rule);
+  for (const Rule& rule : slot_copying_duties()) duties.push_back(rule);
+  return {.name = "prologue", .about = "Every look begins by noting what changed since the last one.", .duties = std::move(duties)};
+}
+
+}  // namespace matriarch::rules
