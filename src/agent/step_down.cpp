@@ -234,8 +234,9 @@ asio::awaitable<StepDown::Successors> StepDown::ask_successors() {
 
 asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last) {
   const auto successors = co_await ask_successors();
-  const auto is_complete = [last](const auto& successor) {
-    return succession::has_all(succession::position_of(successor.second), {.lsn = last});
+  const succession::Position end{world_.postgres.node()->timeline, last};
+  const auto is_complete = [end](const auto& successor) {
+    return succession::has_all(succession::position_of(successor.second), end);
   };
   co_return !successors.empty() && std::all_of(successors.begin(), successors.end(), is_complete);
 }

@@ -129,8 +129,7 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
 }
 
 bool can_go_on_from(Position end, const Candidate& member) {
-  return member.is_standby && may_be_promoted(member) && member.disk_trouble.empty() &&
-         has_all(member.at, ignoring_timeline(end));
+  return member.is_standby && may_be_promoted(member) && member.disk_trouble.empty() && has_all(member.at, end);
 }
 
 bool can_take_over(Position end, const Electorate& all) {

@@ -13,9 +13,6 @@ struct Position {
 };
 Position position_of(const model::PeerStatus& answer);
 Position position_of(const model::PostgresNode& server);
-inline Position ignoring_timeline(Position at) {
-  return {.lsn = at.lsn};
-}
 
 // kForked: the one on the earlier timeline has more bytes, so each has WAL that the other lacks.
 enum class Order { kBehind, kEqual, kAhead, kForked, kUnknown };

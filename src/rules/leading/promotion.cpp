@@ -90,7 +90,7 @@ std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberNam
   if (sync_is_ours(s) || votes_are_counted(s)) return voters;
   std::erase_if(voters, [&](const MemberName& name) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
-    return name != cluster(s).sync.leader && (!answer || !answer->reachable || !succession::has_all(succession::position_of(*answer), ignoring_timeline(contest(s).me.at)));
+    return name != cluster(s).sync.leader && (!answer || !answer->reachable || !succession::has_all(succession::position_of(*answer), contest(s).me.at));
   });
   return voters;
 }

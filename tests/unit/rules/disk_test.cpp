@@ -115,5 +115,17 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   EXPECT_FALSE(task_in(decided(scene))) << "the last copy could not keep up, and the next one will not either";
 }
 
+TEST(Disk, MoreBytesOnAnotherTimelineAreNotEverything) {
+  auto scene = a_healthy_leader();
+  scene.seen.postgres.disk_stalls = true;
+  scene.seen.postgres.timeline = {2};
+  for (const std::uint32_t timeline : {1, 2, 3}) {
+    auto answer = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
+    answer.timeline = {timeline};
+    scene.answers("n2", answer);
+    EXPECT_THAT(decided(scene), FiredRule(timeline == 2 ? "disk-stalls-and-successor-ready" : "serve"));
+  }
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
