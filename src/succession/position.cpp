@@ -25,7 +25,6 @@ Order compare(Position one, Position other, const std::optional<model::HistoryKe
     return left == history->lines.end() ? at.lsn : std::min(at.lsn, left->lsn);
   };
   const bool has_more = counted(one) > counted(other), has_less = counted(one) < counted(other);
-  if (!has_more && !has_less) return Order::kEqual;
   if (is_on_later_timeline(one, other)) return has_less ? Order::kForked : Order::kAhead;
   if (is_on_later_timeline(other, one)) return has_more ? Order::kForked : Order::kBehind;
   return has_more ? Order::kAhead : has_less ? Order::kBehind : Order::kEqual;

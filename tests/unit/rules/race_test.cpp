@@ -300,5 +300,11 @@ TEST(Failsafe, AnAgentThatHasJustStartedLeadsOnlyIfEverybodyAnswers) {
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 }
 
+TEST(Race, WithAsManyBytesTheLaterTimelineIsAhead) {
+  auto scene = a_leaderless_cluster();
+  scene.seen.peers.at(MemberName("n3")).timeline = {2};
+  EXPECT_THAT(decided(scene), FiredRule("peer-ahead"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
