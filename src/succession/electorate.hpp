@@ -18,7 +18,6 @@ struct Electorate {
   model::Instant::duration waited{0};  // since then
   model::Milliseconds ttl{0};
   model::WallTime now{};
-  bool checks_timeline_in_standby_cluster = false;
 
   bool is_synchronous() const { return settings.synchronous() && cluster.sync.active(); }
   // Also while a quorum is still recorded although the configured mode is another.

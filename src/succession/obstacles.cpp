@@ -74,8 +74,7 @@ Obstacle peer_has_slots(const Candidate& candidate, const Electorate& all) {
 
 Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& all) {
   const bool is_forced = all.purpose == Purpose::kForced;
-  const bool checks_timeline = all.settings.check_timeline && !is_forced &&
-                               (!all.settings.standby_cluster || all.checks_timeline_in_standby_cluster);
+  const bool checks_timeline = all.settings.check_timeline && !is_forced && !all.settings.standby_cluster;
   switch (reason) {
     case Reason::kNotAllowed:
       return when(candidate.tags.nofailover(), "this node is not allowed to promote");

@@ -17,9 +17,8 @@ using model::PeerStatus;
 
 succession::Obstacle refusal_of(const Situation& s, const MemberName& name, const PeerStatus& answer) {
   if (!answer.reachable) return fmt::format("Member {} is not reachable", name);
-  return succession::refusal(
-      succession::candidate_of(name, answer, cluster(s)),
-      {.cluster = cluster(s), .settings = s.seen.dynamic(), .checks_timeline_in_standby_cluster = true});
+  return succession::refusal(succession::candidate_of(name, answer, cluster(s)),
+                             {.cluster = cluster(s), .settings = s.seen.dynamic()});
 }
 
 // It says how the member stood before the operator asked, who may have mended it in between; or before the position was

@@ -174,5 +174,14 @@ TEST(Leader, ServesOnWhileOnlyTheStatusQueryFails) {
   EXPECT_THAT(decided(scene), FiredRule("serve"));
 }
 
+TEST(Leader, OfAStandbyClusterChecksNoTimelineThatTheRaceWouldNot) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.standby_cluster = StandbyClusterSettings{.host = "outside"};
+  scene.settings.dynamic.check_timeline = true;
+  scene.cluster.history = HistoryKey{.lines = {{.timeline = {1}, .lsn = {0x6000000}}}};
+  scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .candidate = MemberName("n3"), .revision = {70}};
+  EXPECT_THAT(decided(scene), FiredRule("give-way"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
