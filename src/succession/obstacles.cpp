@@ -133,7 +133,7 @@ bool can_go_on_from(Position end, const Candidate& member) {
 
 bool can_take_over(Position end, const Electorate& all) {
   const auto able = std::ranges::count_if(all.answered, [&](const Candidate& member) {
-    return may_be_promoted(member) && member.disk_trouble.empty() &&
+    return !refusal(member, all) &&
            (all.is_synchronous() ? all.cluster.sync.is_voter(member.name) : can_go_on_from(end, member));
   });
   return all.is_synchronous() ? could_elect(able, all.cluster.sync) : able > 0;

@@ -1,6 +1,7 @@
 // What a disk that is full or hangs, and WAL that nobody has any more, mean for who leads and who is copied.
 #include <fmt/format.h>
 
+#include "succession/obstacles.hpp"
 #include "unit/rules/observations.hpp"
 
 namespace matriarch::rules::testing {
@@ -124,6 +125,18 @@ TEST(Disk, MoreBytesOnAnotherTimelineAreNotEverything) {
     answer.timeline = {timeline};
     scene.answers("n2", answer);
     EXPECT_THAT(decided(scene), FiredRule(timeline == 2 ? "disk-stalls-and-successor-ready" : "serve"));
+  }
+}
+
+TEST(Disk, AStopThatHangsGivesWayOnlyToOneThatTheRaceLetsLead) {
+  auto scene = a_healthy_leader();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}};
+  scene.cluster.status.slots["n2"] = Lsn{1000};
+  for (const std::uint64_t lsn : {900, 1000}) {
+    succession::Electorate all{scene.cluster, scene.settings.dynamic};
+    all.answered = {succession::candidate_of(MemberName("n2"), a_standby_at(scene, {lsn}), scene.cluster)};
+    EXPECT_EQ(succession::can_take_over({}, all), lsn == 1000);
   }
 }
 
