@@ -120,6 +120,8 @@ struct Electing {
 
 struct Leading {
   std::optional<Takeover> takeover;  // until the promotion has ended
+  std::optional<std::uint64_t> serving_term;  // the lease's term in which /failover is a request to this leader
+  std::optional<CatchUp> catch_up;
   Revision request_seen_on;       // version of the last /failover...
   Moment request_seen_at;         // ...and when it was first seen
   bool operator==(const Leading&) const = default;
@@ -208,8 +210,6 @@ struct AsStandby {
 // Of the server as a primary. It can outlast the leader key: in a pause, and by the members' consent.
 struct AsPrimary {
   Moment promoted_at;             // by this agent
-  std::optional<std::uint64_t> serving_term;  // the lease's term in which /failover is a request to this leader
-  std::optional<CatchUp> catch_up;
   Moment leads_since;             // when it last began to serve under a new lease
   Moment checkpoint_asked_at;     // the one after a promotion
   std::map<std::string, Instant> retained_slots;  // slot -> last time its member was seen

@@ -24,7 +24,7 @@ bool switchover_is_due(const Situation& s) {
 }
 // A primary that has started again begins anew.
 bool catch_up_is_timed(const Situation& s) {
-  const auto& known = s.memory.primary.catch_up;
+  const auto& known = as_leader(s).catch_up;
   return known && known->request == cluster(s).failover->revision && known->since >= s.seen.postgres.state_since;
 }
 
@@ -33,19 +33,20 @@ bool catch_up_begins(const Situation& s) {
 }
 Plan note_beginning(const Situation& s) {
   return {.needs = {.fresh_positions = true}, .memory = remembering(s, [&](Memory& memory) {
-                                                memory.primary.catch_up = {.request = cluster(s).failover->revision,
-                                                                           .since = s.seen.now};
+                                                as_leader(memory).catch_up = {.request = cluster(s).failover->revision,
+                                                                              .since = s.seen.now};
                                               })};
 }
 
 bool goal_was_measured(const Situation& s) {
-  if (!switchover_is_due(s) || !catch_up_is_timed(s) || s.memory.primary.catch_up->goal) return false;
-  return s.seen.postgres.observed_at >= s.memory.primary.catch_up->since || s.seen.postgres.query_failed;
+  if (!switchover_is_due(s) || !catch_up_is_timed(s) || as_leader(s).catch_up->goal) return false;
+  return s.seen.postgres.observed_at >= as_leader(s).catch_up->since || s.seen.postgres.query_failed;
 }
 Plan note_goal(const Situation& s) {
   const auto& node = s.seen.postgres;
-  return {.memory = remembering(
-              s, [&](Memory& memory) { memory.primary.catch_up->goal = node.is_primary ? node.lsn : node.replayed; })};
+  return {.memory = remembering(s, [&](Memory& memory) {
+            as_leader(memory).catch_up->goal = node.is_primary ? node.lsn : node.replayed;
+          })};
 }
 
 struct CandidatesProgress {
@@ -57,7 +58,7 @@ CandidatesProgress progress_of_candidates(const Situation& s) {
   for (const model::MemberName& name : candidates(s, false)) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
     if (!is_eligible(s, name, answer) || !answer->disk_trouble.empty()) continue;
-    const std::string why = succession::why_behind(*s.memory.primary.catch_up, *answer);
+    const std::string why = succession::why_behind(*as_leader(s).catch_up, *answer);
     if (why.empty())
       progress.one_is_ready = true;
     else
@@ -94,17 +95,17 @@ bool candidates_must_catch_up(const Situation& s) {
   if (!progress.one_is_ready) return !progress.behind.empty();
   const bool answers_are_coming = poll_is_under_way(s, s.seen.now - kForAllAnswers);
   return (answers_are_coming || !progress.behind.empty()) &&
-         s.seen.now < s.memory.primary.catch_up->since + kForAllCandidates;
+         s.seen.now < as_leader(s).catch_up->since + kForAllCandidates;
 }
 
 Plan await_catch_up(const Situation& s) {
-  Plan plan{.needs = {.fresh_positions = !s.memory.primary.catch_up->goal}, .wake_at = s.seen.now + kBetweenQuestions};
+  Plan plan{.needs = {.fresh_positions = !as_leader(s).catch_up->goal}, .wake_at = s.seen.now + kBetweenQuestions};
   if (s.seen.now >= s.seen.peers_asked_at + kBetweenQuestions) plan.needs.poll_peers = candidates(s, false);
   return plan;
 }
 
 bool catch_up_is_overdue(const Situation& s) {
-  return candidates_must_catch_up(s) && s.seen.now >= s.memory.primary.catch_up->since + kCatchUpWithin;
+  return candidates_must_catch_up(s) && s.seen.now >= as_leader(s).catch_up->since + kCatchUpWithin;
 }
 
 std::vector<std::string> why_candidates_are_behind(const Situation& s) {
@@ -115,15 +116,15 @@ bool joins_for_switchover(const Situation& s, const model::MemberName& name, con
   const model::Member* member = named_successor(s);
   if (member == nullptr || member->name != name) return false;
   if (cluster(s).sync.is_voter(name)) return true;
-  return catch_up_is_timed(s) && s.memory.primary.catch_up->goal && sender.replay.known() &&
-         model::bytes_behind(sender.replay, *s.memory.primary.catch_up->goal) <= model::kSmallBacklog &&
-         model::reaches(sender.flush, *s.memory.primary.catch_up->goal);
+  return catch_up_is_timed(s) && as_leader(s).catch_up->goal && sender.replay.known() &&
+         model::bytes_behind(sender.replay, *as_leader(s).catch_up->goal) <= model::kSmallBacklog &&
+         model::reaches(sender.flush, *as_leader(s).catch_up->goal);
 }
 
 bool candidate_must_become_synchronous(const Situation& s) {
   const model::Member* member = asynchronous_successor(s);
   return member != nullptr && member->is_running() && !member->tags.nosync() && catch_up_is_timed(s) &&
-         s.seen.now < s.memory.primary.catch_up->since + kCatchUpWithin;
+         s.seen.now < as_leader(s).catch_up->since + kCatchUpWithin;
 }
 
 Plan await_synchronous_candidate(const Situation& s) {

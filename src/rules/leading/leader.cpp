@@ -51,7 +51,7 @@ Plan write_config(const Situation& s) { return {.actions = {write_own_config(s)}
 
 // The request that this lease answers was there when the lease was won; one that came later is judged as a request to this leader, and so
 // is a switchover that it is to make at another time.
-bool is_new_term(const Situation& s) { return serving(s) && s.memory.primary.serving_term != s.seen.lease.term; }
+bool is_new_term(const Situation& s) { return serving(s) && as_leader(s).serving_term != s.seen.lease.term; }
 bool request_was_answered(const Situation& s) {
   const auto& request = cluster(s).failover;
   if (!is_new_term(s) || !request || under_way(s, WriteKind::kFailover)) return false;
@@ -65,7 +65,7 @@ Plan clear_answered_request(const Situation& s) {
 bool term_begins(const Situation& s) { return is_new_term(s) && !request_was_answered(s) && !under_way(s, WriteKind::kFailover); }
 Plan begin_term(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.primary.serving_term = s.seen.lease.term;
+            as_leader(memory).serving_term = s.seen.lease.term;
             memory.primary.leads_since = s.seen.now;
             for (auto& [slot, seen_at] : memory.primary.retained_slots) seen_at = s.seen.now;  // and those of the published ones
           })};
@@ -74,7 +74,7 @@ Plan begin_term(const Situation& s) {
 // An outage of the store takes the members' keys along, and a new leader may be there before they have come back: without them it
 // would ask nobody for consent (S14). Until they had time enough, names are only added.
 bool absent_members_are_gone(const Situation& s) {
-  return in_standby_cluster(s) || (s.memory.primary.serving_term == s.seen.lease.term && s.seen.now >= s.memory.primary.leads_since + 2 * ttl(s));
+  return in_standby_cluster(s) || (as_leader(s).serving_term == s.seen.lease.term && s.seen.now >= s.memory.primary.leads_since + 2 * ttl(s));
 }
 std::map<model::MemberName, std::string> failsafe_topology(const Situation& s) {
   std::map<model::MemberName, std::string> members;
@@ -91,7 +91,7 @@ bool failsafe_topology_changed(const Situation& s) {
 Plan write_failsafe_topology(const Situation& s) { return {.actions = {model::WriteFailsafe{failsafe_topology(s)}}}; }
 
 bool request_is_pending(const Situation& s) {
-  const bool is_addressed_to_me = s.memory.primary.serving_term == s.seen.lease.term || in_standby_cluster(s);
+  const bool is_addressed_to_me = as_leader(s).serving_term == s.seen.lease.term || in_standby_cluster(s);
   return holder(s) && is_addressed_to_me && cluster(s).failover && (!paused(s) || serving(s)) && !under_way(s, WriteKind::kFailover);
 }
 

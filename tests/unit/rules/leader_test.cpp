@@ -183,5 +183,16 @@ TEST(Leader, OfAStandbyClusterChecksNoTimelineThatTheRaceWouldNot) {
   EXPECT_THAT(decided(scene), FiredRule("give-way"));
 }
 
+TEST(Leader, AKeyThatWasGoneBeginsANewTermBeforeTheKeeperSaysSo) {
+  auto scene = a_healthy_leader();
+  scene.settings.dynamic.failsafe_mode = true;
+  scene.cluster.failsafe = actions_of<WriteFailsafe>(decided(scene)).at(0).members;
+  scene.cluster.members.clear();
+  scene.cluster.leader.reset();
+  scene.memory = decided(scene).memory;
+  scene.led_by("n1");
+  EXPECT_FALSE(has<WriteFailsafe>(decided(scene))) << "the others have had no time to come back";
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing

@@ -97,8 +97,7 @@ Scene a_healthy_leader() {
   holds_the_lease(scene);
   three_members(scene, "n1");
   scene.memory.comparison.state = RewindState::kCheckpointDone;
-  scene.memory.role = Leading{};
-  scene.memory.primary.serving_term = 50;
+  scene.memory.role = Leading{.serving_term = 50};
   return scene;
 }
 

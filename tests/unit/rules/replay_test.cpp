@@ -14,7 +14,7 @@ Scene a_switchover_to(ReplayHold hold, std::uint64_t backlog, Milliseconds age) 
   scene.cluster.failover->leader = MemberName("n1");
   scene.cluster.failover->candidate = MemberName("n2");
   scene.seen.postgres.state_since = scene.seen.now - 60s;
-  scene.memory.primary.catch_up = {.since = scene.seen.now - age, .goal = kEndOfWal};
+  std::get<Leading>(scene.memory.role).catch_up = {.since = scene.seen.now - age, .goal = kEndOfWal};
   PeerStatus answer = a_standby_at(scene, kEndOfWal);
   answer.replay = {.position = {kEndOfWal.value - backlog}, .hold = hold, .sessions = "user ann"};
   scene.answers("n2", answer);

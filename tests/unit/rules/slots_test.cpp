@@ -131,7 +131,7 @@ TEST(Status, TheSlotOfARemovedMemberIsNotRetainedUnlessItIsBack) {
 TEST(Status, ANewTermForgetsNoAbsentMember) {
   auto scene = a_healthy_leader();
   scene.memory.primary.retained_slots["n9"] = scene.seen.now - 1h;
-  scene.memory.primary.serving_term = 49;
+  std::get<Leading>(scene.memory.role).serving_term = 49;
   scene.seen.postgres.slots.push_back({.name = "n9", .restart_lsn = {100}});
   const auto writes = actions_of<WriteStatus>(decided(scene));
   ASSERT_EQ(writes.size(), 1u);
@@ -170,7 +170,7 @@ TEST(Failsafe, SlotsMoveWithThePositionsOfThePrimary) {
 
 TEST(Request, OneThatComesDuringAPromotionIsNotTakenForTheAnsweredOne) {
   auto scene = a_healthy_leader();
-  scene.memory.primary.serving_term = 0;
+  std::get<Leading>(scene.memory.role).serving_term = 0;
   scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .revision = {60}};  // the lease was won at 50
   EXPECT_THAT(decided(scene), ::testing::Not(FiredRule("answered-request")));
   scene.cluster.failover->revision = {40};
