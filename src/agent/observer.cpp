@@ -27,6 +27,7 @@ model::Observation Observer::observe(Tasks& tasks, const Writer& writer, const D
   seen.store.reachable = world_.store.connected();
   seen.lease = world_.board.lease();
   seen.store.fresh = seen.lease.term != 0 && fresh_term_ == seen.lease.term;
+  seen.store.read_at = read_at_;
   seen.store.under_way = writer.under_way();
   seen.postgres = *world_.postgres.node();
   seen.store.sync_is_in_doubt = !writer.has_written_sync_in(seen.lease.term);
@@ -167,7 +168,9 @@ asio::awaitable<void> Observer::read_linearizable() {
   // A read that begins after the guardian watches the lease is as fresh as the one made on its arming.
   const model::LeaseState lease = world_.board.lease();
   const std::uint64_t armed_term = lease.armed ? lease.term : 0;
+  const Instant began = world_.clock.now();
   auto view = co_await world_.store.read(settings_->dynamic.timing.retry_timeout);
+  if (view) read_at_ = began;
   if (view && armed_term != 0) fresh_term_ = armed_term;
   if (!view) world_.journal.log(ports::Level::kDebug, "store read failed: " + view.error().what);
 }

@@ -60,6 +60,7 @@ class Observer {
   std::map<model::MemberName, model::PeerStatus> peers_;
   model::Instant peers_asked_at_{};
   std::set<model::MemberName> asked_;
+  std::optional<model::Instant> read_at_;
   bool peers_complete_ = false;
   std::set<model::MemberName> peers_awaited_;
   std::string leader_when_asked_;

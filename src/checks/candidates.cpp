@@ -31,6 +31,11 @@ Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, cons
             "had more WAL before: it was brought back from an older copy, or its WAL is still being replayed; "
             "confirmed commits may be missing"};
   }
+  if (rule == "await-every-member") {
+    return {"complete", false,
+            "would wait up to 15 s for the others: a synchronous standby has not caught up since its start, or cannot "
+            "ask the primary's API how far that is"};
+  }
   if (rule == "lagging") {
     const auto limit = static_cast<std::uint64_t>(std::max<std::int64_t>(dynamic.maximum_lag_on_failover, 0));
     return {"lag", false,

@@ -97,6 +97,8 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.pending_restart = flag_of(patroni, "pending_restart");
   answer.failsafe = flag_of(patroni, "failsafe_mode_is_active");
   if (flag_of(settings::mapping_at(patroni, "matriarch"), "connecting")) answer.replication_state.clear();
+  const auto* complete = settings::mapping_at(patroni, "matriarch").if_contains("complete");
+  answer.is_complete = complete == nullptr || *complete == true;
   answer.replay_delayed = flag_of(settings::mapping_at(patroni, "matriarch"), "replay_delayed");
   answer.replay_blockers = model::text_at(settings::mapping_at(patroni, "matriarch"), "replay_blockers");
   read_agent(answer.own, answer);

@@ -25,7 +25,8 @@ model::Cluster remaining(const Facts& facts, const std::set<std::string>& down) 
 model::PeerStatus answer_of(const MemberFacts& member, model::Instant at) {
   const auto& live = member.live;
   return {.reachable = live.there && live.has_positions, .in_recovery = live.in_recovery, .lsn = live.in_recovery ? std::max(live.received, live.replayed) : model::Lsn{},
-          .timeline = {live.timeline.value_or(0)}, .tags = member.stored.tags, .watchdog_failed = live.watchdog_failed, .disk_trouble = live.disk_trouble, .asked_at = at};
+          .timeline = {live.timeline.value_or(0)}, .tags = member.stored.tags, .watchdog_failed = live.watchdog_failed, .disk_trouble = live.disk_trouble, .asked_at = at,
+          .is_complete = live.is_complete};
 }
 
 model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
@@ -44,7 +45,7 @@ model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
   node.has_recovery_signal = true;
   node.may_have_own_wal = live.may_have_own_wal;
   node.disk_trouble = live.disk_trouble;
-  node.observed_at = now;
+  node.observed_at = node.state_since = now;
   return node;
 }
 
@@ -77,7 +78,8 @@ bool asks_for_the_lock(const model::Decision& decision) {
 Expectation expect(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down, const model::DynamicSettings& dynamic) {
   if (!member.live.there) return {.name = member.name, .rule = "-", .says = "does not answer: " + member.live.error};
   model::Observation seen = observation(facts, member, down, dynamic);
-  model::Memory memory{.evidence = {.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .kept_up_to = seen.postgres.lsn},
+  model::Memory memory{.evidence = {.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .kept_up_to = seen.postgres.lsn,
+                                    .goal = model::LeadersPosition{.is_reached = member.live.is_complete}},
                        .comparison = {.state = model::RewindState::kNotNeeded},
                        .starts = {.role_event_seen = true},
                        .standby = {.last_lsn = seen.postgres.lsn, .last_timeline = seen.postgres.replica_timeline}};

@@ -12,6 +12,7 @@
 
 #include "model/restart.hpp"
 #include "model/cluster.hpp"
+#include "model/peer.hpp"
 #include "model/postgres.hpp"
 #include "model/time.hpp"
 
@@ -107,9 +108,29 @@ struct FailedRewind {
   bool operator==(const FailedRewind&) const = default;
 };
 
+// Where the leader stood at some time after this standby's start. Whatever the standby confirmed before lies below it.
+struct LeadersPosition {
+  std::string server_start;       // PostgresNode::postmaster_start_time
+  MemberName leader;
+  Timeline timeline;
+  Lsn lsn;
+  Instant told_at;
+  bool is_reached = false;
+  bool operator==(const LeadersPosition&) const = default;
+};
+
+// An answer that shows that this node's data, or the store, has gone back. The member's silence takes nothing back.
+struct Witness {
+  MemberName name;
+  PeerStatus answer;
+  Revision sync_revision;
+  bool operator==(const Witness&) const = default;
+};
+
 // ---- by role: forgotten when the leader key changes hands -------------------------------------------------------------
 
 struct Following {
+  std::optional<LeadersPosition> told;  // until the store has named that leader again
   bool operator==(const Following&) const = default;
 };
 
@@ -119,7 +140,7 @@ struct Electing {
 };
 
 struct Leading {
-  std::optional<Takeover> takeover;  // until the promotion has ended
+  std::optional<Takeover> takeover;  // until the promotion has ended. Safety: without it, the key was not won in a race
   std::optional<std::uint64_t> serving_term;  // the lease's term in which /failover is a request to this leader
   std::optional<CatchUp> catch_up;
   Revision request_seen_on;       // version of the last /failover...
@@ -141,8 +162,10 @@ struct Evidence {
   std::shared_ptr<const Cluster> last_locked_view;  // last view that had a leader
   Lsn kept_up_to;                 // own LSN when this standby last had all that its leader had published
   Pause pause;
-  MemberName failover_witness;    // it answered from a timeline that the store does not know...
-  Revision failover_witnessed_on; // ...while /sync had this version
+  std::optional<LeadersPosition> goal;  // a standby that has reached it is complete
+  bool has_served = false;        // as the primary under this agent, and the data is still that
+  std::optional<Witness> witness;
+  std::optional<Revision> won_as_furthest_on;  // version of /sync outside of which this node won the race
   Revision sync_revision_won_on;  // version of /sync that the won race was judged by
   int sync_overrides_answered = 0;  // of PostgresNode::sync_overrides_ended
   bool operator==(const Evidence&) const = default;

@@ -30,6 +30,7 @@ struct StoreView {
   std::set<WriteKind> under_way;
   // A write of /sync may still arrive: one that got no answer, or one of an earlier agent or leader. A new version makes it fail.
   bool sync_is_in_doubt = false;
+  std::optional<Instant> read_at;          // when the last linearizable read that the rules asked for began
 };
 
 // An operator's wish, accepted by the REST room and waiting for the loop.

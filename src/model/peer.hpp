@@ -22,6 +22,8 @@ struct PeerStatus {
   bool silent = false;              // when not reachable: no sign of the machine either; whoever refuses a connection gives one
   Instant asked_at{};
   std::optional<Replay> replay;     // of a standby
+  Lsn written;                      // of a primary: where its WAL ends
+  bool is_complete = true;          // succession/candidate.hpp; Patroni and earlier versions do not say, and count as that
   bool operator==(const PeerStatus&) const = default;
 };
 

@@ -76,6 +76,8 @@ model::PeerStatus parse_status(std::string_view body) {
     status.lsn = {std::max(received.value_or(0), replayed.value_or(0))};
     if (replayed) status.replay = replay_of({*replayed}, *positions, section(document, "matriarch"));
   }
+  status.written = {location.value_or(0)};
+  if (const auto* complete = section(document, "matriarch").if_contains("complete")) status.is_complete = *complete == true;
   if (const auto timeline = to_position(document, "timeline")) status.timeline = {static_cast<std::uint32_t>(*timeline)};
   if (const auto* tags = document.if_contains("tags"); tags && tags->is_object()) status.tags.custom = tags->as_object();
   if (const auto* failed_watchdog = document.if_contains("watchdog_failed")) status.watchdog_failed = failed_watchdog->is_bool() && failed_watchdog->as_bool();

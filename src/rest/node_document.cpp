@@ -3,6 +3,7 @@
 #include "model/timestamp.hpp"
 #include "model/version.hpp"
 #include "rest/tags.hpp"
+#include "succession/candidate.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -92,6 +93,7 @@ json::object own_version(const Reading& reading) {
   if (!reading.postgres->disk_trouble.empty()) own["disk_trouble"] = reading.postgres->disk_trouble;
   if (reading.postgres->replay_hold == model::ReplayHold::kDelay) own["replay_delayed"] = true;
   if (!reading.postgres->replay_blockers.empty()) own["replay_blockers"] = model::to_text(reading.postgres->replay_blockers);
+  if (reading.dynamic().synchronous()) own["complete"] = reading.snapshot && succession::is_complete(*reading.postgres, reading.snapshot->decision.memory.evidence);
   if (only_tries_to_stream(*reading.postgres)) own["connecting"] = true;
   return own;
 }

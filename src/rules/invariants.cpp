@@ -226,10 +226,22 @@ class Checker {
     if (dynamic.check_timeline && !dynamic.standby_cluster && seen_.postgres.replica_timeline < cluster.timeline()) {
       broken("S11", "a standby of an old timeline asks for the lease");
     }
-    if (!counts_votes() && dynamic.synchronous() && cluster.sync.active() && !is_in_sync_set(cluster.sync, seen_.me())) {
+    if (!counts_votes() && dynamic.synchronous() && cluster.sync.active() && !is_in_sync_set(cluster.sync, seen_.me()) && !is_past_restarted_set()) {
       broken("S10", "a node outside the synchronous set asks for the lease");
     }
     check_votes();
+  }
+
+  // S31: more than `quorum` of the set have answered with no more than is here, and not all of them are complete.
+  bool is_past_restarted_set() const {
+    int passed = 0, complete = 0;
+    for (const auto& [name, answer] : seen_.peers) {
+      if (!answer.reachable || answer.asked_at < decision_.memory.leaderless_since() || !is_in_sync_set(seen_.cluster().sync, name)) continue;
+      if (!answer.lsn.known() || position_in_history(seen_.cluster(), answer.lsn, answer.timeline) > seen_.postgres.lsn) continue;
+      ++passed;
+      if (answer.is_complete) ++complete;
+    }
+    return !seen_.postgres.may_have_own_wal && passed > seen_.cluster().sync.quorum && complete < passed;
   }
 
   bool counts_votes() const {
@@ -248,7 +260,8 @@ class Checker {
     const Timeline timeline = seen_.postgres.received_timeline.known() ? seen_.postgres.received_timeline : seen_.postgres.replica_timeline;
     const Lsn mine = position_in_history(cluster, seen_.postgres.lsn, timeline);
     if (same_name(sync.leader, seen_.me())) return true;
-    if (!is_in_sync_set(sync, seen_.me()) || (seen_.postgres.may_have_own_wal && sync.quorum > 0)) return false;
+    if (!is_in_sync_set(sync, seen_.me())) return is_past_restarted_set();
+    if (seen_.postgres.may_have_own_wal && sync.quorum > 0) return false;
     int votes = 0;
     for (const auto& [name, answer] : seen_.peers) {
       const bool has_all_it_had = reaches(answer.lsn, published_position(cluster, name).value_or(Lsn{}));

@@ -1,6 +1,25 @@
 #include "succession/candidate.hpp"
 
 namespace matriarch::succession {
+namespace {
+
+Completeness completeness(model::Lsn has, model::Lsn had, bool is_proven) {
+  if (!model::reaches(has, had)) return Completeness::kRolledBack;
+  return is_proven ? Completeness::kComplete : Completeness::kUnproven;
+}
+
+}  // namespace
+
+bool is_complete(const model::PostgresNode& server, const model::Evidence& evidence) {
+  const auto& goal = evidence.goal;
+  if (evidence.has_served || !goal || goal->server_start != server.postmaster_start_time) return evidence.has_served;
+  return goal->is_reached || (position_of(server).timeline == goal->timeline && server.lsn >= goal->lsn);
+}
+
+std::optional<model::Lsn> end_of_primary(const model::PeerStatus& answer, model::Timeline timeline) {
+  return answer.written.known() && timeline.known() && answer.timeline == timeline ? std::optional(answer.written)
+                                                                                   : std::nullopt;
+}
 
 Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster) {
   const model::Member* key = cluster.find(name);
@@ -10,8 +29,8 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .at = position_of(answer),
           .timeline_of_data = answer.timeline,
           .had = had,
-          .has = model::reaches(answer.lsn, had) ? Completeness::kComplete : Completeness::kRolledBack,
-          .may_have_own_wal = may_say("own_wal"),
+          .has = completeness(answer.lsn, had, answer.is_complete),
+          .may_have_own_wal = key != nullptr && may_say("own_wal"),
           .is_standby = answer.in_recovery.value_or(false),
           .tags = answer.tags,
           .lacks_watchdog = answer.watchdog_failed,
@@ -30,7 +49,7 @@ Candidate own_candidate(const model::Observation& seen, const model::Evidence& e
           .at = position_of(server),
           .timeline_of_data = server.replica_timeline,
           .had = had,
-          .has = model::reaches(server.lsn, had) ? Completeness::kComplete : Completeness::kRolledBack,
+          .has = completeness(server.lsn, had, is_complete(server, evidence)),
           .may_have_own_wal = server.may_have_own_wal || !is_standby,
           .is_standby = is_standby,
           .tags = seen.settings->tags,

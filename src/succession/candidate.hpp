@@ -7,8 +7,16 @@
 
 namespace matriarch::succession {
 
-// kRolledBack: it has less than it had. Its data is an older copy, or its WAL is still being replayed.
-enum class Completeness { kComplete, kRolledBack };
+enum class Completeness {
+  kComplete,    // it has every commit that it ever confirmed
+  kUnproven,    // it was started since, and may be an older copy
+  kRolledBack,  // it has less than it had: it is an older copy, or its WAL is still being replayed
+};
+
+// It has served under this agent; or, since its start, has reached a position that it asked the leader for.
+bool is_complete(const model::PostgresNode& server, const model::Evidence& evidence);
+// Nothing: the answer is not that of a primary on this timeline.
+std::optional<model::Lsn> end_of_primary(const model::PeerStatus& answer, model::Timeline timeline);
 
 struct Candidate {
   model::MemberName name;

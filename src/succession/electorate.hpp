@@ -1,6 +1,8 @@
 // What a candidate is measured against: the records in the store, and the fresh answers of the others.
 #pragma once
 
+#include <algorithm>
+
 #include "succession/candidate.hpp"
 #include "succession/waivers.hpp"
 
@@ -14,8 +16,10 @@ struct Electorate {
   const model::DynamicSettings& settings;
   Purpose purpose = Purpose::kAutomatic;
   model::MemberName former_leader;
-  std::vector<Candidate> answered;     // after the leader had gone
-  model::Instant::duration waited{0};  // since then
+  std::set<model::MemberName> asked;
+  std::vector<Candidate> answered;             // after the leader had gone
+  model::Instant::duration waited{0};          // since then
+  model::Instant::duration waited_running{0};  // of that, since the candidate's server is up
   model::Milliseconds ttl{0};
   model::WallTime now{};
 
@@ -30,6 +34,10 @@ struct Electorate {
   }
   bool is_outside_set(const model::MemberName& name) const { return is_synchronous() && !is_in_set(name); }
   bool led_last(const model::MemberName& name) const { return is_synchronous() && cluster.sync.leader == name; }
+  const Candidate* first(const auto& holds) const {
+    const auto found = std::ranges::find_if(answered, holds);
+    return found == answered.end() ? nullptr : &*found;
+  }
   bool has_waived(const Waiver& waiver) const { return waited > waiver.after(ttl); }
 };
 

@@ -1,8 +1,7 @@
 #include "succession/obstacles.hpp"
 
-#include <algorithm>
-
 #include "succession/proof.hpp"
+#include "succession/without_votes.hpp"
 
 namespace matriarch::succession {
 namespace {
@@ -25,13 +24,12 @@ bool lags(const Candidate& candidate, const Electorate& all) {
 
 // The first that could win, and of which `is_better` holds.
 const Candidate* rival(const Electorate& all, const auto& is_better) {
-  const auto found = std::ranges::find_if(all.answered, [&](const Candidate& other) {
+  return all.first([&](const Candidate& other) {
     const bool is_cut_off = other.saw_store_at && all.now - *other.saw_store_at > all.ttl;
     if (is_cut_off && !all.is_synchronous() && all.has_waived(kWithoutStore)) return false;
     return may_be_promoted(other) && !is_outside_failsafe(other, all) && !all.is_outside_set(other.name) &&
            is_better(other);
   });
-  return found == all.answered.end() ? nullptr : &*found;
 }
 
 const Candidate* equal_rival(const Candidate& candidate, const Electorate& all, const auto& is_better) {
@@ -41,9 +39,14 @@ const Candidate* equal_rival(const Candidate& candidate, const Electorate& all, 
   });
 }
 
+bool has_votes(const Candidate& candidate, const Electorate& all) {
+  return all.is_in_set(candidate.name) ? none_has_more(candidate, all, Completeness::kUnproven)
+                                       : may_lead_as_furthest(candidate, all);
+}
+
 // A better one may be unable to lead, as a former primary with WAL of its own is.
 bool votes_decide(const Candidate& candidate, const Electorate& all) {
-  return all.counts_votes() && all.has_waived(kBetterCandidate) && none_has_more(candidate, all);
+  return all.counts_votes() && all.has_waived(kBetterCandidate) && has_votes(candidate, all);
 }
 
 // What only the former leader has was never confirmed.
@@ -70,6 +73,23 @@ Obstacle peer_has_slots(const Candidate& candidate, const Electorate& all) {
   return fmt::format("{} has the same WAL, and the permanent logical slots that are missing here", better->name);
 }
 
+Obstacle members_silent(const Candidate& candidate, const Electorate& all) {
+  const auto awaited = awaited_members(candidate, all);
+  if (awaited.empty()) return {};
+  return fmt::format("waiting up to {} s for the members to say how far they are: {}", kEveryMember.milliseconds / 1000,
+                     fmt::join(awaited, ", "));
+}
+
+Obstacle not_furthest(const Candidate& candidate, const Electorate& all) {
+  if (is_proven(candidate, all) || all.waited_running >= kFurthest.after(all.ttl)) return {};
+  const auto* further = all.first([&](const Candidate& other) {
+    return may_be_promoted(other) && !is_outside_failsafe(other, all) && is_further(other, candidate, all);
+  });
+  if (further == nullptr) return {};
+  return fmt::format("{} has more WAL, and too few servers are complete to show that it was never confirmed",
+                     further->name);
+}
+
 }  // namespace
 
 Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& all) {
@@ -84,7 +104,8 @@ Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& a
       return when(is_outside_failsafe(candidate, all) && !(is_forced && all.settings.pause),
                   "this node is not in the failsafe topology");
     case Reason::kOutsideSyncSet:
-      return when(all.is_outside_set(candidate.name) && !all.counts_votes() && !is_forced,
+      return when(all.is_outside_set(candidate.name) && !all.counts_votes() && !is_forced &&
+                      !may_lead_as_furthest(candidate, all),
                   "this node was not a synchronous standby and may lack confirmed commits");
     case Reason::kWentBack:
       return when(all.is_in_set(candidate.name) && candidate.has == Completeness::kRolledBack && !is_forced,
@@ -105,7 +126,11 @@ Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& a
     case Reason::kPeerHasSlots:
       return peer_has_slots(candidate, all);
     case Reason::kVotesMissing:
-      return when(all.counts_votes() && !none_has_more(candidate, all), "not enough votes of the synchronous set");
+      return when(all.counts_votes() && !has_votes(candidate, all), "not enough votes of the synchronous set");
+    case Reason::kMembersSilent:
+      return members_silent(candidate, all);
+    case Reason::kNotFurthest:
+      return not_furthest(candidate, all);
   }
   return {};
 }

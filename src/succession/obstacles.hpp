@@ -20,6 +20,8 @@ enum class Reason {
   kPeerPreferred,
   kPeerHasSlots,
   kVotesMissing,
+  kMembersSilent,
+  kNotFurthest,
 };
 
 // In the candidate's own words, which are Patroni's where it has some; nothing: this reason does not hold.

@@ -10,17 +10,22 @@ bool is_ahead(const Candidate& other, const Candidate& candidate, const Electora
          (order == Order::kForked && is_on_later_timeline(candidate.at, other.at) && !all.led_last(candidate.name));
 }
 
-bool none_has_more(const Candidate& candidate, const Electorate& all) {
-  if (all.led_last(candidate.name)) return true;
+bool none_has_more(const Candidate& candidate, const Electorate& all, Completeness at_least) {
   // No position proves anything for who was replaced as the primary. Where no member may lack a commit, none is needed.
-  if (!all.is_in_set(candidate.name) || (candidate.may_have_own_wal && all.cluster.sync.quorum > 0)) return false;
+  if (candidate.may_have_own_wal && all.cluster.sync.quorum > 0 && !all.led_last(candidate.name)) return false;
+  const bool votes_itself = all.is_in_set(candidate.name) && candidate.has <= at_least;
+  if (votes_itself && all.led_last(candidate.name)) return true;
   // Also one that may not be promoted. On a later timeline commits may have been confirmed, however short it is.
   const auto votes = [&](const Candidate& other) {
-    return all.is_in_set(other.name) && other.is_standby && other.at.lsn.known() &&
-           other.has != Completeness::kRolledBack && !is_ahead(other, candidate, all) &&
-           !is_on_later_timeline(other.at, candidate.at);
+    return all.is_in_set(other.name) && other.has <= at_least && other.is_standby && other.at.lsn.known() &&
+           !is_ahead(other, candidate, all) && !is_on_later_timeline(other.at, candidate.at);
   };
-  return could_elect(1 + std::ranges::count_if(all.answered, votes), all.cluster.sync);
+  return could_elect((votes_itself ? 1 : 0) + std::ranges::count_if(all.answered, votes), all.cluster.sync);
+}
+
+bool is_proven(const Candidate& candidate, const Electorate& all) {
+  return !all.is_synchronous() || all.purpose == Purpose::kForced ||
+         none_has_more(candidate, all, Completeness::kComplete);
 }
 
 bool has_received_all(const model::MemberName& standby, const model::PostgresNode& server) {

@@ -13,8 +13,10 @@ inline bool could_elect(std::ptrdiff_t members, const model::SyncKey& record) {
 // Across a fork the one with more bytes is ahead, unless the other led last: nothing was confirmed without it since.
 bool is_ahead(const Candidate& other, const Candidate& candidate, const Electorate& all);
 
-// Enough of the set show that the candidate lacks nothing that they have.
-bool none_has_more(const Candidate& candidate, const Electorate& all);
+// Enough of the set show that the candidate lacks nothing that they have. Only those vote who are `at_least` that.
+bool none_has_more(const Candidate& candidate, const Electorate& all, Completeness at_least);
+// By complete votes, or no proof is asked for. Otherwise see without_votes.hpp.
+bool is_proven(const Candidate& candidate, const Electorate& all);
 
 // Of a primary: whether that server has flushed all its WAL, by the WAL sender.
 bool has_received_all(const model::MemberName& standby, const model::PostgresNode& server);

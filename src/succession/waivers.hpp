@@ -25,6 +25,10 @@ inline constexpr Waiver kWithoutStore{0, 1,
                                       "commits that only this standby has"};
 inline constexpr Waiver kBetterCandidate{0, 1, "a standby with more WAL or a higher priority, in quorum mode",
                                          "no confirmed commit"};
+inline constexpr Waiver kEveryMember{15'000, 0, "an answer of every member, when too few servers are complete",
+                                     "if those that answer were restored: the commits of up to one `loop_wait`"};
+inline constexpr Waiver kFurthest{30'000, 1, "the member with the most WAL, when too few servers are complete",
+                                  "the same"};
 inline constexpr Waiver kRequestedCandidate{0, 1, "the candidate of a switchover or failover",
                                             "the same as in an automatic failover"};
 inline constexpr Waiver kWithSlots{500, 0, "a standby with the same WAL and all permanent logical slots",
@@ -37,8 +41,8 @@ inline constexpr Waiver kOwnWalInQuorum{1'000, 0,
 inline constexpr Waiver kOwnWalInStrictMode{15'000, 0, "the same in strict mode",
                                             "at the next failover, commits that were visible but never confirmed"};
 
-inline constexpr std::array kWaivers{kSilentMember,    kSilentStandby,      kWithoutStore,
-                                     kBetterCandidate, kRequestedCandidate, kWithSlots,
-                                     kWithSoundDisk,   kOwnWalInQuorum,     kOwnWalInStrictMode};
+inline constexpr std::array kWaivers{kSilentMember,  kSilentStandby,  kWithoutStore,       kBetterCandidate,
+                                     kEveryMember,   kFurthest,       kRequestedCandidate, kWithSlots,
+                                     kWithSoundDisk, kOwnWalInQuorum, kOwnWalInStrictMode};
 
 }  // namespace matriarch::succession

@@ -96,6 +96,8 @@ std::vector<NamedBug> deliberate_bugs() {
       {"namesakes-let-in", "a node starts although another one runs under its name", 6, {.namesakes_are_let_in = true}},
       {"names-trusted-at-once", "synchronous_standby_names counts as in force when a session shows it", 13, seeing(trust_names_at_once)},
       {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", 162, without({"data-went-back", "lagging", "lags-after-all"})},
+      {"absent-not-awaited", "servers that were restarted elect one of them without the others", 1, without({"await-every-member"})},
+      {"furthest-passed-over", "a restarted standby leads although the former primary has more", 1, without({"not-the-furthest"})},
       {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", 75, without({"pause-may-go-on"})},
       {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", 3116, {.server_begins_anew = true}},
       {"divergence-ignored", "a standby with WAL of its own is never repaired", 1, seeing(find_no_divergence)},

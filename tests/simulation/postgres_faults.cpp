@@ -176,6 +176,32 @@ void older_copy(Scene& scene, Random& dice) {
     scene.after(off, [&node] { node.start_service(); });
   });
 }
+// Power fails everywhere, and one node comes back from a snapshot that no published position gives away.
+void recent_copy(Scene& scene, Random& dice) {
+  const auto is_sound = [&scene] {
+    const auto may_lead = [&](const auto& node) { return !model::Tags{.custom = node->tags()}.nofailover() && !scene.instance_of(*node).has_gone_back(); };
+    return what_is_not_healed(scene).empty() && scene.configuration().synchronous() && !scene.configuration().pause && !scene.faults_are_over &&
+           scene.modes.patronis.empty() && !scene.modes.needs_watchdog && std::ranges::all_of(scene.nodes, may_lead);
+  };
+  if (!is_sound()) return;
+  SimNode& restored = scene.target(dice);
+  scene.ambushes.clear();
+  scene.no_faults_before = scene.world.now() + Milliseconds(15'000);
+  const Milliseconds age = dice.between(Milliseconds(100), Milliseconds(600));
+  scene.after(age, [&scene, &restored, is_sound, dice, copy = scene.instance_of(restored).disk()]() mutable {
+    if (!is_sound()) return;
+    scene.say(-1, "power cut everywhere, and " + restored.name() + " comes back from a snapshot");
+    for (auto& node : scene.nodes) {
+      node->power_cut();
+      scene.after(dice.between(Milliseconds(100), Milliseconds(8'000)), [&node] { node->start_service(); });
+    }
+    scene.instance_of(restored).put_back(copy);
+    // An earlier fault keeps a member away for longer than it is waited for.
+    scene.after(Milliseconds(14'000), [&scene, &restored] {
+      if (scene.instance_of(restored).has_gone_back()) scene.stage.promises_are_in_doubt = true;
+    });
+  });
+}
 // No standby is synchronous, and the snapshot may be newer than all that was published.
 void lone_primary_restored(Scene& scene, Random& dice) {
   SimNode* primary = scene.leader();
@@ -250,6 +276,7 @@ const std::vector<Fault>& postgres_faults() {
       {"suspended WAL senders", suspended_senders},
       {"crashed server process", crashed_child},
       {"older copy", older_copy},
+      {"recent copy", recent_copy},
       {"lone primary restored", lone_primary_restored},
       {"failing promotion", failing_promotion},
       {"hanging promotion", hanging_promotion},

@@ -36,6 +36,7 @@ class Scene {
   Nodes nodes;
 
   bool faults_are_over = false;
+  Instant no_faults_before{};       // while one is under way that is answered only alone
   Milliseconds longest_ttl{2'000};  // that was ever asked for
 
   void say(NodeId node, std::string text);  // -1: the world

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "simulation/sim_process.hpp"
+#include "succession/candidate.hpp"
 
 namespace matriarch::simulation {
 
@@ -311,11 +312,16 @@ model::PeerStatus SimNode::status_for_peers() const {
   status.lsn = instance.in_recovery() ? model::Lsn{instance.disk().position.lsn} : model::Lsn{};
   status.timeline = {stage_.wal.branch(instance.disk().position.branch).timeline};
   if (instance.in_recovery()) status.replay = {.position = instance.replayed()};
+  else status.written = {instance.disk().position.lsn};
   if (patroni_) {
     status.tags.custom = tags_;
     return status;
   }
   if (instance.replay_is_held()) status.replay->hold = model::ReplayHold::kSessions;
+  if (const auto last = snapshot(); last && last->seen.dynamic().synchronous()) {
+    const model::PostgresNode live{.lsn = status.lsn, .replica_timeline = status.timeline, .postmaster_start_time = fmt::format("start {}", instance.postmaster())};
+    status.is_complete = succession::is_complete(live, last->decision.memory.evidence);
+  }
   status.tags = process_->settings->tags;
   if (instance.troubles().disk_is_full) status.disk_trouble = "no room is left";
   status.watchdog_failed = !process_->watchdog.is_healthy();

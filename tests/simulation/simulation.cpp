@@ -59,6 +59,7 @@ void Run::strike(int number) {
   Random dice = stream(options.seed, fmt::format("strike {}", number));
   const Fault& fault = dice.one_of(chosen_);
   if (options.without.contains(fault.name) || (options.only && !options.only->contains(number))) return;
+  if (scene_.world.now() < scene_.no_faults_before) return;
   ++scene_.report.faults[fault.name];
   scene_.report.strikes.insert(number);
   fault.strike(scene_, dice);

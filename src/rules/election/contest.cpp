@@ -51,15 +51,21 @@ Contest gather(const Situation& s) {
                                                    : Purpose::kRequested,
                      .former_leader = is_requested ? cluster(s).failover->leader : former_leader(s),
                      .waited = time_without_leader(s),
+                     .waited_running = std::min(time_without_leader(s), s.seen.now - s.seen.postgres.state_since),
                      .ttl = ttl(s),
                      .now = s.seen.wall_now}};
   it.me.lacks_slots =
       std::ranges::any_of(missing_slots(s), [&](const auto& slot) { return cluster(s).status.slots.contains(slot); });
-  it.asked = is_requested ? members_for_request(s, it.all) : known_members(s);
-  for (const MemberName& name : it.asked) {
+  it.all.asked = is_requested ? members_for_request(s, it.all) : known_members(s);
+  if (sync_active(s) && it.me.has != succession::Completeness::kComplete) it.all.asked.merge(known_members(s));
+  for (const MemberName& name : it.all.asked) {
     const model::PeerStatus* answer = answer_of(s, name, since_leaderless(s));
     if (answer && answer->reachable) it.all.answered.push_back(succession::candidate_of(name, *answer, cluster(s)));
   }
+  const auto& witness = s.memory.evidence.witness;
+  if (witness && witness->sync_revision == cluster(s).sync.revision &&
+      !it.all.first([&](const auto& one) { return one.name == witness->name; }))
+    it.all.answered.push_back(succession::candidate_of(witness->name, witness->answer, cluster(s)));
   return it;
 }
 
@@ -73,7 +79,7 @@ const Contest& contest(const Situation& s) {
 Plan stand_back(const Situation& s, std::string says, std::string note) {
   Plan plan{.says = std::move(says), .wake_at = s.seen.now + kAskAgainAfter};
   const bool answers_are_old = s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter;
-  if (unlocked(s) && answers_are_old) plan.needs.poll_peers = contest(s).asked;
+  if (unlocked(s) && answers_are_old) plan.needs.poll_peers = contest(s).all.asked;
   if (!note.empty()) plan.notes.push_back(std::move(note));
   return plan;
 }

@@ -13,7 +13,6 @@ inline constexpr const char* kNotHealthiest = "following a different leader beca
 struct Contest {
   succession::Candidate me;
   succession::Electorate all;
-  Names asked;  // everybody whose answer counts
   succession::Obstacle obstacle(Reason reason) const { return succession::obstacle(reason, me, all); }
 };
 // Lives as long as `s`.

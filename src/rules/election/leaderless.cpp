@@ -124,15 +124,15 @@ bool peer_on_higher_timeline(const Situation& s) {
 }
 Plan demote_overtaken(const Situation&) { return demote("a member is on a higher timeline", kDemotedAsNotHealthiest); }
 
-bool primary_must_ask(const Situation& s) { return primary(s) && must_ask(s, contest(s).asked, since_leaderless(s)); }
+bool primary_must_ask(const Situation& s) { return primary(s) && must_ask(s, contest(s).all.asked, since_leaderless(s)); }
 Plan ask_everybody(const Situation& s) {
   return {.says = "asking the other members before taking the leader lock",
           .keep_lease = s.seen.is_leader(),
-          .needs = {.poll_peers = contest(s).asked},
+          .needs = {.poll_peers = contest(s).all.asked},
           .wake_at = s.seen.now + kPatienceWithTheSilent};
 }
 bool primary_must_wait(const Situation& s) {
-  return primary(s) && !without_answer(s, contest(s).asked, since_leaderless(s)).empty() && s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
+  return primary(s) && !without_answer(s, contest(s).all.asked, since_leaderless(s)).empty() && s.seen.now < s.seen.peers_asked_at + kPatienceWithTheSilent;
 }
 Plan await_answers(const Situation& s) {
   return {.says = "asking the other members before taking the leader lock", .keep_lease = s.seen.is_leader(),
@@ -186,8 +186,16 @@ bool consent_may_be_forgotten(const Situation& s) {
 }
 Plan await_end_of_consent(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest, "this agent has just started: a member that does not answer may be a primary in failsafe mode");
-  if (must_ask(s, contest(s).asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).asked;
+  if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   plan.wake_at = earliest(plan.wake_at, s.seen.started_at + ttl(s));
+  return plan;
+}
+
+// The answers may show that it is the furthest.
+Plan stand_back_outside_sync(const Situation& s) {
+  Plan plan = stand_back_for<Reason::kOutsideSyncSet>(s);
+  plan.needs.fresh_positions = s.seen.postgres.observed_at < s.memory.leaderless_since() && !s.seen.postgres.query_failed;
+  if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
 
@@ -228,7 +236,7 @@ Table leaderless_table() {
               {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
               {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
               {"disk-in-trouble", disk_is_in_trouble, stand_back_for_disk, "This node's disk is full, or writes nothing, and another member has as much WAL and can write: leave the lead to that one, for a ttl at most.", "following"},
-              {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_for<Reason::kOutsideSyncSet>, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
+              {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
               {"race", always, hand_over, "Compare with the others.", "race"},
           },
   };

@@ -3,12 +3,13 @@
 
 #include "rules/election/contest.hpp"
 #include "rules/election/lock.hpp"
-#include "rules/election/older_copy.hpp"
 #include "rules/election/successors.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/modes/maintenance.hpp"
+#include "succession/proof.hpp"
+#include "succession/without_votes.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -36,7 +37,7 @@ Plan await_primary_of_the_pause(const Situation& s) {
   Plan plan = stand_back(s, fmt::format("not leading because {}, the primary of the pause, has not heard of its end", primary));
   plan.warnings.push_back(fmt::format("{} led in the pause and has not heard that it is over: its PostgreSQL may still take writes. Start its agent, or connect it again; once its "
                                       "PostgreSQL is known to be stopped, a failover makes another member lead", primary));
-  if (must_ask(s, {primary}, since_resumed(s))) plan.needs.poll_peers = contest(s).asked;
+  if (must_ask(s, {primary}, since_resumed(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
 
@@ -59,7 +60,7 @@ bool position_is_old(const Situation& s) {
 Plan measure(const Situation& s) {
   Plan plan{.says = "measuring my wal position before the leader race", .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(200)};
   // The others are asked meanwhile.
-  if (must_ask(s, contest(s).asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).asked;
+  if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
 
@@ -88,9 +89,9 @@ Plan measure_again_for(const Situation& s) {
   return plan;
 }
 
-bool members_must_be_asked(const Situation& s) { return must_ask(s, contest(s).asked, since_leaderless(s)); }
+bool members_must_be_asked(const Situation& s) { return must_ask(s, contest(s).all.asked, since_leaderless(s)); }
 Plan ask_members(const Situation& s) {
-  return {.says = "asking the other members before the leader race", .needs = {.poll_peers = contest(s).asked}, .wake_at = s.seen.now + kPatienceWithTheSilent};
+  return {.says = "asking the other members before the leader race", .needs = {.poll_peers = contest(s).all.asked}, .wake_at = s.seen.now + kPatienceWithTheSilent};
 }
 
 // Whoever it is: also a member that does not compete, such as one tagged nofailover.
@@ -104,33 +105,42 @@ std::optional<std::string> primary_still_alive(const Situation& s) {
 bool primary_alive(const Situation& s) { return primary_still_alive(s).has_value(); }
 Plan stand_back_for_primary(const Situation& s) { return stand_back(s, kNotHealthiest, primary_still_alive(s).value_or("")); }
 
+// Both sides must have measured after the old leader's last WAL, or each would think the other is ahead.
+template <Reason reason>
 Plan stand_back_for_peer(const Situation& s) {
-  Plan plan = stand_back_for<Reason::kPeerAhead>(s);
-  // Both sides must have measured after the old leader's last WAL, or each would think the other is ahead.
+  Plan plan = stand_back_for<reason>(s);
   plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
   return plan;
 }
 
-// An older copy that has all that was published looks like the data that confirmed the commits since. A server that has streamed is no such copy.
-bool former_leader_is_surer(const Situation& s) {
-  constexpr Milliseconds kHeadStart{10'000};
-  const auto& node = s.seen.postgres;
-  const bool is_requested = request_is_in_force(s);
-  // Who gave way has published where its WAL ends, and leaves the lock to the others for a ttl.
-  if (is_requested && (!cluster(s).failover->is_switchover() || node.lsn >= cluster(s).status.optime)) return false;
-  const Milliseconds head_start = is_requested ? ttl(s) + kHeadStart : kHeadStart;
-  if (!sync_active(s) || node.received >= node.replayed || s.seen.now >= s.memory.leaderless_since() + head_start) return false;
-  const model::Member* former = cluster(s).find(cluster(s).sync.leader);
-  if (!former || former->name == me(s) || former->tags.nofailover()) return false;
-  const auto* answer = answer_of(s, former->name, since_leaderless(s));
-  return !answer || !answer->reachable || !model::reaches(node.lsn, answer->lsn);
+Plan await_every_member(const Situation& s) { return stand_back(s, *contest(s).obstacle(Reason::kMembersSilent)); }
+
+Plan stand_back_for_witness(const Situation& s, const MemberName& witness, std::string says, const std::string& warning) {
+  Plan plan = stand_back(s, std::move(says));
+  plan.warnings.push_back(witness.text + warning);
+  plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
+  const auto* answer = answer_of(s, witness, since_leaderless(s));
+  if (!answer || !answer->reachable) return plan;
+  plan.memory = remembering(s, [&](Memory& memory) {
+    memory.evidence.witness = {witness, *answer, cluster(s).sync.revision};
+    memory.evidence.witness->answer.in_recovery.reset();  // a remembered answer is no vote
+  });
+  return plan;
 }
-Plan stand_back_for_former(const Situation& s) {
-  return stand_back(s, kNotHealthiest, fmt::format("this server has not streamed since its start: {}, which led last, goes first", cluster(s).sync.leader));
+bool is_older_copy(const Situation& s) { return witness_of_older_copy(contest(s).me, contest(s).all); }
+Plan stand_back_as_older_copy(const Situation& s) {
+  return stand_back_for_witness(s, witness_of_older_copy(contest(s).me, contest(s).all)->name, "not leading because the data here is an older copy",
+                                " has WAL that this node wrote and has no more. If it does not take over by itself, fail over to it");
+}
+bool failover_may_be_forgotten(const Situation& s) { return witness_of_forgotten_failover(contest(s).me, contest(s).all); }
+Plan stand_back_for_voters(const Situation& s) {
+  return stand_back_for_witness(s, witness_of_forgotten_failover(contest(s).me, contest(s).all)->name, "not leading because the store may have gone back to before a failover",
+                                " is on a timeline that the store does not know, and may have confirmed commits that this node lacks. Fail over to the member "
+                                "that has the most of that timeline; if it began with a promotion by hand, to " + me(s).text);
 }
 
 std::optional<Instant> worth_waiting_until(const Situation& s) {
-  const Names silent = without_answer(s, contest(s).asked, since_leaderless(s));
+  const Names silent = without_answer(s, contest(s).all.asked, since_leaderless(s));
   if (silent.empty() || !poll_is_under_way(s, since_leaderless(s))) return std::nullopt;
   const bool may_have_commits = !sync_active(s) && silent != Names{former_leader(s)};
   return s.seen.peers_asked_at + (may_have_commits ? kPatienceWithReplicas : kPatienceWithTheSilent);
@@ -140,7 +150,12 @@ Plan await_answers(const Situation& s) {
   return {.says = "waiting for the other members' answers in the leader race", .wake_at = worth_waiting_until(s)};
 }
 
-Plan take_lock(const Situation& s) { return acquire(s, in_standby_cluster(s) ? kPromotedStandbyLeader : kPromoted); }
+Plan take_lock(const Situation& s) {
+  Plan plan = acquire(s, in_standby_cluster(s) ? kPromotedStandbyLeader : kPromoted);
+  plan.memory->evidence.won_as_furthest_on.reset();
+  if (may_lead_as_furthest(contest(s).me, contest(s).all)) plan.memory->evidence.won_as_furthest_on = cluster(s).sync.revision;
+  return plan;
+}
 
 // ---- with a request ------------------------------------------------------------------------------------------------
 
@@ -170,10 +185,11 @@ Plan receive_the_rest(const Situation& s) {
 // Where any few of the standbys confirm, the published end of WAL proves nothing if the old leader died before it could give way. After a
 // clean stop every standby has the same, and agrees at once.
 bool candidate_lacks_votes(const Situation& s) {
-  return i_am_the_candidate(s) && request(s).is_switchover() && has<Reason::kVotesMissing>(s);
+  return i_am_the_candidate(s) && request(s).is_switchover() && !is_proven(contest(s).me, contest(s).all);
 }
-bool candidate_must_ask(const Situation& s) { return candidate_lacks_votes(s) && must_ask(s, contest(s).asked, since_leaderless(s)); }
+bool candidate_must_ask(const Situation& s) { return candidate_lacks_votes(s) && must_ask(s, contest(s).all.asked, since_leaderless(s)); }
 bool candidate_awaits_votes(const Situation& s) { return candidate_lacks_votes(s) && !waited_long_for_the_candidate(s); }
+Plan stand_back_for_votes(const Situation& s) { return stand_back(s, kNotHealthiest, "not enough votes of the synchronous set"); }
 
 bool candidate_may_lead(const Situation& s) {
   return i_am_the_candidate(s) && (!request(s).is_switchover() || (s.seen.postgres.lsn >= cluster(s).status.optime && !candidate_lacks_votes(s)));
@@ -211,6 +227,7 @@ Plan leave_it_to_candidate(const Situation& s) {
 }
 
 bool i_gave_way(const Situation& s) { return request(s).leader == me(s); }
+bool may_take_it_back(const Situation& s) { return i_gave_way(s) && is_proven(contest(s).me, contest(s).all); }
 bool successor_serves(const Situation& s) { return i_gave_way(s) && primary_alive(s); }
 // Whoever could has a ttl to do it: something may keep it from that which only it can judge, as votes that it does not get.
 bool somebody_else_could(const Situation& s) {
@@ -250,15 +267,17 @@ Table race_table() {
               {"timeline-behind", has<Reason::kTimelineBehind>, stand_back_for<Reason::kTimelineBehind>, "check_timeline is on and our timeline is behind the cluster's (S11).", "following"},
               {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
               {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
-              {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer, "A member that may lead has more WAL than we have.", "following"},
-              {"former-leader-first", former_leader_is_surer, stand_back_for_former,
-               "This synchronous standby has not streamed since its start, and may be an older copy: the leader of before, whose agent runs, gets 10 s to take the lock (S10).", "following"},
+              {"leader-is-older-copy", is_older_copy, stand_back_as_older_copy, "This node led last and is not complete, and a member has more of its own WAL (S31).", "following"},
+              {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer<Reason::kPeerAhead>, "A member that may lead has more WAL than we have.", "following"},
               {"peer-preferred", has<Reason::kPeerPreferred>, stand_back_for<Reason::kPeerPreferred>, "A member with the same WAL has a higher failover_priority.", "following"},
               {"peer-has-slots", has<Reason::kPeerHasSlots>, stand_back_for<Reason::kPeerHasSlots>,
                "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},
               {"await-members", answers_are_outstanding, await_answers, "An answer that could change the outcome is still awaited, briefly."},
               {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
-              forgotten_failover_verdict(),
+              {"failover-may-be-forgotten", failover_may_be_forgotten, stand_back_for_voters,
+               "This node led last by the record, but a member has as much WAL on a timeline that was never claimed, and a synchronous standby has not shown that it stayed (S10).", "following"},
+              {"await-every-member", has<Reason::kMembersSilent>, await_every_member, "Too few servers are complete: wait up to 15 s for every member that may have more (S31).", "following"},
+              {"not-the-furthest", has<Reason::kNotFurthest>, stand_back_for_peer<Reason::kNotFurthest>, "Too few servers are complete, and a member has more WAL: that one leads (S31).", "following"},
               {"take-lock", always, take_lock, "Nobody is ahead: take the lock. With equals the first to write it leads."},
           },
   };
@@ -279,8 +298,8 @@ Table requested_race_table() {
                "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
               {"candidate-without-watchdog", candidate_without_watchdog, stand_back_for<Reason::kNoWatchdog>, "The requested candidate's watchdog is required and unusable.", "following"},
               {"candidate-lacks-wal", candidate_lacks_wal, receive_the_rest, "The old leader's last WAL has not arrived at the requested candidate yet.", "following"},
-              {"candidate-asks-members", candidate_must_ask, ask_members, "A quorum confirms commits: ask its members whether the requested candidate has everything (S6)."},
-              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for<Reason::kVotesMissing>, "Too few of them have proven that, yet (S6).", "following"},
+              {"candidate-asks-members", candidate_must_ask, ask_members, "The requested candidate's own vote is not enough: ask the members whether it has everything (S6)."},
+              {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for_votes, "Too few of them have proven that, yet (S6).", "following"},
               {"candidate-takes-lock", candidate_may_lead, take_lock, "This node was asked for: it takes the lock."},
               {"request-in-pause", paused, leave_it_in_pause, "In pause only the requested candidate takes the lock.", "following"},
               {"request-outside-sync", outside_sync_for_request, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here.", "following"},
@@ -290,7 +309,7 @@ Table requested_race_table() {
               {"successor-serves", successor_serves, stand_back_for_primary, "This node gave way and a member answers as a running primary (S13).", "following"},
               {"others-could-lead", somebody_else_could, leave_it_to_others, "This node gave way and somebody else can lead.", "following"},
               {"ask-the-others", others_are_asked, ask_others, "This node gave way: ask whether anybody else can lead before taking it back."},
-              {"take-it-back", i_gave_way, take_lock, "This node gave way and nobody else can lead: take the lock back."},
+              {"take-it-back", may_take_it_back, take_lock, "This node gave way and nobody else can lead: take the lock back."},
               {"requested-race-open", always, hand_over, "The request names nobody who can lead: the members compare.", "race"},
           },
   };

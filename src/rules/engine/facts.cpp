@@ -100,6 +100,7 @@ model::Timeline standby_timeline(const Situation& s) {
   const auto& node = s.seen.postgres;
   return node.received_timeline.known() ? node.received_timeline : node.replica_timeline;
 }
+bool may_be_older_copy(const Situation& s) { return sync_active(s) && !succession::is_complete(s.seen.postgres, s.memory.evidence); }
 bool runs_task(const Situation& s, model::TaskKind kind) { return s.seen.task && s.seen.task->request.kind == kind; }
 bool system_id_is_known(const Situation& s) { return s.seen.postgres.system_id && s.seen.postgres.system_id->valid(); }
 

@@ -55,6 +55,7 @@ model::Milliseconds lease_left(const Situation& s);
 bool may_write(const Situation& s);  // a postmaster runs that is out of recovery, or may be any moment
 bool is_standby(const Situation& s); // a postmaster runs and is in recovery
 model::Timeline standby_timeline(const Situation& s);  // received, else replayed; unknown where the server does not run, or cannot tell
+bool may_be_older_copy(const Situation& s);  // commits were confirmed synchronously, and this server is not complete
 bool runs_task(const Situation& s, model::TaskKind kind);
 bool system_id_is_known(const Situation& s);
 bool data_belongs_to_another_cluster(const Situation& s);  // by the system identifier that the store had last

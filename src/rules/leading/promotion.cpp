@@ -7,7 +7,6 @@
 
 #include "rules/election/contest.hpp"
 #include "rules/election/lock.hpp"
-#include "rules/election/older_copy.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
@@ -51,6 +50,12 @@ Plan give_back_for(const Situation& s) { return give_back(s, *contest(s).obstacl
 
 // What this node already wrote as the winner names it as the leader.
 bool sync_is_ours(const Situation& s) { return cluster(s).sync.leader == me(s); }
+
+bool won_as_furthest(const Situation& s) { return s.memory.evidence.won_as_furthest_on == cluster(s).sync.revision; }
+bool left_the_sync_set(const Situation& s) { return has<Reason::kOutsideSyncSet>(s) && !won_as_furthest(s); }
+
+bool was_not_elected(const Situation& s) { return !as_leader(s).takeover && may_be_older_copy(s) && !was_asked_for(s); }
+Plan give_back_unelected(const Situation& s) { return give_back(s, "this server was started since it got the lock, and may be an older copy"); }
 
 // Votes were counted for one version of /sync; another version has other voters.
 bool votes_are_for_another_version(const Situation& s) {
@@ -119,7 +124,7 @@ bool sync_must_be_written(const Situation& s);
 // by what was published, which can be as old as a loop_wait.
 bool former_leader_stays(const Situation& s) {
   const SyncKey& sync = cluster(s).sync;
-  const bool is_known_to_have_it_all = sync.active() && sync.is_voter(me(s)) && !s.seen.postgres.may_have_own_wal;
+  const bool is_known_to_have_it_all = sync.active() && (sync.is_voter(me(s)) || won_as_furthest(s)) && !s.seen.postgres.may_have_own_wal;
   return is_known_to_have_it_all && !sync_is_ours(s) && sync_must_be_written(s) && sync_plan(s).voters.contains(sync.leader);
 }
 // The same position for all attempts of a term.
@@ -144,7 +149,7 @@ Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sy
 // Without a record, or by an operator's failover, a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
 // So too if only this agent's memory speaks for it, which a restart takes away.
 bool own_lag_is_unmarked(const Situation& s) {
-  if (!sync_requested(s) || (cluster(s).sync.active() && !was_asked_for(s)) || is_marked(s, me(s))) return false;
+  if (!sync_requested(s) || (cluster(s).sync.active() && !was_asked_for(s) && !won_as_furthest(s)) || is_marked(s, me(s))) return false;
   const Lsn mine = s.seen.postgres.lsn, published = model::published_position(cluster(s), me(s)).value_or(cluster(s).status.optime);
   return contest(s).me.has == succession::Completeness::kRolledBack || !model::reaches(mine, published);
 }
@@ -208,17 +213,13 @@ Table promotion_table() {
               {"guardian-not-armed", not_armed, await_guardian, "The guardian does not watch this lease yet (S4)."},
               {"view-not-fresh", view_is_old, read_again, "The store was not read since the lease was won: read it again (S4)."},
               {"not-a-running-standby", not_a_standby, await_standby, "PostgreSQL does not run as a standby yet."},
-              {"no-longer-in-sync-set", has<Reason::kOutsideSyncSet>, give_back_for<Reason::kOutsideSyncSet>, "This node left the synchronous set meanwhile: give the lock back (S10)."},
+              {"no-longer-in-sync-set", left_the_sync_set, give_back_for<Reason::kOutsideSyncSet>, "This node left the synchronous set meanwhile: give the lock back (S10)."},
               {"votes-for-another-version", votes_are_for_another_version, give_back_for_votes, "The votes were counted for another version of /sync: give the lock back (S6)."},
               {"no-longer-allowed", tagged_nofailover, give_back_for<Reason::kNotAllowed>, "This node is tagged nofailover: give the lock back (S10)."},
               {"no-longer-in-failsafe", has<Reason::kOutsideFailsafe>, give_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology: give the lock back (S14)."},
               {"timeline-fell-behind", has<Reason::kTimelineBehind>, give_back_for<Reason::kTimelineBehind>, "The cluster's timeline moved on: give the lock back (S11)."},
               {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
-              await_standbys_verdict(),
-              ask_for_heir_verdict(),
-              forgotten_failover_under_lock_verdict(),
-              name_heir_verdict(),
-              leave_lock_to_heir_verdict(),
+              {"not-elected", was_not_elected, give_back_unelected, "The key is of an earlier run, and this server is not complete: give it back, and race (S31)."},
               share_own_wal_verdict(),
               {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was, or this node is, is on its way to the store."},
               {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,

@@ -180,7 +180,7 @@ Plan with_recovery_judged(const Situation& s, Plan plan) {
 
 bool crashed_as_primary(const Situation& s) {
   return holds_lease(s) && was_primary(s) && s.seen.dynamic().primary_start_timeout.count() > 0 && !in_standby_cluster(s) &&
-         !own_wal_must_be_shared(s);
+         !own_wal_must_be_shared(s) && !may_be_older_copy(s);
 }
 Plan start_in_place(const Situation& s) {
   Plan plan{.actions = {model::StartTask{{.kind = TaskKind::kStart, .name = "starting primary after failure",
@@ -227,7 +227,7 @@ Plan await_comparison(const Situation& s) {
   return {.says = "comparing timelines with the leader before starting", .wake_at = s.seen.now + loop_wait(s)};
 }
 
-// In a synchronous mode the lock holder may be waiting for this standby: for its position, or to send it WAL.
+// In a synchronous mode the lock holder may be waiting for this standby, to send it WAL.
 bool may_be_waited_for(const Situation& s) {
   const auto& node = s.seen.postgres;
   return sync_active(s) && !node.may_have_own_wal && node.control && !node.control->was_primary();
@@ -301,7 +301,7 @@ Table postgres_down_table() {
                "The lock holder's server died and a standby has everything that was confirmed (or primary_start_timeout is 0): give way at once."},
               {"ask-before-restart", successors_are_asked, ask_successors, "Ask, for half a second at most, whether a standby has everything."},
               {"restart-in-place", crashed_as_primary, start_in_place, "The lock holder's server died: start it where it is, nothing is lost that way."},
-              {"start-read-only", holds_it_outside_standby_cluster, start_read_only, "The lock holder's server was not a primary, or has to send its last WAL first (strict mode): start it as a standby, then promote it."},
+              {"start-read-only", holds_it_outside_standby_cluster, start_read_only, "The lock holder's server was not a primary, is not complete, or has to send its last WAL first (strict mode): start it as a standby, then promote it."},
               {"wishes-in-maintenance", asked_for_in_maintenance, hand_over, "The operator who works on this member asked for a restart or a new copy.", "wishes"},
               {"down-in-maintenance", stays_down_in_maintenance, leave_stopped, "An operator works on this member: its stopped server stays stopped."},
               {"reinitialize-while-down", new_copy_is_asked, hand_over, "An operator asked for a new copy of the leader.", "wishes"},

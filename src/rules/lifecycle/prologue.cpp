@@ -1,6 +1,7 @@
 // What every look begins with: what changed since the last one is noted, nothing is decided.
 #include <algorithm>
 
+#include "rules/election/completeness.hpp"
 #include "rules/election/contest.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
@@ -323,6 +324,7 @@ Table prologue_table() {
        "Maintenance mode has ended: whatever was done by hand is found out first."},
   };
   for (const Rule& rule : maintenance_duties()) duties.push_back(rule);
+  for (const Rule& rule : completeness_duties()) duties.push_back(rule);
   for (const Rule& rule : slot_copying_duties()) duties.push_back(rule);
   return {.name = "prologue", .about = "Every look begins by noting what changed since the last one.", .duties = std::move(duties)};
 }

@@ -32,7 +32,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"peers", {"model", "ports", "net"}},
     {"guardian", {"system"}},
     {"runtime", {"model", "ports", "system", "guardian"}},
-    {"rest", {"model", "ports", "net"}},
+    {"rest", {"model", "succession", "ports", "net"}},
     {"settings", {"model"}},
     {"setup", {"model", "settings", "net", "system"}},
     {"checks", {"model", "rules", "settings"}},

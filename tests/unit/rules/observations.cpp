@@ -64,6 +64,7 @@ void runs_as_primary(Scene& scene) {
   node.role = PostgresRole::kPrimary;
   node.lsn = Lsn{0x5000000};
   node.timeline = {1};
+  scene.memory.evidence.has_served = true;
 }
 
 void runs_as_standby(Scene& scene) {
@@ -77,6 +78,7 @@ void runs_as_standby(Scene& scene) {
   node.has_recovery_signal = true;
   node.upstream = Upstream{.name = MemberName("n2"), .host = "10.0.0.2", .port = "5432", .slot = "n1"};
   scene.memory.standby.last_timeline = {1};
+  scene.memory.evidence.goal = LeadersPosition{.is_reached = true};
 }
 
 void holds_the_lease(Scene& scene) {

@@ -236,22 +236,7 @@ TEST(Race, AVoterThatWasSetBackDoesNotLead) {
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 }
 
-// While the store was away nothing was published.
-TEST(Race, AVoterThatNeverStreamedLetsTheFormerLeaderGoFirst) {
-  auto scene = a_leaderless_cluster();
-  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
-  scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}};
-  scene.cluster.status.slots["n1"] = scene.seen.postgres.lsn;
-  scene.seen.postgres.received = {};
-  EXPECT_THAT(decided(scene), FiredRule("former-leader-first"));
-  auto as_far = scene, gone = scene, late = scene;
-  as_far.answers("n2", a_standby_at(scene, scene.seen.postgres.lsn));
-  gone.cluster.members.erase(MemberName("n2"));
-  late.memory.role = model::Electing{late.seen.now - 11s};
-  for (const auto& other : {as_far, gone, late}) EXPECT_TRUE(has<AcquireLease>(decided(other)));
-}
-
-// ... and the leader of before, for which its own position is published.
+// Its own position is published.
 TEST(Race, AFormerLeaderThatWasSetBackDoesNotLead) {
   auto scene = a_leaderless_cluster();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
@@ -304,6 +289,48 @@ TEST(Race, WithAsManyBytesTheLaterTimelineIsAhead) {
   auto scene = a_leaderless_cluster();
   scene.seen.peers.at(MemberName("n3")).timeline = {2};
   EXPECT_THAT(decided(scene), FiredRule("peer-ahead"));
+}
+
+TEST(Race, TheLeaderOnRecordWaitsForItsVotersWhereAFailoverMayBeForgotten) {
+  auto scene = a_leaderless_cluster();
+  const char* rule = "failover-may-be-forgotten";
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}, .revision = {60}};
+  scene.cluster.claimed_timeline = scene.seen.postgres.replica_timeline;
+  scene.seen.postgres.received = {};
+  scene.seen.postgres.control =
+      ControlData{.cluster_state = "shut down", .checkpoint_timeline = scene.seen.postgres.replica_timeline};
+  scene.answers("n2", {.reachable = false});
+  auto later = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
+  later.timeline = {scene.cluster.claimed_timeline.value + 1};
+  scene.answers("n3", later);
+  const auto decision = decided(scene);
+  EXPECT_THAT(decision, FiredRule(rule));
+  EXPECT_FALSE(has<AcquireLease>(decision) || has<WriteSync>(decision));
+  const auto leads_with = [&](auto change) {
+    auto changed = scene;
+    change(changed);
+    const auto other = decided(changed);
+    return ::testing::Value(other, FiredRule("take-lock")) || ::testing::Value(other, FiredRule("promote")) ||
+           ::testing::Value(other, FiredRule("write-sync-first"));
+  };
+  EXPECT_TRUE(leads_with([](auto& other) { other.answers("n2", a_standby_at(other, other.seen.postgres.lsn)); }))
+      << "the voter stayed: n3 strays";
+  EXPECT_TRUE(leads_with([&](auto& other) { other.cluster.claimed_timeline = later.timeline; }))
+      << "the store knows that timeline";
+  EXPECT_TRUE(leads_with([](auto& other) { other.seen.peers[MemberName("n3")].lsn.value -= 16; })) << "n3 has less";
+  EXPECT_TRUE(leads_with([](auto& other) { other.cluster.sync.voters.clear(); })) << "there was nobody to fail over to";
+  EXPECT_FALSE(leads_with([&](auto& other) { other.answers("n2", later); })) << "the voter went on";
+  EXPECT_FALSE(leads_with([](auto& other) { other.answers("n2", {.reachable = true}); }))
+      << "the voter's server is down";
+  EXPECT_FALSE(leads_with([](auto& other) {
+    other.seen.postgres.control->cluster_state = "shut down in recovery";
+    other.seen.postgres.may_have_own_wal = true;
+  })) << "its service was restarted while it waited";
+  scene.memory = decision.memory;
+  scene.answers("n3", {.reachable = false});
+  EXPECT_THAT(decided(scene), FiredRule(rule)) << "n3 is silent now";
+  EXPECT_TRUE(leads_with([](auto& other) { other.cluster.sync.revision = {61}; })) << "that was of another record";
 }
 
 }  // namespace

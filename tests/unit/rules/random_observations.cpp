@@ -132,6 +132,9 @@ class Chaos {
     auto& memory = scene_.memory;
     memory.comparison.state = static_cast<RewindState>(below(7));
     if (below(4) == 0) memory.bootstrap.emplace();
+    if (flip()) memory.evidence.goal.reset();
+    if (flip()) scene_.seen.postgres.postmaster_start_time = "again";
+    for (auto& [name, answer] : scene_.seen.peers) answer.is_complete = flip();
     memory.starts.recovering = flip();
     memory.starts.last_failed = flip();
     memory.starts.retry_at = memory.candidacy.abstain_until = instant();

@@ -57,21 +57,6 @@ TEST(Race, WhoGaveWayDoesNotTakeTheLockBackFromAPrimaryThatServed) {
   EXPECT_THAT(decided(scene), FiredRule("votes-missing"));
 }
 
-// It has all that was published of it, and may be an older copy all the same.
-TEST(Race, InASwitchoverWhoHasNotStreamedNeedsTheEndOfTheWal) {
-  auto scene = a_leaderless_cluster();
-  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
-  scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}};
-  scene.cluster.failover = FailoverKey{.leader = MemberName("n2"), .revision = {70}};
-  scene.add_member("n2", "demoted", Lsn{});
-  scene.answers("n2", {.reachable = false});
-  scene.seen.postgres.received = {};
-  scene.cluster.status.slots["n1"] = scene.cluster.status.optime = scene.seen.postgres.lsn;
-  EXPECT_TRUE(has<AcquireLease>(decided(scene)));
-  scene.cluster.status.optime.value += 8;
-  EXPECT_THAT(decided(scene), FiredRule("former-leader-first"));
-}
-
 TEST(Race, WhoGaveWayLeavesTheLockToASuccessorThatServes) {
   auto scene = a_leaderless_cluster();
   scene.cluster.failover = FailoverKey{.leader = MemberName("n1"), .revision = {70}};

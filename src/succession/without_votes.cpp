@@ -1,0 +1,65 @@
+#include "succession/without_votes.hpp"
+
+#include "model/letter_case.hpp"
+#include "succession/proof.hpp"
+
+namespace matriarch::succession {
+
+// Each confirmed commit is on two members of the set. Where that is the leader alone, any standby may have been one.
+std::set<model::MemberName> awaited_members(const Candidate& candidate, const Electorate& all) {
+  if (is_proven(candidate, all) || all.waited_running >= kEveryMember.after()) return {};
+  const model::SyncKey& record = all.cluster.sync;
+  auto awaited = record.voters.empty() ? all.asked : record.voters;
+  awaited.insert(record.leader);
+  for (const auto& [name, entry] : all.cluster.roster.entries) {
+    if (record.voters.empty()) awaited.insert(name);
+  }
+  std::erase_if(awaited, [&](const model::MemberName& name) {
+    const auto has_told = [&](const Candidate& one) {
+      return model::equal_without_case(one.name.text, name.text) && one.at.lsn.known();
+    };
+    return has_told(candidate) || all.first(has_told) || all.cluster.roster.has_removed(name);
+  });
+  return awaited;
+}
+
+// A later timeline is the cluster's if the last promotion claimed it, or the one that led last is on it.
+bool is_further(const Candidate& one, const Candidate& other, const Electorate& all) {
+  if (compare(one.at, other.at, all.cluster.history) != Order::kAhead ||
+      (one.may_have_own_wal && !all.led_last(one.name)))
+    return false;
+  if (!is_on_later_timeline(one.at, other.at)) return !model::reaches(other.at.lsn, one.at.lsn);
+  return one.at.timeline == all.cluster.claimed_timeline || all.led_last(one.name);
+}
+
+bool may_lead_as_furthest(const Candidate& candidate, const Electorate& all) {
+  const auto could_do_as_well = [&](const Candidate& other) {
+    return all.is_in_set(other.name) && !(other.at.timeline.known() && is_further(candidate, other, all));
+  };
+  return all.is_outside_set(candidate.name) && candidate.at.timeline.known() && !is_proven(candidate, all) &&
+         none_has_more(candidate, all, Completeness::kUnproven) && !all.first(could_do_as_well);
+}
+
+// Nobody has more of a timeline than the one that wrote it.
+const Candidate* witness_of_older_copy(const Candidate& candidate, const Electorate& all) {
+  if (!all.led_last(candidate.name) || is_proven(candidate, all)) return nullptr;
+  return all.first([&](const Candidate& other) {
+    return is_further(other, candidate, all) &&
+           (candidate.may_have_own_wal || is_on_later_timeline(other.at, candidate.at));
+  });
+}
+
+// Or of a promotion by hand. Only the synchronous standbys can tell, for a failover promotes one of them.
+const Candidate* witness_of_forgotten_failover(const Candidate& candidate, const Electorate& all) {
+  if (!all.led_last(candidate.name) || !candidate.at.timeline.known()) return nullptr;
+  const model::Timeline newest = std::max(candidate.at.timeline, all.cluster.claimed_timeline);
+  const auto has_stayed = [&](const Candidate& other) {
+    return all.cluster.sync.is_voter(other.name) && other.at.timeline.known() && !is_beyond(other.at, newest);
+  };
+  if (std::ranges::count_if(all.answered, has_stayed) == std::ssize(all.cluster.sync.voters)) return nullptr;
+  return all.first([&](const Candidate& other) {
+    return is_beyond(other.at, newest) && compare(other.at, candidate.at, std::nullopt) == Order::kAhead;
+  });
+}
+
+}  // namespace matriarch::succession

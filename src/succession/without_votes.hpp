@@ -1,0 +1,22 @@
+// When too few servers are complete, as after a power cut, any one of them may be an older copy. Then every member is
+// waited for, and the furthest leads (docs/invariants.md S31).
+#pragma once
+
+#include "succession/electorate.hpp"
+
+namespace matriarch::succession {
+
+// Those that are still waited for.
+std::set<model::MemberName> awaited_members(const Candidate& candidate, const Electorate& all);
+
+// `one` has all that `other` has, and more of the cluster's WAL.
+bool is_further(const Candidate& one, const Candidate& other, const Electorate& all);
+
+// From outside the synchronous set: it has all that the set's own choice would have.
+bool may_lead_as_furthest(const Candidate& candidate, const Electorate& all);
+
+// Against the one that led last by the record; null: nobody. No time waives these.
+const Candidate* witness_of_older_copy(const Candidate& candidate, const Electorate& all);
+const Candidate* witness_of_forgotten_failover(const Candidate& candidate, const Electorate& all);
+
+}  // namespace matriarch::succession
