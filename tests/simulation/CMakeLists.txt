@@ -1,5 +1,5 @@
 file(GLOB simulation_sources CONFIGURE_DEPENDS *.cpp)
-list(FILTER simulation_sources EXCLUDE REGEX "/(main_.*|.*_test)\\.cpp$")
+list(FILTER simulation_sources EXCLUDE REGEX "/(main_.*|story|.*_test)\\.cpp$")
 add_library(matriarch_simulation STATIC ${simulation_sources})
 target_include_directories(matriarch_simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 matriarch_in_batches(matriarch_simulation 5)
@@ -16,6 +16,12 @@ target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation CLI11::CLI
 add_executable(test_scripts script_test.cpp status_test.cpp)
 target_link_libraries(test_scripts PRIVATE matriarch_simulation matriarch_checks matriarch_rest GTest::gtest_main)
 gtest_discover_tests(test_scripts TEST_PREFIX "simulation." DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
+
+add_executable(test_stories story.cpp story_test.cpp)
+matriarch_in_batches(test_stories 2)
+target_link_libraries(test_stories PRIVATE matriarch_simulation GTest::gtest)
+target_compile_definitions(test_stories PRIVATE MATRIARCH_STORIES="${CMAKE_CURRENT_SOURCE_DIR}/stories")
+add_test(NAME simulation.stories COMMAND test_stories)
 
 set(simulated_seeds 5000)
 if(MATRIARCH_SANITIZE)
