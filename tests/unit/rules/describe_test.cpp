@@ -7,6 +7,8 @@
 #include <set>
 #include <sstream>
 
+#include "succession/waivers.hpp"
+
 namespace matriarch::rules {
 namespace {
 
@@ -60,6 +62,18 @@ TEST(House, TheDocumentIsPrintedFromTheTables) {
   std::stringstream document;
   document << file.rdbuf();
   EXPECT_EQ(document.str(), as_markdown(the_house()));
+}
+
+TEST(Waivers, TheManualHasTheirTable) {
+  std::string table = "| --- | --- | --- |\n";
+  for (const succession::Waiver& waiver : succession::kWaivers) {
+    std::vector<std::string> times(waiver.ttls, "`ttl`");
+    if (waiver.milliseconds > 0) times.insert(times.begin(), fmt::format("{:g} s", waiver.milliseconds / 1000.0));
+    table += fmt::format("| {} | {} | {} |\n", waiver.awaited, fmt::join(times, " + "), waiver.may_be_lost);
+  }
+  std::stringstream page;
+  page << std::ifstream(std::string(MATRIARCH_SOURCE_DIR) + "/docs/failover.md").rdbuf();
+  EXPECT_NE(page.view().find(table + "\n"), std::string::npos) << "docs/failover.md must have:\n" << table;
 }
 
 }  // namespace
