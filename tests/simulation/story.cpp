@@ -97,7 +97,10 @@ void Story::strike(const std::string& event, SimNode& node) {
          server.sigkill_all();
        }},
       {"start-postgres", [&] { server.troubles().refuses_start = false; }},
-      {"kill-agent", [&] { node.kill_agent(); }},
+      {"hang-agent", [&] { node.hang_agent(true); }},
+      {"wake-agent", [&] { node.hang_agent(false); }},
+      {"promote-by-hand", [&] { server.promote(); }},
+      {"remove-watchdog", [&] { node.watchdog().is_there = false; }},
       {"isolate", [&] { scene.network.isolate(node.id(), scene.modes.nodes); }},
       {"delay-wal", [&] { server.troubles().receives_late = Milliseconds(900); }},
       {"snapshot", [&] { snapshots_[node.id()] = server.disk(); }},
