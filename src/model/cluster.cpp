@@ -121,18 +121,25 @@ bool reaches(Lsn end, Lsn position) {
 }
 
 namespace {
+bool is_position(std::string_view key) { return key == "xlog_location" || key.ends_with("_lsn"); }
+
+// The usual case, without a search for each field.
+bool same_fields_in_order(const Member& a, const Member& b) {
+  return std::ranges::equal(a.data, b.data, [](const auto& x, const auto& y) { return x.key() == y.key() && (is_position(x.key()) || x.value() == y.value()); });
+}
+
 // Also what no rule reads is news: GET /cluster shows the view of the last look.
 bool says_nothing_beyond(const Member& a, const Member& b) {
   return std::all_of(a.data.begin(), a.data.end(), [&](const auto& field) {
     const auto* other = b.data.if_contains(field.key());
-    return field.key() == "xlog_location" || field.key().ends_with("_lsn") || (other && *other == field.value());
+    return is_position(field.key()) || (other && *other == field.value());
   });
 }
 
 bool differ_only_in_positions(const Member& a, const Member& b) {
   return a.name == b.name && a.session == b.session && a.conn_url == b.conn_url && a.api_url == b.api_url && a.state == b.state && a.role == b.role &&
          a.version == b.version && a.tags == b.tags && a.timeline == b.timeline && a.checkpoint_after_promote_done == b.checkpoint_after_promote_done &&
-         a.paused == b.paused && says_nothing_beyond(a, b) && says_nothing_beyond(b, a);
+         a.paused == b.paused && (same_fields_in_order(a, b) || (says_nothing_beyond(a, b) && says_nothing_beyond(b, a)));
 }
 }  // namespace
 

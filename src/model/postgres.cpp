@@ -171,9 +171,9 @@ std::string postgres_url(std::string_view hosts, std::string_view ports, std::st
     const std::string_view host = next(hosts);
     if (!ports.empty()) port = next(ports);
     const bool is_ipv6 = host.find(':') != std::string_view::npos && !host.starts_with('[');
-    places += fmt::format("{}{}{}{}:{}", places.empty() ? "" : ",", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
+    places.append(places.empty() ? "" : ",").append(is_ipv6 ? "[" : "").append(host).append(is_ipv6 ? "]:" : ":").append(port);
   } while (!hosts.empty());
-  return fmt::format("postgres://{}/{}", places, database);
+  return "postgres://" + places.append("/").append(database);
 }
 
 }  // namespace matriarch::model

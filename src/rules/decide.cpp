@@ -62,7 +62,10 @@ void pace(Decision& decision, model::Instant now) {
 
 class Walk {
  public:
-  Walk(const House& house, const Memory& memory, const Observation& seen) : house_(house), seen_(seen) { decision_.memory = memory; }
+  Walk(const House& house, const Memory& memory, const Observation& seen) : house_(house), seen_(seen), decision_{.memory = memory} {
+    decision_.path.reserve(kLongestPath);
+    decision_.duties.reserve(kLongestPath);
+  }
 
   void carry_out_duties(const Table& table) {
     for (const Rule& rule : table.duties) {

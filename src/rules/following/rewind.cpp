@@ -71,8 +71,9 @@ constexpr Milliseconds kCompareAgainAfter{1'000};
 constexpr Milliseconds kPatienceWithLeader{10'000};
 
 bool can_compare(const Situation& s) {
+  if (s.memory.comparison.state != RewindState::kCheck) return false;
   const auto leader = reference(s);
-  return s.memory.comparison.state == RewindState::kCheck && leader && leader->is_primary;
+  return leader && leader->is_primary;
 }
 
 const model::DivergenceReport* report(const Situation& s) {

@@ -1,5 +1,6 @@
 // What every look ends with: telling the others.
 #include <algorithm>
+#include <array>
 
 #include "model/permanent_slot.hpp"
 #include "rules/engine/facts.hpp"
@@ -48,7 +49,9 @@ bool member_key_differs(const Situation& s) {
   if (!store_answers(s) || under_way(s, WriteKind::kMember) || !s.seen.lease.session.valid()) return false;
   const model::Member* published = cluster(s).find(me(s));
   if (!published || (published->session != 0 && published->session != s.seen.lease.session.value)) return true;
-  const auto document = member_document(s);
+  std::array<unsigned char, 2048> room;  // it is built at every look, and mostly thrown away
+  boost::json::monotonic_resource scratch(room.data(), room.size());
+  const auto document = member_document(s, &scratch);
   if (s.seen.now >= s.memory.rhythm.member_written_at + loop_wait(s)) return document != published->data;
   return !same_apart_from_positions(document, published->data);
 }

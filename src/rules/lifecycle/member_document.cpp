@@ -87,11 +87,10 @@ boost::json::object published_tags(const Situation& s) {
   return published;
 }
 
-boost::json::object member_document(const Situation& s) {
+boost::json::object member_document(const Situation& s, boost::json::storage_ptr storage) {
   const auto& postgresql = s.seen.settings->postgresql;
   const auto& node = s.seen.postgres;
-  boost::json::object document;
-  document.reserve(16);
+  boost::json::object document(16, std::move(storage));
   document["conn_url"] = url_of(postgresql.connect_address, postgresql.database);
   document["api_url"] = s.seen.settings->restapi.api_url();
   const bool is_unready = node.state == model::PostgresState::kRunning && new_copy_lacks_slots(s);

@@ -8,7 +8,7 @@
 namespace matriarch::rules {
 
 // Fields in Patroni's order; absent ones are left out.
-boost::json::object member_document(const Situation& s);
+boost::json::object member_document(const Situation& s, boost::json::storage_ptr storage = {});
 // Whether they differ in nothing but positions, which need not be told at once. Another order of the fields counts as a
 // difference: both were written by member_document().
 bool same_apart_from_positions(const boost::json::object& a, const boost::json::object& b);

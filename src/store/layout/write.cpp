@@ -52,7 +52,7 @@ std::string write_status(const model::StatusKey& status) {
 }
 
 std::string write_member(const json::object& document) {
-  json::object ordered;
+  json::object ordered(document.size());
   for (const std::string_view name : kMemberOrder) {
     if (const auto* value = document.if_contains(name); value && is_written(name, *value)) ordered.emplace(name, *value);
   }
