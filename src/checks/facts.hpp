@@ -44,6 +44,7 @@ struct Answered {
   bool may_have_own_wal = false;
   bool reaches_store = true;
   bool is_complete = true;
+  bool may_have_unread_wal = false;
   model::Milliseconds decision_age{0};
   std::string own_error;       // why a Matriarch's own status is missing
   boost::json::object probes;  // README.md

@@ -26,7 +26,7 @@ model::PeerStatus answer_of(const MemberFacts& member, model::Instant at) {
   const auto& live = member.live;
   return {.reachable = live.there && live.has_positions, .in_recovery = live.in_recovery, .lsn = live.in_recovery ? std::max(live.received, live.replayed) : model::Lsn{},
           .timeline = {live.timeline.value_or(0)}, .tags = member.stored.tags, .watchdog_failed = live.watchdog_failed, .disk_trouble = live.disk_trouble, .asked_at = at,
-          .is_complete = live.is_complete};
+          .is_complete = live.is_complete, .may_have_unread_wal = live.may_have_unread_wal};
 }
 
 model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
@@ -42,6 +42,7 @@ model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
   node.lsn = node.received = node.replayed = position;
   node.replica_timeline = node.received_timeline = timeline;
   node.server_version = static_cast<int>(live.server_version);
+  node.may_have_unread_wal = live.may_have_unread_wal;
   node.has_recovery_signal = true;
   node.may_have_own_wal = live.may_have_own_wal;
   node.disk_trouble = live.disk_trouble;

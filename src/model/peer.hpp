@@ -24,6 +24,7 @@ struct PeerStatus {
   std::optional<Replay> replay;     // of a standby
   Lsn written;                      // of a primary: where its WAL ends
   bool is_complete = true;          // succession/candidate.hpp; Patroni and earlier versions do not say, and count as that
+  bool may_have_unread_wal = false;
   bool operator==(const PeerStatus&) const = default;
 };
 

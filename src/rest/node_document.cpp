@@ -94,6 +94,7 @@ json::object own_version(const Reading& reading) {
   if (reading.postgres->replay_hold == model::ReplayHold::kDelay) own["replay_delayed"] = true;
   if (!reading.postgres->replay_blockers.empty()) own["replay_blockers"] = model::to_text(reading.postgres->replay_blockers);
   if (reading.dynamic().synchronous()) own["complete"] = reading.snapshot && succession::is_complete(*reading.postgres, reading.snapshot->decision.memory.evidence);
+  if (reading.postgres->may_have_unread_wal) own["unread_wal"] = true;
   if (only_tries_to_stream(*reading.postgres)) own["connecting"] = true;
   return own;
 }

@@ -33,6 +33,7 @@ model::PostgresNode with_live_positions(model::PostgresNode known, const model::
   known.lsn = live.lsn;
   known.received = live.received;
   known.replayed = live.replayed;
+  known.may_have_unread_wal = live.may_have_unread_wal;
   known.latest_end = live.latest_end;
   known.replayed_timestamp = live.replayed_timestamp;
   known.timeline = live.timeline;

@@ -3,9 +3,9 @@
 namespace matriarch::succession {
 namespace {
 
-Completeness completeness(model::Lsn has, model::Lsn had, bool is_proven) {
+Completeness completeness(model::Lsn has, model::Lsn had, bool is_proven, bool may_have_more) {
   if (!model::reaches(has, had)) return Completeness::kRolledBack;
-  return is_proven ? Completeness::kComplete : Completeness::kUnproven;
+  return is_proven ? Completeness::kComplete : may_have_more ? Completeness::kReplaying : Completeness::kUnproven;
 }
 
 }  // namespace
@@ -29,7 +29,7 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .at = position_of(answer),
           .timeline_of_data = answer.timeline,
           .had = had,
-          .has = completeness(answer.lsn, had, answer.is_complete),
+          .has = completeness(answer.lsn, had, answer.is_complete, answer.may_have_unread_wal),
           .may_have_own_wal = key != nullptr && may_say("own_wal"),
           .is_standby = answer.in_recovery.value_or(false),
           .tags = answer.tags,
@@ -49,7 +49,7 @@ Candidate own_candidate(const model::Observation& seen, const model::Evidence& e
           .at = position_of(server),
           .timeline_of_data = server.replica_timeline,
           .had = had,
-          .has = completeness(server.lsn, had, is_complete(server, evidence)),
+          .has = completeness(server.lsn, had, is_complete(server, evidence), server.may_have_unread_wal),
           .may_have_own_wal = server.may_have_own_wal || !is_standby,
           .is_standby = is_standby,
           .tags = seen.settings->tags,

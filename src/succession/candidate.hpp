@@ -10,6 +10,7 @@ namespace matriarch::succession {
 enum class Completeness {
   kComplete,    // it has every commit that it ever confirmed
   kUnproven,    // it was started since, and may be an older copy
+  kReplaying,   // the same, and it may have more than its position shows
   kRolledBack,  // it has less than it had: it is an older copy, or its WAL is still being replayed
 };
 

@@ -13,7 +13,9 @@ bool is_ahead(const Candidate& other, const Candidate& candidate, const Electora
 bool none_has_more(const Candidate& candidate, const Electorate& all, Completeness at_least) {
   // No position proves anything for who was replaced as the primary. Where no member may lack a commit, none is needed.
   if (candidate.may_have_own_wal && all.cluster.sync.quorum > 0 && !all.led_last(candidate.name)) return false;
-  const bool votes_itself = all.is_in_set(candidate.name) && candidate.has <= at_least;
+  // Its promotion replays what is left.
+  const Completeness own = candidate.has == Completeness::kReplaying ? Completeness::kUnproven : candidate.has;
+  const bool votes_itself = all.is_in_set(candidate.name) && own <= at_least;
   if (votes_itself && all.led_last(candidate.name)) return true;
   // Also one that may not be promoted. On a later timeline commits may have been confirmed, however short it is.
   const auto votes = [&](const Candidate& other) {

@@ -16,7 +16,8 @@ std::set<model::MemberName> awaited_members(const Candidate& candidate, const El
   }
   std::erase_if(awaited, [&](const model::MemberName& name) {
     const auto has_told = [&](const Candidate& one) {
-      return model::equal_without_case(one.name.text, name.text) && one.at.lsn.known();
+      return model::equal_without_case(one.name.text, name.text) && one.at.lsn.known() &&
+             (&one == &candidate || one.has != Completeness::kReplaying);
     };
     return has_told(candidate) || all.first(has_told) || all.cluster.roster.has_removed(name);
   });
@@ -42,7 +43,8 @@ bool may_lead_as_furthest(const Candidate& candidate, const Electorate& all) {
 
 // Nobody has more of a timeline than the one that wrote it.
 const Candidate* witness_of_older_copy(const Candidate& candidate, const Electorate& all) {
-  if (!all.led_last(candidate.name) || is_proven(candidate, all)) return nullptr;
+  if (!all.led_last(candidate.name) || candidate.has == Completeness::kReplaying || is_proven(candidate, all))
+    return nullptr;
   return all.first([&](const Candidate& other) {
     return is_further(other, candidate, all) &&
            (candidate.may_have_own_wal || is_on_later_timeline(other.at, candidate.at));

@@ -39,6 +39,9 @@ Bugs doing(void (*change)(const model::Observation&, model::Decision&)) {
 
 void trust_names_at_once(model::Observation& seen) { seen.postgres.sync_names_pending = false; }
 void forget_consent(model::Observation& seen) { seen.failsafe.reset(); }
+void take_replay_for_the_end(model::Observation& seen) {
+  for (auto& [name, answer] : seen.peers) answer.may_have_unread_wal = false;
+}
 void find_no_divergence(model::Observation& seen) {
   if (seen.divergence) seen.divergence->verdict = model::DivergenceReport::Verdict::kCompatible;
 }
@@ -98,6 +101,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", 162, without({"data-went-back", "lagging", "lags-after-all"})},
       {"absent-not-awaited", "servers that were restarted elect one of them without the others", 1, without({"await-every-member"})},
       {"furthest-passed-over", "a restarted standby leads although the former primary has more", 1, without({"not-the-furthest"})},
+      {"replay-taken-for-the-end", "a restarted standby votes with what it has replayed so far", 1, seeing(take_replay_for_the_end)},
       {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", 75, without({"pause-may-go-on"})},
       {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", 3116, {.server_begins_anew = true}},
       {"divergence-ignored", "a standby with WAL of its own is never repaired", 1, seeing(find_no_divergence)},

@@ -40,6 +40,10 @@ void SimInstance::start() {
   in_recovery_ = disk_.is_standby;
   take_configuration();
   const bool was_clean = std::exchange(disk_.clean_shutdown, false);
+  if (replays_slowly_ && !was_clean && disk_.position.branch >= 0) {
+    reads_wal_until_ = world_.now() + world_.random().between(Milliseconds(0), Milliseconds(6'000));
+    unread_ = std::min(world_.random().between(1, 4) * kCommitBytes, disk_.position.lsn - wal_.branch(disk_.position.branch).switched_at);
+  }
   if (troubles_.refuses_start || troubles_.disk_is_full || troubles_.data_is_unreadable || troubles_.control_is_unreadable) {
     return after(Milliseconds(40), Milliseconds(200), [this, was_clean] {
       disk_.clean_shutdown = was_clean;
@@ -253,7 +257,7 @@ bool SimInstance::waits_for_archive() {
 bool SimInstance::may_connect() {
   constexpr Milliseconds kRetryInterval{5'000};  // wal_retrieve_retry_interval
   const bool sleeps = world_.now() >= skips_archive_until_ && world_.now() < connected_at_ + kRetryInterval;
-  if (replay_is_held() || sleeps || waits_for_archive()) return false;
+  if (replay_is_held() || has_unread_wal() || sleeps || waits_for_archive()) return false;
   connected_at_ = world_.now();
   return true;
 }

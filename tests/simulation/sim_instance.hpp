@@ -105,7 +105,10 @@ class SimInstance {
   bool is_streaming() const { return streaming_from_ >= 0; }
   bool is_promoting() const { return promoting_; }
   bool replay_is_held() const { return in_recovery_ && troubles_.reader_holds_replay_at; }
-  model::Lsn replayed() const { return {replay_is_held() ? *troubles_.reader_holds_replay_at : disk_.position.lsn}; }
+  model::Lsn replayed() const { return {replay_is_held() ? *troubles_.reader_holds_replay_at : shown().value}; }
+  // After a crash a standby answers before it has replayed all that is on its disk, and shows no more than that.
+  bool has_unread_wal() const { return in_recovery_ && world_.now() < reads_wal_until_; }
+  model::Lsn shown() const { return {disk_.position.lsn - (has_unread_wal() ? unread_ : 0)}; }
   NodeId node() const { return node_; }
 
   void replay_slowly() { replays_slowly_ = true; }
@@ -187,6 +190,8 @@ class SimInstance {
   std::uint64_t postmaster_ = 0;
   std::uint64_t generation_ = 0;      // of the processes: what a dead one had planned does not happen
   Instant started_at_{}, ended_at_{};
+  Instant reads_wal_until_{};
+  std::uint64_t unread_ = 0;
   Instant skips_archive_until_{}, connected_at_{};
   std::optional<Instant> asks_archive_since_;
   bool restores_ = false;             // a file is on its way from the archive

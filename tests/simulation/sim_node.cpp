@@ -309,7 +309,8 @@ model::PeerStatus SimNode::status_for_peers() const {
   }
   status.reachable = true;
   status.in_recovery = instance.in_recovery();
-  status.lsn = instance.in_recovery() ? model::Lsn{instance.disk().position.lsn} : model::Lsn{};
+  status.lsn = instance.in_recovery() ? instance.shown() : model::Lsn{};
+  status.may_have_unread_wal = instance.has_unread_wal();
   status.timeline = {stage_.wal.branch(instance.disk().position.branch).timeline};
   if (instance.in_recovery()) status.replay = {.position = instance.replayed()};
   else status.written = {instance.disk().position.lsn};

@@ -119,7 +119,8 @@ void SimPostgres::look() {
     node->query_failed = false;
     node->is_primary = !instance().in_recovery();
     if (node->is_primary) instance().disk().may_have_own_wal = true;
-    node->lsn = {disk.position.lsn};
+    node->lsn = instance().shown();
+    node->may_have_unread_wal = instance().has_unread_wal();
     const model::Timeline timeline{wal_.branch(disk.position.branch).timeline};
     node->timeline = node->is_primary ? timeline : model::Timeline{};
     // By a replication connection of its own, which may fail.
@@ -128,7 +129,7 @@ void SimPostgres::look() {
     node->received_timeline = instance().is_streaming() ? timeline : model::Timeline{};
     node->replayed = node->is_primary ? model::Lsn{} : instance().replayed();
     node->replay_hold = instance().replay_is_held() ? model::ReplayHold::kSessions : model::ReplayHold::kNothing;
-    if (instance().replay_is_held()) node->replay_busy_at = clock_.now();
+    if (instance().replay_is_held() || node->may_have_unread_wal) node->replay_busy_at = clock_.now();
     const bool has_streamed = instance().is_streaming() || node->received.known();
     node->received = has_streamed && !node->is_primary ? node->lsn : model::Lsn{};
     node->replication_state = instance().is_streaming()                             ? model::ReplicationState::kStreaming

@@ -73,13 +73,13 @@ constexpr const char* kTimelineOfNewestWalFile =
     "CASE WHEN r.in_recovery AND (wr.latest_end_lsn IS NULL OR wr.status <> 'streaming') THEN (SELECT ('x' || pg_catalog.max(pg_catalog.substr(f, 1, 8) "
     "COLLATE \"C\"))::bit(32)::int FROM pg_catalog.pg_ls_dir('pg_wal') f WHERE f ~ '^[0-9A-F]{24}$') END";
 
-// A delay, a pause, or a query of a client. Only a replay that has run out of WAL starts a receiver.
+// A delay, a pause, a query of a client, or the end of its WAL. Only a replay that has run out of WAL starts a receiver.
 constexpr const char* kWhatHoldsReplay =
     "CASE WHEN r.in_recovery AND (wr.status IS DISTINCT FROM 'streaming' OR pg_catalog.pg_last_wal_receive_lsn() > "
     "pg_catalog.pg_last_wal_replay_lsn()) "
     "THEN (SELECT wait_event FROM pg_catalog.pg_stat_get_activity(NULL) "
     "WHERE backend_type = 'startup' AND (wait_event_type IN ('Lock', 'BufferPin', 'Buffer') OR wait_event ~ "
-    "'^Recovery(ApplyDelay|Pause|Conflict)')) END";
+    "'^Recovery(ApplyDelay|Pause|Conflict|RetrieveRetryInterval|Wal)')) END";
 
 model::ReplayHold replay_hold_of(const Status& status) {
   if (status.replay_held_by.empty()) return model::ReplayHold::kNothing;
@@ -194,6 +194,7 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
   const auto text = [&](Column column) { return row[column].value_or(std::string{}); };
   const auto number = [&](Column column) { return row[column] ? to_number<std::uint64_t>(*row[column]).value_or(0) : 0; };
   const auto timeline = [&](Column column) { return model::Timeline{static_cast<std::uint32_t>(number(column))}; };
+  const bool awaits_wal = text(kReplayHeldBy) == "RecoveryRetrieveRetryInterval" || text(kReplayHeldBy).starts_with("RecoveryWal");
   return Status{
       .in_recovery = text(kInRecovery) == "t",
       .timeline = timeline(kTimeline),
@@ -202,7 +203,8 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
       .received = {std::max(number(kReceived), number(kReceiverWritten))},
       .replayed_at = text(kReplayedAt),
       .replay_paused = text(kReplayPaused) == "t",
-      .replay_held_by = text(kReplayHeldBy),
+      .replay_held_by = awaits_wal ? "" : text(kReplayHeldBy),
+      .awaits_wal = awaits_wal,
       .control_timeline = timeline(kControlTimeline),
       .wal_timeline = std::max(timeline(kReceiverTimeline), timeline(kWalTimeline)),
       .receiver = {.pid = static_cast<int>(number(kReceiverPid)),
@@ -222,6 +224,10 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
 }
 
 void apply(const Status& status, model::PostgresNode& node) {
+  // The position is read before the wait, so it must be that of the query before.
+  const bool stands_at_end = (status.awaits_wal || status.received.known()) && status.replayed == node.replayed;
+  if (status.started_at != node.postmaster_start_time) node.may_have_unread_wal = true;
+  if (!status.in_recovery || status.receiver.state == "streaming" || stands_at_end) node.may_have_unread_wal = false;
   node.query_failed = false;
   node.is_primary = !status.in_recovery;
   node.timeline = status.timeline;

@@ -27,6 +27,7 @@ struct Status {
   std::string replayed_at;           // of the last replayed commit; empty: none
   bool replay_paused = false;
   std::string replay_held_by;        // wait event of a replay that has WAL, but may not apply it yet; empty: none
+  bool awaits_wal = false;           // of a replay that does not stream: it has run out of WAL
   model::Timeline control_timeline;  // asked for a standby leader only
   model::Timeline wal_timeline;      // in recovery: of the newest WAL that it has
   WalReceiver receiver;

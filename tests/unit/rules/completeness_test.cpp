@@ -133,5 +133,18 @@ TEST(Completeness, FromOutsideTheSetOnlyTheFurthestLeadsAndOnlyWithoutCompleteVo
   EXPECT_THAT(decided(winner), FiredRule("no-longer-in-sync-set"));
 }
 
+TEST(Completeness, APositionThatMayBeTooLowProvesNothing) {
+  auto scene = restarted(a_leaderless_cluster(), "n2", "n3");
+  scene.seen.postgres.lsn.value += 16;
+  auto replaying = unproven(scene, -8);
+  replaying.may_have_unread_wal = true;
+  scene.answers("n3", replaying);
+  EXPECT_THAT(decided(leaderless_for(scene, 10min)), FiredRule("outside-sync"));
+  EXPECT_THAT(decided(restarted(scene, "n1", "n3")), FiredRule("await-every-member"));
+  scene.cluster.sync.voters.emplace("n1");
+  scene.cluster.sync.quorum = 1;
+  EXPECT_THAT(decided(leaderless_for(scene, 10min)), FiredRule("votes-missing"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
