@@ -28,6 +28,7 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
   return {.name = name,
           .at = position_of(answer),
           .timeline_of_data = answer.timeline,
+          .whole_records_to = answer.replay ? answer.replay->position : answer.lsn,
           .had = had,
           .has = completeness(answer.lsn, had, answer.is_complete, answer.may_have_unread_wal),
           .may_have_own_wal = key != nullptr && may_say("own_wal"),

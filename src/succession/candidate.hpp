@@ -23,6 +23,7 @@ struct Candidate {
   model::MemberName name;
   Position at;
   model::Timeline timeline_of_data;  // `at` may have the one that its receiver only asks for
+  model::Lsn whole_records_to;       // `at` may lie within a record that was never finished
   model::Lsn had;                    // at least
   Completeness has = Completeness::kComplete;
   bool may_have_own_wal = false;  // then its timeline may only share a number with that of the others

@@ -47,7 +47,8 @@ const Candidate* witness_of_older_copy(const Candidate& candidate, const Elector
     return nullptr;
   return all.first([&](const Candidate& other) {
     return is_further(other, candidate, all) &&
-           (candidate.may_have_own_wal || is_on_later_timeline(other.at, candidate.at));
+           ((candidate.may_have_own_wal && other.whole_records_to > candidate.at.lsn) ||
+            is_on_later_timeline(other.at, candidate.at));
   });
 }
 

@@ -146,5 +146,14 @@ TEST(Completeness, APositionThatMayBeTooLowProvesNothing) {
   EXPECT_THAT(decided(leaderless_for(scene, 10min)), FiredRule("votes-missing"));
 }
 
+TEST(Completeness, TheRestOfAnUnfinishedRecordShowsNoOlderCopy) {
+  auto scene = restarted(a_leaderless_cluster(), "n1", "n3");
+  auto answer = a_standby_at(scene, unproven(scene, 1 << 20).lsn);
+  answer.replay = Replay{.position = scene.seen.postgres.lsn};
+  answer.tags.custom["nofailover"] = true;
+  scene.answers("n3", answer);
+  EXPECT_THAT(decided(scene), FiredRule("take-lock"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
