@@ -54,7 +54,10 @@ bool sync_is_ours(const Situation& s) { return cluster(s).sync.leader == me(s); 
 bool won_as_furthest(const Situation& s) { return s.memory.evidence.won_as_furthest_on == cluster(s).sync.revision; }
 bool left_the_sync_set(const Situation& s) { return has<Reason::kOutsideSyncSet>(s) && !won_as_furthest(s); }
 
-bool was_not_elected(const Situation& s) { return !as_leader(s).takeover && may_be_older_copy(s) && !was_asked_for(s); }
+// The leader of a standby cluster has confirmed nothing.
+bool was_not_elected(const Situation& s) {
+  return !as_leader(s).takeover && may_be_older_copy(s) && !was_asked_for(s) && s.seen.postgres.role != model::PostgresRole::kStandbyLeader;
+}
 Plan give_back_unelected(const Situation& s) { return give_back(s, "this server was started since it got the lock, and may be an older copy"); }
 
 // Votes were counted for one version of /sync; another version has other voters.

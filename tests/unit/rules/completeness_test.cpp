@@ -69,6 +69,8 @@ TEST(Completeness, AKeyOfAnEarlierRunSparesNoRace) {
   EXPECT_THAT(decided(scene), FiredRule("promote"));
   scene.memory.role = Following{};
   EXPECT_THAT(decided(scene), FiredRule("not-elected"));
+  scene.seen.postgres.role = PostgresRole::kStandbyLeader;
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
 TEST(Completeness, ARestartedStandbyWaitsForTheFormerLeaderAndYieldsIfThatHasMore) {
