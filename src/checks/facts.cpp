@@ -98,7 +98,7 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.failsafe = flag_of(patroni, "failsafe_mode_is_active");
   if (flag_of(settings::mapping_at(patroni, "matriarch"), "connecting")) answer.replication_state.clear();
   const auto* complete = settings::mapping_at(patroni, "matriarch").if_contains("complete");
-  answer.is_complete = complete == nullptr || *complete == true;
+  if (complete != nullptr) answer.is_complete = *complete == true;
   answer.may_have_unread_wal = flag_of(settings::mapping_at(patroni, "matriarch"), "unread_wal");
   answer.replay_delayed = flag_of(settings::mapping_at(patroni, "matriarch"), "replay_delayed");
   answer.replay_blockers = model::text_at(settings::mapping_at(patroni, "matriarch"), "replay_blockers");

@@ -43,7 +43,7 @@ struct Answered {
   bool replay_delayed = false;  // by recovery_min_apply_delay
   bool may_have_own_wal = false;
   bool reaches_store = true;
-  bool is_complete = true;
+  std::optional<bool> is_complete;
   bool may_have_unread_wal = false;
   model::Milliseconds decision_age{0};
   std::string own_error;       // why a Matriarch's own status is missing

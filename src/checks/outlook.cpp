@@ -80,7 +80,7 @@ Expectation expect(const Facts& facts, const MemberFacts& member, const std::set
   if (!member.live.there) return {.name = member.name, .rule = "-", .says = "does not answer: " + member.live.error};
   model::Observation seen = observation(facts, member, down, dynamic);
   model::Memory memory{.evidence = {.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .kept_up_to = seen.postgres.lsn,
-                                    .goal = model::LeadersPosition{.is_reached = member.live.is_complete}},
+                                    .goal = model::LeadersPosition{.is_reached = member.live.is_complete != false}},
                        .comparison = {.state = model::RewindState::kNotNeeded},
                        .starts = {.role_event_seen = true},
                        .standby = {.last_lsn = seen.postgres.lsn, .last_timeline = seen.postgres.replica_timeline}};

@@ -23,7 +23,7 @@ struct PeerStatus {
   Instant asked_at{};
   std::optional<Replay> replay;     // of a standby
   Lsn written;                      // of a primary: where its WAL ends
-  bool is_complete = true;          // succession/candidate.hpp; Patroni and earlier versions do not say, and count as that
+  std::optional<bool> is_complete;  // succession/candidate.hpp; Patroni and earlier versions do not say
   bool may_have_unread_wal = false;
   bool operator==(const PeerStatus&) const = default;
 };

@@ -239,7 +239,7 @@ class Checker {
       if (!answer.reachable || answer.asked_at < decision_.memory.leaderless_since() || !is_in_sync_set(seen_.cluster().sync, name)) continue;
       if (!answer.lsn.known() || position_in_history(seen_.cluster(), answer.lsn, answer.timeline) > seen_.postgres.lsn) continue;
       ++passed;
-      if (answer.is_complete) ++complete;
+      if (answer.is_complete != false) ++complete;
     }
     return !seen_.postgres.may_have_own_wal && passed > seen_.cluster().sync.quorum && complete < passed;
   }

@@ -30,14 +30,15 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .timeline_of_data = answer.timeline,
           .whole_records_to = answer.replay ? answer.replay->position : answer.lsn,
           .had = had,
-          .has = completeness(answer.lsn, had, answer.is_complete, answer.may_have_unread_wal),
+          .has = completeness(answer.lsn, had, answer.is_complete.value_or(true), answer.may_have_unread_wal),
           .may_have_own_wal = key != nullptr && may_say("own_wal"),
           .is_standby = answer.in_recovery.value_or(false),
           .tags = answer.tags,
           .lacks_watchdog = answer.watchdog_failed,
           .disk_trouble = answer.disk_trouble,
           .lacks_slots = may_say("copies_slots") || may_say("lacks_slots"),
-          .saw_store_at = answer.dcs_last_seen};
+          .saw_store_at = answer.dcs_last_seen,
+          .would_lead_as_furthest = answer.is_complete.has_value()};
 }
 
 Candidate own_candidate(const model::Observation& seen, const model::Evidence& evidence) {

@@ -33,6 +33,7 @@ struct Candidate {
   std::string disk_trouble;
   bool lacks_slots = false;
   std::optional<model::WallTime> saw_store_at;
+  bool would_lead_as_furthest = true;  // Patroni and earlier versions do not
 };
 
 Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster);

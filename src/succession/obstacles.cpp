@@ -83,7 +83,9 @@ Obstacle members_silent(const Candidate& candidate, const Electorate& all) {
 Obstacle not_furthest(const Candidate& candidate, const Electorate& all) {
   if (is_proven(candidate, all) || all.waited_running >= kFurthest.after(all.ttl)) return {};
   const auto* further = all.first([&](const Candidate& other) {
-    return may_be_promoted(other) && !is_outside_failsafe(other, all) && is_further(other, candidate, all);
+    const bool stands = all.is_in_set(other.name) ||
+                        (other.would_lead_as_furthest && all.purpose == Purpose::kAutomatic && !lags(other, all));
+    return stands && may_be_promoted(other) && !is_outside_failsafe(other, all) && is_further(other, candidate, all);
   });
   if (further == nullptr) return {};
   return fmt::format("{} has more WAL, and too few servers are complete to show that it was never confirmed",

@@ -14,7 +14,8 @@ std::string why_behind(const model::CatchUp& catch_up, const model::PeerStatus& 
   if (replay.hold == ReplayHold::kSessions) return "its replay is held up by sessions: " + replay.sessions;
   if (!model::reaches(answer.lsn, goal))
     return fmt::format("it has not received the last {} bytes of WAL", model::bytes_behind(answer.lsn, goal));
-  if (!answer.is_complete) return "it has not caught up since its start, or cannot ask this node's API how far that is";
+  if (answer.is_complete == false)
+    return "it has not caught up since its start, or cannot ask this node's API how far that is";
   const bool waits_on_purpose = replay.hold != ReplayHold::kNothing;
   if (backlog <= model::kSmallBacklog && (waits_on_purpose || model::reaches(replay.position, goal))) return {};
   const char* cause = replay.hold == ReplayHold::kPause   ? "is paused; pg_wal_replay_resume() ends that"

@@ -157,5 +157,13 @@ TEST(Completeness, TheRestOfAnUnfinishedRecordShowsNoOlderCopy) {
   EXPECT_THAT(decided(scene), FiredRule("take-lock"));
 }
 
+TEST(Completeness, NobodyYieldsToAPatroniOutsideTheSet) {
+  auto scene = leaderless_for(restarted(a_leaderless_cluster(), "n2", "n1"), 15s);
+  scene.answers("n3", unproven(scene, 8));
+  EXPECT_THAT(decided(scene), FiredRule("not-the-furthest"));
+  scene.seen.peers.at(MemberName("n3")).is_complete.reset();
+  EXPECT_THAT(decided(scene), FiredRule("take-lock"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
