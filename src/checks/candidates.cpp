@@ -31,7 +31,7 @@ Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, cons
             "had more WAL before: it was brought back from an older copy, or its WAL is still being replayed; "
             "confirmed commits may be missing"};
   }
-  if (rule == "await-every-member") {
+  if (expected.awaits_absent) {
     return {"complete", false,
             "would wait up to 15 s for the others: a synchronous standby has not caught up since its start, or cannot "
             "ask the primary's API how far that is"};
@@ -90,14 +90,15 @@ std::vector<Candidate> candidates_of(const Facts& as_they_are) {
     Candidate& candidate =
         candidates.emplace_back(Candidate{.name = member.name, .gates = first_gates(facts, member, down)});
     if (member.live.has_positions) candidate.loss_bytes = facts.bytes_behind(member);
-    if (candidate.eligible())
-      candidate.goes_first = (expected[member.name] = expect(facts, member, down, dynamic)).leads;
+    if (!candidate.eligible()) continue;
+    const Expectation& its = expected[member.name] = expect(facts, member, down, dynamic);
+    candidate.goes_first = its.leads && !its.awaits_absent;
   }
   const bool somebody_leads = std::ranges::any_of(candidates, &Candidate::goes_first);
   for (Candidate& candidate : candidates) {
     if (!candidate.eligible()) continue;
     const Expectation& its = expected[candidate.name];
-    const bool may_lead = its.leads || (somebody_leads && leaves_it_to_a_better_one(its));
+    const bool may_lead = candidate.goes_first || (somebody_leads && leaves_it_to_a_better_one(its));
     candidate.gates.push_back(may_lead ? Gate{"rules", true, "the rules let it lead"}
                                        : closed_gate(facts, dynamic, *facts.find(candidate.name), its));
   }

@@ -4,6 +4,7 @@
 
 #include "rules/house.hpp"
 #include "settings/dynamic.hpp"
+#include "succession/waivers.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -85,12 +86,15 @@ Expectation expect(const Facts& facts, const MemberFacts& member, const std::set
                        .starts = {.role_event_seen = true},
                        .standby = {.last_lsn = seen.postgres.lsn, .last_timeline = seen.postgres.replica_timeline}};
   model::Decision decision;
+  bool awaits_absent = false;
   for (int look = 0; look < kMostLooks; ++look) {
     decision = rules::decide(memory, seen);
     memory = decision.memory;
-    if (asks_for_the_lock(decision)) return {.name = member.name, .leads = true, .rule = std::string(decision.rule), .says = decision.says};
+    if (asks_for_the_lock(decision)) return {.name = member.name, .leads = true, .rule = std::string(decision.rule), .says = decision.says, .awaits_absent = awaits_absent};
     // What it asked for is here a moment later.
-    seen.now += 100ms;
+    const bool waits = decision.rule == "await-every-member";
+    awaits_absent |= waits;
+    seen.now += waits ? succession::kEveryMember.after() : 100ms;
     seen.postgres.observed_at = seen.peers_asked_at = seen.now;
     for (auto& [name, answer] : seen.peers) answer.asked_at = seen.now;
   }

@@ -15,6 +15,7 @@ struct Expectation {
   bool leads = false;      // it goes on leading, or takes the lock; of several the first to ask
   std::string rule, says;  // of the last decision
   std::string why;         // the reason that it notes, else `says`
+  bool awaits_absent = false;  // for 15 s, before it leads
 };
 Expectation expect(const Facts& facts, const MemberFacts& member, const std::set<std::string>& down, const model::DynamicSettings& dynamic);
 

@@ -35,7 +35,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"rest", {"model", "succession", "ports", "net"}},
     {"settings", {"model"}},
     {"setup", {"model", "settings", "net", "system"}},
-    {"checks", {"model", "rules", "settings"}},
+    {"checks", {"model", "succession", "rules", "settings"}},
     {"ctl", {"model", "ports", "rules", "checks", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
     {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "tools"}},
