@@ -13,6 +13,8 @@ inline constexpr const char* kNotHealthiest = "following a different leader beca
 struct Contest {
   succession::Candidate me;
   succession::Electorate all;
+  // As far as it was published, which is without a timeline.
+  bool has_leaders_last_wal() const { return has_all(me.at, {.lsn = all.cluster.status.optime}); }
   succession::Obstacle obstacle(Reason reason) const { return succession::obstacle(reason, me, all); }
 };
 // Lives as long as `s`.

@@ -165,9 +165,7 @@ bool has_candidate(const Situation& s) { return !request(s).candidate.empty(); }
 bool i_am_the_candidate(const Situation& s) { return request(s).candidate == me(s); }
 
 bool switchover_outside_sync(const Situation& s) { return request(s).is_switchover() && contest(s).all.is_outside_set(me(s)); }
-Plan stand_back_outside_sync(const Situation& s) {
-  return stand_back(s, kNotHealthiest, "this node was not a synchronous standby and may lack confirmed commits");
-}
+Plan stand_back_outside_sync(const Situation& s) { return stand_back(s, kNotHealthiest, "a switchover goes only to a synchronous standby"); }
 
 bool candidate_without_watchdog(const Situation& s) { return i_am_the_candidate(s) && !paused(s) && has<Reason::kNoWatchdog>(s); }
 
@@ -175,8 +173,7 @@ bool waited_long_for_the_candidate(const Situation& s) { return contest(s).all.h
 
 // The old leader published where its WAL ends; the candidate of a switchover must have all of it.
 bool candidate_lacks_wal(const Situation& s) {
-  return i_am_the_candidate(s) && request(s).is_switchover() && !waited_long_for_the_candidate(s) &&
-         s.seen.postgres.lsn < cluster(s).status.optime;
+  return i_am_the_candidate(s) && request(s).is_switchover() && !waited_long_for_the_candidate(s) && !contest(s).has_leaders_last_wal();
 }
 Plan receive_the_rest(const Situation& s) {
   return {.says = kNotHealthiest, .needs = {.fresh_positions = true}, .wake_at = s.seen.now + Milliseconds(100),
@@ -193,7 +190,7 @@ bool candidate_awaits_votes(const Situation& s) { return candidate_lacks_votes(s
 Plan stand_back_for_votes(const Situation& s) { return stand_back(s, kNotHealthiest, "not enough votes of the synchronous set"); }
 
 bool candidate_may_lead(const Situation& s) {
-  return i_am_the_candidate(s) && (!request(s).is_switchover() || (s.seen.postgres.lsn >= cluster(s).status.optime && !candidate_lacks_votes(s)));
+  return i_am_the_candidate(s) && (!request(s).is_switchover() || (contest(s).has_leaders_last_wal() && !candidate_lacks_votes(s)));
 }
 
 Plan leave_it_in_pause(const Situation& s) { return stand_back(s, kNotHealthiest); }
@@ -303,7 +300,7 @@ Table requested_race_table() {
               {"candidate-lacks-votes", candidate_awaits_votes, stand_back_for_votes, "Too few of them have proven that, yet (S6).", "following"},
               {"candidate-takes-lock", candidate_may_lead, take_lock, "This node was asked for: it takes the lock."},
               {"request-in-pause", paused, leave_it_in_pause, "In pause only the requested candidate takes the lock.", "following"},
-              {"request-outside-sync", outside_sync_for_request, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here.", "following"},
+              {"request-outside-sync", outside_sync_for_request, stand_back_for<Reason::kOutsideSyncSet>, "Not in the synchronous set: confirmed commits may be missing here.", "following"},
               {"ask-candidate", candidate_must_be_asked, ask_candidate, "Ask the requested candidate whether it can lead."},
               {"await-candidate", candidate_is_silent, await_candidate, "Wait briefly for the requested candidate's answer."},
               {"leave-it-to-candidate", candidate_can_lead, leave_it_to_candidate, "The requested candidate can lead: leave it the lock, for a ttl at most.", "following"},

@@ -86,7 +86,7 @@ Plan reconnect_again(const Situation& s) {
 
 bool has_all_confirmed_wal(const Situation& s) {
   const bool is_switchover = request_is_in_force(s) && cluster(s).failover->is_switchover();
-  if (is_switchover && s.seen.postgres.lsn >= cluster(s).status.optime && !my_tags(s).nostream()) return true;
+  if (is_switchover && contest(s).has_leaders_last_wal() && !my_tags(s).nostream()) return true;
   // An operator's failover counts no votes.
   return sync_active(s) && cluster(s).sync.is_leader_or_voter(me(s)) &&
          !(was_asked_for(s) &&
