@@ -301,7 +301,7 @@ Table postgres_down_table() {
                "The lock holder's server died and a standby has everything that was confirmed (or primary_start_timeout is 0): give way at once."},
               {"ask-before-restart", successors_are_asked, ask_successors, "Ask, for half a second at most, whether a standby has everything."},
               {"restart-in-place", crashed_as_primary, start_in_place, "The lock holder's server died: start it where it is, nothing is lost that way."},
-              {"start-read-only", holds_it_outside_standby_cluster, start_read_only, "The lock holder's server was not a primary, is not complete, or has to send its last WAL first (strict mode): start it as a standby, then promote it."},
+              {"start-read-only", holds_it_outside_standby_cluster, start_read_only, "The lock holder's server was not a primary, is not complete, or has to send its last WAL first (strict mode): start it as a standby."},
               {"wishes-in-maintenance", asked_for_in_maintenance, hand_over, "The operator who works on this member asked for a restart or a new copy.", "wishes"},
               {"down-in-maintenance", stays_down_in_maintenance, leave_stopped, "An operator works on this member: its stopped server stays stopped."},
               {"reinitialize-while-down", new_copy_is_asked, hand_over, "An operator asked for a new copy of the leader.", "wishes"},
