@@ -121,20 +121,23 @@ def test_a_store_from_before_a_failover_does_not_undo_it(build, by_hand):
 
 def test_a_synchronous_standby_that_has_not_replayed_its_wal_is_not_overtaken(build):
     """After a restart it reports what it has replayed, which is less than what it has confirmed."""
-    with Herd(build, size=5, scope="older", dynamic={"synchronous_mode": True, "ttl": 5}) as herd:
-        for node in herd.nodes:
-            node.extra = {"postgresql": {"recovery_conf": {"recovery_min_apply_delay": "1h"}}}
+    with Herd(build, scope="older", dynamic={"synchronous_mode": True, "ttl": 10}) as herd:
         herd.start(90)
         old = herd.leader()
         voter = system.wait_until(lambda: next((n for n in herd.replicas() if n.get("/sync")[0] == 200), None), 30, "a voter")
-        others = [node for node in herd.replicas() if node is not voter]
+        third = next(node for node in herd.replicas() if node is not voter)
         system.send(old.agent(), signal.SIGSTOP)  # it publishes no further position
+        [(end,)] = old.query("CHECKPOINT; SELECT pg_current_wal_flush_lsn()")
+        system.wait_until(lambda: voter.query(f"SELECT 1 WHERE pg_last_wal_replay_lsn() >= '{end}'"), 5, "the checkpoint has arrived")
+        voter.query("CHECKPOINT; SELECT 1")  # its next start replays from here
         old.query("CREATE TABLE kept (id int); SELECT 1")
-        system.wait_until(lambda: all(node.keeps_up_with(voter.status()) for node in others), 3, "the table has arrived")
+        system.wait_until(lambda: third.query("SELECT 1 FROM pg_class WHERE relname = 'kept'"), 5, "the table has arrived")
         system.send([pid for pid, in old.query("SELECT pid FROM pg_stat_replication WHERE sync_state <> 'sync'")], signal.SIGSTOP)
         old.query("INSERT INTO kept VALUES (1) RETURNING id")
         old.kill_everything()
         voter.kill_everything()
+        voter.extra = {"postgresql": {"recovery_conf": {"recovery_min_apply_delay": "1h"}}}
+        voter.write_settings()
         voter.start()
-        new = system.wait_until(lambda: next((node for node in [voter, *others] if node.get("/primary")[0] == 200), None), 60, "a primary")
+        new = system.wait_until(lambda: next((node for node in (voter, third) if node.get("/primary")[0] == 200), None), 90, "a primary")
         assert new.query("SELECT id FROM kept") == [(1,)]
