@@ -62,6 +62,16 @@ TEST(WhatIf, NobodyLeadsWithoutWhatWasConfirmed) {
   EXPECT_EQ(outlook.members.front().rule, "outside-sync");
 }
 
+TEST(WhatIf, AStandbyThatIsNotCompleteLeadsAfterTheWait) {
+  auto facts = a_cluster();
+  facts.cluster.config->document["synchronous_mode"] = true;
+  facts.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}, .revision = {9}};
+  facts.members[1].live.is_complete = false;
+  const auto outlook = without_members(facts, {"n1"});
+  EXPECT_EQ(who_leads(outlook), "n2");
+  EXPECT_TRUE(outlook.members.front().awaits_absent);
+}
+
 TEST(WhatIf, ALeaderThatIsNotAmongThemGoesOn) { EXPECT_EQ(who_leads(without_members(a_cluster(), {"n2"})), "n1"); }
 
 TEST(WhatIf, TheEmbeddedStoreNeedsItsMajority) {
