@@ -60,7 +60,7 @@ def test_a_synchronous_standby_that_starts_later_is_waited_for(build):
         voter.kill_everything()
         put_back(old, snapshot)
         old.start()
-        system.wait_until(lambda: "to say how far they are" in old.log.read_text(), 40, "it waits for the voter")
+        system.wait_until(lambda: "[leader-is-older-copy]" in old.log.read_text(), 40, "the third member gives it away")
         voter.start()
         system.wait_until(lambda: voter.get("/primary")[0] == 200, 60, "the voter leads")
         assert_the_commit_is_kept(herd, old)
