@@ -17,7 +17,7 @@ Scene restarted(Scene scene, const std::string& leader, const std::string& stand
 }
 
 PeerStatus unproven(const Scene& scene, int bytes_ahead = 0) {
-  PeerStatus answer = a_standby_at(scene, {scene.seen.postgres.lsn.value + bytes_ahead});
+  PeerStatus answer = a_standby_at(scene, {scene.seen.postgres.lsn.value + static_cast<std::uint64_t>(bytes_ahead)});
   answer.is_complete = false;
   return answer;
 }
@@ -105,7 +105,7 @@ TEST(Completeness, ALonePrimaryWaitsForLostMembersAndNotForRemovedOnes) {
 }
 
 TEST(Completeness, APrimaryThatIsShownToBeAnOlderCopyNeverLeads) {
-  for (const std::uint32_t timeline : {1, 2}) {
+  for (const std::uint32_t timeline : {1U, 2U}) {
     auto scene = restarted(a_leaderless_cluster(), "n1");
     auto further = unproven(scene, 8);
     further.timeline = scene.cluster.claimed_timeline = {timeline};

@@ -67,7 +67,7 @@ TEST(House, TheDocumentIsPrintedFromTheTables) {
 TEST(Waivers, TheManualHasTheirTable) {
   std::string table = "| --- | --- | --- |\n";
   for (const succession::Waiver& waiver : succession::kWaivers) {
-    std::vector<std::string> times(waiver.ttls, "`ttl`");
+    std::vector<std::string> times(static_cast<std::size_t>(waiver.ttls), "`ttl`");
     if (waiver.milliseconds > 0) times.insert(times.begin(), fmt::format("{:g} s", waiver.milliseconds / 1000.0));
     table += fmt::format("| {} | {} | {} |\n", waiver.awaited, fmt::join(times, " + "), waiver.may_be_lost);
   }

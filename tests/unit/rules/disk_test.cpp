@@ -120,7 +120,7 @@ TEST(Disk, MoreBytesOnAnotherTimelineAreNotEverything) {
   auto scene = a_healthy_leader();
   scene.seen.postgres.disk_stalls = true;
   scene.seen.postgres.timeline = {2};
-  for (const std::uint32_t timeline : {1, 2, 3}) {
+  for (const std::uint32_t timeline : {1U, 2U, 3U}) {
     auto answer = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});
     answer.timeline = {timeline};
     scene.answers("n2", answer);
@@ -133,7 +133,7 @@ TEST(Disk, AStopThatHangsGivesWayOnlyToOneThatTheRaceLetsLead) {
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
   scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}};
   scene.cluster.status.slots["n2"] = Lsn{1000};
-  for (const std::uint64_t lsn : {900, 1000}) {
+  for (const std::uint64_t lsn : {900U, 1000U}) {
     succession::Electorate all{scene.cluster, scene.settings.dynamic};
     all.answered = {succession::candidate_of(MemberName("n2"), a_standby_at(scene, {lsn}), scene.cluster)};
     EXPECT_EQ(succession::can_take_over({}, all), lsn == 1000);

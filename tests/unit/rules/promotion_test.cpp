@@ -60,7 +60,7 @@ TEST(Promotion, AGuardianThatNeverWatchesTheLeaseCostsTheLock) {
 
 TEST(Promotion, OnlyARequestThatIsInForceExcusesALag) {
   auto scene = a_winner_before_promotion();
-  scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 2 * 1048576};
+  scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 2ULL * 1048576};
   scene.cluster.failover =
       FailoverKey{.candidate = MemberName("n1"), .scheduled_at = scene.seen.wall_now + 24h, .revision = {70}};
   EXPECT_THAT(decided(scene), FiredRule("lags-after-all"));

@@ -205,7 +205,7 @@ TEST(Race, AVoterNeedsNoBytesUnlessItWasSetBack) {
   auto scene = a_leaderless_cluster();
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
   scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}};
-  scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 2 * 1048576};
+  scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 2ULL * 1048576};
   EXPECT_FALSE(has<AcquireLease>(decided(scene)));
   scene.memory.evidence.kept_up_to = scene.seen.postgres.lsn;
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
