@@ -19,13 +19,15 @@ void silence_at_most(Act& act, Milliseconds limit) {
 }
 
 // L1: the lease runs out, the store may have to elect a leader too.
-void machine_lost(Act& act) {
+template <int kLimit>
+void machine_lost_for(Act& act) {
   SimNode& primary = act.primary();
   act.mark();
   primary.power_cut();
   act.pass(Milliseconds(10'000));
-  silence_at_most(act, Milliseconds(3'500));
+  silence_at_most(act, Milliseconds(kLimit));
 }
+void machine_lost(Act& act) { machine_lost_for<3'500>(act); }
 // L2
 void server_dies(Act& act) {
   SimNode& primary = act.primary();
@@ -187,7 +189,8 @@ const std::vector<Script>& bounds() {
       {"switchover_beside_hanging_archive", "nor does a switchover", nullptr, beside_hanging_archive<switchover>},
       {"archive_is_given_up", "an asynchronous standby waits 5 s for it", asynchronous, beside_hanging_archive<archive_is_given_up>},
       {"machine_lost_beside_clients", "no reader holds up a failover", nullptr, beside_clients<machine_lost>},
-      {"strict_machine_lost_beside_clients", "nor on the standby that has to confirm", strict, beside_clients<machine_lost>},
+      // A promotion in strict mode also waits for the checkpointer, which in the model is busy for up to 2.5 s.
+      {"strict_machine_lost_beside_clients", "nor on the standby that has to confirm", strict, beside_clients<machine_lost_for<6'000>>},
       {"switchover_beside_clients", "no reader or consumer holds up a switchover", nullptr, beside_clients<switchover>},
       {"quorum_switchover_beside_clients", "nor with a quorum", quorum, beside_clients<switchover>},
       {"switchover_to_asynchronous", "its candidate is made synchronous first", synchronous, switchover_to_asynchronous<false>},
