@@ -74,7 +74,9 @@ class Trial {
     scene_.ambushes.clear();
     for (int look = 0; look < 200; ++look) {
       SimNode* primary = scene_.leader();
-      if (primary != nullptr && scene_.instance_of(*primary).may_write() && is_believed(status_on(scene_, *primary)))
+      // A store that went back, together with the loss of a host, is beyond the faults that are answered.
+      if (primary != nullptr && !scene_.raft.somebody_has_gone_back() && scene_.instance_of(*primary).may_write() &&
+          is_believed(status_on(scene_, *primary)))
         return primary;
       pass(Milliseconds(100));
     }
