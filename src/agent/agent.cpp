@@ -271,10 +271,13 @@ void Agent::run_checkpoint() {
 void Agent::say_verdict() { world_.journal.log(Level::kInfo, fmt::format("{} [{}]", last_says_, last_rule_)); }
 
 void Agent::report(const model::Decision& decision, const model::Observation& seen) {
+  // An election that stands still goes round between asking and standing back: each sentence of that is said once.
+  if (!decision.memory.leaderless_since() || seen.task || seen.lease.acquiring || said_in_election_.size() > kRecentDecisions) said_in_election_.clear();
+  const auto is_news = [this](const std::string& line) { return said_in_election_.insert(line).second; };
   // The same reason at every look is one line.
-  const auto say_what_is_new = [this](Level level, const std::vector<std::string>& lines, std::vector<std::string>& last) {
+  const auto say_what_is_new = [&](Level level, const std::vector<std::string>& lines, std::vector<std::string>& last) {
     for (const auto& line : lines) {
-      if (std::find(last.begin(), last.end(), line) == last.end()) world_.journal.log(level, line);
+      if (std::find(last.begin(), last.end(), line) == last.end() && is_news(line)) world_.journal.log(level, line);
     }
     last = lines;
   };
@@ -285,6 +288,7 @@ void Agent::report(const model::Decision& decision, const model::Observation& se
   last_rule_ = decision.rule;
   last_says_ = decision.says;
   is_calm_ = decision.is_calm;
+  if (!is_news(decision.rule + decision.says)) return;
   say_verdict();
   ports::PastDecision past{.decision = decision, .decided_at = seen.now, .cause = seen.last_event};
   ports::PastDecisions decisions{std::make_shared<const ports::PastDecision>(std::move(past))};

@@ -98,6 +98,7 @@ class Agent {
   model::Instant verdict_since_{};
   std::shared_ptr<const ports::PastDecisions> recent_;  // made anew with each change of verdict; snapshots share it
   std::vector<std::string> last_notes_, last_warnings_;
+  std::set<std::string> said_in_election_;
 };
 
 }  // namespace matriarch::agent
