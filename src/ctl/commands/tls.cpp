@@ -79,7 +79,12 @@ std::string read(const std::string& path) {
 // no login may work with a certificate that has ended.
 void tell_postgresql(const std::string& data_dir) {
   pid_t pid = 0;
-  std::istringstream(system::read_file(data_dir + "/postmaster.pid", 8 << 10).value_or("")) >> pid;
+  const auto file = system::read_file(data_dir + "/postmaster.pid", 8 << 10);
+  if (!file && file.error().code != ENOENT)
+    throw Failure{
+        fmt::format("the certificates are renewed, but PostgreSQL was not told: {}. Run there: SELECT pg_reload_conf()",
+                    file.error().message())};
+  std::istringstream(file.value_or("")) >> pid;
   const auto postmaster = system::open_pidfd(pid);
   if (!postmaster) return;  // it reads the files at its start
   std::error_code hidden;
