@@ -38,6 +38,7 @@ void heal_everything(Scene& scene) {
   scene.network.set_slowness(Milliseconds(0));
   scene.raft.set_commit_time(RaftModel::kUsualCommit);
   for (auto& instance : scene.instances) instance->troubles() = {};
+  for (auto& instance : scene.instances) instance->replay_slowly(false);  // or every second promotion would go on stalling
   for (auto& node : scene.nodes) {
     scene.network.set_lateness(node->id(), Milliseconds(0));
     node->thaw();

@@ -111,7 +111,7 @@ class SimInstance {
   model::Lsn shown() const { return {disk_.position.lsn - (has_unread_wal() ? unread_ : 0)}; }
   NodeId node() const { return node_; }
 
-  void replay_slowly() { replays_slowly_ = true; }
+  void replay_slowly(bool slowly = true) { replays_slowly_ = slowly; }
   void send_feedback() { sends_feedback_ = true; }  // hot_standby_feedback
   bool is_slot_active(const std::string& name) const;
   Troubles& troubles() { return troubles_; }
