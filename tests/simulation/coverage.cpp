@@ -16,6 +16,7 @@ struct Silence {
   std::string_view rule;
   std::string_view reason;
 };
+constexpr std::string_view kInAStory = "chance seldom gets there, stories/rare does";
 constexpr Silence kExpected[] = {
     {"reload-answered", "a reload is answered at the desk, no rule sees it"},
     {"first-view", "the agent decides nothing before its first view"},
@@ -37,14 +38,19 @@ constexpr Silence kExpected[] = {
     {"sync-override-ended", "no simulated operator runs ALTER SYSTEM"},
     {"guardian-not-armed", "an agent whose guardian is away ends within milliseconds"},
     {"guardian-never-armed", "an agent whose guardian is away ends within milliseconds"},
-    {"not-a-running-standby", "a server that is down or starting is judged by the tables before"},
     {"view-older-than-lease", "the lease is asked for on a view without leader, and views do not go back"},
     {"rewind-failed-lately", "data whose rewind fails is replaced at every simulated site"},
     {"repair-failed-lately", "after a failed repair the server is down, where start-failed-lately waits"},
-    {"votes-for-another-version", "the key is won together with the version of /sync that was judged"},
-    {"no-longer-in-failsafe", "/failsafe is written by the holder of the lock alone, and who is not in it does not ask for the lock"},
-    {"successor-serves", "a new primary clears the request at once, and one that loses its lease before that fences itself"},
-    {"lags-after-all", "/status is written by the holder of the lock alone, and who won it has seen its last position"},
+    {"candidate-without-watchdog", kInAStory},
+    {"lags-after-all", kInAStory},
+    {"no-longer-in-failsafe", kInAStory},
+    {"not-a-running-standby", kInAStory},
+    {"peer-on-higher-timeline", kInAStory},
+    {"primary-of-old-timeline", kInAStory},
+    {"primary-outside-failsafe", kInAStory},
+    {"replaced-primary-in-pause", kInAStory},
+    {"successor-serves", kInAStory},
+    {"votes-for-another-version", kInAStory},
 };
 
 const Silence* reason_for(std::string_view rule) {

@@ -99,6 +99,11 @@ void Story::strike(const std::string& event, SimNode& node) {
       {"start-postgres", [&] { server.troubles().refuses_start = false; }},
       {"hang-agent", [&] { node.hang_agent(true); }},
       {"wake-agent", [&] { node.hang_agent(false); }},
+      {"start-slowly-by-hand",
+       [&] {
+         server.troubles().start_takes = Milliseconds(5'000);
+         server.start();
+       }},
       {"promote-by-hand", [&] { server.promote(); }},
       {"remove-watchdog", [&] { node.watchdog().is_there = false; }},
       {"isolate", [&] { scene.network.isolate(node.id(), scene.modes.nodes); }},
