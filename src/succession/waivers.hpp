@@ -25,8 +25,9 @@ inline constexpr Waiver kWithoutStore{0, 1,
                                       "commits that only this standby has"};
 inline constexpr Waiver kBetterCandidate{0, 1, "a standby with more WAL or a higher priority, in quorum mode",
                                          "no confirmed commit"};
-inline constexpr Waiver kEveryMember{15'000, 0, "an answer of every member, when too few servers are complete",
-                                     "if those that answer were restored: the commits of up to one `loop_wait`"};
+inline constexpr Waiver kEveryMember{
+    15'000, 0, "an answer of every member, when too few servers are complete",
+    "if those that answer were restored: the commits since positions were last published"};
 inline constexpr Waiver kFurthest{30'000, 1, "the member with the most WAL, when too few servers are complete",
                                   "the same"};
 inline constexpr Waiver kRequestedCandidate{0, 1, "the candidate of a switchover or failover",
