@@ -31,6 +31,9 @@ Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, cons
             "had more WAL before: it was brought back from an older copy, or its WAL is still being replayed; "
             "confirmed commits may be missing"};
   }
+  if (expected.awaits_absent && !facts.cluster.leader)
+    return {"complete", false,
+            "was restarted: it waits up to 15 s for the members that are away, then leads by itself"};
   if (expected.awaits_absent) {
     return {"complete", false,
             "would wait up to 15 s for the others: a synchronous standby has not caught up since its start, or cannot "
@@ -93,6 +96,7 @@ std::vector<Candidate> candidates_of(const Facts& as_they_are) {
     if (!candidate.eligible()) continue;
     const Expectation& its = expected[member.name] = expect(facts, member, down, dynamic);
     candidate.goes_first = its.leads && !its.awaits_absent;
+    candidate.leads_after_wait = its.leads && its.awaits_absent;
   }
   const bool somebody_leads = std::ranges::any_of(candidates, &Candidate::goes_first);
   for (Candidate& candidate : candidates) {
@@ -103,7 +107,7 @@ std::vector<Candidate> candidates_of(const Facts& as_they_are) {
                                        : closed_gate(facts, dynamic, *facts.find(candidate.name), its));
   }
   std::ranges::stable_sort(candidates, {}, [](const Candidate& one) {
-    return std::tuple(!one.eligible(), !one.goes_first, one.loss_bytes.value_or(UINT64_MAX));
+    return std::tuple(!one.eligible(), !one.goes_first, !one.leads_after_wait, one.loss_bytes.value_or(UINT64_MAX));
   });
   return candidates;
 }

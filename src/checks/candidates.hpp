@@ -22,6 +22,7 @@ struct Candidate {
   std::vector<Gate> gates;
   std::optional<std::uint64_t> loss_bytes;  // WAL of the leader, as last known, that it has not received
   bool goes_first = false;                  // it would take the lock; other eligible ones leave it to that one
+  bool leads_after_wait = false;            // for the members that are away
   bool eligible() const;
 };
 

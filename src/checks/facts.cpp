@@ -139,8 +139,11 @@ const json::object& Facts::configuration() const {
 
 model::Lsn Facts::leader_position() const {
   const MemberFacts* holder = leader();
-  return holder != nullptr ? std::max({cluster.status.optime, holder->live.location, holder->live.received})
-                           : cluster.status.optime;
+  if (holder != nullptr && holder->live.has_positions)
+    return std::max({cluster.status.optime, holder->live.location, holder->live.received});
+  model::Lsn furthest = cluster.status.optime;
+  for (const MemberFacts& member : members) furthest = std::max(furthest, member.live.position());
+  return furthest;
 }
 
 settings::TimingLimits timing_limits_of(const Facts& facts) {

@@ -44,6 +44,8 @@ std::string guarantee_of(const Facts& facts, const model::DynamicSettings& dynam
   if (voters.empty())
     return "synchronous replication is on, but no standby confirms commits now: a failover may lose commits";
   const std::string names = fmt::format("{}", fmt::join(voters, ", "));
+  if (!facts.cluster.leader)
+    return fmt::format("the last primary was {}; its synchronous standbys: {}", facts.cluster.sync.leader, names);
   if (modes.synchronous == SynchronousMode::kOn) {
     return voters.size() == 1
                ? fmt::format("every commit is on the primary and on {}: either may be lost without losing a commit",

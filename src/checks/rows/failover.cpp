@@ -15,6 +15,12 @@ bool commits_are_synchronous(const Look& look) {
 
 Findings no_candidate(const Look& look) {
   const Facts& facts = look.facts;
+  if (std::ranges::any_of(look.candidates, &Candidate::leads_after_wait) &&
+      std::ranges::none_of(look.candidates, &Candidate::eligible)) {
+    const Steps next{{"{matriarch} doctor {cluster}", "if it lasts: the standby may not reach the primary's API"}};
+    return {
+        {.text = "nobody could take over without a wait of up to 15 s", .next = facts.cluster.leader ? next : Steps{}}};
+  }
   if (facts.members.size() + facts.lost.size() > 1)
     return finding_if(std::ranges::none_of(look.candidates, &Candidate::eligible), "nobody could take over now");
   // Patroni and earlier versions keep no roster: there only its slot tells of a member that has gone.

@@ -37,6 +37,9 @@ Steps steps_without_primary(const Look& look) {
   const auto best =
       std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });
   if (best == look.candidates.end()) return {kWhyNoLeader};
+  if (best->leads_after_wait)
+    return {{fmt::format("wait: {} takes over by itself 15 s after the lease's end, or its own start", best->name)},
+            kWhyNoLeader};
   const bool is_all_known = facts.leader() != nullptr && facts.leader()->live.has_positions;
   return {kWhyNoLeader,
           {"{matriarch} failover {cluster} --candidate " + best->name,

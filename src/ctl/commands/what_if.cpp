@@ -65,6 +65,7 @@ int run_what_if(Context& context, Words words) {
   const auto facts = gather(context, cluster_name, kProbe);
   if (!facts.store_answered()) throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
   for (const auto& name : down) {
+    if (std::ranges::count(facts.lost, name, &checks::LostMember::name) > 0) throw Failure{fmt::format("{} is lost already: status shows what follows from that", name)};
     if (!facts.find(name)) throw Failure{fmt::format("there is no member {} in cluster {}", name, cluster_name)};
   }
   const Outlook outlook = without_members(facts, down);

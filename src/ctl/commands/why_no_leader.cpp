@@ -73,7 +73,8 @@ int run_why_no_leader(Context& context, Words words) {
       continue;
     }
     fmt::print(context.out(), "  to make it lead: {} failover {} --candidate {}{}\n", context.invocation(), cluster_name, candidate.name,
-               candidate.loss_bytes ? fmt::format("   (may lose up to {})", checks::bytes_text(*candidate.loss_bytes)) : "   (what it may lose is not known)");
+               candidate.loss_bytes ? fmt::format("   (may lose up to {}{})", checks::bytes_text(*candidate.loss_bytes), holder_leads(facts) ? "" : ", and what only members that are away have")
+                                    : "   (what it may lose is not known)");
   }
   return holder_leads(facts) ? 0 : 2;
 }

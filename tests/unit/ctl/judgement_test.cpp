@@ -236,6 +236,20 @@ TEST(StatusReport, OfAnOutageSaysWhatToDo) {
                               "(if none comes by itself within a ttl; may lose 0 B, and what the primary wrote after its last report)\n"));
 }
 
+TEST(StatusReport, AfterAPowerCutProposesNoFailoverThatLosesCommits) {
+  auto facts = healthy();
+  facts.cluster.leader.reset();
+  facts.cluster.config->document["synchronous_mode"] = true;
+  facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-c")}};
+  member(facts, "pg-a").live = {.error = "connection refused"};
+  member(facts, "pg-b").live.is_complete = member(facts, "pg-c").live.is_complete = false;
+  member(facts, "pg-c").live.received.value += 64'000;
+  const auto text = status_text(facts, judge(facts, "matriarch"), {});
+  EXPECT_THAT(text, HasSubstr("wait: pg-c takes over by itself"));
+  EXPECT_THAT(text, testing::Not(HasSubstr("--candidate")));
+  EXPECT_EQ(facts.bytes_behind(member(facts, "pg-b")), 64'000u);
+}
+
 TEST(StatusReport, WithoutAStoreThePrimaryIsStillOne) {
   auto facts = healthy();
   facts.store_kind = "consul";
