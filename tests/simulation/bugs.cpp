@@ -81,7 +81,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"unknown-is-success", "a write whose answer was lost counts as done", 1, {.client = {.unknown_is_success = true}}},
       {"stale-view", "the view before the promotion is the watch's, not a linearizable read", 1, {.client = {.stale_reads = true}}},
       {"outside-sync-races", "a standby that commits did not wait for takes the lock", 709, without({"outside-sync", "no-longer-in-sync-set"})},
-      {"votes-ignored", "in quorum mode a standby takes the lock without votes", 119, without({"votes-missing"})},
+      {"votes-ignored", "in quorum mode a standby takes the lock without votes", 119, without({"votes-missing", "await-every-member"})},
       {"standbys-trusted-at-once", "a standby is recorded before it has what was confirmed without it", 145, doing(trust_standbys_at_once)},
       {"nofailover-ignored", "a node tagged nofailover leads", 18, without({"not-allowed-to-promote", "no-longer-allowed"})},
       {"consent-forgotten", "a member that agreed to a primary without store takes the lock all the same", 88, seeing(forget_consent)},

@@ -283,6 +283,9 @@ int hunt_bugs(std::uint64_t first, std::uint64_t count, const Campaign& campaign
     if (totals.bad == 0) {
       ++missed;
       std::printf("NOT FOUND  %-28s in %llu seeds (%.1f s): %s\n", bug.name.c_str(), static_cast<unsigned long long>(count), seconds_since(began), bug.about.c_str());
+    } else if (const auto seed = totals.failures.begin()->first; work(seed, seed + 1, 1, campaign, Bugs(), true).bad > 0) {
+      ++missed;
+      std::printf("NO PROOF   %-28s seed %llu fails without the bug too\n", bug.name.c_str(), static_cast<unsigned long long>(seed));
     } else {
       ++found;
       std::printf("found      %-28s seed %llu (%.1f s): %s\n", bug.name.c_str(), static_cast<unsigned long long>(totals.failures.begin()->first), seconds_since(began),

@@ -96,6 +96,8 @@ void Monitors::note_word_of_an_operator(const model::Cluster& cluster) {
 }
 
 void Monitors::check_leader_key(const std::string& leader) {
+  const auto& request = scene_.raft.cluster()->failover;
+  const bool is_named = request && request->candidate.text == leader;
   // S1: it changes only through absent.
   if (!leader.empty() && !leader_in_store_.empty() && !scene_.stage.store_is_in_doubt()) {
     scene_.violation(fmt::format("S1 the leader key went from {} to {} without being absent", leader_in_store_, leader));
@@ -108,8 +110,9 @@ void Monitors::check_leader_key(const std::string& leader) {
     if (node->name() == leader_in_store_ && !node->goes_on_by_consent()) {
       scene_.violation(fmt::format("S2 the store took the leader key from {}, which counts on it for {} ms more", leader_in_store_, left));
     }
-    // Who has stopped its server by then starts none on that lease.
-    if (!leader.empty() && scene_.instance_of(*node).is_primary()) scene_.violation(fmt::format("S14 {} took the leader key while {} goes on for {} ms more", leader, node->name(), left));
+    // Who has stopped its server by then starts none on that lease. In a pause no primary is stopped, with consent or without: who asks for a
+    // failover then answers for it.
+    if (!leader.empty() && !(is_named && node->is_paused()) && scene_.instance_of(*node).is_primary()) scene_.violation(fmt::format("S14 {} took the leader key while {} goes on for {} ms more", leader, node->name(), left));
   }
   // S8: who gives it back, or lets it run out, has stopped writing before.
   const SimNode* holder = scene_.find(leader_in_store_);
@@ -121,8 +124,6 @@ void Monitors::check_leader_key(const std::string& leader) {
   // In pause an operator may have started any old primary, and whoever runs as one takes the lock: that history is his choice. Where commits
   // waited for standbys it is only if he names the node (S11').
   const SimNode* next = scene_.find(leader);
-  const auto& request = scene_.raft.cluster()->failover;
-  const bool is_named = request && request->candidate.text == leader;
   if (next && scene_.configuration().pause && (!scene_.configuration().synchronous() || is_named) && scene_.instance_of(*next).may_write()) {
     scene_.wal.pardon(scene_.instance_of(*next).disk().position);
   }
