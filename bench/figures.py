@@ -3,19 +3,48 @@ import argparse
 import json
 import os
 import platform
+import statistics
 import subprocess
 import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+PROGRAMS = ["patroni", "matriarch"]
 
 
 def common_options(description: str) -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(description=description)
-    parser.add_argument("--build", default=str(ROOT / "build/release"))
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--build", default=str(ROOT / "build/release"), help="directory of the programs (default: %(default)s)")
     parser.add_argument("--json", help="write the raw numbers here")
     parser.add_argument("--keep", action="store_true", help="keep the work directories, for their logs")
     return parser
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError("must be at least 1")
+    return int(text)
+
+
+def comparing_options(description: str, programs: list[str] = PROGRAMS) -> argparse.ArgumentParser:
+    parser = common_options(description)
+    parser.add_argument("--rounds", type=positive, default=10, help="measurements for each figure (default: %(default)s)")
+    parser.add_argument("--programs", nargs="+", choices=programs, default=programs, help="only these")
+    return parser
+
+
+def spread(values: list[float], decimals: int) -> str:
+    """The median, with the lowest and the highest."""
+    return f"{statistics.median(values):,.{decimals}f} ({min(values):,.{decimals}f} to {max(values):,.{decimals}f})" if values else "-"
+
+
+def ratio(above: list[float], below: list[float]) -> str:
+    """Of the medians."""
+    return f"{statistics.median(above) / statistics.median(below):.2f}" if above and below and statistics.median(below) else "-"
+
+
+def print_table(head: list[str], rows: list[list[str]]) -> None:
+    print("", *(f"| {' | '.join(cells)} |" for cells in (head, ["---"] * len(head), *rows)), "", sep="\n", flush=True)
 
 
 def write_raw(path: str | None, raw: object) -> None:

@@ -22,6 +22,8 @@ class Herd:
     archive.
     """
 
+    store_host = "127.0.0.1"  # where the servers of an external store listen
+
     def __init__(self, build, size=3, dynamic=None, scope="herd", log_level="INFO", fsync="on", keep=False, networked=False,
                  capabilities=(), bare=False):
         self.build, self.scope, self.log_level, self.fsync, self.keep = Path(build), scope, log_level, fsync, keep

@@ -20,7 +20,7 @@ class Consul:
         subprocess.run([PROJECT / "scripts/fetch-package", "consul-1.8"], check=True, stdout=subprocess.DEVNULL, timeout=300)
         self.program = shutil.copy(PROJECT / "build/consul-1.8/usr/bin/consul", herd.programs)
         self.name, self.directory = name, system.owned_directory(herd.work / name)
-        self.port, self.ports = herd.ports.take(), [herd.ports.take() for _ in range(2)]
+        self.host, self.port, self.ports = herd.store_host, herd.ports.take(), [herd.ports.take() for _ in range(2)]
         self.extra = {}  # settings that go over those below
         self.token = ""  # of the tests' own requests
         self.process = None
@@ -31,8 +31,8 @@ class Consul:
         system.wait_until(lambda: self.get("status/leader"), deadline_s, f"Consul has a leader: see {self.directory / 'log'}")
 
     def spawn(self):
-        settings = {"server": True, "bootstrap_expect": 1, "bind_addr": "127.0.0.1", "data_dir": str(self.directory / "data"), "node_name": self.name,
-                    "disable_update_check": True, "leave_on_terminate": False, "performance": {"raft_multiplier": 1},
+        settings = {"server": True, "bootstrap_expect": 1, "bind_addr": self.host, "client_addr": self.host, "data_dir": str(self.directory / "data"),
+                    "node_name": self.name, "disable_update_check": True, "leave_on_terminate": False, "performance": {"raft_multiplier": 1},
                     "ports": {"http": self.port, "server": self.ports[0], "serf_lan": self.ports[1], "serf_wan": -1, "dns": -1, "grpc": -1}}
         file = self.directory / "consul.json"
         file.write_text(json.dumps(settings | self.extra | {"ports": settings["ports"] | self.extra.get("ports", {})}))
@@ -42,7 +42,7 @@ class Consul:
                                             stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
 
     def request(self, method, path, body=None):
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}/v1/{path}", body and json.dumps(body).encode(), {"X-Consul-Token": self.token}, method=method)
+        request = urllib.request.Request(f"http://{self.host}:{self.port}/v1/{path}", body and json.dumps(body).encode(), {"X-Consul-Token": self.token}, method=method)
         with urllib.request.urlopen(request, timeout=5) as answer:
             return json.loads(answer.read() or "null")
 
@@ -74,7 +74,7 @@ class ConsulHerd(Herd):
         self.consul = Consul(self)
 
     def store_section(self, node):
-        return {"consul": {"host": f"127.0.0.1:{self.consul.port}", "register_service": True}}
+        return {"consul": {"host": f"{self.consul.host}:{self.consul.port}", "register_service": True}}
 
     def __enter__(self):
         super().__enter__()

@@ -21,21 +21,25 @@ class Server:
     def __init__(self, herd, name, program):
         self.name, self.directory, self.program = name, system.owned_directory(herd.work / name), program
         self.client_port, self.peer_port = herd.ports.take(), herd.ports.take()
-        self.endpoint = f"127.0.0.1:{self.client_port}"
+        self.host, self.prefix = herd.store_host, system.unprivileged()
         self.options = []  # of this one alone
         self.process = None
+
+    @property
+    def endpoint(self):
+        return f"{self.host}:{self.client_port}"
 
     @property
     def log(self):
         return self.directory / "log"
 
     def spawn(self, everybody, options=()):
-        client, peer = f"http://{self.endpoint}", f"http://127.0.0.1:{self.peer_port}"
+        client, peer = f"http://{self.endpoint}", f"http://{self.host}:{self.peer_port}"
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*system.unprivileged(), str(self.program), "--name", self.name, "--data-dir", str(self.directory / "data"),
+            self.process = subprocess.Popen([*self.prefix, str(self.program), "--name", self.name, "--data-dir", str(self.directory / "data"),
                                              "--listen-client-urls", client, "--advertise-client-urls", client,
                                              "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                                             "--initial-cluster", ",".join(f"{server.name}=http://127.0.0.1:{server.peer_port}" for server in everybody),
+                                             "--initial-cluster", ",".join(f"{server.name}=http://{server.host}:{server.peer_port}" for server in everybody),
                                              *options, *self.options],
                                             stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.directory, start_new_session=True)
 
@@ -67,7 +71,10 @@ class Etcd:
     def __init__(self, herd, size=1, options=()):
         program = shutil.copy(shutil.which("etcd"), herd.programs)  # where the unprivileged user can execute it
         self.servers, self.options = [Server(herd, f"etcd{index + 1}", program) for index in range(size)], options
-        self.endpoint = self.servers[0].endpoint
+
+    @property
+    def endpoint(self):
+        return self.servers[0].endpoint
 
     @property
     def endpoints(self):

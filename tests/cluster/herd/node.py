@@ -26,6 +26,8 @@ def position(status):
 
 
 class Node:
+    trust = None  # the ssl.SSLContext of clients, if its REST API has TLS
+
     def __init__(self, herd, index, place=None, capabilities=()):
         self.herd, self.index, self.name, self.place = herd, index, f"n{index}", place
         self.host = place.host if place else "127.0.0.1"
@@ -183,10 +185,13 @@ class Node:
 
     # ---- asking ----
 
+    def url(self, path):
+        return f"{'https' if self.trust else 'http'}://{self.host}:{self.rest_port}{path}"
+
     def get(self, path, timeout=2.0):
         """(status, body) of a GET on the REST API; (0, reason) when nobody answers."""
         try:
-            with urllib.request.urlopen(f"http://{self.host}:{self.rest_port}{path}", timeout=timeout) as answer:
+            with urllib.request.urlopen(self.url(path), timeout=timeout, context=self.trust) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()

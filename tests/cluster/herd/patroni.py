@@ -30,8 +30,8 @@ def fetch(target, major=4):
 class SiteNode(Node):
     """A node of a site that may move between the two: `runs` says which program its service is."""
 
-    def __init__(self, herd, index, runs):
-        super().__init__(herd, index)
+    def __init__(self, herd, index, runs, **options):
+        super().__init__(herd, index, **options)
         self.runs = runs
 
     def command(self):

@@ -15,7 +15,7 @@ class ZooKeeper:
 
     def __init__(self, herd, servers=1):
         self.directory = system.owned_directory(herd.work / "zookeeper")
-        self.ports = [herd.ports.take() for _ in range(servers)]
+        self.host, self.ports = herd.store_host, [herd.ports.take() for _ in range(servers)]
         self.peers = [(herd.ports.take(), herd.ports.take()) for _ in range(servers)]
         self.extra = [{} for _ in range(servers)]  # more settings of each
         self.java_options = []
@@ -23,7 +23,7 @@ class ZooKeeper:
 
     @property
     def hosts(self):
-        return [f"127.0.0.1:{port}" for port in self.ports]
+        return [f"{self.host}:{port}" for port in self.ports]
 
     def start(self, deadline_s=60):
         for server, process in enumerate(self.processes):
@@ -33,10 +33,10 @@ class ZooKeeper:
 
     def start_one(self, server):
         data = system.owned_directory(self.directory / str(server))
-        settings = {"dataDir": data, "clientPort": self.ports[server], "clientPortAddress": "127.0.0.1", "tickTime": 2000, "initLimit": 10, "syncLimit": 5,
+        settings = {"dataDir": data, "clientPort": self.ports[server], "clientPortAddress": self.host, "tickTime": 2000, "initLimit": 10, "syncLimit": 5,
                     "maxClientCnxns": 0, "admin.enableServer": "false"} | self.extra[server]
         if len(self.ports) > 1:
-            settings |= {f"server.{index + 1}": f"127.0.0.1:{peer}:{election}" for index, (peer, election) in enumerate(self.peers)}
+            settings |= {f"server.{index + 1}": f"{self.host}:{peer}:{election}" for index, (peer, election) in enumerate(self.peers)}
         file = self.directory / f"{server}.cfg"
         for path, text in ((file, "".join(f"{key}={value}\n" for key, value in settings.items())), (data / "myid", str(server + 1))):
             path.write_text(text)
@@ -49,7 +49,7 @@ class ZooKeeper:
     def mode(self, server):
         """standalone, leader or follower; nothing when it does not serve."""
         try:
-            with socket.create_connection(("127.0.0.1", self.ports[server]), 2) as line:
+            with socket.create_connection((self.host, self.ports[server]), 2) as line:
                 line.sendall(b"srvr")
                 answer = b"".join(iter(lambda: line.recv(4096), b"")).decode()
         except OSError:
