@@ -127,9 +127,9 @@ bool deserves_attention(const Site& site) {
 asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadline) {
   const auto process = site->postmaster.process;
   const StatusQuery query{.server_version = std::max(site->version(), 120000), .is_standby_leader = site->board.now().role == model::PostgresRole::kStandbyLeader};
-  auto rows = co_await site->session.query(status_query(query), deadline);
+  auto rows = co_await site->session.query_prepared(status_query(query), deadline);
   // A kept connection may have been lost long ago: the second attempt has a new one.
-  if (!rows && rows.error().connection_lost && !rows.error().timed_out) rows = co_await site->session.query(status_query(query), deadline);
+  if (!rows && rows.error().connection_lost && !rows.error().timed_out) rows = co_await site->session.query_prepared(status_query(query), deadline);
   if (site->postmaster.process != process) co_return failure("the server was restarted");
   auto status = rows && rows->size() == 1 ? parse_status(rows->front()) : std::nullopt;
   if (!status) {

@@ -56,6 +56,7 @@ asio::awaitable<QueryResult<Connection*>> Session::connected(Deadline deadline) 
   }
   failure_.reset();
   opened_with_ = login;
+  prepared_.clear();
   connection_ = std::move(*opened);
   server_version_ = connection_->server_version();
   co_return connection_.get();
@@ -68,17 +69,32 @@ asio::awaitable<QueryResult<Rows>> Session::query(std::string sql, Deadline dead
 
 asio::awaitable<QueryResult<Rows>> Session::query(std::string sql, std::vector<std::string> parameters,
                                                   Deadline deadline) {
+  return run(std::move(sql), std::move(parameters), false, deadline);
+}
+
+asio::awaitable<QueryResult<Rows>> Session::query_prepared(std::string sql, Deadline deadline) {
+  return run(std::move(sql), {}, true, deadline);
+}
+
+asio::awaitable<QueryResult<Rows>> Session::run(std::string sql, std::vector<std::string> parameters, bool keeps_plan,
+                                                Deadline deadline) {
   const auto turn = co_await turn_.take(deadline);
   if (!turn)
     co_return tl::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
   const auto connection = co_await connected(deadline);
   if (!connection) co_return tl::unexpected(connection.error());
   const std::uint64_t generation = generation_;
+  if (keeps_plan) {
+    const std::string before = std::exchange(prepared_, std::move(sql));
+    sql = before == prepared_ ? "" : "DEALLOCATE ALL; PREPARE matriarch_status AS " + prepared_ + "; ";
+    sql += "EXECUTE matriarch_status";
+  }
   QueryResult<Rows> rows;
   if (parameters.empty())
     rows = co_await query_past_conflicts(**connection, std::move(sql), deadline);
   else
     rows = co_await (*connection)->query(std::move(sql), std::move(parameters), deadline);
+  if (keeps_plan && !rows) prepared_.clear();
   if (generation != generation_ || !(*connection)->usable()) connection_.reset();
   co_return rows;
 }
