@@ -99,11 +99,12 @@ void trust_only(ssl::context& context, const std::string& sha256) {
   });
 }
 
-// Without resumption every connection is checked against the certificates and CAs of now, also after a reload.
-void forbid_resumption(SSL_CTX* context) {
+// By tickets, whose key goes with the context: after a reload clients see the new certificate. Not where clients have
+// certificates, which are to be checked at every connection.
+void set_resumption(SSL_CTX* context, bool is_allowed) {
   ::SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-  ::SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
-  ::SSL_CTX_set_num_tickets(context, 0);
+  if (!is_allowed) ::SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
+  ::SSL_CTX_set_num_tickets(context, is_allowed ? 1 : 0);
 }
 
 }  // namespace
@@ -111,7 +112,7 @@ void forbid_resumption(SSL_CTX* context) {
 NetResult<TlsContext> make_server_context(const TlsServerSettings& settings) {
   auto context = new_context(ssl::context::tls_server);
   ::SSL_CTX_set_options(context->native_handle(), SSL_OP_NO_RENEGOTIATION);
-  forbid_resumption(context->native_handle());
+  set_resumption(context->native_handle(), settings.verify_client == VerifyClient::kNone);
   if (settings.certfile.empty()) return tls_failure("TLS needs a certfile");
   const KeyPair pair{settings.certfile, settings.keyfile, settings.keyfile_password};
   if (auto used = use_key_pair(*context, pair); !used) return tl::unexpected(used.error());
