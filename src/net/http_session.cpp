@@ -13,6 +13,8 @@
 #include <boost/asio/write.hpp>
 #include <boost/beast/http.hpp>
 
+#include "net/probe.hpp"
+
 namespace matriarch::net {
 namespace asio = boost::asio;
 namespace http = boost::beast::http;
@@ -230,7 +232,40 @@ void Session::lose_client() {
   cancel_handler_.emit(asio::cancellation_type::terminal);
 }
 
+void Session::close_after(std::chrono::milliseconds time) {
+  write_deadline_.expires_after(time);
+  write_deadline_.async_wait([self = shared_from_this()](error_code cancelled) {
+    if (!cancelled) self->close();
+  });
+}
+
+// After an error the next read fails too.
+asio::awaitable<bool> Session::begins_as_probe() {
+  close_after(shared_->limits.idle_timeout);
+  error_code code;
+  co_await stream_.socket().async_receive(asio::buffer(scratch_, 1), Stream::Socket::message_peek, asio::redirect_error(asio::use_awaitable, code));
+  write_deadline_.cancel();
+  co_return !code && scratch_.front() == kProbeByte;
+}
+
+// The kernel answers them. This process is woken only to throw them away, and a prober whose connection ends makes another.
+asio::awaitable<void> Session::take_probes() {
+  constexpr int kAtOnce = 256;
+  error_code code;
+  stream_.socket().set_option(Stream::Socket::receive_low_watermark(kAtOnce), code);
+  for (std::size_t size = 0; !code && size < scratch_.size();) {
+    waits_since_ = steady_clock::now();
+    close_after(std::chrono::minutes(10));
+    size = co_await stream_.socket().async_receive(asio::buffer(scratch_), asio::redirect_error(asio::use_awaitable, code));
+  }
+  write_deadline_.cancel();
+}
+
 asio::awaitable<void> Session::run() {
+  if (shared_->limits.takes_probes) {
+    const bool is_probe = co_await begins_as_probe();
+    if (is_probe) co_return co_await take_probes();
+  }
   if (tls_ != nullptr) {
     const bool agreed = co_await shake_hands();
     if (!agreed) co_return;
@@ -243,14 +278,13 @@ asio::awaitable<void> Session::run() {
 
 asio::awaitable<bool> Session::shake_hands() {
   auto& tls = stream_.start_tls(tls_);
-  write_deadline_.expires_after(shared_->limits.header_timeout);
-  write_deadline_.async_wait([self = shared_from_this()](error_code cancelled) {
-    if (!cancelled) self->close();
-  });
+  close_after(shared_->limits.header_timeout);
   error_code code;
   co_await tls.async_handshake(ssl::stream_base::server, asio::redirect_error(asio::use_awaitable, code));
   write_deadline_.cancel();
   if (code) co_return false;
+  // A client with Nagle's algorithm holds its request back until the end of the handshake is acknowledged. Slower without, not wrong.
+  stream_.socket().set_option(asio::detail::socket_option::boolean<IPPROTO_TCP, TCP_QUICKACK>(true), code);
   read_certificate(tls.native_handle(), peer_);
   co_return true;
 }
@@ -392,10 +426,7 @@ asio::awaitable<void> Session::refuse(HttpResponse response) {
 }
 
 asio::awaitable<bool> Session::send(std::string bytes) {
-  write_deadline_.expires_after(shared_->limits.write_timeout);
-  write_deadline_.async_wait([self = shared_from_this()](error_code cancelled) {
-    if (!cancelled) self->close();
-  });
+  close_after(shared_->limits.write_timeout);
   error_code code;
   co_await asio::async_write(stream_, asio::buffer(bytes), asio::redirect_error(asio::use_awaitable, code));
   write_deadline_.cancel();

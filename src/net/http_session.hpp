@@ -46,6 +46,9 @@ class Session : public std::enable_shared_from_this<Session> {
   struct Parsed;
 
   boost::asio::awaitable<void> run();
+  void close_after(std::chrono::milliseconds time);  // unless write_deadline_ is cancelled
+  boost::asio::awaitable<bool> begins_as_probe();
+  boost::asio::awaitable<void> take_probes();
   boost::asio::awaitable<bool> shake_hands();
   boost::asio::awaitable<bool> serve_one();
   boost::asio::awaitable<std::optional<Parsed>> read_request();

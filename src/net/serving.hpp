@@ -27,6 +27,7 @@ struct ServerLimits {
   std::chrono::milliseconds idle_timeout{60'000};  // between two requests of a connection
   std::chrono::milliseconds write_timeout{10'000};
   std::chrono::milliseconds farewell{3'000};  // for the answer to a client that closed its own side after the request
+  bool takes_probes = false;                  // probe.hpp
 };
 
 struct PeerInfo {

@@ -1,0 +1,21 @@
+// Whether a host lives, asked of its kernel: TCP acknowledges a byte without any process or disk there.
+#pragma once
+
+#include <boost/asio/any_io_executor.hpp>
+#include <functional>
+#include <memory>
+
+#include "net/endpoint.hpp"
+
+namespace matriarch::net {
+
+// Neither HTTP nor TLS begins with it, so probes need no port of their own (ServerLimits::takes_probes).
+inline constexpr char kProbeByte = '\0';
+
+enum class ProbeOutcome { kAcknowledged, kRefused, kUnanswered };
+
+// Tells at each interval whether anything was acknowledged since the last; a refusal, at once. Ends with the result.
+std::shared_ptr<void> start_probing(const boost::asio::any_io_executor& executor, TcpEndpoint endpoint,
+                                    std::chrono::milliseconds interval, std::function<void(ProbeOutcome)> tell);
+
+}  // namespace matriarch::net
