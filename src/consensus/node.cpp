@@ -254,6 +254,10 @@ asio::awaitable<Reply> Node::Impl::answer(Self caller, Request request) {
   if (!knows(caller.raft_id)) {
     co_return Reply{.verdict = Reply::Verdict::kNotLeader, .reason = "you are not a member of this cluster"};
   }
+  if (const auto* suspected = std::get_if<membership::Suspect>(&request)) {
+    replica->hung_up(suspected->raft_id);
+    co_return Reply();
+  }
   const auto* note = std::get_if<membership::NoteRenewal>(&request);
   const auto* ask = std::get_if<membership::AskLeaseTimes>(&request);
   if ((note != nullptr || ask != nullptr) && !takes_part) co_return Reply{.verdict = Reply::Verdict::kTryLater, .reason = "it does not take part yet"};
@@ -447,6 +451,17 @@ asio::awaitable<Reply> Node::transfer_leadership(std::uint64_t raft_id, Moment d
   if (impl->replica->leads()) co_return co_await impl->steward->answer(asked);
   const Request request(asked);
   co_return co_await impl->proposer->ask_leader(request, deadline);
+}
+
+void Node::suspect(std::uint64_t raft_id) {
+  if (!impl_->calls || impl_->replica->status().leader_id != raft_id) return;
+  for (const auto& member : impl_->replica->members()) {
+    if (member.id == id() || member.id == raft_id) continue;
+    // Who does not hear of it misses the leader by itself, later.
+    asio::co_spawn(impl_->executor, impl_->calls->call(member.address, member.id, membership::encode(Request(membership::Suspect{raft_id})), 200ms),
+                   [alive = impl_](const std::exception_ptr&, const auto&) {});
+  }
+  impl_->replica->hung_up(raft_id);
 }
 
 asio::awaitable<Reply> Node::invite(std::string address, Moment deadline) {

@@ -76,6 +76,8 @@ class Node {
   const MemberSettings& settings() const;
 
   Bell& changes();     // rings when keys changed
+  // That member's host is silent. If it leads, the others elect at once.
+  void suspect(std::uint64_t raft_id);
   Bell& leadership();  // rings when term, leader or state changed
 
  private:

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// How long one leader is given before the question is asked who leads now: it may have died without a word.
+// How long one leader is given at least, while it leads.
 constexpr auto kAttempt = 400ms;
 // How long a leader works on what another member has asked for.
 constexpr auto kForwarded = 5s;
@@ -193,7 +193,7 @@ asio::awaitable<Reply> Proposer::ask(std::uint64_t id, membership::Request reque
   const bool needs_leader = std::holds_alternative<membership::ForwardCommand>(request) || std::holds_alternative<membership::ForwardRead>(request);
   std::optional<Answered> ended;
   while (!ended) {
-    ended = co_await pending->wait_until(Clock::now() + kAttempt);
+    ended = co_await pending->wait_until(Clock::now() + (needs_leader ? kPause : kAttempt));
     if (ended || !needs_leader || replica_.status().leader_id == id) continue;
     may_have_arrived = true;
     co_return verdict(Verdict::kNotLeader);

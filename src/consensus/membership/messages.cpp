@@ -57,6 +57,10 @@ template <typename Archive, machine::DescribedAs<AskTransfer> T>
 void describe(Archive& archive, T& value) {
   archive(value.raft_id);
 }
+template <typename Archive, machine::DescribedAs<Suspect> T>
+void describe(Archive& archive, T& value) {
+  archive(value.raft_id);
+}
 template <typename Archive, machine::DescribedAs<LogEnd> T>
 void describe(Archive& archive, T& value) {
   archive(value.term, value.index);

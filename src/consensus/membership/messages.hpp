@@ -66,8 +66,13 @@ struct AskLeaseTimes {
   std::uint64_t term = 0;
 };
 
+// "The host of that leader is silent": to the others, who would refuse their votes until their timers run out.
+struct Suspect {
+  std::uint64_t raft_id = 0;
+};
+
 using Request = std::variant<Inquire, AskPromise, AskCommit, ForwardCommand, ForwardRead, AskJoin, AskEnter, AskRemove, AskTransfer, Report,
-                             NoteRenewal, AskLeaseTimes>;
+                             NoteRenewal, AskLeaseTimes, Suspect>;
 
 struct Reply {
   enum class Verdict : std::uint8_t {

@@ -57,6 +57,7 @@ void Pacer::apply() const { bridge_set_pace(raft_, ms(pace_.election_timeout) * 
 
 // In turns: who still believes in the leader refuses its vote, and who stands at the same moment as another splits the votes.
 void Pacer::suspect(std::uint64_t leader) {
+  if (suspicion_ && steady_clock::now() < suspicion_->since + milliseconds(suspicion_->round_ms)) return;  // told by several: the turn stays
   std::vector<bridge_server> servers(bridge_members(raft_, nullptr, 0));
   bridge_members(raft_, servers.data(), static_cast<unsigned>(servers.size()));
   Suspicion fresh{.since = steady_clock::now()};

@@ -139,6 +139,7 @@ Api::Handler Api::find_handler(const std::string& path) {
       {"/v3/cluster/member/list", &Api::member_list},
       {"/v3/maintenance/status", &Api::maintenance_status},
       {"/v3/auth/authenticate", &Api::authenticate},
+      {"/v3/matriarch/suspect", &Api::suspect},
       {"/matriarch/store/status", &Api::store_status},
       {"/matriarch/store/remove", &Api::store_remove},
       {"/matriarch/store/transfer", &Api::store_transfer},

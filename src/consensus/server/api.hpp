@@ -5,7 +5,7 @@
 // GET /version · /health
 // Additions an etcd client does not see: TTL_ms and grantedTTL_ms (milliseconds) in leases, `dedup: {client, sequence}` in what
 // changes something. The header Grpc-Timeout bounds a request, as in etcd's gateway.
-// Own: GET /matriarch/store/{status,snapshot} · POST /matriarch/store/{remove,transfer,add,restore}
+// Own: GET /matriarch/store/{status,snapshot} · POST /matriarch/store/{remove,transfer,add,restore} · /v3/matriarch/suspect
 #pragma once
 
 #include <memory>
@@ -53,6 +53,7 @@ class Api {
   Handled store_status(Call& call);
   Handled store_remove(Call& call);
   Handled store_transfer(Call& call);
+  Handled suspect(Call& call);
   Handled store_add(Call& call);
   Handled store_snapshot(Call& call);
   Handled store_restore(Call& call);

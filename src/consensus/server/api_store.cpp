@@ -132,6 +132,12 @@ Api::Handled Api::store_transfer(Call& call) {
   co_return response_for(reply);
 }
 
+Api::Handled Api::suspect(Call& call) {
+  const auto members = node_.members();
+  if (const auto* report = find_member(members, call.fields().text("member"))) node_.suspect(report->member.id);
+  co_return response_for(Reply());
+}
+
 Api::Handled Api::store_add(Call& call) {
   const auto address = call.fields().text("address");
   const auto reply = co_await node_.invite(address, call.deadline);
