@@ -109,6 +109,7 @@ void Agent::look() {
   }
   memory_ = decision.memory;
   wake_at_ = decision.wake_at;
+  world_.guardian.publish_doubt(memory_.primary.may_be_replaced);
   report(decision, seen);
   carry_out(decision, seen);
   observer_.satisfy(decision.needs);
@@ -207,6 +208,7 @@ void Agent::perform(const model::Action& action, const model::Observation& seen)
     void operator()(const model::WriteStatus& a) const { agent.writer_.write(a); }
     void operator()(const model::WriteFailsafe& a) const { agent.writer_.write(a); }
     void operator()(const model::WriteSync& a) const { agent.writer_.write(a); }
+    void operator()(const model::SuspectHost& a) const { world().store.suspect(a.of); }
     void operator()(const model::DeleteSync& a) const { agent.writer_.write(a); }
     void operator()(const model::ClearFailover& a) const { agent.writer_.write(a); }
     void operator()(const model::WriteHistory& a) const { agent.writer_.write(a); }

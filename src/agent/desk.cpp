@@ -113,6 +113,7 @@ void Desk::receive_failsafe(const boost::json::object& document, const Answer& a
   if (record.name.empty() || record.conn_url.empty() || record.api_url.empty()) {
     return answer({.status = 400, .text = "name, conn_url and api_url are required"});
   }
+  if (const auto view = world_.store.view(); view && view->sync.fenced.contains(record.name)) return answer({.status = 500, .text = "it is fenced"});
   if (const auto* slots = document.if_contains("slots"); slots && slots->is_object()) {
     for (const auto& [name, lsn] : slots->as_object()) {
       if (lsn.is_int64() && lsn.as_int64() >= 0) record.slots[std::string(name)] = model::Lsn{static_cast<std::uint64_t>(lsn.as_int64())};

@@ -36,6 +36,12 @@ model::Observation Observer::observe(Tasks& tasks, const Writer& writer, const D
   seen.peers_asked_at = peers_asked_at_;
   seen.peers_complete = peers_complete_;
   seen.peers_awaited = peers_awaited_;
+  seen.hosts = probes_.hosts();
+  if (seen.store.cluster && cut_for_ != seen.cluster().sync.revision) cut_for_.reset();
+  seen.cut_for = cut_for_;
+  // A host that answers again may run its primary again.
+  if (const auto& key = fenced_by_command_; key && (!seen.hosts.contains(key->name) || seen.hosts.at(key->name).missed == 0)) fenced_by_command_.reset();
+  seen.fenced_by_command = fenced_by_command_;
   seen.task = tasks.running();
   seen.finished = tasks.take_finished();
   seen.divergence = divergence_;
@@ -86,6 +92,9 @@ void Observer::satisfy(const model::Needs& needs) {
   if (needs.history) spawn_once("history", read_history(*needs.history));
   if (needs.linearizable_view) spawn_once("view", read_linearizable());
   if (needs.failsafe_round) spawn_once("failsafe", ask_failsafe());
+  if (needs.cut) spawn_once("cut", cut_stream(*needs.cut));
+  if (needs.fence_command) spawn_once("fence_command", run_fence_command(*needs.fence_command));
+  probes_.keep(needs.probing);
 }
 
 void Observer::lease_changed(model::LeaseState lease) {
@@ -118,7 +127,28 @@ asio::awaitable<void> Observer::run_once(std::string what, asio::awaitable<void>
   notify_(what);
 }
 
-Milliseconds Observer::poll_deadline() const { return std::min<Milliseconds>(settings_->dynamic.timing.ttl, Milliseconds(2000)); }
+// One poll runs at a time: in a take-over a silent member must not keep the others from being asked again.
+Milliseconds Observer::poll_deadline() const {
+  const auto view = world_.store.view();
+  const bool takes_over = view && view->leader && view->sync.is_sealed() && !view->is_led_by(settings_->name);
+  return std::min<Milliseconds>(takes_over ? settings_->dynamic.takeover_after : settings_->dynamic.timing.ttl, Milliseconds(2000));
+}
+
+asio::awaitable<void> Observer::cut_stream(model::Revision sync) {
+  const auto cut = co_await world_.postgres.cut_stream();
+  if (cut) cut_for_ = sync;
+  else world_.journal.log(ports::Level::kInfo, "the cut of the stream is not proven: " + cut.error().what);
+}
+
+asio::awaitable<void> Observer::run_fence_command(model::LeaderKey key) {
+  const auto done = co_await world_.postgres.run_fence_command(key.name);
+  if (done) {
+    fenced_by_command_ = key;
+    co_return;
+  }
+  world_.journal.log(ports::Level::kError, fmt::format("{}: {} keeps its lease", done.error().what, key.name));
+  world_.journal.event("fence_command_failed", {{"primary", key.name.text}, {"reason", done.error().what}});
+}
 
 asio::awaitable<void> Observer::poll(std::set<model::MemberName> names) {
   const auto view = world_.store.view();

@@ -11,6 +11,7 @@
 
 #include "agent/desk.hpp"
 #include "agent/last_sync.hpp"
+#include "agent/probes.hpp"
 #include "agent/tasks.hpp"
 #include "agent/world.hpp"
 #include "agent/writer.hpp"
@@ -48,6 +49,8 @@ class Observer {
   boost::asio::awaitable<void> read_control();
   boost::asio::awaitable<void> read_history(model::Timeline timeline);
   boost::asio::awaitable<void> ask_failsafe();
+  boost::asio::awaitable<void> cut_stream(model::Revision sync);
+  boost::asio::awaitable<void> run_fence_command(model::LeaderKey key);
   model::Milliseconds poll_deadline() const;
 
   boost::asio::any_io_executor executor_;
@@ -71,6 +74,9 @@ class Observer {
   model::LeaseState lease_;
   std::uint64_t fresh_term_ = 0;
   LastSync last_sync_;
+  Probes probes_{world_, notify_};
+  std::optional<model::Revision> cut_for_;
+  std::optional<model::LeaderKey> fenced_by_command_;
   std::string leader_;
   std::map<model::MemberName, std::string> addresses_;  // where each member is, or was before the store forgot it
   model::Instant addresses_count_until_{};

@@ -137,7 +137,9 @@ bool is_covered(const FenceInput& input) {
   return is_asked_to_arm(input) && input.now < before(end_of_lease(input), effective_budget(input.budget, input.lease.value));
 }
 
-Instant address_held_until(const FenceInput& input) { return is_asked_to_arm(input) ? before(end_of_lease(input), kKillMargin) : Instant{}; }
+Instant address_held_until(const FenceInput& input) {
+  return is_asked_to_arm(input) && input.posture.value.may_write != Posture::kMayBeReplaced ? before(end_of_lease(input), kKillMargin) : Instant{};
+}
 
 Judgement judge(const FenceInput& input) {
   if (input.posture.status != ReadStatus::kGood) {

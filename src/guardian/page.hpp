@@ -54,6 +54,7 @@ struct Lease {
 
 // Written by the agent's main thread: on what ground PostgreSQL runs.
 struct Posture {
+  static constexpr std::uint32_t kMayBeReplaced = 2;  // may_write: as 1, but without the virtual IP
   std::uint32_t may_write = 0;    // 1: PostgreSQL is a primary, or was told to become one. 0: in recovery, not running,
                                   // or the first primary of a cluster that nobody can know of yet (S2)
   std::uint32_t paused = 0;       // 1: maintenance mode, PostgreSQL is nobody's business but the operator's

@@ -42,7 +42,9 @@ class EtcdStore final : public OpenStore {
   EtcdStore(const Settings& settings, const etcd::ClientSettings& client, const StorePlace& place)
       : executor_(place.leases),
         records_(place.records, client, settings.key_prefix(), silence_bound(settings), place.report),
-        leases_(place.leases, client, settings.key_prefix(), place.report, records_.progress()) {}
+        leases_(place.leases, client, settings.key_prefix(), place.report, records_.progress()) {
+    records_.on_suspicion([this] { asio::post(executor_, [this] { leases_.leave_silent_server(); }); });
+  }
 
   store::RecordStore& records() override { return records_; }
   ports::LeaseStore& leases() override { return leases_; }

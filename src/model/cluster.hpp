@@ -92,6 +92,10 @@ struct SyncKey {
   std::set<MemberName> voters;     // "sync_standby"
   int quorum = 0;
   Revision revision;               // kept even when the value is unreadable, for compare-and-swap
+  std::int64_t offer = 0;          // the session under which its leader accepts a take-over; 0: it does not
+  std::set<MemberName> fenced;     // they may still run as primaries: nobody connects to them (docs/invariants.md S32)
+  bool is_sealed() const { return fenced.contains(leader); }  // a take-over has begun, and can still be called off
+  bool has_deposed(const MemberName& name) const { return name != leader && fenced.contains(name); }
   bool active() const { return !leader.empty(); }
   bool is_voter(const MemberName& name) const;            // without case
   bool is_leader_or_voter(const MemberName& name) const;  // without case

@@ -22,6 +22,8 @@ struct AcquireLease {
   // Only a key that carries our name already is bound to our session; an absent one is not created. As long as the key was
   // ours nobody else can have led; once it was gone somebody may have, and only the race may judge that (S10, S11).
   bool only_if_ours = false;
+  // In place of this very key, whose holder was fenced. A free key is not taken then.
+  std::optional<LeaderKey> replaces;
   bool operator==(const AcquireLease&) const = default;
 };
 // Only emitted when no postmaster can acknowledge a commit any more (S8). Writes optime to /status first.
@@ -60,8 +62,11 @@ struct WriteSync {
   std::set<MemberName> voters;
   int quorum = 0;
   Revision expected;  // absent: the key must not exist
+  std::int64_t offer = 0;
+  std::set<MemberName> fenced;
   bool operator==(const WriteSync&) const = default;
 };
+struct SuspectHost { MemberName of; bool operator==(const SuspectHost&) const = default; };  // a server of the store may be lost with it
 struct DeleteSync { Revision expected; bool operator==(const DeleteSync&) const = default; };
 struct ClearFailover {
   std::optional<Revision> expected;  // nothing: any version (after winning the lease)
@@ -103,7 +108,7 @@ using Action = std::variant<AcquireLease, ReleaseLease, GrantPermit, ExtendLease
                             WriteConfig, PublishMember, WriteStatus, WriteFailsafe, WriteSync, DeleteSync, ClearFailover, WriteHistory,
                             SetSyncNames, FollowByReload, SyncSlots, Reconnect, ResumeReplay, ForgetOwnWal, StartCheckpoint, SetRole, SetStopped, MarkCrashed,
                             RunCallback, FencePostgres, StartTask, CancelTask, AnswerWish, ActivateWatchdog, DisableWatchdog,
-                            FreeReplay, InterruptRecoveryEnd, RecordEvent, Exit>;
+                            FreeReplay, InterruptRecoveryEnd, RecordEvent, Exit, SuspectHost>;
 
 // Inputs that are missing. Their arrival is an event that causes a new decision; nothing waits for them inside a rule.
 struct Needs {
@@ -114,8 +119,11 @@ struct Needs {
   std::optional<Timeline> history;             // read this local timeline history file
   bool linearizable_view = false;              // read the store again, linearizably
   bool failsafe_round = false;
+  std::optional<Revision> cut;                 // cut the stream, and prove it, for this version of /sync
+  std::optional<LeaderKey> fence_command;      // run it against this holder
+  Probing probing;                             // until the next decision
   bool empty() const {
-    return poll_peers.empty() && !control_data && !divergence_check && !fresh_positions && !history && !linearizable_view && !failsafe_round;
+    return poll_peers.empty() && !control_data && !divergence_check && !fresh_positions && !history && !linearizable_view && !failsafe_round && !cut && !fence_command;
   }
   bool operator==(const Needs&) const = default;
 };

@@ -52,8 +52,14 @@ struct Rhythm {
 
 // When each kind of input was last asked for, so that an answer that changes nothing does not ask for itself again.
 struct Asked {
-  Moment positions, view, control, history, divergence;
+  Moment positions, view, control, history, divergence, cut;
   bool operator==(const Asked&) const = default;
+};
+
+// The steps of a take-over that does not wait for the lease's end.
+struct TakeoverTimes {
+  Moment suspected_at, cut_began_at, cut_at, committed_at;
+  bool operator==(const TakeoverTimes&) const = default;
 };
 
 // How this node came to lead, for the record of it.
@@ -62,6 +68,7 @@ struct Takeover {
   std::string because;            // "switchover", "failover": asked for; "no leader"
   Instant noticed_at{}, won_at{};
   bool has_all_wal = false;       // that was confirmed: the archive can add nothing to it
+  std::optional<TakeoverTimes> before_lease_end;
   bool operator==(const Takeover&) const = default;
 };
 
@@ -136,6 +143,7 @@ struct Following {
 
 struct Electing {
   Instant since;                  // safety: a position counts only if it was measured after this (S6)
+  std::optional<TakeoverTimes> before_lease_end;  // the key of a fenced holder still stands
   bool operator==(const Electing&) const = default;
 };
 
@@ -196,6 +204,17 @@ struct Starts {
   bool operator==(const Starts&) const = default;
 };
 
+// Of a standby, that the leader's host is lost.
+struct Suspicion {
+  Moment since;                   // the first probe that was missed
+  bool store_was_told = false;    // of this silence
+  std::optional<Revision> sealed_on;  // the version of /sync that this node has tried to seal, until the outcome is known
+  int false_alarms = 0;           // each doubles the patience
+  Moment false_alarm_at;
+  Moment command_run_at;
+  bool operator==(const Suspicion&) const = default;
+};
+
 // Attempts to get the lock and to be promoted.
 struct Candidacy {
   Moment asked_at;                // when the lease was last asked for, since another member led
@@ -239,6 +258,8 @@ struct AsPrimary {
   Moment failsafe_extended_from;  // send time of the round the lease was last extended by
   Moment failsafe_asked_at;
   bool is_unprotected = false;    // synchronous mode asked for, but no synchronous standby
+  Moment doubted_at;              // when it last asked the store, because its synchronous standbys are silent
+  bool may_be_replaced = false;   // the store is silent too: routers are told to look elsewhere
   bool operator==(const AsPrimary&) const = default;
 };
 
@@ -249,6 +270,7 @@ struct Memory {
   Comparison comparison;
   Starts starts;
   Candidacy candidacy;
+  Suspicion suspicion;
   std::optional<Bootstrap> bootstrap;  // while this node creates the cluster
   AsStandby standby;
   AsPrimary primary;

@@ -31,6 +31,7 @@ struct StoreView {
   // A write of /sync may still arrive: one that got no answer, or one of an earlier agent or leader. A new version makes it fail.
   bool sync_is_in_doubt = false;
   std::optional<Instant> read_at;          // when the last linearizable read that the rules asked for began
+  std::optional<LeaderKey> void_key;       // within a decision: the key of a fenced holder, which `cluster` shows as free
 };
 
 // An operator's wish, accepted by the REST room and waiting for the loop.
@@ -69,6 +70,9 @@ struct Observation {
   Instant peers_asked_at{};                    // 0: nobody was asked since the last change of leadership
   bool peers_complete = false;                 // every asked peer answered or its deadline passed
   std::set<MemberName> peers_awaited;          // asked at that time, and their machines have given no sign yet
+  std::map<MemberName, HostState> hosts;       // of Needs::probing
+  std::optional<Revision> cut_for;             // the version of /sync since which this standby is proven to confirm nothing to a fenced member
+  std::optional<LeaderKey> fenced_by_command;  // matriarch.failover.fence_command has succeeded against this holder
   std::optional<RunningTask> task;
   std::optional<FinishedTask> finished;        // shown once
   std::optional<DivergenceReport> divergence;

@@ -25,7 +25,24 @@ struct PeerStatus {
   Lsn written;                      // of a primary: where its WAL ends
   std::optional<bool> is_complete;  // succession/candidate.hpp; Patroni and earlier versions do not say
   bool may_have_unread_wal = false;
+  std::optional<Revision> cut_for;  // as Observation::cut_for; `lsn` was measured afterwards
   bool operator==(const PeerStatus&) const = default;
+};
+
+// Whose hosts are asked for a sign of life, again and again.
+struct Probing {
+  std::set<MemberName> members;
+  Milliseconds interval{0};
+  bool operator==(const Probing&) const = default;
+};
+
+// What a member's kernel has answered. Probes are counted, not time: a node that is starved suspects nobody.
+struct HostState {
+  bool was_reached = false;  // else a firewall may be in the way, and silence says nothing
+  int missed = 0;            // probes in a row that no agent's socket took
+  bool refuses = false;      // the last of them: the host lives, its agent does not
+  bool is_silent() const { return missed > 0 && !refuses; }
+  bool operator==(const HostState&) const = default;
 };
 
 // An accepted failsafe document, as its receiver remembers it.

@@ -69,6 +69,8 @@ struct DynamicSettings {
   MemberName paused_primary;                       // led in a pause, was lost in it and may still believe in it; empty: nobody
   int failover_backoff_after = 3;                  // failovers within failover_window after which a crashed primary stays where it is; 0 = any number
   Milliseconds failover_window{600'000};
+  bool takeover = false;                           // fence a silent primary, and do not wait for its lease
+  Milliseconds takeover_after{300};
   std::optional<Milliseconds> unresponsive_after;  // of a primary that takes no connections; 0 = never, nothing: by the timing
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
@@ -333,6 +335,8 @@ struct Settings {
   PgBouncerSettings pgbouncer;
   VipSettings vip;
   bool lock_commands = false;        // the dynamic configuration names no commands
+  std::string fence_command;         // switches a silent primary's host off
+  Milliseconds fence_timeout{10'000};
   std::string authority_keyfile;     // signs the certificates of new nodes
   std::string run_dir;               // holds the page and the sockets; empty: chosen by runtime
 

@@ -11,6 +11,7 @@
 
 #include "net/basic_auth.hpp"
 #include "net/http_url.hpp"
+#include "net/probe.hpp"
 #include "peers/status.hpp"
 
 namespace matriarch::peers {
@@ -116,6 +117,14 @@ asio::awaitable<void> HttpPeers::poll(std::vector<ports::PeerAddress> members, m
   std::vector<asio::awaitable<void>> work;
   for (auto& member : members) work.push_back(poll_one(std::move(member), deadline, on_answer, on_contact));
   co_await all_of(executor_, std::move(work));
+}
+
+std::shared_ptr<void> HttpPeers::probe(ports::PeerAddress member, model::Milliseconds interval, std::function<void(Probe)> on_probe) {
+  const auto url = net::parse_http_url(member.api_url, 8008);
+  if (!url) return nullptr;  // it is never reached
+  return net::start_probing(executor_, {.host = url->host, .port = url->port}, interval, [tell = std::move(on_probe)](net::ProbeOutcome outcome) {
+    tell(outcome == net::ProbeOutcome::kAcknowledged ? Probe::kTaken : outcome == net::ProbeOutcome::kRefused ? Probe::kRefused : Probe::kUnanswered);
+  });
 }
 
 asio::awaitable<void> HttpPeers::ask_one_failsafe(ports::PeerAddress member, std::string document, model::Milliseconds deadline, model::FailsafeRound* round) {

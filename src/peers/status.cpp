@@ -78,6 +78,7 @@ model::PeerStatus parse_status(std::string_view body) {
   }
   status.written = {location.value_or(0)};
   if (const auto* complete = section(document, "matriarch").if_contains("complete")) status.is_complete = *complete == true;
+  if (const auto cut = to_position(section(document, "matriarch"), "cut_for")) status.cut_for = {static_cast<std::int64_t>(*cut)};
   status.may_have_unread_wal = section(document, "matriarch").contains("unread_wal");
   if (const auto timeline = to_position(document, "timeline")) status.timeline = {static_cast<std::uint32_t>(*timeline)};
   if (const auto* tags = document.if_contains("tags"); tags && tags->is_object()) status.tags.custom = tags->as_object();

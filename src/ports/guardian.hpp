@@ -39,6 +39,8 @@ class Guardian {
   // PostgreSQL may acknowledge commits from now on (out of recovery, or about to be), or certainly not.
   virtual void publish_writable(bool may_write) = 0;
   virtual void publish_pause(bool paused) = 0;
+  // The lease runs, but another member may have taken over: the virtual IP goes meanwhile.
+  virtual void publish_doubt(bool /*may_be_replaced*/) {}
   // How long before valid_until the guardian begins to stop PostgreSQL.
   virtual model::Milliseconds fence_budget() const = 0;
 };

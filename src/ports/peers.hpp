@@ -2,6 +2,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ class Peers {
   virtual boost::asio::awaitable<void> poll(std::vector<PeerAddress> members, model::Milliseconds deadline,
                                             std::function<void(model::MemberName, model::PeerStatus)> on_answer,
                                             std::function<void(model::MemberName)> on_contact) = 0;
+  // Asks the kernel of that member's host for a sign of life at each interval, for as long as the result is kept.
+  enum class Probe { kTaken, kRefused, kUnanswered };
+  virtual std::shared_ptr<void> probe(PeerAddress member, model::Milliseconds interval, std::function<void(Probe)> on_probe) = 0;
   // POST /failsafe to all; accepted only if every one accepted.
   virtual boost::asio::awaitable<model::FailsafeRound> ask_failsafe(std::vector<PeerAddress> members, std::string document,
                                                                     model::Milliseconds deadline) = 0;

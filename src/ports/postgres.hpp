@@ -108,6 +108,9 @@ class Postgres {
 
   // Quick operations.
   virtual boost::asio::awaitable<PostgresResult<void>> follow_by_reload(model::Upstream upstream) = 0;
+  // Takes the upstream away. Success proves that no WAL receiver runs or will start until another is given; node() is from after that.
+  virtual boost::asio::awaitable<PostgresResult<void>> cut_stream() = 0;
+  virtual boost::asio::awaitable<PostgresResult<void>> run_fence_command(model::MemberName against) = 0;    // within its timeout
   virtual boost::asio::awaitable<PostgresResult<void>> set_sync_names(std::string text) = 0;                // configuration + reload
   virtual boost::asio::awaitable<PostgresResult<void>> sync_slots(std::shared_ptr<const model::Cluster> view) = 0;
   virtual boost::asio::awaitable<PostgresResult<void>> resume_replay() = 0;

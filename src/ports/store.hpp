@@ -42,6 +42,9 @@ class Store {
   // Called on the agent's executor whenever view() or connected() changed. One subscriber.
   virtual void on_change(std::function<void()> callback) = 0;
 
+  // That member's host seems lost: where the store has a server there, it is not waited for. Only ever a matter of time.
+  virtual void suspect(const model::MemberName& /*member*/) {}
+
   // A linearizable read; also replaces the view if it is newer.
   virtual boost::asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> read(model::Milliseconds timeout) = 0;
 
@@ -84,6 +87,7 @@ class LeaseStore {
   virtual boost::asio::awaitable<StoreResult<SessionGrant>> renew(model::SessionToken session, model::MemberName me, bool holding, model::Milliseconds timeout) = 0;
   // Create-if-absent of the leader key, in one transaction with the guards (revisions of /sync and /failover the decision
   // was based on). A leader key that already carries our name is bound to this session (an agent that was restarted).
+  // With `guards.replaces` the key must be that one, instead of absent; the session of its holder is left alone.
   // Returns the revision of the leader key (the lease's term). kConflict: somebody holds it, or a guard moved.
   virtual boost::asio::awaitable<StoreResult<model::Revision>> acquire(model::SessionToken session, model::MemberName me, model::AcquireLease guards, model::Milliseconds timeout) = 0;
   // Deletes the leader key if it is ours under any session of ours. Success also when it is gone already.

@@ -30,6 +30,7 @@
 #include "postgres/slots.hpp"
 #include "postgres/start.hpp"
 #include "postgres/stop.hpp"
+#include "postgres/takeover.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -249,6 +250,8 @@ asio::awaitable<Outcome> Instance::copy_logical_slots(ports::Source leader, std:
 asio::awaitable<Outcome> Instance::discard_data(std::string why) { return guarded(site_, discard(site_, std::move(why))); }
 asio::awaitable<Outcome> Instance::set_data_aside(std::string suffix) { return guarded(site_, set_aside(site_, std::move(suffix))); }
 
+asio::awaitable<Outcome> Instance::cut_stream() { return postgres::cut_stream(site_); }
+asio::awaitable<Outcome> Instance::run_fence_command(model::MemberName against) { return postgres::run_fence_command(site_, std::move(against)); }
 asio::awaitable<Outcome> Instance::follow_by_reload(model::Upstream upstream) { return postgres::follow_by_reload(site_, std::move(upstream)); }
 asio::awaitable<Outcome> Instance::set_sync_names(std::string text) { return postgres::set_sync_names(site_, std::move(text)); }
 asio::awaitable<Outcome> Instance::sync_slots(std::shared_ptr<const model::Cluster> view) {

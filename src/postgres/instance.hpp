@@ -49,6 +49,8 @@ class Instance final : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> set_data_aside(std::string suffix) override;
 
   boost::asio::awaitable<ports::PostgresResult<void>> follow_by_reload(model::Upstream upstream) override;
+  boost::asio::awaitable<ports::PostgresResult<void>> cut_stream() override;
+  boost::asio::awaitable<ports::PostgresResult<void>> run_fence_command(model::MemberName against) override;
   boost::asio::awaitable<ports::PostgresResult<void>> set_sync_names(std::string text) override;
   boost::asio::awaitable<ports::PostgresResult<void>> sync_slots(std::shared_ptr<const model::Cluster> view) override;
   boost::asio::awaitable<ports::PostgresResult<void>> resume_replay() override;

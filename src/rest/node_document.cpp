@@ -4,6 +4,7 @@
 #include "model/version.hpp"
 #include "rest/tags.hpp"
 #include "succession/candidate.hpp"
+#include "succession/fence.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -94,6 +95,11 @@ json::object own_version(const Reading& reading) {
   if (reading.postgres->replay_hold == model::ReplayHold::kDelay) own["replay_delayed"] = true;
   if (!reading.postgres->replay_blockers.empty()) own["replay_blockers"] = model::to_text(reading.postgres->replay_blockers);
   if (reading.dynamic().synchronous()) own["complete"] = reading.snapshot && succession::is_complete(*reading.postgres, reading.snapshot->decision.memory.evidence);
+  if (reading.snapshot && reading.snapshot->seen.cut_for) own["cut_for"] = reading.snapshot->seen.cut_for->value;
+  if (reading.cluster() && reading.snapshot->seen.has_lock() && succession::is_offered(*reading.cluster())) own["offers_takeover"] = true;
+  if (reading.snapshot && !reading.snapshot->seen.hosts.empty()) {
+    own["probes_arrive"] = std::ranges::none_of(reading.snapshot->seen.hosts, [](const auto& host) { return !host.second.was_reached && host.second.missed > 0; });
+  }
   if (reading.postgres->may_have_unread_wal) own["unread_wal"] = true;
   if (only_tries_to_stream(*reading.postgres)) own["connecting"] = true;
   return own;

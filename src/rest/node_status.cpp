@@ -84,6 +84,11 @@ std::string_view state_of_standby(const Reading& reading, std::string_view state
   return is_being_made ? model::to_text(PostgresState::kCreatingReplica) : state;
 }
 
+bool may_be_replaced(const Reading& reading) {
+  const auto* cluster = reading.last_known_cluster();
+  return cluster && (reading.snapshot->decision.memory.primary.may_be_replaced || cluster->sync.has_deposed(reading.settings->name));
+}
+
 }  // namespace
 
 NodeStatus status_of(const Reading& reading) {
@@ -91,7 +96,7 @@ NodeStatus status_of(const Reading& reading) {
   const auto* cluster = reading.cluster();
   NodeStatus status{.store_available = cluster != nullptr,
                     .cluster_unlocked = !cluster || cluster->is_unlocked(),
-                    .holds_lease = reading.lease.holds(reading.now),
+                    .holds_lease = reading.lease.holds(reading.now) && !may_be_replaced(reading),
                     .paused = reading.dynamic().pause,
                     .standby_cluster = reading.dynamic().standby_cluster.has_value(),
                     .noloadbalance = reading.settings->tags.noloadbalance(),

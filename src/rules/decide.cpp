@@ -6,6 +6,7 @@
 #include "rules/engine/facts.hpp"
 #include "rules/house.hpp"
 #include "rules/modes/failsafe.hpp"
+#include "rules/takeover/void_key.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -33,11 +34,14 @@ void add(model::Needs& all, const model::Needs& more) {
   if (more.history) all.history = more.history;
   all.linearizable_view |= more.linearizable_view;
   all.failsafe_round |= more.failsafe_round;
+  if (more.cut) all.cut = more.cut;
+  if (more.fence_command) all.fence_command = more.fence_command;
+  if (!more.probing.members.empty()) all.probing = more.probing;
 }
 
 // The same input is asked for at most once in this time. Its arrival makes the rules look again, and a row that still
 // misses something would ask at once; without a pause that is a circle.
-constexpr model::Milliseconds kPositionsPause{25}, kViewPause{50}, kControlPause{200}, kHistoryPause{500}, kDivergencePause{200};
+constexpr model::Milliseconds kPositionsPause{25}, kViewPause{50}, kControlPause{200}, kHistoryPause{500}, kDivergencePause{200}, kCutPause{50};
 
 // Whether the input is wanted now; else `wake_at` is the time when it may be.
 bool may_ask(model::Instant now, model::Moment& last, model::Milliseconds pause, std::optional<model::Instant>& wake_at) {
@@ -56,6 +60,7 @@ void pace(Decision& decision, model::Instant now) {
   needs.fresh_positions = needs.fresh_positions && may_ask(now, asked.positions, kPositionsPause, wake_at);
   needs.linearizable_view = needs.linearizable_view && may_ask(now, asked.view, kViewPause, wake_at);
   needs.control_data = needs.control_data && may_ask(now, asked.control, kControlPause, wake_at);
+  if (needs.cut && !may_ask(now, asked.cut, kCutPause, wake_at)) needs.cut.reset();
   if (needs.history && !may_ask(now, asked.history, kHistoryPause, wake_at)) needs.history.reset();
   if (needs.divergence_check && !may_ask(now, asked.divergence, kDivergencePause, wake_at)) needs.divergence_check.reset();
 }
@@ -166,6 +171,7 @@ Decision decide_on(const House& house, const Memory& memory, const Observation& 
 Decision decide(const House& house, const Memory& memory, const Observation& seen) {
   if (!seen.settings) return {.table = "none", .rule = "no-settings", .memory = memory};
   if (const auto led = view_with_failsafe_leader(seen)) return decide_on(house, memory, *led);
+  if (const auto free = view_without_void_key({seen, memory})) return decide_on(house, memory, *free);
   return decide_on(house, memory, seen);
 }
 

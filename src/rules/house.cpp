@@ -11,7 +11,7 @@ namespace {
 House build() {
   return {.tables = {prologue_table(), situation_table(), no_view_table(), store_unreachable_table(), task_running_table(),
                      starting_table(), bootstrapping_table(), no_data_table(), postgres_down_table(), leaderless_table(),
-                     requested_race_table(), race_table(), leader_table(), promotion_table(), failover_request_table(),
+                     requested_race_table(), race_table(), takeover_table(), leader_table(), promotion_table(), failover_request_table(),
                      follower_table(), following_table(), repair_table(), wishes_table(), synchronous_table(), priority_table(), quorum_table(),
                      epilogue_table()}};
 }

@@ -86,8 +86,9 @@ class Checker {
 
   // ---- one action each ---------------------------------------------------------------------------------------------
 
-  void operator()(const AcquireLease&) {
+  void operator()(const AcquireLease& acquire) {
     if (!seen_.store.cluster) return broken("S4", "the lease is asked for without a view of the store");
+    if (acquire.replaces) return check_replacement(acquire);
     if (seen_.cluster().is_led_by(seen_.me()) || is_new_cluster()) return;  // binding our own key; the creator of the cluster
     if (has_other_system()) broken("S12", "a node of another cluster asks for the lease");
     if (seen_.dynamic().pause) return;
@@ -123,9 +124,12 @@ class Checker {
   }
 
   void operator()(const WriteSync& write) {
-    if (write.leader != seen_.me() || !seen_.lease.holds(seen_.now)) broken("S7", "/sync is written by a node that does not lead");
     const SyncKey& recorded = seen_.cluster().sync;
-    if (write.leader == recorded.leader && write.voters == recorded.voters && write.quorum == recorded.quorum) return;  // only its version changes
+    const bool keeps_the_set = write.leader == recorded.leader && write.voters == recorded.voters && write.quorum == recorded.quorum;
+    if (runs_as_primary(seen_) && recorded.has_deposed(seen_.me()) && !asked_for_me(seen_) && !seen_.dynamic().pause) broken("S32", "a primary that was replaced writes /sync");
+    if (!seen_.lease.holds(seen_.now)) check_write_of_standby(write, keeps_the_set);
+    else if (write.leader != seen_.me() && !(keeps_the_set && write.fenced != recorded.fenced)) broken("S7", "/sync is written by a node that does not lead");
+    if (keeps_the_set) return;
     const int voters = static_cast<int>(write.voters.size());
     if (write.quorum < 0 || (write.quorum > 0 && write.quorum >= voters)) broken("S26", "/sync gets a quorum that other members cannot read");
     if (std::any_of(write.voters.begin(), write.voters.end(), [](const MemberName& name) { return name.text.find(',') != std::string::npos; })) {
@@ -175,6 +179,33 @@ class Checker {
     const bool takes_it_again = seen_.cluster().is_unlocked() && (has<AcquireLease>() || seen_.lease.acquiring);
     if (!dies_already && !takes_it_again && !has<FencePostgres>()) broken("S15", "a primary without the lease goes on");
     if (has<GrantPermit>() && !takes_it_again) broken("S15", "the lease of another is to be renewed");
+  }
+
+  // ---- the take-over -----------------------------------------------------------------------------------------------
+
+  // Without the lease: a seal, its withdrawal, or the commit.
+  void check_write_of_standby(const WriteSync& write, bool keeps_the_set) {
+    const SyncKey& sync = seen_.cluster().sync;
+    if (!sync.is_voter(seen_.me()) || (!sync.is_sealed() && !(keeps_the_set && sync.offer != 0 && write.fenced.contains(sync.leader)))) {
+      return broken("S7", "/sync is written by a node that does not lead");
+    }
+    for (const MemberName& name : sync.fenced) {
+      if (name != (keeps_the_set ? sync.leader : seen_.me()) && !write.fenced.contains(name)) broken("S32", "a standby lifts a fence");
+    }
+    if (keeps_the_set) return;
+    const auto votes = std::count_if(seen_.peers.begin(), seen_.peers.end(), [&](const auto& peer) {
+      const PeerStatus& answer = peer.second;
+      const bool is_ahead = answer.lsn > seen_.postgres.lsn && answer.timeline >= seen_.postgres.replica_timeline;
+      return sync.is_voter(peer.first) && answer.cut_for == sync.revision && answer.is_complete == true && !is_ahead;
+    });
+    if (write.expected != sync.revision || seen_.cut_for != sync.revision || votes < sync.quorum) broken("S32", "a take-over without the votes for this seal");
+    if (agreed_to_a_primary_without_store()) broken("S14", "a take-over by a standby that agreed to a primary without store");
+  }
+
+  void check_replacement(const AcquireLease& acquire) {
+    const SyncKey& sync = seen_.cluster().sync;
+    const bool is_deposed = sync.leader == seen_.me() && sync.has_deposed(acquire.replaces->name) && acquire.sync_revision == sync.revision;
+    if (!is_deposed && seen_.fenced_by_command != acquire.replaces) broken("S32", "the key of a holder that is not fenced is replaced");
   }
 
   // ---- the race ----------------------------------------------------------------------------------------------------
@@ -336,6 +367,7 @@ class Checker {
   void check_upstream(const std::optional<Upstream>& upstream) {
     if (!upstream) return;
     if (!upstream->name.empty() && upstream->name == seen_.me()) broken("S22", "a node is to follow itself");
+    if (seen_.store.cluster && seen_.cluster().sync.fenced.contains(upstream->name)) broken("S32", "a node is to follow a fenced member");
     const auto& remote = seen_.dynamic().standby_cluster;
     const std::string restore = remote ? remote->restore_command : std::string();
     const std::string cleanup = remote ? remote->archive_cleanup_command : std::string();

@@ -124,7 +124,13 @@ asio::awaitable<guardian::LastResort::Outcome> GuardianClient::guardian_lost() {
 
 void GuardianClient::publish_writable(bool may_write) {
   guardian::Posture posture = posture_;
-  posture.may_write = may_write ? 1 : 0;
+  posture.may_write = may_write ? std::max(posture.may_write, 1U) : 0;
+  write_posture(posture);
+}
+
+void GuardianClient::publish_doubt(bool may_be_replaced) {
+  guardian::Posture posture = posture_;
+  if (posture.may_write != 0) posture.may_write = may_be_replaced ? guardian::Posture::kMayBeReplaced : 1;
   write_posture(posture);
 }
 

@@ -36,6 +36,7 @@ class GuardianClient final : public ports::Guardian {
   void stand_down(std::string reason) override;
   void publish_writable(bool may_write) override;
   void publish_pause(bool paused) override;
+  void publish_doubt(bool may_be_replaced) override;
   model::Milliseconds fence_budget() const override;
 
   // What the guardian says of itself, for metrics. Any thread.

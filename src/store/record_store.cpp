@@ -64,7 +64,7 @@ RecordStore::Written RecordStore::write_failsafe(std::map<MemberName, std::strin
 
 RecordStore::Written RecordStore::write_sync(model::WriteSync write, Milliseconds timeout) {
   Change change{.name = std::string(layout::kSync),
-                .value = layout::write_sync(write.leader, write.voters, write.quorum),
+                .value = layout::write_sync(write.leader, write.voters, write.quorum, write.offer, write.fenced),
                 .expected = write.expected};
   return make(std::move(change), timeout);
 }

@@ -38,7 +38,8 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .disk_trouble = answer.disk_trouble,
           .lacks_slots = may_say("copies_slots") || may_say("lacks_slots"),
           .saw_store_at = answer.dcs_last_seen,
-          .would_lead_as_furthest = answer.is_complete.has_value()};
+          .would_lead_as_furthest = answer.is_complete.has_value(),
+          .has_cut = answer.cut_for == cluster.sync.revision};
 }
 
 Candidate own_candidate(const model::Observation& seen, const model::Evidence& evidence) {
@@ -56,7 +57,8 @@ Candidate own_candidate(const model::Observation& seen, const model::Evidence& e
           .is_standby = is_standby,
           .tags = seen.settings->tags,
           .lacks_watchdog = seen.settings->watchdog.mode == model::WatchdogMode::kRequired && !seen.watchdog_healthy,
-          .disk_trouble = server.disk_trouble};
+          .disk_trouble = server.disk_trouble,
+          .has_cut = seen.cut_for == seen.cluster().sync.revision};
 }
 
 }  // namespace matriarch::succession

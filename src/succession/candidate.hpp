@@ -34,6 +34,7 @@ struct Candidate {
   bool lacks_slots = false;
   std::optional<model::WallTime> saw_store_at;
   bool would_lead_as_furthest = true;  // Patroni and earlier versions do not
+  bool has_cut = false;                // for this version of /sync, before `at` was measured
 };
 
 Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster);

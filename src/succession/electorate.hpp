@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "succession/candidate.hpp"
+#include "succession/fence.hpp"
 #include "succession/waivers.hpp"
 
 namespace matriarch::succession {
@@ -22,6 +23,7 @@ struct Electorate {
   model::Instant::duration waited_running{0};  // of that, since the candidate's server is up
   model::Milliseconds ttl{0};
   model::WallTime now{};
+  bool is_takeover = false;  // the leader on record may still run
 
   bool is_synchronous() const { return settings.synchronous() && cluster.sync.active(); }
   // Also while a quorum is still recorded although the configured mode is another.
@@ -39,6 +41,10 @@ struct Electorate {
     return found == answered.end() ? nullptr : &*found;
   }
   bool has_waived(const Waiver& waiver) const { return waited > waiver.after(ttl); }
+  // What a standby had says nothing while it may still confirm more.
+  bool needs_cuts() const {
+    return is_synchronous() && (is_takeover || (somebody_is_deposed(cluster.sync) && !has_waived(kCut)));
+  }
 };
 
 }  // namespace matriarch::succession

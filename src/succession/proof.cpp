@@ -15,11 +15,15 @@ bool none_has_more(const Candidate& candidate, const Electorate& all, Completene
   if (candidate.may_have_own_wal && all.cluster.sync.quorum > 0 && !all.led_last(candidate.name)) return false;
   // Its promotion replays what is left.
   const Completeness own = candidate.has == Completeness::kReplaying ? Completeness::kUnproven : candidate.has;
-  const bool votes_itself = all.is_in_set(candidate.name) && own <= at_least;
+  const auto has_vote = [&](const Candidate& one) {
+    return all.is_in_set(one.name) && (one.has_cut || !all.needs_cuts()) &&
+           !(all.is_takeover && all.led_last(one.name));
+  };
+  const bool votes_itself = has_vote(candidate) && own <= at_least;
   if (votes_itself && all.led_last(candidate.name)) return true;
   // Also one that may not be promoted. On a later timeline commits may have been confirmed, however short it is.
   const auto votes = [&](const Candidate& other) {
-    return all.is_in_set(other.name) && other.has <= at_least && other.is_standby && other.at.lsn.known() &&
+    return has_vote(other) && other.has <= at_least && other.is_standby && other.at.lsn.known() &&
            !is_ahead(other, candidate, all) && !is_on_later_timeline(other.at, candidate.at);
   };
   return could_elect((votes_itself ? 1 : 0) + std::ranges::count_if(all.answered, votes), all.cluster.sync);
@@ -27,6 +31,12 @@ bool none_has_more(const Candidate& candidate, const Electorate& all, Completene
 
 bool is_proven(const Candidate& candidate, const Electorate& all) {
   return !all.is_synchronous() || all.purpose == Purpose::kForced ||
+         none_has_more(candidate, all, Completeness::kComplete);
+}
+
+bool has_fenced_the_leader(const Candidate& candidate, const Electorate& all) {
+  return all.is_takeover && all.cluster.sync.is_sealed() && all.cluster.sync.is_voter(candidate.name) &&
+         candidate.has_cut && candidate.has == Completeness::kComplete &&
          none_has_more(candidate, all, Completeness::kComplete);
 }
 

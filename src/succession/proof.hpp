@@ -18,6 +18,9 @@ bool none_has_more(const Candidate& candidate, const Electorate& all, Completene
 // By complete votes, or no proof is asked for. Otherwise see without_votes.hpp.
 bool is_proven(const Candidate& candidate, const Electorate& all);
 
+// Enough complete standbys have cut their streams, the candidate among them and none ahead of it. No time waives this.
+bool has_fenced_the_leader(const Candidate& candidate, const Electorate& all);
+
 // Of a primary: whether that server has flushed all its WAL, by the WAL sender.
 bool has_received_all(const model::MemberName& standby, const model::PostgresNode& server);
 

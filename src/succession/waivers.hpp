@@ -41,9 +41,11 @@ inline constexpr Waiver kOwnWalInQuorum{1'000, 0,
                                         "nothing: they cease to be synchronous"};
 inline constexpr Waiver kOwnWalInStrictMode{15'000, 0, "the same in strict mode",
                                             "at the next failover, commits that were visible but never confirmed"};
+inline constexpr Waiver kCut{0, 1, "a standby's cut, in a failover after a take-over",
+                             "nothing, once the fenced primary's lease has stopped it"};
 
 inline constexpr std::array kWaivers{kSilentMember,  kSilentStandby,  kWithoutStore,       kBetterCandidate,
                                      kEveryMember,   kFurthest,       kRequestedCandidate, kWithSlots,
-                                     kWithSoundDisk, kOwnWalInQuorum, kOwnWalInStrictMode};
+                                     kWithSoundDisk, kOwnWalInQuorum, kOwnWalInStrictMode, kCut};
 
 }  // namespace matriarch::succession

@@ -98,6 +98,30 @@ TEST_F(Lease, TheGuardsHoldAcquisitionBack) {
   EXPECT_THAT(wait(leases_->acquire(session, kMe, fresh, kBudget)), FailedWith(StoreFailure::kConflict));
 }
 
+TEST_F(Lease, TheKeyOfAFencedHolderIsReplacedAsItWasSeen) {
+  auto store = a_store();
+  const auto theirs = a_session(*leases_), ours = a_session(*leases_);
+  ASSERT_THAT(wait(leases_->acquire(theirs, kOther, {}, kBudget)), Succeeded());
+  const auto seal = wait(store->write_sync({.leader = kOther, .voters = {kMe}, .offer = theirs.value, .fenced = {kOther}}, kBudget));
+  ASSERT_THAT(seal, Succeeded());
+  const auto view = wait(store->read(kBudget)).value();
+  EXPECT_TRUE(view->sync.is_sealed());
+  EXPECT_EQ(view->sync.offer, view->leader.value().session);
+  const auto commit = wait(store->write_sync({.leader = kMe, .expected = *seal, .fenced = {kOther}}, kBudget));
+  ASSERT_THAT(commit, Succeeded());
+  EXPECT_EQ(wait(store->read(kBudget)).value()->sync.offer, 0);
+
+  const model::LeaderKey earlier{kOther, {view->leader->revision.value + 1}, theirs.value - 1};
+  EXPECT_THAT(wait(leases_->acquire(ours, kMe, {.sync_revision = *commit, .replaces = earlier}, kBudget)), FailedWith(StoreFailure::kConflict));
+  EXPECT_THAT(wait(leases_->acquire(ours, kMe, {.sync_revision = *seal, .replaces = view->leader}, kBudget)), FailedWith(StoreFailure::kConflict));
+  ASSERT_THAT(wait(leases_->renew(theirs, kOther, true, kBudget)), Succeeded());
+  ASSERT_THAT(wait(leases_->acquire(ours, kMe, {.sync_revision = *commit, .replaces = view->leader}, kBudget)), Succeeded());
+
+  EXPECT_THAT(wait(leases_->renew(theirs, kOther, true, kBudget)), FailedWith(StoreFailure::kLost));
+  ASSERT_THAT(wait(leases_->close_session(theirs, kBudget)), Succeeded());
+  EXPECT_THAT(wait(leases_->renew(ours, kMe, true, kBudget)), Succeeded());
+}
+
 TEST_F(Lease, AKeyThatSomebodyEmptiedIsFree) {
   const auto session = a_session(*leases_);
   put_record("leader", "");

@@ -71,7 +71,7 @@ void is_read_as_it_was_written(const std::string& value) {
   const auto history = layout::read_history(record);
   if (!history.lines.empty()) expect(layout::read_history(a_record(layout::write_history(history.lines))) == history);
   const auto sync = layout::read_sync(record);
-  if (sync.active()) expect(layout::read_sync(a_record(layout::write_sync(sync.leader, sync.voters, sync.quorum))) == sync);
+  if (sync.active()) expect(layout::read_sync(a_record(layout::write_sync(sync.leader, sync.voters, sync.quorum, sync.offer, sync.fenced))) == sync);
   if (const auto members = layout::read_failsafe(value)) expect(layout::read_failsafe(layout::write_failsafe(*members)) == members);
 }
 

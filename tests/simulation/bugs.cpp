@@ -15,12 +15,13 @@ Bugs deciding_by(House house) {
   const auto kept = std::make_shared<const House>(std::move(house));
   return {.decide = [kept](const model::Memory& memory, const model::Observation& seen) { return rules::decide(*kept, memory, seen); }};
 }
+}  // namespace
+
 Bugs without(std::initializer_list<const char*> rows) {
   House house = rules::the_house();
   for (const auto* row : rows) house = rules::without(std::move(house), row);
   return deciding_by(std::move(house));
 }
-// The rules see something else than there was.
 Bugs seeing(void (*change)(model::Observation&)) {
   return {.decide = [change](const model::Memory& memory, const model::Observation& seen) {
     model::Observation changed = seen;
@@ -28,7 +29,6 @@ Bugs seeing(void (*change)(model::Observation&)) {
     return rules::decide(memory, changed);
   }};
 }
-// What they decided is not what is done.
 Bugs doing(void (*change)(const model::Observation&, model::Decision&)) {
   return {.decide = [change](const model::Memory& memory, const model::Observation& seen) {
     model::Decision decision = rules::decide(memory, seen);
@@ -36,6 +36,8 @@ Bugs doing(void (*change)(const model::Observation&, model::Decision&)) {
     return decision;
   }};
 }
+
+namespace {
 
 void trust_names_at_once(model::Observation& seen) { seen.postgres.sync_names_pending = false; }
 void forget_consent(model::Observation& seen) { seen.failsafe.reset(); }
@@ -65,47 +67,49 @@ bool gives_way(const model::Decision& decision) {
 }  // namespace
 
 std::vector<NamedBug> deliberate_bugs() {
-  return {
+  std::vector<NamedBug> all{
       {"promote-without-lease", "whoever may take the lock promotes before it has it", 1, {.promote_without_lease = true}},
-      {"lease-from-reply", "the lease is counted from the answer, not from the request", 1, {.client = {.lease_from_reply = true}}},
-      {"fence-off", "the guardian and the store process never stop PostgreSQL", 4, {.guardian = {.fence_off = true}}},
+      {"lease-from-reply", "the lease is counted from the answer, not from the request", 5, {.client = {.lease_from_reply = true}}},
+      {"fence-off", "the guardian and the store process never stop PostgreSQL", 2, {.guardian = {.fence_off = true}}},
       {"guc-before-sync", "a standby leaves synchronous_standby_names before it leaves /sync", 1, {.guc_before_sync = true}},
-      {"unconditional-expire", "an expiry is applied whatever keep-alive stands before it in the log", 1536, {.store = {.unconditional_expire = true}}},
-      {"fresh-leader-expires", "a new leader of the store expires leases at once", 5, {.store = {.fresh_leader_expires = true}}},
-      {"past-votes", "a store from a snapshot votes as if it had never acknowledged more", 2, {.store = {.past_votes = true}}},
-      {"own-notes-trusted", "a new leader of the store judges leases by its own notes alone", 1174, {.store = {.asks_nobody = true}}},
-      {"deposed-leader-confirms", "a deposed leader of the store gets its keep-alives noted", 155, {.store = {.deposed_confirms = true}}},
-      {"restarted-voter-knows", "a restarted store claims to know of the keep-alives before its start", 22, {.store = {.restarted_knows = true}}},
-      {"permit-never-expires", "the keeper renews for an agent that hangs", 10, {.permit_never_expires = true}},
-      {"page-follows-recovery", "the guardian is told that a standby cannot write although it was told to promote", 135, {.page_follows_recovery = true}},
+      {"unconditional-expire", "an expiry is applied whatever keep-alive stands before it in the log", 834, {.store = {.unconditional_expire = true}}},
+      {"fresh-leader-expires", "a new leader of the store expires leases at once", 1, {.store = {.fresh_leader_expires = true}}},
+      {"past-votes", "a store from a snapshot votes as if it had never acknowledged more", 31, {.store = {.past_votes = true}}},
+      {"own-notes-trusted", "a new leader of the store judges leases by its own notes alone", 33, {.store = {.asks_nobody = true}}},
+      {"deposed-leader-confirms", "a deposed leader of the store gets its keep-alives noted", 14, {.store = {.deposed_confirms = true}}},
+      {"restarted-voter-knows", "a restarted store claims to know of the keep-alives before its start", 30, {.store = {.restarted_knows = true}}},
+      {"permit-never-expires", "the keeper renews for an agent that hangs", 6, {.permit_never_expires = true}},
+      {"page-follows-recovery", "the guardian is told that a standby cannot write although it was told to promote", 64, {.page_follows_recovery = true}},
       {"unknown-is-success", "a write whose answer was lost counts as done", 1, {.client = {.unknown_is_success = true}}},
       {"stale-view", "the view before the promotion is the watch's, not a linearizable read", 1, {.client = {.stale_reads = true}}},
-      {"outside-sync-races", "a standby that commits did not wait for takes the lock", 709, without({"outside-sync", "no-longer-in-sync-set"})},
-      {"votes-ignored", "in quorum mode a standby takes the lock without votes", 119, without({"votes-missing", "await-every-member"})},
-      {"standbys-trusted-at-once", "a standby is recorded before it has what was confirmed without it", 145, doing(trust_standbys_at_once)},
-      {"nofailover-ignored", "a node tagged nofailover leads", 18, without({"not-allowed-to-promote", "no-longer-allowed"})},
+      {"outside-sync-races", "a standby that commits did not wait for takes the lock", 30, without({"outside-sync", "no-longer-in-sync-set"})},
+      {"votes-ignored", "in quorum mode a standby takes the lock without votes", kByAStory, without({"votes-missing", "await-every-member"})},
+      {"standbys-trusted-at-once", "a standby is recorded before it has what was confirmed without it", 10, doing(trust_standbys_at_once)},
+      {"nofailover-ignored", "a node tagged nofailover leads", 8, without({"not-allowed-to-promote", "no-longer-allowed"})},
       {"consent-forgotten", "a member that agreed to a primary without store takes the lock all the same", 88, seeing(forget_consent)},
       {"consent-from-answer", "consent is counted from the decision, not from the request", 2, doing(count_consent_from_now)},
-      {"few-agree", "a primary without store goes on when one member agrees", 270, {.few_agree = true}},
-      {"guardian-ignores-pause", "the guardian stops PostgreSQL in maintenance mode too", 36, {.guardian = {.ignores_pause = true}}},
-      {"release-before-stop", "the lease is given back before the primary has stopped", 1, {.release_before_stop = true}},
-      {"reads-count-as-changes", "pg_rewind fails before it changes a file, and the data directory is removed", 166, {.postgres = {.reads_count_as_changes = true}}},
-      {"mixes-moments", "a standby is compared by its position of now and its timeline of a moment ago", 24, {.postgres = {.mixes_moments = true}}},
+      {"few-agree", "a primary without store goes on when one member agrees", 14, {.few_agree = true}},
+      {"guardian-ignores-pause", "the guardian stops PostgreSQL in maintenance mode too", 31, {.guardian = {.ignores_pause = true}}},
+      {"release-before-stop", "the lease is given back before the primary has stopped", 2, {.release_before_stop = true}},
+      {"reads-count-as-changes", "pg_rewind fails before it changes a file, and the data directory is removed", 31, {.postgres = {.reads_count_as_changes = true}}},
+      {"mixes-moments", "a standby is compared by its position of now and its timeline of a moment ago", 26, {.postgres = {.mixes_moments = true}}},
       {"dead-block-the-living", "a dead postmaster that nobody reaped keeps PostgreSQL from starting", 2, {.postgres = {.dead_block_the_living = true}}},
-      {"starts-uncompared", "a former primary starts as a standby before it was compared with the leader", 2821, without({"comparison-before-start", "compare-before-following"})},
-      {"timeline-not-claimed", "a promotion does not tell the others which timeline it begins", 65, {.client = {.claims_nothing = true}}},
+      {"starts-uncompared", "a former primary starts as a standby before it was compared with the leader", 2024, without({"comparison-before-start", "compare-before-following"})},
+      {"timeline-not-claimed", "a promotion does not tell the others which timeline it begins", 533, {.client = {.claims_nothing = true}}},
       {"slots-never-copied", "no standby gets the permanent logical slots of the primary", 6, without({"copy-slots"})},
-      {"absent-slots-renewed", "the slot of an absent standby is made anew to be rid of its xmin", 4, {.slots = {.renews_absent = true}}},
-      {"namesakes-let-in", "a node starts although another one runs under its name", 6, {.namesakes_are_let_in = true}},
+      {"absent-slots-renewed", "the slot of an absent standby is made anew to be rid of its xmin", 9, {.slots = {.renews_absent = true}}},
+      {"namesakes-let-in", "a node starts although another one runs under its name", 5, {.namesakes_are_let_in = true}},
       {"names-trusted-at-once", "synchronous_standby_names counts as in force when a session shows it", 13, seeing(trust_names_at_once)},
-      {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", 162, without({"data-went-back", "lagging", "lags-after-all"})},
-      {"absent-not-awaited", "servers that were restarted elect one of them without the others", 1, without({"await-every-member"})},
-      {"furthest-passed-over", "a restarted standby leads although the former primary has more", 1, without({"not-the-furthest"})},
+      {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", kByAStory, without({"data-went-back", "lagging", "lags-after-all"})},
+      {"absent-not-awaited", "servers that were restarted elect one of them without the others", 145, without({"await-every-member"})},
+      {"furthest-passed-over", "a restarted standby leads although the former primary has more", 52, without({"not-the-furthest"})},
       {"replay-taken-for-the-end", "a restarted standby votes with what it has replayed so far", 1, seeing(take_replay_for_the_end)},
       {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", 75, without({"pause-may-go-on"})},
       {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", 3116, {.server_begins_anew = true}},
       {"divergence-ignored", "a standby with WAL of its own is never repaired", 1, seeing(find_no_divergence)},
   };
+  for (NamedBug& bug : takeover_bugs()) all.push_back(std::move(bug));
+  return all;
 }
 
 void spoil(Stage& stage, NodeId id, const model::Observation& seen, model::Decision& decision) {

@@ -33,6 +33,7 @@ struct Bugs {
   bool server_begins_anew = false;       // after the crash of a process, also where commits wait for standbys
   bool few_agree = false;                // a failsafe round needs one member, not all
   std::function<model::Decision(const model::Memory&, const model::Observation&)> decide;  // empty: the rules
+  bool needs_takeover = false;           // every seed has a synchronous mode, and take-over on
   bool decides_badly() const { return decide || permit_never_expires || promote_without_lease || guc_before_sync || page_follows_recovery; }
 };
 
@@ -42,7 +43,16 @@ struct NamedBug {
   std::uint64_t caught_by;  // a seed that finds it, or one soon after does
   Bugs bugs;
 };
+// For `caught_by`: it takes too rare a coincidence. A story names it ("# catches: NAME"), and test_stories finds it there.
+inline constexpr std::uint64_t kByAStory = ~std::uint64_t{0};
 std::vector<NamedBug> deliberate_bugs();
+std::vector<NamedBug> takeover_bugs();  // among them
+
+Bugs without(std::initializer_list<const char*> rows);
+// The rules see something else than there was.
+Bugs seeing(void (*change)(model::Observation&));
+// What they decided is not what is done.
+Bugs doing(void (*change)(const model::Observation&, model::Decision&));
 
 // Those that lie between the rules and the world.
 void spoil(Stage& stage, NodeId node, const model::Observation& seen, model::Decision& decision);

@@ -95,7 +95,7 @@ namespace {
 Totals work(std::uint64_t first, std::uint64_t end, std::uint64_t stride, const Campaign& campaign, const Bugs& bugs, bool stop_at_first) {
   Totals totals;
   for (std::uint64_t seed = first; seed < end; seed += stride) {
-    Options options{.seed = seed, .virtual_minutes = campaign.virtual_minutes, .bugs = bugs, .without = campaign.without};
+    Options options{.takes_over = campaign.takes_over, .seed = seed, .virtual_minutes = campaign.virtual_minutes, .bugs = bugs, .without = campaign.without};
     Report report = run(options);
     if (campaign.twice && report.violations.empty() && run(options).fingerprint != report.fingerprint) {
       report.violations.push_back("the same seed ran differently the second time");
@@ -168,7 +168,7 @@ double seconds_since(std::chrono::steady_clock::time_point began) { return std::
 
 int run_one(std::uint64_t seed, const Campaign& campaign, bool trace, const std::string& bug) {
   const auto began = std::chrono::steady_clock::now();
-  const Report report = run({.seed = seed, .virtual_minutes = campaign.virtual_minutes, .trace = trace, .bugs = bugs_named(bug),
+  const Report report = run({.takes_over = campaign.takes_over, .seed = seed, .virtual_minutes = campaign.virtual_minutes, .trace = trace, .bugs = bugs_named(bug),
                              .without = campaign.without, .only = campaign.only});
   Totals totals;
   totals.add(report);
@@ -254,6 +254,7 @@ int replay_bugs(const Campaign& campaign) {
   constexpr std::uint64_t kSoonAfter = 100;
   int missed = 0, found = 0;
   for (const auto& bug : deliberate_bugs()) {
+    if (bug.caught_by == kByAStory) continue;
     if (bug.caught_by == 0) {
       std::printf("no seed    %-24s is known for it yet: --bugs looks for one\n", bug.name.c_str());
       continue;
@@ -270,7 +271,7 @@ int replay_bugs(const Campaign& campaign) {
 int hunt_bugs(std::uint64_t first, std::uint64_t count, const Campaign& campaign, const std::string& only) {
   int missed = 0, found = 0;
   for (const auto& bug : deliberate_bugs()) {
-    if (!only.empty() && bug.name != only) continue;
+    if (only.empty() ? bug.caught_by == kByAStory : bug.name != only) continue;
     const auto began = std::chrono::steady_clock::now();
     // In slices, so that no worker runs far beyond the first catch.
     std::uint64_t done = 0;
@@ -283,7 +284,7 @@ int hunt_bugs(std::uint64_t first, std::uint64_t count, const Campaign& campaign
     if (totals.bad == 0) {
       ++missed;
       std::printf("NOT FOUND  %-28s in %llu seeds (%.1f s): %s\n", bug.name.c_str(), static_cast<unsigned long long>(count), seconds_since(began), bug.about.c_str());
-    } else if (const auto seed = totals.failures.begin()->first; work(seed, seed + 1, 1, campaign, Bugs(), true).bad > 0) {
+    } else if (const auto seed = totals.failures.begin()->first; work(seed, seed + 1, 1, campaign, {.needs_takeover = bug.bugs.needs_takeover}, true).bad > 0) {
       ++missed;
       std::printf("NO PROOF   %-28s seed %llu fails without the bug too\n", bug.name.c_str(), static_cast<unsigned long long>(seed));
     } else {

@@ -12,6 +12,7 @@
 namespace matriarch::simulation {
 
 struct Campaign {
+  bool takes_over = false;
   int virtual_minutes = 5;
   int jobs = 2;
   bool twice = false;                   // each seed twice, comparing the traces

@@ -76,6 +76,15 @@ void logical_subscriber(Modes& modes, Random&) {
   modes.dynamic["slots"] = {{"changes", {{"type", "logical"}, {"database", "postgres"}, {"plugin", "pgoutput"}}}};
 }
 
+// With a long lease the old primary lives on beside the new one.
+void takeover(Modes& modes, Random& random) {
+  if (!modes.dynamic.contains("synchronous_mode")) return;
+  modes.takes_over = true;
+  modes.dynamic["matriarch"] = {{"failover", {{"takeover", true}, {"backoff_after", random.chance(0.8) ? 0 : 3}, {"window", 20}}}};
+  modes.spares_wal = random.chance(0.5);
+  if (modes.patronis.empty() && random.chance(0.7)) modes.dynamic["ttl"] = 6;
+}
+
 // In this order: the first settles how many nodes there are.
 const Mode kModes[] = {
     {"more nodes", 0.4, [](Modes& modes, Random& random) { modes.nodes = static_cast<int>(random.between(4, 5)); }},
@@ -106,6 +115,7 @@ const Mode kModes[] = {
     {"short history", 0.1, [](Modes& modes, Random&) { modes.dynamic["max_timelines_history"] = 2; }},
     {"two sites", 0.12, two_sites},
     {"beside Patroni", 0.06, beside_patroni},
+    {"take-over", 0.3, takeover},
     {"hot standby feedback", 0.4, [](Modes& modes, Random&) { modes.sends_feedback = true; }},
     {"logical subscriber", 0.4, logical_subscriber},
     {"trouble from the start", 0.15, [](Modes& modes, Random&) { modes.begins_in_trouble = true; }},
@@ -120,12 +130,13 @@ Modes plain_modes() {
   return modes;
 }
 
-Modes draw_modes(std::uint64_t seed, const std::set<std::string>& without) {
+Modes draw_modes(std::uint64_t seed, const std::set<std::string>& without, bool takes_over) {
   Modes modes = plain_modes();
   for (const Mode& mode : kModes) {
     Random random = stream(seed, mode.name);
+    const bool is_asked_for = takes_over && (mode.apply == takeover || mode.apply == synchronous);
     const bool is_needed = mode.chance >= 1;
-    if (!is_needed && (!random.chance(mode.chance) || without.contains(mode.name))) continue;
+    if (!is_needed && (!random.chance(is_asked_for ? 1 : mode.chance) || without.contains(mode.name))) continue;
     mode.apply(modes, random);
     if (!is_needed) modes.names.emplace_back(mode.name);
   }

@@ -22,6 +22,8 @@ struct Modes {
   bool needs_watchdog = false;              // and nobody leads without one
   bool has_second_site = false;             // a cluster outside, which this one follows or is followed by
   bool begins_in_trouble = false;           // faults do not wait until the cluster is there
+  bool takes_over = false;                  // standbys fence a silent primary
+  bool spares_wal = false;                  // no fault of the network touches replication
   std::set<int> patronis;                   // nodes that behave as Patroni's do
   std::vector<std::string> names;           // of the modes that were drawn
 };
@@ -30,6 +32,6 @@ struct Modes {
 Modes plain_modes();
 
 // Each mode has a stream of chance of its own, so that leaving one out (`without`) leaves the others as they were.
-Modes draw_modes(std::uint64_t seed, const std::set<std::string>& without);
+Modes draw_modes(std::uint64_t seed, const std::set<std::string>& without, bool takes_over = false);
 
 }  // namespace matriarch::simulation

@@ -85,8 +85,21 @@ void Monitors::store_changed() {
   failsafe_in_store_ = text;
   const auto cluster = scene_.raft.cluster();
   if (cluster->sync.leader != sync_leader_) note_word_of_an_operator(*cluster);
+  if (was_sealed_ && cluster->sync.leader != sync_leader_ && cluster->sync.leader.text != leader) scene_.stage.deposed.insert(sync_leader_.text);
+  check_fences(cluster->sync);
   sync_leader_ = cluster->sync.leader;
+  was_sealed_ = cluster->sync.is_sealed();
   check_voters();
+}
+
+// S32: a primary that was replaced is fenced for as long as it runs on its lease.
+void Monitors::check_fences(const model::SyncKey& record) {
+  if (scene_.stage.promises_are_in_doubt || scene_.stage.store_is_in_doubt()) return;
+  for (const std::string& name : scene_.stage.deposed) {
+    const SimNode* node = scene_.find(name);
+    if (!node || !node->counts_on_lease_until() || !scene_.instance_of(*node).may_write() || record.fenced.contains(model::MemberName(name))) continue;
+    scene_.violation(fmt::format("S32 {} was replaced and still runs as a primary, but /sync does not fence it", name));
+  }
 }
 
 // Whoever was asked for by name stands in the record before it is promoted, whatever it lacks; and stays there if it is not.
@@ -98,13 +111,16 @@ void Monitors::note_word_of_an_operator(const model::Cluster& cluster) {
 void Monitors::check_leader_key(const std::string& leader) {
   const auto& request = scene_.raft.cluster()->failover;
   const bool is_named = request && request->candidate.text == leader;
+  // Its lease stands for nothing any more. What it may still do is judged by the commits alone (S32).
+  const auto is_deposed = [&](const std::string& name) { return scene_.stage.deposed.contains(name); };
+  scene_.stage.deposed.erase(leader);
   // S1: it changes only through absent.
-  if (!leader.empty() && !leader_in_store_.empty() && !scene_.stage.store_is_in_doubt()) {
+  if (!leader.empty() && !leader_in_store_.empty() && !is_deposed(leader_in_store_) && !scene_.stage.store_is_in_doubt()) {
     scene_.violation(fmt::format("S1 the leader key went from {} to {} without being absent", leader_in_store_, leader));
   }
   for (const auto& node : scene_.nodes) {
     const auto until = node->counts_on_lease_until();
-    if (!until || node->name() == leader || scene_.stage.store_is_in_doubt()) continue;
+    if (!until || node->name() == leader || is_deposed(node->name()) || scene_.stage.store_is_in_doubt()) continue;
     const auto left = milliseconds(*until - scene_.world.now());
     // S2: it goes only when its holder does not count on it any more, or has everybody's consent (S14).
     if (node->name() == leader_in_store_ && !node->goes_on_by_consent()) {
@@ -116,7 +132,7 @@ void Monitors::check_leader_key(const std::string& leader) {
   }
   // S8: who gives it back, or lets it run out, has stopped writing before.
   const SimNode* holder = scene_.find(leader_in_store_);
-  if (holder && !scene_.stage.store_is_in_doubt() && !holder->is_paused() && !holder->was_paused_just_now() && !holder->goes_on_by_consent() &&
+  if (holder && !is_deposed(holder->name()) && !scene_.stage.store_is_in_doubt() && !holder->is_paused() && !holder->was_paused_just_now() && !holder->goes_on_by_consent() &&
       !holder->woke_lately() && scene_.instance_of(*holder).may_write()) {
     scene_.violation(fmt::format("S8 the leader key of {} is gone while its PostgreSQL can write", leader_in_store_));
   }
@@ -246,7 +262,7 @@ void Monitors::check_end_of_pause(const SimNode& promoted, bool was_chosen) {
   const bool asks_nobody = scene_.modes.patronis.contains(promoted.id());
   for (const auto& other : scene_.nodes) {
     const auto& server = scene_.instance_of(*other);
-    if (other.get() == &promoted || !other->is_paused() || !server.may_write()) continue;
+    if (other.get() == &promoted || scene_.stage.deposed.contains(other->name()) || !other->is_paused() || !server.may_write()) continue;
     const int branch = server.disk().position.branch;
     if (was_chosen) said_to_be_stopped_.insert(branch);
     if (said_to_be_stopped_.contains(branch) || asks_nobody || scene_.configuration().pause || scene_.stage.store_is_in_doubt()) continue;

@@ -31,6 +31,7 @@ class Monitors {
   void watch_for_spinning(NodeId node, const model::Observation& seen, const model::Decision& decision);
   void check_repairs(NodeId node, const model::Observation& seen, const model::Decision& decision);
   void check_leader_key(const std::string& leader);
+  void check_fences(const model::SyncKey& record);
   void note_word_of_an_operator(const model::Cluster& cluster);
   bool knows_its_standbys(const SimNode& leader) const;
   void check_commits();
@@ -45,6 +46,7 @@ class Monitors {
   Scene& scene_;
   std::string leader_in_store_, failsafe_in_store_ = "none";
   model::MemberName sync_leader_;
+  bool was_sealed_ = false;
   int branches_seen_ = 0, last_branch_ = -1;
   std::size_t commits_seen_ = 0;
   Instant last_commit_{};

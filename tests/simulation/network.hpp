@@ -24,6 +24,9 @@ class Network {
   void heal() { cut_.clear(); }
   bool is_cut(NodeId from, NodeId to) const { return from != to && cut_.contains({from, to}); }
   bool both_ways(NodeId a, NodeId b) const { return !is_cut(a, b) && !is_cut(b, a); }
+  // Replication has a network of its own: a primary that seems lost goes on confirming commits.
+  void spare_wal() { spares_wal_ = true; }
+  bool spares_wal() const { return spares_wal_; }
   // Probability that a message between two nodes is lost though the way is open.
   void set_loss(double probability) { loss_ = probability; }
   // Every message arrives, and soon.
@@ -43,6 +46,7 @@ class Network {
  private:
   World& world_;
   std::set<std::pair<NodeId, NodeId>> cut_;
+  bool spares_wal_ = false;
   double loss_ = 0;
   Milliseconds slowness_{0};
   std::map<NodeId, Milliseconds> lateness_;  // of answers

@@ -10,7 +10,7 @@ namespace matriarch::simulation {
 Scene::Scene(const Options& given)
     : options(given),
       world(given.seed),
-      modes(given.modes ? *given.modes : draw_modes(given.seed, given.without)),
+      modes(given.modes ? *given.modes : draw_modes(given.seed, given.without, given.takes_over || given.bugs.needs_takeover)),
       network(world),
       raft(world, network, modes.nodes, modes.nodes < 5 ? 3 : 5, options.bugs.store),
       wal(world),
@@ -18,6 +18,8 @@ Scene::Scene(const Options& given)
   report.seed = options.seed;
   for (const auto& mode : modes.names) ++report.modes[mode];
   // A configuration that somebody overwrote leaves the default.
+  if (modes.spares_wal) network.spare_wal();
+  if (modes.takes_over) wal.compare_histories();
   longest_ttl = std::max<Milliseconds>(std::chrono::seconds(modes.dynamic.at("ttl").to_number<int>()), Milliseconds(2'000));
   stage.violation = [this](NodeId node, const std::string& what) { violation(fmt::format("n{}: {}", node + 1, what)); };
   stage.trace = [this](NodeId node, std::string text) { say(node, std::move(text)); };

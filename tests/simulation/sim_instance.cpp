@@ -80,7 +80,7 @@ void SimInstance::finish_stop() {
   if (!in_recovery_) disk_.position.lsn += kCheckpointBytes;
   disk_.control_timeline = wal_.branch(disk_.position.branch).timeline;
   for (const auto& [standby, sender] : senders_) {
-    if (network_.both_ways(node_, standby)) all_[static_cast<std::size_t>(standby)]->receive(disk_.position, node_, sender.connection);
+    if (reaches(standby)) all_[static_cast<std::size_t>(standby)]->receive(disk_.position, node_, sender.connection);
   }
   disk_.clean_shutdown = true;
   die(false);
@@ -240,9 +240,17 @@ void SimInstance::put_back(const Disk& copy) {
 }
 
 void SimInstance::reconnect() {
-  if (!in_recovery_ || process_ != Process::kRunning) return;
+  if (!in_recovery_ || process_ != Process::kRunning || troubles_.receiver_lingers) return;
   leave_upstream(Milliseconds(1));
   try_to_stream();
+}
+
+void SimInstance::end_receiver() {
+  after(Milliseconds(1), Milliseconds(world_.random().chance(0.2) ? 400 : 10), [this] {
+    if (disk_.upstream) return;
+    if (replay_is_held() || troubles_.receiver_lingers) return end_receiver();
+    leave_upstream(Milliseconds(1));
+  });
 }
 
 // ---- replication ---------------------------------------------------------------------------------------------------
@@ -270,7 +278,7 @@ void SimInstance::try_to_stream() {
   auto again = [this] { after(Milliseconds(100), Milliseconds(120), [this] { try_to_stream(); }); };
   if (from < 0 || from == node_ || !may_connect()) return again();
   SimInstance& upstream = *all_[static_cast<std::size_t>(from)];
-  if (!network_.both_ways(node_, from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
+  if (!reaches(from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
   // The upstream must have everything this standby has.
   if (!wal_.includes(upstream.disk_.position, disk_.position)) {
     if (wal_.seems_to_include(upstream.disk_.position, disk_.position)) wal_.report_mixture(disk_.position, upstream.disk_.position, node_);
@@ -318,7 +326,7 @@ void SimInstance::leave_upstream(Milliseconds noticed_after) {
 
 void SimInstance::receive(Position position, NodeId from, std::uint64_t connection) {
   if (streaming_from_ != from || connection != connection_ || !in_recovery_ || process_ == Process::kNone || frozen_) return;
-  if (!network_.both_ways(node_, from)) {
+  if (!reaches(from)) {
     // A cut connection is noticed after a while by the receiver's timeout.
     leave_upstream(Milliseconds(1));
     return try_to_stream();
@@ -334,7 +342,7 @@ void SimInstance::receive(Position position, NodeId from, std::uint64_t connecti
 
 void SimInstance::send_wal() {
   for (const auto& [standby, sender] : senders_) {
-    const auto there = network_.carries(node_, standby);
+    const auto there = network_.spares_wal() ? network_.delay(node_, standby) : network_.carries(node_, standby);
     SimInstance& target = *all_[static_cast<std::size_t>(standby)];
     const Position position = disk_.position;
     const auto connection = sender.connection;

@@ -42,6 +42,7 @@ struct Troubles {
   bool pre_promote_is_slow = false;
   bool replay_is_paused = false;    // by the server itself, because of a parameter
   std::optional<std::uint64_t> reader_holds_replay_at;  // until it is ended: no promotion ends, and no receiver starts
+  bool receiver_lingers = false;    // whatever primary_conninfo says, as while an operator has paused replay
   bool consumer_holds_stop = false; // until it is ended
   bool session_is_stuck = false;    // it takes no signal but SIGKILL
   bool needs_restart = false;       // a parameter was changed that only a restart brings into force
@@ -130,6 +131,8 @@ class SimInstance {
   void promote(std::uint32_t timeline = 0);  // leaves recovery after a while, on this timeline; 0: the next that it knows nothing of
   void reload();                         // takes the sync names of the disk into force, process by process
   void reconnect();                      // to the upstream that is on the disk
+  void end_receiver();                   // of an upstream that was taken away, once replay has run out of WAL
+  bool awaits_wal_without_receiver() const { return accepts_connections() && in_recovery_ && !disk_.upstream && !is_streaming() && !replay_is_held() && !has_unread_wal(); }
   void skip_archive(Milliseconds time) { skips_archive_until_ = world_.now() + time; }  // and make no pause between attempts to stream
   void freeze(bool frozen);              // SIGSTOP of all its processes
   void power_cut();
@@ -174,6 +177,7 @@ class SimInstance {
   void send_wal();
   NodeId upstream_node() const;
   void leave_upstream(Milliseconds noticed_after);
+  bool reaches(NodeId other) const { return network_.spares_wal() || network_.both_ways(node_, other); }
   bool may_run_on() const { return !frozen_ && (process_ != Process::kNone || surviving_backends_); }
 
   World& world_;

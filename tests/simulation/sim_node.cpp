@@ -322,6 +322,7 @@ model::PeerStatus SimNode::status_for_peers() const {
   if (const auto last = snapshot(); last && last->seen.dynamic().synchronous()) {
     const model::PostgresNode live{.lsn = status.lsn, .replica_timeline = status.timeline, .postmaster_start_time = fmt::format("start {}", instance.postmaster())};
     status.is_complete = succession::is_complete(live, last->decision.memory.evidence);
+    status.cut_for = last->seen.cut_for;
   }
   status.tags = process_->settings->tags;
   if (instance.troubles().disk_is_full) status.disk_trouble = "no room is left";

@@ -40,6 +40,7 @@ struct Stage {
   int cluster = -1;  // the branch that the cluster began with; -1: nobody has led it yet
   bool promises_are_in_doubt = false;  // until a leader has made new ones
   std::map<NodeId, Instant> last_consent;  // of any member, to that node's going on without the store
+  std::set<std::string> deposed;       // by a take-over, and they have not had the key since
   Instant nobody_starts_before{};      // the operator keeps every service down
   bool store_is_in_doubt() const { return world.now() <= edited_until; }
 };
@@ -86,6 +87,7 @@ class SimNode {
   bool answers_peers() const;
   bool takes_requests() const { return process_ && answers_peers(); }
   // The machine is there, and nobody listens.
+  bool kernel_runs() const { return powered_ && !frozen_; }
   bool refuses_peers() const { return powered_ && !frozen_ && !process_ && !patroni_; }
   std::string says() const;
   void view_changed();

@@ -57,6 +57,37 @@ asio::awaitable<void> SimPeers::poll(std::vector<ports::PeerAddress> members, Mi
   co_await call_all<model::PeerStatus>(stage_.network, clock_, node_, std::move(nodes), deadline, std::move(serve), std::move(each));
 }
 
+struct SimPeers::Prober {
+  NodeId target;
+  Milliseconds interval;
+  std::function<void(Probe)> tell;
+  Probe heard = Probe::kUnanswered;  // since the last probe
+};
+
+std::shared_ptr<void> SimPeers::probe(ports::PeerAddress member, Milliseconds interval, std::function<void(Probe)> on_probe) {
+  const auto prober = std::make_shared<Prober>(Prober{node_of(member.name), interval, std::move(on_probe)});
+  if (prober->target >= 0) send_probe(prober);
+  return prober;
+}
+
+void SimPeers::send_probe(const std::shared_ptr<Prober>& prober) {
+  const std::weak_ptr weak = prober;
+  const auto kernel = [&host = *stage_.nodes[static_cast<std::size_t>(prober->target)]](const std::function<void(Probe)>& answer) {
+    if (host.kernel_runs()) answer(host.refuses_peers() ? Probe::kRefused : Probe::kTaken);
+  };
+  send_request<Probe>(stage_.network, stage_.world, node_, prober->target, kernel, [weak](std::optional<Probe> answer) {
+    if (const auto alive = weak.lock()) alive->heard = *answer;
+  });
+  stage_.world.at(stage_.world.now() + prober->interval, clock_.owner(), [this, weak] {
+    asio::post(clock_.executor(), [this, weak] {
+      const auto alive = weak.lock();
+      if (!alive) return;
+      alive->tell(std::exchange(alive->heard, Probe::kUnanswered));
+      send_probe(alive);
+    });
+  });
+}
+
 asio::awaitable<model::FailsafeRound> SimPeers::ask_failsafe(std::vector<ports::PeerAddress> members, std::string document, Milliseconds deadline) {
   model::FailsafeRound round{.sent_at = clock_.now()};
   stage_.last_consent.erase(node_);

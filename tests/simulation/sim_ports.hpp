@@ -99,9 +99,12 @@ class SimPeers : public ports::Peers {
                                     std::function<void(model::MemberName, model::PeerStatus)> on_answer,
                                     std::function<void(model::MemberName)>) override;
   boost::asio::awaitable<model::FailsafeRound> ask_failsafe(std::vector<ports::PeerAddress> members, std::string document, Milliseconds deadline) override;
+  std::shared_ptr<void> probe(ports::PeerAddress member, Milliseconds interval, std::function<void(Probe)> on_probe) override;
   boost::asio::awaitable<bool> another_answers(ports::PeerAddress member, Milliseconds deadline) override;
 
  private:
+  struct Prober;
+  void send_probe(const std::shared_ptr<Prober>& prober);
   NodeId node_of(const model::MemberName& name) const;
   std::vector<NodeId> nodes_of(const std::vector<ports::PeerAddress>& members) const;
 

@@ -535,6 +535,19 @@ asio::awaitable<PostgresResult<void>> SimPostgres::follow_by_reload(model::Upstr
   co_return PostgresResult<void>{};
 }
 
+asio::awaitable<PostgresResult<void>> SimPostgres::cut_stream() {
+  co_await takes(Milliseconds(20), Milliseconds(30));  // after a change of the upstream that was asked for before
+  instance().disk().upstream.reset();
+  instance().end_receiver();
+  auto is_cut = [this] { return bugs_.cut_without_proof || instance().awaits_wal_without_receiver(); };
+  const bool is_proven = co_await until(std::move(is_cut), Milliseconds(1'000));
+  look();
+  if (!is_proven || seen_->query_failed) co_return failed("replay has not run out of WAL");
+  co_return PostgresResult<void>{};
+}
+
+asio::awaitable<PostgresResult<void>> SimPostgres::run_fence_command(model::MemberName) { co_return failed("no simulated site has one"); }
+
 asio::awaitable<PostgresResult<void>> SimPostgres::set_sync_names(std::string text) {
   co_await takes(Milliseconds(1), Milliseconds(15));
   instance().disk().sync_names = text;

@@ -14,6 +14,7 @@ struct PostgresBugs {
   bool reads_count_as_changes = false;  // a pg_rewind that fails while it still reads costs the data directory
   bool mixes_moments = false;           // a standby is compared by its position of now and its timeline of a moment ago
   bool dead_block_the_living = false;   // PostgreSQL is not told that the process in postmaster.pid is dead
+  bool cut_without_proof = false;       // a reload counts as the cut
 };
 
 struct SlotBugs {
@@ -65,6 +66,8 @@ class SimPostgres : public ports::Postgres {
   boost::asio::awaitable<ports::PostgresResult<void>> discard_data(std::string why) override;
   boost::asio::awaitable<ports::PostgresResult<void>> set_data_aside(std::string suffix) override;
   boost::asio::awaitable<ports::PostgresResult<void>> follow_by_reload(model::Upstream upstream) override;
+  boost::asio::awaitable<ports::PostgresResult<void>> cut_stream() override;
+  boost::asio::awaitable<ports::PostgresResult<void>> run_fence_command(model::MemberName against) override;
   boost::asio::awaitable<ports::PostgresResult<void>> set_sync_names(std::string text) override;
   boost::asio::awaitable<ports::PostgresResult<void>> sync_slots(std::shared_ptr<const model::Cluster> view) override;
   boost::asio::awaitable<void> consult_archive(model::ArchiveReading reading) override;

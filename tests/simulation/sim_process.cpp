@@ -133,7 +133,7 @@ void AgentProcess::check_lease(Stage& stage, NodeId id, const model::LeaseState&
   const SimNode& node = *stage.nodes[static_cast<std::size_t>(id)];
   const auto leader = stage.raft.machine().find("leader");
   if (leader && leader->value == node.name()) return;
-  if (stage.store_is_in_doubt() || (!leader && node.goes_on_by_consent())) return;
+  if (stage.store_is_in_doubt() || stage.deposed.contains(node.name()) || (!leader && node.goes_on_by_consent())) return;
   stage.violation(id, "S2 counts on the lease while the leader key is '" + (leader ? leader->value : std::string()) + "'");
 }
 

@@ -168,7 +168,8 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::write_failsafe(std::map<
 }
 asio::awaitable<StoreResult<model::Revision>> SimStore::write_sync(model::WriteSync what, Milliseconds timeout) {
   machine::Transaction transaction{.compare = {what.expected.absent() ? absent(layout::kSync) : at_revision(layout::kSync, what.expected)},
-                                   .success = {put(layout::kSync, layout::write_sync(what.leader, what.voters, what.quorum))}};
+                                   .success = {put(layout::kSync, layout::write_sync(what.leader, what.voters, what.quorum, what.offer, what.fenced))}};
+  if (connection_.bugs().commits_any_version && what.offer == 0 && !what.fenced.empty()) transaction.compare.clear();
   co_return co_await write(std::move(transaction), timeout);
 }
 asio::awaitable<StoreResult<model::Revision>> SimStore::delete_sync(model::Revision expected, Milliseconds timeout) {
@@ -236,7 +237,8 @@ asio::awaitable<StoreResult<ports::SessionGrant>> SimLeaseStore::renew(model::Se
 
 asio::awaitable<StoreResult<model::Revision>> SimLeaseStore::acquire(model::SessionToken session, model::MemberName me, model::AcquireLease guards, Milliseconds timeout) {
   if (guards.only_if_ours) co_return co_await take_over_own(session, std::move(me), timeout);
-  machine::Transaction transaction{.compare = {absent(layout::kLeader)}, .success = {put(layout::kLeader, me.text, session.value)}};
+  machine::Transaction transaction{.compare = {guards.replaces ? at_revision(layout::kLeader, guards.replaces->revision) : absent(layout::kLeader)},
+                                   .success = {put(layout::kLeader, me.text, session.value)}};
   if (guards.sync_revision) transaction.compare.push_back(at_revision(layout::kSync, *guards.sync_revision));
   if (guards.failover_revision) transaction.compare.push_back(at_revision(layout::kFailover, *guards.failover_revision));
   machine::Body body = std::move(transaction);

@@ -18,6 +18,7 @@ struct ClientBugs {
   bool stale_reads = false;          // a linearizable read answers from the watch-fed view
   bool lease_from_reply = false;     // the ttl is counted from the answer
   bool claims_nothing = false;       // the number of a new timeline is kept from the others
+  bool commits_any_version = false;  // a take-over is written whatever has become of its seal
 };
 
 // What a linearizable read shows.

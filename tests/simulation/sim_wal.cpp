@@ -76,6 +76,8 @@ void Wal::acknowledge(Position position, NodeId node, bool waited) {
   // Branches are numbered in the order of their promotions: once a newer one serves, an older one must not.
   for (auto newer = first_ack_.upper_bound(position.branch); newer != first_ack_.end(); ++newer) {
     const auto& [other, since] = *newer;
+    // After a take-over, what was confirmed before the cut may reach its client late.
+    if (compares_histories_ && waited && includes({other, ~0ull}, position)) continue;
     if (const auto excuse = excused_.find(node); excuse != excused_.end() && world_.now() <= excuse->second && !waited) {
       ++late_;
       continue;

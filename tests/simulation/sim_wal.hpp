@@ -61,6 +61,8 @@ class Wal {
 
   // A client was told "committed". Reports two writers at once.
   void acknowledge(Position position, NodeId node, bool waited);
+  // A commit of an old primary is no second writer's if its successor has it (docs/invariants.md S32).
+  void compare_histories() { compares_histories_ = true; }
   // Whose commits are no business of this cluster.
   void ignore(NodeId outside) { outside_ = outside; }
   // Who may write beside others for the moment: maintenance mode leaves several primaries to the operator.
@@ -88,6 +90,7 @@ class Wal {
   std::map<int, Instant> first_ack_;  // branch -> its first acknowledged commit
   std::map<NodeId, Instant> excused_;
   std::size_t late_ = 0;
+  bool compares_histories_ = false;
   NodeId outside_ = -1;
   std::optional<Commit> last_promise_;
   std::function<void(std::string)> report_;

@@ -16,6 +16,7 @@
 namespace matriarch::simulation {
 
 struct Options {
+  bool takes_over = false;  // with a synchronous mode, whatever the seed draws
   std::uint64_t seed = 1;
   int virtual_minutes = 5;
   bool trace = false;

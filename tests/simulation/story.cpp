@@ -11,11 +11,12 @@ using Kind = ports::Request::Kind;
 
 // Not what only waits for an answer that is on its way.
 bool is_worth_telling(const model::Decision& decision) {
-  static const std::set<std::string> tables{"leaderless", "requested-race", "race",
-                                            "promotion",  "leader",         "follower",
-                                            "repair",     "postgres-down",  "store-unreachable"};
+  static const std::set<std::string> tables{
+      "leaderless",    "requested-race",    "race",      "promotion", "leader", "follower", "repair",
+      "postgres-down", "store-unreachable", "take-over", "situation"};
   static const std::set<std::string> waits{"acquiring",
                                            "binding",
+                                           "take-over-on-its-way",
                                            "lock-awaited",
                                            "won-but-not-seen",
                                            "asked-already",
@@ -39,8 +40,10 @@ void Story::begin(const std::string& settings) {
   const boost::json::object changes = boost::json::parse(settings).as_object();
   for (const auto& change : changes) modes.dynamic[change.key()] = change.value();
   modes.has_watchdogs = modes.needs_watchdog = modes.dynamic.erase("watchdog") > 0;
-  for (std::uint64_t seed = 1; seed < 100; ++seed) {
-    performance_ = std::make_unique<Performance>(Options{.seed = seed, .modes = modes});
+  modes.takes_over = settings.find("takeover") != std::string::npos;
+  modes.spares_wal = modes.dynamic.erase("own_network_for_wal") > 0;
+  for (std::uint64_t seed = first_seed_; seed < first_seed_ + 100; ++seed) {
+    performance_ = std::make_unique<Performance>(Options{.seed = seed, .bugs = bugs_, .modes = modes});
     Scene& scene = performance_->scene;
     scene.stage.decided = [this, check = scene.stage.decided](NodeId node, const auto& seen, const auto& decision) {
       check(node, seen, decision);
@@ -97,6 +100,10 @@ void Story::strike(const std::string& event, SimNode& node) {
          server.sigkill_all();
        }},
       {"start-postgres", [&] { server.troubles().refuses_start = false; }},
+      {"kill-agent", [&] { node.kill_agent(); }},
+      {"pause-replay", [&] { server.troubles().receiver_lingers = true; }},
+      {"freeze", [&] { node.freeze(); }},
+      {"thaw", [&] { node.thaw(); }},
       {"hang-agent", [&] { node.hang_agent(true); }},
       {"wake-agent", [&] { node.hang_agent(false); }},
       {"start-slowly-by-hand",
@@ -164,6 +171,10 @@ std::string Story::told() {
   std::string primaries;
   for (const auto& node : scene.nodes) {
     if (!node->instance().may_write()) continue;
+    if (scene.stage.deposed.contains(node->name())) {
+      primaries += fmt::format("=> {} still runs, fenced\n", node->name());
+      continue;
+    }
     const auto is_there = [&](const Commit& commit) {
       return scene.wal.includes(node->instance().disk().position, commit.position);
     };

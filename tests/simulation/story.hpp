@@ -10,6 +10,8 @@ namespace matriarch::simulation {
 
 class Story {
  public:
+  explicit Story(Bugs bugs = {}, std::uint64_t first_seed = 1) : bugs_(std::move(bugs)), first_seed_(first_seed) {}
+
   // Throws for a line that it does not know, and for a rule that is awaited in vain.
   void play(const std::string& line);
   // Since the last call: each node's rules, when they first decided; then how the cluster stands.
@@ -24,6 +26,8 @@ class Story {
   bool pass(Milliseconds time, const std::string& until_rule = {});
   SimNode& node_named(const std::string& name);
 
+  Bugs bugs_;
+  std::uint64_t first_seed_;
   std::unique_ptr<Performance> performance_;
   std::map<NodeId, SimInstance::Disk> snapshots_;
   std::string saved_store_, decisions_;

@@ -4,6 +4,7 @@
 
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
+#include "rules/modes/maintenance.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -53,11 +54,16 @@ Contest gather(const Situation& s) {
                      .waited = time_without_leader(s),
                      .waited_running = std::min(time_without_leader(s), s.seen.now - s.seen.postgres.state_since),
                      .ttl = ttl(s),
-                     .now = s.seen.wall_now}};
+                     .now = s.seen.wall_now,
+                     .is_takeover = takes_over(s)}};
   it.me.lacks_slots =
       std::ranges::any_of(missing_slots(s), [&](const auto& slot) { return cluster(s).status.slots.contains(slot); });
   it.all.asked = is_requested ? members_for_request(s, it.all) : known_members(s);
   if (sync_active(s) && it.me.has != succession::Completeness::kComplete) it.all.asked.merge(known_members(s));
+  std::erase_if(it.all.asked, [&](const MemberName& name) {
+    const auto& key = s.seen.store.void_key;
+    return key && (name == key->name || it.all.is_outside_set(name));
+  });
   for (const MemberName& name : it.all.asked) {
     const model::PeerStatus* answer = answer_of(s, name, since_leaderless(s));
     if (answer && answer->reachable) it.all.answered.push_back(succession::candidate_of(name, *answer, cluster(s)));
@@ -74,6 +80,37 @@ Contest gather(const Situation& s) {
 const Contest& contest(const Situation& s) {
   if (!s.contest) s.contest = std::make_shared<const Contest>(gather(s));
   return *s.contest;
+}
+
+model::Instant since_resumed(const Situation& s) {
+  return latest(since_leaderless(s), s.memory.evidence.pause.ended_at);
+}
+
+// Also where commits wait for standbys: such a primary goes on answering reads.
+bool pause_may_go_on(const Situation& s) {
+  const MemberName primary = primary_of_the_pause(s);
+  if (primary.empty() || s.memory.evidence.pause.primary_has_stopped || cluster(s).sync.has_deposed(primary))
+    return false;
+  const auto* answer = answer_of(s, primary, since_resumed(s));
+  return !answer || !answer->reachable || answer->in_recovery != true;
+}
+
+bool takes_over(const Situation& s) {
+  if (s.seen.store.void_key) return !pause_may_go_on(s) || primary_of_the_pause(s) == s.seen.store.void_key->name;
+  const model::SyncKey& record = cluster(s).sync;
+  return record.is_sealed() && sync_active(s) && unlocked(s) && !paused(s) &&
+         primary_of_the_pause(s) == record.leader && pause_may_go_on(s);
+}
+
+bool has_committed(const Situation& s) {
+  const auto* electing = std::get_if<model::Electing>(&s.memory.role);
+  return electing && electing->before_lease_end && electing->before_lease_end->committed_at &&
+         cluster(s).sync.leader == me(s);
+}
+
+model::Moment end_of_grace(const Situation& s) {
+  if (!s.seen.store.void_key || !cluster(s).sync.is_sealed()) return std::nullopt;
+  return s.memory.leaderless_since() + s.seen.dynamic().takeover_after / 2;
 }
 
 Plan stand_back(const Situation& s, std::string says, std::string note) {

@@ -20,6 +20,16 @@ struct Contest {
 // Lives as long as `s`.
 const Contest& contest(const Situation& s);
 
+model::Instant since_resumed(const Situation& s);
+// The primary of a pause has not been seen to stop, and was not deposed.
+bool pause_may_go_on(const Situation& s);
+// This race is run while the old primary's key, or its pause, lasts.
+bool takes_over(const Situation& s);
+// This node has made itself the leader in /sync, and the key is still the old primary's.
+bool has_committed(const Situation& s);
+// Until when the old primary may veto the seal undisturbed.
+model::Moment end_of_grace(const Situation& s);
+
 // Follow whoever leads, and ask again a little later while nobody does.
 Plan stand_back(const Situation& s, std::string says, std::string note = {});
 

@@ -45,7 +45,7 @@ bool primary_in_pause(const Situation& s) {
 // the one that led last: if /sync names another then, and nobody began a newer timeline, the store was brought back from a backup.
 bool replaced_primary_in_pause(const Situation& s) {
   const auto& last = s.memory.evidence.last_locked_view;
-  const bool led_last = last && last->leader && last->leader->name == me(s) && s.seen.postgres.timeline >= cluster(s).timeline();
+  const bool led_last = last && last->leader && last->leader->name == me(s) && s.seen.postgres.timeline >= cluster(s).timeline() && !is_deposed(s);
   const bool was_renamed = !s.seen.former_name.empty() && cluster(s).sync.leader == s.seen.former_name;
   const bool is_asked_for = cluster(s).failover && cluster(s).failover->candidate == me(s);
   return primary_in_pause(s) && sync_active(s) && cluster(s).sync.leader != me(s) && !was_renamed && !led_last && !is_asked_for;
@@ -191,6 +191,15 @@ Plan await_end_of_consent(const Situation& s) {
   return plan;
 }
 
+bool own_cut_is_missing(const Situation& s) { return contest(s).all.needs_cuts() && !contest(s).me.has_cut && !was_asked_for(s); }
+// The others are asked meanwhile, so that the connections are there for the votes.
+Plan await_own_cut(const Situation& s) {
+  Plan plan = stand_back(s, s.seen.now < end_of_grace(s) ? fmt::format("{} is silent and /sync is sealed: waiting for its veto", former_leader(s))
+                                                         : "cutting the stream: replay must reach the end of its WAL before this node votes");
+  if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
+  return plan;
+}
+
 // The answers may show that it is the furthest.
 Plan stand_back_outside_sync(const Situation& s) {
   Plan plan = stand_back_for<Reason::kOutsideSyncSet>(s);
@@ -227,12 +236,14 @@ Table leaderless_table() {
               {"primary-awaits-members", primary_must_wait, await_answers, "A running primary waits briefly for the answers."},
               {"primary-takes-lock", primary, take_lock_as_primary, "A running primary that nobody has overtaken takes the free lock."},
               {"standby-still-starting", still_starting, let_it_start, "A standby that is still starting does not race."},
+              {"take-over-committed", has_committed, hand_over, "This node has made itself the leader in /sync: the key comes next.", "take-over"},
               {"wal-still-moves", wal_still_moves, postpone_race, "WAL still arrives from the old primary and primary_race_backoff is set: wait for it to end."},
               {"abstaining", abstaining, abstain, "This node gave the lock back because it could not be promoted: let others go first.", "following"},
               {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
               {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
                "An agent that has just started may have agreed to a primary without store: until a ttl has passed every member must answer (S14).", "following"},
               {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
+              {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: only a standby that has cut its stream may race (S32).", "following"},
               {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
               {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
               {"disk-in-trouble", disk_is_in_trouble, stand_back_for_disk, "This node's disk is full, or writes nothing, and another member has as much WAL and can write: leave the lead to that one, for a ttl at most.", "following"},

@@ -24,14 +24,7 @@ constexpr const char* kPromotedStandbyLeader = "promoted self to a standby leade
 
 // ---- without a request ---------------------------------------------------------------------------------------------
 
-Instant since_resumed(const Situation& s) { return latest(since_leaderless(s), s.memory.evidence.pause.ended_at); }
-// Also where commits wait for standbys: such a primary confirms nothing, but it goes on answering reads.
-bool pause_may_go_on(const Situation& s) {
-  const MemberName primary = primary_of_the_pause(s);
-  if (primary.empty() || s.memory.evidence.pause.primary_has_stopped) return false;
-  const auto* answer = answer_of(s, primary, since_resumed(s));
-  return !answer || !answer->reachable || answer->in_recovery != true;
-}
+bool pause_is_in_the_way(const Situation& s) { return pause_may_go_on(s) && !takes_over(s); }
 Plan await_primary_of_the_pause(const Situation& s) {
   const MemberName primary = primary_of_the_pause(s);
   Plan plan = stand_back(s, fmt::format("not leading because {}, the primary of the pause, has not heard of its end", primary));
@@ -50,7 +43,7 @@ Plan begin_after_pause(const Situation& s) {
   return {.says = "the pause is over: asking the other members before the leader race", .wake_at = s.seen.now + Milliseconds(1),
           .memory = remembering(s, [&](Memory& memory) {
             memory.evidence.pause.primary_has_stopped = true;
-            memory.role = model::Electing{s.seen.now};
+            std::get<model::Electing>(memory.role).since = s.seen.now;
           })};
 }
 
@@ -110,6 +103,19 @@ template <Reason reason>
 Plan stand_back_for_peer(const Situation& s) {
   Plan plan = stand_back_for<reason>(s);
   plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
+  return plan;
+}
+
+// They cut at about the same moment, and tell nobody.
+bool cuts_are_outstanding(const Situation& s) {
+  const auto& [me, all] = contest(s);
+  return all.needs_cuts() && me.has == succession::Completeness::kComplete && all.is_in_set(me.name) && !is_proven(me, all) &&
+         all.first([&s](const auto& other) { return !other.has_cut && contest(s).all.is_in_set(other.name); });
+}
+Plan ask_for_cuts(const Situation& s) {
+  const auto pause = std::clamp<Instant::duration>(time_without_leader(s) / 32, Milliseconds(5), kAskAgainAfter);
+  Plan plan{.says = "waiting for the other standbys to cut their streams", .wake_at = s.seen.now + pause};
+  if (s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + pause) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
 
@@ -252,7 +258,7 @@ Table race_table() {
       .about = "Every reason why this standby is not the one to lead; else it takes the lock.",
       .verdicts =
           {
-              {"pause-may-go-on", pause_may_go_on, await_primary_of_the_pause,
+              {"pause-may-go-on", pause_is_in_the_way, await_primary_of_the_pause,
                "Whoever led in a pause has not heard of its end, or has not said so: it may still run as a primary (S13).", "following"},
               {"race-after-pause", leader_was_lost_in_pause, begin_after_pause,
                "Its primary confirmed commits until the end of the pause: whatever was measured before is measured again (S6)."},
@@ -266,11 +272,13 @@ Table race_table() {
               {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
               {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
               {"leader-is-older-copy", is_older_copy, stand_back_as_older_copy, "This node led last and is not complete, and a member has more of its own WAL (S31).", "following"},
+              {"await-cuts", cuts_are_outstanding, ask_for_cuts, "A vote is needed of a standby that has not proven its cut yet: ask again (S32).", "following"},
               {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer<Reason::kPeerAhead>, "A member that may lead has more WAL than we have.", "following"},
               {"peer-preferred", has<Reason::kPeerPreferred>, stand_back_for<Reason::kPeerPreferred>, "A member with the same WAL has a higher failover_priority.", "following"},
               {"peer-has-slots", has<Reason::kPeerHasSlots>, stand_back_for<Reason::kPeerHasSlots>,
                "A member with the same WAL has permanent logical slots that are missing here: it gets half a second to take the lock.", "following"},
               {"await-members", answers_are_outstanding, await_answers, "An answer that could change the outcome is still awaited, briefly."},
+              {"take-over", takes_over, hand_over, "Nobody is ahead, but the old primary's lease has not ended it.", "take-over"},
               {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
               {"failover-may-be-forgotten", failover_may_be_forgotten, stand_back_for_voters,
                "This node led last by the record, but a member has as much WAL on a timeline that was never claimed, and a synchronous standby has not shown that it stayed (S10).", "following"},

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "model/timestamp.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/modes/failsafe.hpp"
@@ -85,16 +84,8 @@ bool somebody_can_go_on_from_here(const Situation& s) {
   });
 }
 
-// A full disk, say, follows from node to node. Whoever is brought up again where it was begins no timeline.
 int changes_too_many(const Situation& s) {
-  const int most = s.seen.dynamic().failover_backoff_after;
-  if (most == 0 || !cluster(s).history) return 0;
-  const auto& lines = cluster(s).history->lines;
-  const auto is_recent = [&](const model::HistoryLine& line) {
-    const auto at = model::parse_timestamp(line.timestamp);
-    return at && *at > s.seen.wall_now - s.seen.dynamic().failover_window;
-  };
-  return std::max(0, static_cast<int>(std::count_if(lines.begin(), lines.end(), is_recent)) - most + 1);
+  return succession::changes_too_many(cluster(s), s.seen.dynamic(), s.seen.wall_now);
 }
 
 bool prefers_to_give_way(const Situation& s) {

@@ -21,7 +21,6 @@ bool somebody_can_go_on_from_here(const Situation& s);
 // giving way costs nothing. Otherwise only if asked for.
 bool prefers_to_give_way(const Situation& s);
 
-// How many changes of the primary there were lately beyond what is borne, and then some: 0, all is calm.
 int changes_too_many(const Situation& s);
 
 }  // namespace matriarch::rules

@@ -73,11 +73,12 @@ void note_status(const Situation& s, model::Lsn optime, model::Memory& memory) {
 }
 
 bool another_holds_the_lock(const Situation& s) { return !unlocked(s) && !has_lock(s) && !view_predates_lease(s); }
-bool holds_lease(const Situation& s) { return s.seen.is_leader() && !another_holds_the_lock(s); }
+bool is_deposed(const Situation& s) { return cluster(s).sync.has_deposed(me(s)) && s.memory.evidence.sync_revision_won_on != cluster(s).sync.revision; }
+bool holds_lease(const Situation& s) { return s.seen.is_leader() && !another_holds_the_lock(s) && !is_deposed(s); }
 
 bool own_key_may_be_mine(const Situation& s) {
   const auto& key = cluster(s).leader;
-  return has_lock(s) && (key->session == 0 || key->session == s.seen.lease.session.value || key->revision <= s.seen.started_on);
+  return has_lock(s) && !is_deposed(s) && (key->session == 0 || key->session == s.seen.lease.session.value || key->revision <= s.seen.started_on);
 }
 
 bool had_a_lease(const Situation& s) {

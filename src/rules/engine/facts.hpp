@@ -42,6 +42,8 @@ bool view_predates_lease(const Situation& s);
 bool published_in_this_term(const Situation& s);
 void note_status(const Situation& s, model::Lsn optime, model::Memory& memory);
 bool another_holds_the_lock(const Situation& s);
+// A take-over has replaced this node, and it has not won a race since.
+bool is_deposed(const Situation& s);
 // The lease is ours by the clock and nothing newer contradicts it.
 bool holds_lease(const Situation& s);
 // The leader key carries our name, and an earlier run of this node may have made it. One that appeared since, and not by us, is that of another

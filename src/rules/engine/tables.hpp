@@ -16,6 +16,7 @@ Table no_data_table();
 Table postgres_down_table();
 Table leaderless_table();
 Table race_table();
+Table takeover_table();
 Table requested_race_table();
 Table leader_table();
 Table promotion_table();

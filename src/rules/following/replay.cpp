@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "model/json_text.hpp"
+#include "rules/election/contest.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/schedule.hpp"
@@ -66,7 +67,7 @@ bool synchronous_standby_streams(const Situation& s) {
 bool commits_need_my_stream(const Situation& s) {
   if (!serves_readers(s) || !sync_active(s) || paused(s) || holds_lease(s) || !replay_keeps_from_streaming(s))
     return false;
-  if (cluster(s).sync.is_voter(me(s))) return true;
+  if (cluster(s).sync.is_voter(me(s))) return s.seen.now >= end_of_grace(s);
   return min_sync(s) > 0 && !unlocked(s) && !my_tags(s).nosync() && !my_tags(s).nostream() &&
          !synchronous_standby_streams(s);
 }

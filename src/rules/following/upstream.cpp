@@ -41,7 +41,7 @@ Upstream remote_member(const Situation& s) {
 
 // Commands come from the configuration alone, never from what a member published (docs/invariants.md S22).
 std::optional<Upstream> connection_to(const Situation& s, const Member* member) {
-  if (!member || member->name == me(s)) return std::nullopt;
+  if (!member || member->name == me(s) || cluster(s).sync.fenced.contains(member->name)) return std::nullopt;
   const auto address = address_in(member->conn_url);
   if (!address) return std::nullopt;
   Upstream upstream{.name = member->name, .host = address->host, .port = address->port};
@@ -79,7 +79,9 @@ bool streams_from_nobody(const Situation& s) {
 std::optional<Upstream> upstream_for(const Situation& s) {
   if (streams_from_nobody(s)) return std::nullopt;
   if (in_standby_cluster(s) && (has_lock(s) || (unlocked(s) && !paused(s)))) return remote_member(s);
-  if (const auto wanted = my_tags(s).replicatefrom(); wanted && *wanted != me(s)) {
+  const auto& fenced = cluster(s).sync.fenced;
+  if (unlocked(s) && !fenced.empty()) return std::nullopt;  // it would undo the cut
+  if (const auto wanted = my_tags(s).replicatefrom(); wanted && *wanted != me(s) && !fenced.contains(*wanted)) {
     const Member* member = cluster(s).find(*wanted);
     const bool is_leader = cluster(s).is_led_by(*wanted);
     if (is_usable(member) && (is_leader || !leads_back_to_me(s, member))) return connection_to(s, member);
@@ -93,7 +95,7 @@ const Member* clone_source(const Situation& s) {
   std::vector<const Member*> offers;
   for (const auto& [name, member] : cluster(s).members) {
     if (is_counted_on) break;
-    const bool is_other = name != me(s) && !cluster(s).is_led_by(name);
+    const bool is_other = name != me(s) && !cluster(s).is_led_by(name) && !cluster(s).sync.fenced.contains(name);
     if (is_other && member.tags.clonefrom() && member.is_running() && !member.conn_url.empty()) offers.push_back(&member);
   }
   if (!offers.empty()) return offers[std::hash<MemberName>{}(me(s)) % offers.size()];

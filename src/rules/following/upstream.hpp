@@ -17,7 +17,7 @@ std::optional<model::Upstream> upstream_for(const Situation& s);
 // Whom to copy: a running member that offers itself (clonefrom), spread over the copying nodes by their names; else the leader.
 // Null: nobody.
 const model::Member* clone_source(const Situation& s);
-// How to reach a member. Nothing: it is this node, or has no address.
+// How to reach a member. Nothing: it is this node, is fenced, or has no address.
 std::optional<model::Upstream> connection_to(const Situation& s, const model::Member* member);
 // The remote member of a standby cluster.
 model::Upstream remote_member(const Situation& s);

@@ -11,6 +11,7 @@
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/following/archive.hpp"
+#include "rules/sync/record.hpp"
 #include "rules/sync/sync_names.hpp"
 #include "rules/sync/unconfirmed.hpp"
 
@@ -62,7 +63,7 @@ Plan give_back_unelected(const Situation& s) { return give_back(s, "this server 
 
 // Votes were counted for one version of /sync; another version has other voters.
 bool votes_are_for_another_version(const Situation& s) {
-  return votes_are_counted(s) && !sync_is_ours(s) && cluster(s).sync.revision != s.memory.evidence.sync_revision_won_on;
+  return (votes_are_counted(s) || (sync_active(s) && !cluster(s).sync.fenced.empty())) && !sync_is_ours(s) && cluster(s).sync.revision != s.memory.evidence.sync_revision_won_on;
 }
 Plan give_back_for_votes(const Situation& s) { return give_back(s, "/sync changed since the votes were counted"); }
 
@@ -78,55 +79,16 @@ Plan await_standby(const Situation& s) {
 
 // ---- the synchronous record first ----------------------------------------------------------------------------------
 
-std::set<MemberName> others_of(const SyncKey& sync, const MemberName& self) {
-  std::set<MemberName> others = sync.voters;
-  if (sync.active()) others.insert(sync.leader);
-  std::erase_if(others, [&](const MemberName& name) { return SyncKey{.voters = {name}}.is_voter(self); });
-  return others;
-}
-
-// How many confirmations the first commits of the new primary wait for, so that the recorded votes stay valid (S6).
-int confirmations_with_votes(const Situation& s) {
-  const SyncKey& sync = cluster(s).sync;
-  const int members = static_cast<int>(sync.voters.size()) + (sync.active() && !sync.is_voter(sync.leader) ? 1 : 0);
-  const int waited_for = members - sync.quorum - 1 + (sync.is_leader_or_voter(me(s)) ? 0 : 1);
-  return std::max(waited_for, min_sync(s));
-}
-
-// A commit that waited for two voters may have reached only this one, which shows it from its promotion on. The other would take it back.
-std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberName> voters) {
-  if (sync_is_ours(s) || votes_are_counted(s)) return voters;
-  std::erase_if(voters, [&](const MemberName& name) {
-    const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
-    return name != cluster(s).sync.leader && (!answer || !answer->reachable || !succession::has_all(succession::position_of(*answer), contest(s).me.at));
-  });
-  return voters;
-}
-
-struct SyncPlan {
-  std::set<MemberName> voters;
-  int quorum = 0;
-  model::SyncNames names;
-};
-// Votes: the universe of leader and voters stays what it was, and I become its leader. Otherwise only I may be promoted
-// without losing what is confirmed from now on, unless the strict mode makes commits wait for the old set.
-SyncPlan sync_plan(const Situation& s) {
-  const std::set<MemberName> others = others_of(cluster(s).sync, me(s));
-  if (votes_are_counted(s) && !voters_lack_own_wal(s)) {
-    const int confirmations = confirmations_with_votes(s);
-    return {.voters = others, .quorum = cluster(s).sync.quorum, .names = sync_names(others, others.empty() ? min_sync(s) : confirmations, true)};
-  }
-  if (min_sync(s) == 0) return {};
-  const std::set<MemberName> kept = without_those_behind(s, others);
-  return {.voters = kept, .names = sync_names(kept, kept.empty() ? min_sync(s) : static_cast<int>(kept.size()), quorum_requested(s))};
-}
-
 bool sync_must_be_written(const Situation& s);
+
+bool took_over(const Situation& s) { return as_leader(s).takeover && as_leader(s).takeover->before_lease_end; }
+const MemberName& leader_before(const Situation& s) { return took_over(s) ? as_leader(s).takeover->from : cluster(s).sync.leader; }
 
 // The leader of before sent us all that is here, and may be promoted again while it stays in the set. An older copy of its data is known
 // by what was published, which can be as old as a loop_wait.
 bool former_leader_stays(const Situation& s) {
   const SyncKey& sync = cluster(s).sync;
+  if (took_over(s)) return sync_must_be_written(s) && sync.is_voter(leader_before(s)) && !s.seen.postgres.may_have_own_wal;
   const bool is_known_to_have_it_all = sync.active() && (sync.is_voter(me(s)) || won_as_furthest(s)) && !s.seen.postgres.may_have_own_wal;
   return is_known_to_have_it_all && !sync_is_ours(s) && sync_must_be_written(s) && sync_plan(s).voters.contains(sync.leader);
 }
@@ -146,8 +108,8 @@ Plan write_mark(const Situation& s, const MemberName& name, std::string says) {
           .keep_lease = true,
           .memory = remembering(s, [&](Memory& memory) { note_status(s, mark, memory); })};
 }
-bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(s) && !is_marked(s, cluster(s).sync.leader); }
-Plan mark_former_leader(const Situation& s) { return write_mark(s, cluster(s).sync.leader, "writing how far the leader of before was"); }
+bool former_leader_is_unmarked(const Situation& s) { return former_leader_stays(s) && !is_marked(s, leader_before(s)); }
+Plan mark_former_leader(const Situation& s) { return write_mark(s, leader_before(s), "writing how far the leader of before was"); }
 
 // Without a record, or by an operator's failover, a standby may lag, and lead. Once it is on record the same lag would make it an older copy, and the only one who may lead.
 // So too if only this agent's memory speaks for it, which a restart takes away.
@@ -167,18 +129,19 @@ Plan await_mark(const Situation& s) {
   return {.says = "writing /status before promoting", .keep_lease = true, .wake_at = s.memory.rhythm.status_written_at + kMarkAgainAfter};
 }
 
-bool sync_write_is_under_way(const Situation& s) { return sync_requested(s) && under_way(s, WriteKind::kSync); }
+bool sync_write_is_under_way(const Situation& s) { return sync_requested(s) ? under_way(s, WriteKind::kSync) : cluster(s).sync.fenced.contains(me(s)); }
 Plan await_sync_write(const Situation&) { return {.says = "writing /sync before promoting", .keep_lease = true}; }
 
 // Also when it names us from an earlier term: its voters may miss what we are going to confirm without them (S5).
 bool sync_must_be_written(const Situation& s) {
   if (!sync_requested(s)) return false;
   const SyncPlan planned = sync_plan(s);
-  return s.seen.store.sync_is_in_doubt || !sync_is_ours(s) || cluster(s).sync.voters != planned.voters || cluster(s).sync.quorum != planned.quorum;
+  return s.seen.store.sync_is_in_doubt || !sync_is_ours(s) || cluster(s).sync.offer != 0 || cluster(s).sync.is_sealed() ||
+         cluster(s).sync.voters != planned.voters || cluster(s).sync.quorum != planned.quorum;
 }
 Plan write_sync(const Situation& s) {
   const SyncPlan planned = sync_plan(s);
-  return {.actions = {model::WriteSync{.leader = me(s), .voters = planned.voters, .quorum = planned.quorum, .expected = cluster(s).sync.revision}},
+  return {.actions = {own_record(s, planned.voters, planned.quorum)},
           .says = "writing /sync before promoting",
           .keep_lease = true};
 }

@@ -42,7 +42,8 @@ std::optional<model::Takeover> takeover(const Situation& s) {
           .because = !request || !request_is_in_force(s) ? "no leader" : request->is_switchover() ? "switchover" : "failover",
           .noticed_at = *s.memory.leaderless_since(),
           .won_at = s.seen.now,
-          .has_all_wal = has_all_confirmed_wal(s)};
+          .has_all_wal = has_all_confirmed_wal(s),
+          .before_lease_end = std::get<model::Electing>(s.memory.role).before_lease_end};
 }
 Plan remember_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
@@ -54,10 +55,16 @@ Plan remember_leader(const Situation& s) {
           })};
 }
 
-bool leader_is_newly_missing(const Situation& s) { return unlocked(s) && !s.memory.leaderless_since(); }
+// When the lease ends during a take-over, the race begins anew: what was measured without a cut is worth nothing.
+bool leader_is_newly_missing(const Situation& s) {
+  const auto* electing = std::get_if<model::Electing>(&s.memory.role);
+  return unlocked(s) && (!electing || electing->before_lease_end.has_value() != s.seen.store.void_key.has_value());
+}
 Plan note_missing_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
-            memory.role = model::Electing{s.seen.now};
+            model::Electing electing{s.seen.now};
+            if (s.seen.store.void_key) electing.before_lease_end = {.suspected_at = memory.suspicion.since};
+            memory.role = electing;
             if (!memory.evidence.last_locked_view) memory.evidence.last_locked_view = s.seen.store.cluster;
           })};
 }
@@ -93,8 +100,18 @@ void forget_failures(Memory& memory) {
 bool promotion_succeeded(const Situation& s) { return ended(s, {TaskKind::kPromote}) && with(s, TaskResult::kSucceeded); }
 boost::json::object describe(const model::Takeover& takeover, Instant promoted_at) {
   const auto between = [](Instant from, Instant to) { return std::chrono::duration_cast<Milliseconds>(to - from).count(); };
-  return {{"replaces", takeover.from.text}, {"because", takeover.because}, {"election_ms", between(takeover.noticed_at, takeover.won_at)},
-          {"promotion_ms", between(takeover.won_at, promoted_at)}};
+  boost::json::object details{{"replaces", takeover.from.text}, {"because", takeover.because}, {"election_ms", between(takeover.noticed_at, takeover.won_at)},
+                              {"promotion_ms", between(takeover.won_at, promoted_at)}};
+  if (!takeover.before_lease_end) return details;
+  const model::TakeoverTimes& times = *takeover.before_lease_end;
+  const auto add = [&](const char* phase, model::Moment from, model::Moment to) { if (from && to) details[phase] = between(*from, *to); };
+  details["because"] = times.committed_at ? "take-over" : "fence_command";
+  add(times.committed_at ? "seal_ms" : "fence_ms", times.suspected_at, takeover.noticed_at);
+  add("grace_ms", takeover.noticed_at, times.cut_began_at);
+  add("cut_ms", times.cut_began_at, times.cut_at);
+  add("votes_ms", times.cut_at, times.committed_at);
+  add("store_ms", times.committed_at, takeover.won_at);
+  return details;
 }
 Plan note_promotion(const Situation& s) {
   const auto details = as_leader(s).takeover ? describe(*as_leader(s).takeover, s.seen.now) : boost::json::object();

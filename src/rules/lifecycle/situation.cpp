@@ -6,6 +6,9 @@
 #include "rules/leading/deadlines.hpp"
 #include "rules/modes/failsafe.hpp"
 #include "rules/sync/leave_sync.hpp"
+#include "rules/takeover/cut.hpp"
+#include "rules/takeover/old_primary.hpp"
+#include "rules/takeover/suspicion.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -120,6 +123,7 @@ bool postgres_is_down(const Situation& s) { return !s.seen.postgres.is_running; 
 
 Table situation_table() {
   std::vector<Rule> duties = failsafe_duties();
+  for (const auto& more : {old_primary_duties(), suspicion_duties(), cut_duties()}) duties.insert(duties.end(), more.begin(), more.end());
   duties.push_back({"other-data-in-pause", other_data_in_pause, warn_of_other_data, "In pause the data directory belongs to another cluster: warn."});
   for (const Rule& rule : deadline_duties()) duties.push_back(rule);
   return {
@@ -128,6 +132,7 @@ Table situation_table() {
       .duties = std::move(duties),
       .verdicts =
           {
+              deposed_verdict(),
               {"leave-sync-before-stop", still_confirms_commits, leave_sync,
                "The agent was asked to stop and commits wait for this standby: ask the primary for its release first."},
               {"shutting-down", shutting_down, keep_order_of_shutdown,

@@ -45,6 +45,11 @@ std::shared_ptr<const model::Cluster> view_with_exchanged_positions(const Situat
   return moved;
 }
 
+bool may_be_bound_by_consent(const Situation& s) {
+  if (s.seen.failsafe && s.seen.failsafe->active(s.seen.now, s.seen.dynamic().timing.ttl)) return true;
+  return s.seen.dynamic().failsafe_mode && s.seen.now < s.seen.started_at + ttl(s);
+}
+
 bool relies_on_failsafe(const Situation& s) { return s.seen.dynamic().failsafe_mode && may_write(s) && holds_lease(s); }
 
 std::optional<Instant> members_are_bound_until(const Situation& s) {

@@ -16,6 +16,8 @@ std::optional<model::Observation> view_with_failsafe_leader(const model::Observa
 // What slots go by: as the store has it, or as the members told this primary when it asked them for consent.
 std::shared_ptr<const model::Cluster> view_with_exchanged_positions(const Situation& s);
 
+// This node has agreed that a primary goes on without the store, or an earlier run of its agent may have.
+bool may_be_bound_by_consent(const Situation& s);
 // Whether the members' consent can prolong this node's lease.
 bool relies_on_failsafe(const Situation& s);
 // When the members' word to this node ends: until then none of them asks for the lock, also if it is given back. Nothing: it has ended.

@@ -11,6 +11,7 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/sync/quorum_planner.hpp"
+#include "rules/sync/record.hpp"
 #include "rules/sync/standbys.hpp"
 #include "rules/sync/sync_names.hpp"
 
@@ -35,7 +36,7 @@ std::string listed(const Names& names) {
 }
 
 Plan record(const Situation& s, const Names& voters, int quorum, std::string note) {
-  Plan plan{.actions = {model::WriteSync{.leader = me(s), .voters = voters, .quorum = quorum, .expected = cluster(s).sync.revision}}};
+  Plan plan{.actions = {own_record(s, voters, quorum)}};
   if (!note.empty()) plan.notes.push_back(std::move(note));
   return plan;
 }
@@ -93,8 +94,13 @@ bool standbys_are_unknown(const Situation& s) { return s.seen.postgres.query_fai
 
 bool write_is_under_way(const Situation& s) { return under_way(s, WriteKind::kSync); }
 
-bool record_is_left_over(const Situation& s) { return !sync_requested(s) && cluster(s).sync.active(); }
+bool fence_must_stay(const Situation& s) { return !own_record(s, {}, 0).fenced.empty(); }
+bool record_is_left_over(const Situation& s) {
+  const auto& sync = cluster(s).sync;
+  return !sync_requested(s) && sync.active() && (!fence_must_stay(s) || !sync.voters.empty() || sync.leader != me(s) || s.seen.store.sync_is_in_doubt);
+}
 Plan delete_record(const Situation& s) {
+  if (fence_must_stay(s)) return record(s, {}, 0, "Disabled synchronous replication; /sync stays for its fence");
   return {.actions = {model::DeleteSync{cluster(s).sync.revision}}, .notes = {"Disabled synchronous replication"}};
 }
 bool names_are_left_over(const Situation& s) {
@@ -119,6 +125,12 @@ Plan claim_record(const Situation& s) {
 // mode must not need the store to make them wait.
 bool late_write_may_land(const Situation& s) { return s.seen.store.sync_is_in_doubt && !names_in_effect(s).empty(); }
 Plan write_record_again(const Situation& s) { return record(s, cluster(s).sync.voters, cluster(s).sync.quorum, ""); }
+
+bool offer_or_fence_is_outdated(const Situation& s) {
+  const auto& sync = cluster(s).sync;
+  const model::WriteSync wanted = own_record(s, sync.voters, sync.quorum);
+  return wanted.offer != sync.offer || wanted.fenced != sync.fenced;
+}
 
 bool names_are_awaited(const Situation& s) { return !names_are_settled(s) && s.seen.now < s.memory.sync.asked_at + kReloadTakes; }
 
@@ -249,6 +261,8 @@ Table synchronous_table() {
                "An earlier write of /sync may still arrive: give the record a new version before the names change (S9)."},
               {"sync-names-awaited", names_are_awaited, look_again, "New names were written and are not in effect yet: look again."},
               {"strict-block", must_block_commits, block_commits, "Strict mode and nobody can confirm: commits wait (the record stays)."},
+              {"offer-or-fence-outdated", offer_or_fence_is_outdated, write_record_again,
+               "Offer a take-over while its conditions hold, and lift the fence of a member that has become a standby (S32)."},
               {"strict-wait", nobody_can_confirm, nothing, "Strict mode and nobody can confirm: commits wait until somebody comes."},
               {"sync-by-votes", counts_votes, hand_over, "A quorum confirms commits, or one is still on record.", "quorum"},
               {"sync-by-list", always, hand_over, "Every listed standby confirms every commit.", "priority"},

@@ -176,7 +176,8 @@ asio::awaitable<StoreResult<std::optional<KeyValue>>> LeaseStore::read_leader(De
 asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken session, MemberName me,
                                                            model::AcquireLease guards, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
-  if (!guards.only_if_ours) co_return co_await acquire_free(session, std::move(me), guards, 0, deadline);
+  const std::int64_t version = guards.replaces ? guards.replaces->revision.value : 0;
+  if (!guards.only_if_ours) co_return co_await acquire_free(session, std::move(me), guards, version, deadline);
   const auto leader = co_await read_leader(deadline);
   if (!leader) co_return tl::unexpected(leader.error());
   if (!*leader || (*leader)->value != me.text) co_return tl::unexpected(another_leads(*leader));
@@ -184,6 +185,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken session,
 }
 
 // Free is a key that is absent, or that somebody emptied by hand: then at the version at which it was seen empty.
+// That of a fenced holder is taken in the same way.
 LeaseStore::Taken LeaseStore::acquire_free(SessionToken session, MemberName me, model::AcquireLease guards,
                                            std::int64_t emptied, Deadline deadline) {
   json::array operations;
@@ -193,6 +195,7 @@ LeaseStore::Taken LeaseStore::acquire_free(SessionToken session, MemberName me, 
   must_be(leader_, emptied);
   if (guards.sync_revision) must_be(sync_, guards.sync_revision->value);
   if (guards.failover_revision) must_be(failover_, guards.failover_revision->value);
+  if (guards.replaces) operations.push_back(remove_key(leader_));  // not its session, whose end may delay the lock
   operations.push_back(lock_key(leader_, me.text, sessions_->uuid_of(session)));
   const auto result = co_await client_->transaction(std::move(operations), deadline);
   if (!result) co_return tl::unexpected(result.error());
@@ -207,7 +210,7 @@ LeaseStore::Taken LeaseStore::acquire_free(SessionToken session, MemberName me, 
     if (leader->lease == session.value) co_return Revision{leader->mod_revision};
     co_return co_await bind_own(session, std::move(me), leader->mod_revision, deadline);
   }
-  if (leader && leader->value.empty() && leader->mod_revision != emptied) {
+  if (!guards.replaces && leader && leader->value.empty() && leader->mod_revision != emptied) {
     co_return co_await acquire_free(session, std::move(me), guards, leader->mod_revision, deadline);
   }
   if (leader && !leader->value.empty()) co_return tl::unexpected(another_leads(leader));

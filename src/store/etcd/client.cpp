@@ -366,6 +366,33 @@ asio::awaitable<void> Client::discover() {
   discovering_ = false;
 }
 
+void Client::leave_silent_server() {
+  if (!is_of_own_node() && known_servers() > 1) asio::co_spawn(executor_, find_living_server(shared_from_this()), asio::detached);
+}
+
+// Nothing is given up unless another server does better: they may all be far away.
+asio::awaitable<void> Client::find_living_server(std::shared_ptr<Client> self) {
+  constexpr milliseconds kMoment = 50ms;
+  std::vector<ServerPtr> silent;
+  for (const ServerPtr& server : self->servers_.in_order(Clock::now())) {
+    if (self->closed_) co_return;
+    const auto lives = std::make_shared<bool>(false);
+    std::function<void()> on_contact = [lives] { *lives = true; };
+    net::HttpRequest question{.target = "/version"};
+    const auto answer = co_await server->http->request(std::move(question), kMoment, std::move(on_contact));
+    if (self->closed_ || (!answer && !*lives)) {
+      silent.push_back(server);
+      continue;
+    }
+    self->servers_.succeeded(server);
+    for (const ServerPtr& lost : silent) {
+      self->servers_.failed(lost, true, Clock::now());
+      lost->http = self->make_server(lost->endpoint, lost->is_configured)->http;
+    }
+    co_return;
+  }
+}
+
 // By SRV records. What was known stays when they cannot be had.
 asio::awaitable<void> Client::search(Deadline deadline) {
   searched_ = true;
@@ -404,10 +431,11 @@ asio::awaitable<Client::StreamEnd> Client::stream(Request request, OnMessage on_
   const auto order = servers_.in_order(Clock::now());
   for (std::size_t i = 0; i < order.size() && !end.opened && left_until(deadline) > 0ms; ++i) {
     const ServerPtr server = order[i];
+    const std::weak_ptr connections = server->http;
     end = co_await stream_from(server, request, on_message, share_of(deadline, i + 1 == order.size()), idle_timeout, on_silence);
     // One that ends after it began may only have had nothing to say.
     if (end.failure && !end.opened) note(server, *end.failure);
-    if (end.opened) servers_.succeeded(server);
+    if (end.opened && !connections.expired()) servers_.succeeded(server);
   }
   co_return end;
 }

@@ -76,6 +76,9 @@ class Client : public std::enable_shared_from_this<Client> {
     if (report_) report_(std::move(what));
   }
   const boost::asio::any_io_executor& executor() const { return executor_; }
+  // A host seems lost. If the server in use gives no sign within a moment, what is under way there goes to another.
+  void leave_silent_server();
+  bool is_of_own_node() const { return settings_.prefers_first; }
   // Cancels what is under way; every later call fails.
   void close();
 
@@ -103,6 +106,7 @@ class Client : public std::enable_shared_from_this<Client> {
   static boost::asio::awaitable<void> see_through(std::shared_ptr<Client> self, ServerPtr server, std::shared_ptr<Login> login, Deadline deadline);
   boost::asio::awaitable<std::optional<Failure>> fetch_token(ServerPtr server, Deadline deadline);
   boost::asio::awaitable<bool> pause(std::chrono::milliseconds& length, Deadline deadline);
+  static boost::asio::awaitable<void> find_living_server(std::shared_ptr<Client> self);
   boost::asio::awaitable<void> discover();
   boost::asio::awaitable<void> search(Deadline deadline);
   void use_configured();

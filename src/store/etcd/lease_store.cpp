@@ -159,10 +159,12 @@ asio::awaitable<StoreResult<void>> LeaseStore::close_session(SessionToken sessio
 asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken session, MemberName me, model::AcquireLease guards, Milliseconds timeout) {
   const Deadline deadline = Clock::now() + timeout;
   if (guards.only_if_ours) co_return co_await take_over_own(session, std::move(me), deadline);
-  co_return co_await acquire_free(session, std::move(me), std::move(guards), 0, deadline);
+  const std::int64_t version = guards.replaces ? guards.replaces->revision.value : 0;
+  co_return co_await acquire_free(session, std::move(me), std::move(guards), version, deadline);
 }
 
 // Free is a key that is absent, or that somebody emptied by hand: then at the version at which it was seen empty.
+// That of a fenced holder is taken in the same way.
 asio::awaitable<StoreResult<Revision>> LeaseStore::acquire_free(SessionToken session, MemberName me, model::AcquireLease guards, std::int64_t emptied,
                                                                 Deadline deadline) {
   Transaction transaction;
@@ -180,7 +182,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire_free(SessionToken ses
     if (leader->lease == session.value) co_return Revision{leader->mod_revision};
     co_return co_await bind_own(session, std::move(me), leader->mod_revision, deadline);
   }
-  if (leader && leader->value.empty() && leader->mod_revision != emptied) {
+  if (!guards.replaces && leader && leader->value.empty() && leader->mod_revision != emptied) {
     co_return co_await acquire_free(session, std::move(me), std::move(guards), leader->mod_revision, deadline);
   }
   const std::string why = leader && !leader->value.empty() ? "the leader key belongs to " + leader->value : "/sync or /failover changed meanwhile";

@@ -1,5 +1,7 @@
 #include "store/etcd/store.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+
 #include "model/json_text.hpp"
 #include "store/etcd/commit.hpp"
 #include "store/layout/records.hpp"
@@ -26,6 +28,16 @@ Store::~Store() { watcher_->stop(); }
 
 asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> Store::read(Milliseconds timeout) {
   return watcher_->read(Clock::now() + timeout);
+}
+
+void Store::suspect(const MemberName& member) {
+  client_->leave_silent_server();
+  if (on_suspicion_) on_suspicion_();
+  if (!client_->is_of_own_node()) return;
+  Request hint{.path = "/matriarch/suspect", .body = model::write_json(boost::json::object{{"member", member.text}}), .is_local = true};
+  asio::co_spawn(client_->executor(), client_->call(std::move(hint), Clock::now() + Milliseconds(1'000)), [client = client_](std::exception_ptr thrown, auto answer) {
+    if (!thrown && !answer) client->report("the store's election could not be hastened: " + answer.error().what);
+  });
 }
 
 // etcd checks alarms and rights before the conditions, which contradict each other.

@@ -30,6 +30,9 @@ class Store final : public RecordStore {
   void set_credentials(const std::string& username, const std::string& password) { client_->set_credentials(username, password); }
 
   std::shared_ptr<const model::Cluster> view() const override { return watcher_->snapshot(); }
+  void suspect(const model::MemberName& member) override;
+  // For the other client of this node.
+  void on_suspicion(std::function<void()> callback) { on_suspicion_ = std::move(callback); }
   bool connected() const override { return watcher_->connected(); }
   void on_change(std::function<void()> callback) override { watcher_->on_change(std::move(callback)); }
 
@@ -47,6 +50,7 @@ class Store final : public RecordStore {
   std::string prefix_;
   std::shared_ptr<Client> client_;
   std::shared_ptr<Watcher> watcher_;
+  std::function<void()> on_suspicion_;
 };
 
 }  // namespace matriarch::store::etcd

@@ -176,7 +176,10 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken session,
   }
   const Lock lock = lock_of(*leader);
   if (lock.leader != me.text) {
-    const bool is_free = lock.leader.empty() || node_->lock.has_run_out(lock);
+    // The object's version changes with each renewal, so a fenced holder is known by its session.
+    const bool is_free = guards.replaces
+                             ? lock.leader == guards.replaces->name.text && lock.session == guards.replaces->session
+                             : lock.leader.empty() || node_->lock.has_run_out(lock);
     if (guards.only_if_ours || !is_free) co_return tl::unexpected(another_leads(lock));
     const auto hold = co_await check_guards(guards, deadline);
     if (!hold) co_return tl::unexpected(hold.error());

@@ -15,6 +15,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::array<std::string_view, 3> kOfSync{"leader", "quorum", "sync_standby"};
+constexpr std::array<std::string_view, 2> kOfFence{"offer", "fenced"};
 constexpr std::array<std::string_view, 3> kOfFailover{"leader", "member", "scheduled_at"};
 constexpr std::array<std::string_view, 3> kOfStatus{"optime", "slots", "retain_slots"};
 constexpr std::string_view kRosterAnnotation = "matriarch-roster";
@@ -45,9 +46,14 @@ std::optional<std::string> sync_in(const Object& object) {
     return text && !text->empty() ? json::value(*text) : json::value(nullptr);
   };
   const auto* quorum = object.annotation("quorum");
-  return model::write_json(json::object{{"leader", text_or_null("leader")},
-                                        {"quorum", quorum ? number_or_text(*quorum) : json::value(0)},
-                                        {"sync_standby", text_or_null("sync_standby")}});
+  json::object record{{"leader", text_or_null("leader")},
+                      {"quorum", quorum ? number_or_text(*quorum) : json::value(0)},
+                      {"sync_standby", text_or_null("sync_standby")}};
+  for (const std::string_view name : kOfFence) {
+    const auto* text = object.annotation(name);
+    if (auto value = text ? model::read_json(*text) : std::nullopt) record.emplace(name, std::move(*value));
+  }
+  return model::write_json(record);
 }
 
 std::string failover_in(const Object& object) {
@@ -192,7 +198,11 @@ std::string to_text(const Bootstrap& bootstrap) {
 json::object annotations_of(std::string_view record, const std::optional<std::string>& value) {
   const json::value text = value ? json::value(*value) : json::value(nullptr);
   if (layout::member_of(record)) return {{"status", text}};
-  if (record == layout::kSync) return fields_of(kOfSync, value);
+  if (record == layout::kSync) {
+    json::object annotations = fields_of(kOfSync, value);
+    for (const auto& [name, field] : fields_of(kOfFence, value)) annotations[name] = field;
+    return annotations;
+  }
   if (record == layout::kFailover) return fields_of(kOfFailover, value);
   if (record == layout::kStatus) return fields_of(kOfStatus, value);
   if (record == layout::kTimeline) return {{kClaimedTimeline, text}};

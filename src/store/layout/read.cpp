@@ -177,6 +177,12 @@ model::SyncKey read_sync(const Record& record) {
   sync.leader = MemberName(leader);
   sync.voters = voters_of(text_field(document, "sync_standby"));
   sync.quorum = *quorum;
+  if (const auto* offer = document.if_contains("offer"); offer && offer->is_int64()) sync.offer = offer->get_int64();
+  if (const auto* fenced = document.if_contains("fenced"); fenced && fenced->is_array()) {
+    for (const json::value& name : fenced->get_array()) {
+      if (name.is_string() && !name.get_string().empty()) sync.fenced.emplace(std::string(name.get_string()));
+    }
+  }
   return sync;
 }
 

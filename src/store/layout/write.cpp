@@ -71,10 +71,14 @@ std::string write_failover(const json::object& document) {
   return model::write_json(request);
 }
 
-std::string write_sync(const MemberName& leader, const std::set<MemberName>& voters, int quorum) {
+std::string write_sync(const MemberName& leader, const std::set<MemberName>& voters, int quorum, std::int64_t offer, const std::set<MemberName>& fenced) {
   std::string names;
   for (const MemberName& voter : voters) names += (names.empty() ? "" : ",") + voter.text;
-  const json::object document{{"leader", text_or_null(leader.text)}, {"quorum", quorum}, {"sync_standby", text_or_null(names)}};
+  json::object document{{"leader", text_or_null(leader.text)}, {"quorum", quorum}, {"sync_standby", text_or_null(names)}};
+  if (offer != 0) document["offer"] = offer;
+  json::array list;  // a primary's name may have a comma
+  for (const MemberName& name : fenced) list.emplace_back(name.text);
+  if (!list.empty()) document["fenced"] = std::move(list);
   return model::write_json(document);
 }
 

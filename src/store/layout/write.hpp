@@ -20,7 +20,8 @@ std::string write_member(const boost::json::object& document);
 
 // Only leader, member and scheduled_at, and only what is not empty; {} is the cleared request.
 std::string write_failover(const boost::json::object& document);
-std::string write_sync(const model::MemberName& leader, const std::set<model::MemberName>& voters, int quorum);
+std::string write_sync(const model::MemberName& leader, const std::set<model::MemberName>& voters, int quorum, std::int64_t offer = 0,
+                       const std::set<model::MemberName>& fenced = {});
 std::string write_history(const std::vector<model::HistoryLine>& lines);
 std::string write_failsafe(const std::map<model::MemberName, std::string>& members);
 

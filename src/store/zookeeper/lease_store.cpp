@@ -181,6 +181,8 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken token, M
   const auto session = session_of(token);
   if (guards.only_if_ours) co_return co_await bind_own(session, std::move(me), deadline);
 
+  if (guards.replaces) co_return co_await take_from_fenced(session, std::move(me), guards, deadline);
+
   bool has_parents = false;
   while (true) {
     Multi operations;
@@ -230,7 +232,8 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken token, M
 // It also makes a request that was given up and arrives late a request for nothing.
 asio::awaitable<StoreResult<std::optional<Revision>>> LeaseStore::replace(std::shared_ptr<Session> session,
                                                                           MemberName me, MayGo may_go, bool by_ours,
-                                                                          Deadline deadline) {
+                                                                          Deadline deadline,
+                                                                          std::optional<Revision> sync) {
   const std::string turn = prefix_ + std::string(kTurn);
   const auto& access = session->access();
   while (true) {
@@ -251,6 +254,11 @@ asio::awaitable<StoreResult<std::optional<Revision>>> LeaseStore::replace(std::s
       co_return std::nullopt;
     }
     Multi operations;
+    const auto guarded = co_await add_guard(session, operations, std::string(layout::kSync), sync, deadline);
+    if (!guarded) {
+      session->send(Multi().remove(ours).request(), [](const Answer*) {});
+      co_return tl::unexpected(guarded.error());
+    }
     operations.create(turn, "", access, Lifetime::kSessionNumbered).remove(numbered(turn, *number + 1)).remove(ours);
     operations.remove(leader_, leader->stat.version);
     if (by_ours) operations.create(leader_, me.text, access, Lifetime::kSession).set(leader_, me.text);
@@ -262,6 +270,19 @@ asio::awaitable<StoreResult<std::optional<Revision>>> LeaseStore::replace(std::s
     if (error.failure != StoreFailure::kConflict) co_return tl::unexpected(error);
     session->send(Multi().remove(ours).request(), [](const Answer*) {});
   }
+}
+
+LeaseStore::Taken LeaseStore::take_from_fenced(std::shared_ptr<Session> session, MemberName me,
+                                               model::AcquireLease guards, Deadline deadline) {
+  const MayGo is_that_key = [version = guards.replaces->revision.value](const Node& leader, const MemberName&) {
+    return leader.stat.modified == version;
+  };
+  // The guard of an absent record creates a node, which would use up the turn's number.
+  if (guards.sync_revision && guards.sync_revision->absent()) guards.sync_revision.reset();
+  const auto taken = co_await replace(session, me, is_that_key, true, deadline, guards.sync_revision);
+  if (!taken) co_return tl::unexpected(taken.error());
+  if (*taken) co_return **taken;
+  co_return tl::unexpected(StoreError{StoreFailure::kConflict, "the leader key was written meanwhile"});
 }
 
 LeaseStore::Taken LeaseStore::bind_own(std::shared_ptr<Session> session, MemberName me, Deadline deadline) {

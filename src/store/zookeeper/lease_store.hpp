@@ -47,10 +47,12 @@ class LeaseStore final : public ports::LeaseStore {
                                                              std::string name, std::optional<model::Revision> wanted,
                                                              Deadline deadline);
   // Of a leader key that `may_go`: in its place comes our own under that session, or nothing. Null: it must not go.
-  using MayGo = bool (*)(const Node& leader, const model::MemberName& me);
-  boost::asio::awaitable<ports::StoreResult<std::optional<model::Revision>>> replace(std::shared_ptr<Session> session,
-                                                                                     model::MemberName me, MayGo may_go,
-                                                                                     bool by_ours, Deadline deadline);
+  using MayGo = std::function<bool(const Node& leader, const model::MemberName& me)>;
+  boost::asio::awaitable<ports::StoreResult<std::optional<model::Revision>>> replace(
+      std::shared_ptr<Session> session, model::MemberName me, MayGo may_go, bool by_ours, Deadline deadline,
+      std::optional<model::Revision> sync = std::nullopt);
+  Taken take_from_fenced(std::shared_ptr<Session> session, model::MemberName me, model::AcquireLease guards,
+                         Deadline deadline);
   Taken bind_own(std::shared_ptr<Session> session, model::MemberName me, Deadline deadline);
 
   std::string prefix_, leader_;

@@ -116,7 +116,7 @@ TEST(Architecture, NoFilesIncludeEachOtherInACircle) {
 }
 
 TEST(Architecture, TheFoldersOfTheRulesDependInOneDirection) {
-  const std::vector<std::string> folders{"engine", "modes", "election", "sync", "following", "leading", "lifecycle"};
+  const std::vector<std::string> folders{"engine", "modes", "election", "sync", "takeover", "following", "leading", "lifecycle"};
   const auto rank = [&](const std::string& path) { return std::ranges::find(folders, first_part(path.substr(path.find('/') + 1))) - folders.begin(); };
   for (const auto& include : all_includes()) {
     if (include.room != "rules" || first_part(include.path) != "rules") continue;

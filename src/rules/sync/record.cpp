@@ -1,0 +1,94 @@
+#include "rules/sync/record.hpp"
+
+#include "rules/election/contest.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/sync/sync_names.hpp"
+#include "rules/sync/unconfirmed.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::MemberName;
+using model::SyncKey;
+
+std::set<MemberName> others_of(const SyncKey& sync, const MemberName& self) {
+  std::set<MemberName> others = sync.voters;
+  if (sync.active()) others.insert(sync.leader);
+  std::erase_if(others, [&](const MemberName& name) { return SyncKey{.voters = {name}}.is_voter(self); });
+  return others;
+}
+
+// How many confirmations the first commits of the new primary wait for, so that the recorded votes stay valid (S6).
+int confirmations_with_votes(const Situation& s) {
+  const SyncKey& sync = cluster(s).sync;
+  const int members = static_cast<int>(sync.voters.size()) + (sync.active() && !sync.is_voter(sync.leader) ? 1 : 0);
+  const int waited_for = members - sync.quorum - 1 + (sync.is_leader_or_voter(me(s)) ? 0 : 1);
+  return std::max(waited_for, min_sync(s));
+}
+
+// A commit that waited for two voters may have reached only this one, which shows it from its promotion on. The other
+// would take it back.
+std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberName> voters) {
+  if (cluster(s).sync.leader == me(s) || votes_are_counted(s)) return voters;
+  std::erase_if(voters, [&](const MemberName& name) {
+    const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
+    return name != cluster(s).sync.leader &&
+           (!answer || !answer->reachable || !succession::has_all(succession::position_of(*answer), contest(s).me.at));
+  });
+  return voters;
+}
+
+// Only a server that was started anew gets on this primary's timeline. Where nobody will take over any more, or the
+// member will not return, the end of its lease has to do.
+bool needs_no_fence(const Situation& s, const MemberName& name) {
+  const model::Member* member = cluster(s).find(name);
+  if (member != nullptr && member->role == "replica" && member->timeline.known() &&
+      member->timeline == s.seen.postgres.timeline)
+    return true;
+  const bool lease_is_over = as_leader(s).serving_term == s.seen.lease.term &&
+                             s.seen.now >= s.memory.primary.leads_since + 2 * ttl(s) &&
+                             (member == nullptr || member->role != "primary");
+  return lease_is_over &&
+         (cluster(s).roster.has_removed(name) || !succession::why_no_offer(cluster(s), s.seen.dynamic()).empty());
+}
+
+}  // namespace
+
+// Votes: the universe of leader and voters stays what it was, and I become its leader. Otherwise only I may be promoted
+// without losing what is confirmed from now on, unless the strict mode makes commits wait for the old set.
+SyncPlan sync_plan(const Situation& s) {
+  const std::set<MemberName> others = others_of(cluster(s).sync, me(s));
+  if (votes_are_counted(s) && !voters_lack_own_wal(s)) {
+    const int confirmations = confirmations_with_votes(s);
+    return {.voters = others,
+            .quorum = cluster(s).sync.quorum,
+            .names = sync_names(others, others.empty() ? min_sync(s) : confirmations, true)};
+  }
+  if (min_sync(s) == 0) return {};
+  const std::set<MemberName> kept = without_those_behind(s, others);
+  return {.voters = kept,
+          .names = sync_names(kept, kept.empty() ? min_sync(s) : static_cast<int>(kept.size()), quorum_requested(s))};
+}
+
+model::WriteSync own_record(const Situation& s, const std::set<MemberName>& voters, int quorum) {
+  const SyncKey& now = cluster(s).sync;
+  model::WriteSync record{
+      .leader = me(s), .voters = voters, .quorum = quorum, .expected = now.revision, .fenced = now.fenced};
+  record.fenced.erase(me(s));
+  if (holds_lease(s)) record.fenced.erase(now.leader);  // a seal that came to nothing: that leader's lease has ended
+  if (!s.seen.postgres.is_primary) return record;
+  std::erase_if(record.fenced, [&](const MemberName& name) { return needs_no_fence(s, name); });
+  if (!voters.empty() && succession::why_no_offer(cluster(s), s.seen.dynamic()).empty())
+    record.offer = s.seen.lease.session.value;
+  return record;
+}
+
+model::WriteSync record_with_fence(const Situation& s, const MemberName& member, bool is_fenced) {
+  const SyncKey& now = cluster(s).sync;
+  model::WriteSync record{now.leader, now.voters, now.quorum, now.revision, now.offer, now.fenced};
+  record.fenced.erase(member);
+  if (is_fenced) record.fenced.insert(member);
+  return record;
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,117 @@
+#include "rules/takeover/old_primary.hpp"
+
+#include "rules/engine/facts.hpp"
+#include "rules/sync/record.hpp"
+#include "succession/proof.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Memory;
+using model::WriteKind;
+
+// One that has won a race as a standby leaves the fence by its first record; without a synchronous mode it writes none.
+bool holder_is_fenced(const Situation& s) {
+  const model::SyncKey& record = cluster(s).sync;
+  return record.fenced.contains(me(s)) && holds_lease(s) && (record.leader == me(s) || !sync_requested(s)) &&
+         !under_way(s, WriteKind::kSync);
+}
+Plan veto(const Situation& s) {
+  return {.actions = {record_with_fence(s, me(s), false)},
+          .warnings = {"a standby has found this host silent: lifting the fence"}};
+}
+
+// ---- replaced ----
+
+bool deposed_primary_runs(const Situation& s) {
+  const bool is_being_killed = s.seen.task && s.seen.task->request.demote == model::DemoteMode::kImmediateNoLock;
+  return is_deposed(s) && !paused(s) && may_write(s) && !is_being_killed;
+}
+Plan kill_server(const Situation& s) {
+  const std::string why = fmt::format("{} has taken over", cluster(s).sync.leader);
+  return {.actions = {model::FencePostgres{why}}, .says = "demoting self because " + why};
+}
+
+bool deposed_with_lease(const Situation& s) {
+  return is_deposed(s) && s.seen.is_leader() && (paused(s) || (!may_write(s) && !s.seen.task)) &&
+         !under_way(s, WriteKind::kReleaseLease);
+}
+Plan give_lease_up(const Situation& s) {
+  return {.actions = {model::ReleaseLease{.reason = fmt::format("{} has taken over", cluster(s).sync.leader)}}};
+}
+
+// ---- in doubt ----
+
+model::Milliseconds interval(const Situation& s) {
+  return s.seen.dynamic().takeover_after * 2 / 3;
+}
+bool offers_takeover(const Situation& s) {
+  return cluster(s).sync.offer != 0 && has_lock(s) && s.seen.is_leader() && !paused(s);
+}
+Plan probe_standbys(const Situation& s) {
+  return {.needs = {.probing = {cluster(s).sync.voters, interval(s)}}};
+}
+
+// Then no commit is confirmed anyway.
+bool standbys_could_take_over(const Situation& s) {
+  const auto silent = std::ranges::count_if(
+      s.seen.hosts, [](const auto& host) { return host.second.was_reached && host.second.is_silent(); });
+  return offers_takeover(s) && succession::could_elect(silent, cluster(s).sync);
+}
+Plan ask_store(const Situation& s) {
+  Plan plan{.wake_at = s.seen.now + interval(s), .memory = s.memory};
+  model::AsPrimary& primary = plan.memory->primary;
+  for (const auto& [name, host] : s.seen.hosts) {
+    if (host.is_silent() && !primary.doubted_at) plan.actions.emplace_back(model::SuspectHost{name});
+  }
+  const bool is_due = s.seen.now >= primary.doubted_at + interval(s);
+  primary.may_be_replaced = is_due && s.seen.store.read_at < primary.doubted_at;
+  plan.needs.linearizable_view = is_due;
+  if (primary.may_be_replaced) {
+    plan.warnings = {
+        "neither the synchronous standbys nor the store answer: another member may have taken over, so health checks "
+        "fail here"};
+    return plan;
+  }
+  if (is_due) primary.doubted_at = s.seen.now;
+  plan.wake_at = primary.doubted_at + interval(s);
+  return plan;
+}
+
+// Hosts that answer again do not tell what they have done meanwhile; their consent in failsafe mode does.
+bool is_in_doubt(const Situation& s) {
+  return standbys_could_take_over(s) || (s.memory.primary.may_be_replaced && offers_takeover(s) &&
+                                         s.memory.primary.failsafe_extended_from < s.memory.primary.doubted_at);
+}
+bool doubt_is_over(const Situation& s) {
+  return s.memory.primary.doubted_at && !is_in_doubt(s) && (holds_lease(s) || !s.seen.is_leader());
+}
+Plan forget_doubt(const Situation& s) {
+  return {.memory = remembering(s, [](Memory& memory) {
+            memory.primary.doubted_at.reset();
+            memory.primary.may_be_replaced = false;
+          })};
+}
+
+}  // namespace
+
+std::vector<Rule> old_primary_duties() {
+  return {
+      {"veto", holder_is_fenced, veto,
+       "The lock holder is fenced in /sync, and nobody has taken over: lift the fence (S32)."},
+      {"deposed-with-lease", deposed_with_lease, give_lease_up, "Another member has taken over: give the lease up."},
+      {"probe-standbys", offers_takeover, probe_standbys,
+       "This primary offers a take-over: watch the hosts of those that could do it."},
+      {"may-be-replaced", is_in_doubt, ask_store,
+       "Enough of them are silent: ask the store. While that is silent too, fail health checks and drop the virtual "
+       "IP."},
+      {"doubt-over", doubt_is_over, forget_doubt, "It is known again who leads."},
+  };
+}
+
+Rule deposed_verdict() {
+  return {"deposed", deposed_primary_runs, kill_server,
+          "/sync fences this primary and names another: kill it at once (S32)."};
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,11 @@
+// The part of the primary in a take-over: it vetoes, doubts, or finds itself replaced.
+#pragma once
+
+#include "rules/engine/rule.hpp"
+
+namespace matriarch::rules {
+
+std::vector<Rule> old_primary_duties();
+Rule deposed_verdict();
+
+}  // namespace matriarch::rules

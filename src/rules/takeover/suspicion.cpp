@@ -1,0 +1,168 @@
+#include "rules/takeover/suspicion.hpp"
+
+#include "rules/election/contest.hpp"
+#include "rules/election/successors.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/modes/failsafe.hpp"
+#include "rules/modes/maintenance.hpp"
+#include "rules/sync/record.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Memory;
+using model::WriteKind;
+
+constexpr int kProbesToTakeOver = 3;  // in takeover_after
+constexpr int kMostFalseAlarms = 16;
+
+const std::optional<model::LeaderKey>& key(const Situation& s) {
+  return s.seen.store.void_key ? s.seen.store.void_key : cluster(s).leader;
+}
+bool is_voter(const Situation& s) {
+  return s.seen.dynamic().takeover && sync_active(s) && cluster(s).sync.is_voter(me(s));
+}
+bool has_fence_command(const Situation& s) {
+  return !s.seen.settings->fence_command.empty() && !sync_requested(s) && !in_standby_cluster(s) &&
+         !my_tags(s).nofailover();
+}
+
+// ---- probes ----
+
+bool watches_leader(const Situation& s) {
+  return (is_voter(s) || has_fence_command(s)) && key(s) && !has_lock(s);
+}
+Plan probe_leader(const Situation& s) {
+  return {.needs = {.probing = {{key(s)->name}, s.seen.dynamic().takeover_after / kProbesToTakeOver}}};
+}
+
+bool streams(const Situation& s) {
+  return s.seen.postgres.replication_state == model::ReplicationState::kStreaming;
+}
+// A host that refuses lives, and perhaps only its agent restarts (docs/invariants.md L7).
+int missed_probes(const Situation& s) {
+  const auto host = watches_leader(s) ? s.seen.hosts.find(key(s)->name) : s.seen.hosts.end();
+  if (host == s.seen.hosts.end() || !host->second.was_reached) return 0;
+  return host->second.refuses && streams(s) ? 0 : host->second.missed;
+}
+
+bool suspicion_changed(const Situation& s) {
+  return (missed_probes(s) > 0) != s.memory.suspicion.since.has_value();
+}
+Plan note_suspicion(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            memory.suspicion.since = missed_probes(s) > 0 ? model::Moment(s.seen.now) : std::nullopt;
+            memory.suspicion.store_was_told = false;
+          })};
+}
+
+bool may_fence(const Situation& s) {
+  return is_standby(s) && !paused(s) && !s.seen.shutting_down && s.seen.store.reachable &&
+         !may_be_bound_by_consent(s) && changes_too_many(s) == 0;
+}
+
+// ---- the seal ----
+
+int false_alarms(const Situation& s) {
+  const model::Suspicion& suspicion = s.memory.suspicion;
+  return s.seen.now < suspicion.false_alarm_at + s.seen.dynamic().failover_window ? suspicion.false_alarms : 0;
+}
+
+bool patience_is_over(const Situation& s) {
+  return missed_probes(s) >= (has_fence_command(s) ? kProbesToTakeOver : 1 << false_alarms(s));
+}
+
+bool store_must_be_told(const Situation& s) {
+  return patience_is_over(s) && !s.memory.suspicion.store_was_told && may_fence(s);
+}
+Plan tell_store(const Situation& s) {
+  return {.actions = {model::SuspectHost{key(s)->name}},
+          .memory = remembering(s, [](Memory& memory) { memory.suspicion.store_was_told = true; })};
+}
+
+bool may_seal(const Situation& s) {
+  return is_voter(s) && !cluster(s).sync.is_sealed() && !under_way(s, WriteKind::kSync) && !may_be_older_copy(s) &&
+         may_fence(s) && succession::why_no_offer(cluster(s), s.seen.dynamic()).empty();
+}
+bool leader_is_silent(const Situation& s) {
+  return patience_is_over(s) && succession::is_offered(cluster(s)) && may_seal(s);
+}
+// Its key is gone, and no lease stops it. One whose agent alone is missing goes on serving its clients.
+bool primary_of_pause_is_silent(const Situation& s) {
+  const model::SyncKey& record = cluster(s).sync;
+  if (record.offer == 0 || record.revision.absent() || !unlocked(s) || primary_of_the_pause(s) != record.leader)
+    return false;
+  const auto* answer = answer_of(s, record.leader, since_resumed(s));
+  return answer && !answer->reachable && !streams(s) && pause_may_go_on(s) && may_seal(s);
+}
+Plan seal(const Situation& s) {
+  const model::MemberName& leader = cluster(s).sync.leader;
+  return {.actions = {record_with_fence(s, leader, true)},
+          .memory = remembering(s, [&](Memory& memory) { memory.suspicion.sealed_on = cluster(s).sync.revision; }),
+          .warnings = {fmt::format("{} does not answer: sealing /sync, to take over unless it objects", leader)}};
+}
+
+bool leader_answers_again(const Situation& s) {
+  return s.memory.suspicion.sealed_on && cluster(s).sync.is_sealed() && cluster(s).sync.is_voter(me(s)) && key(s) &&
+         missed_probes(s) == 0 && !under_way(s, WriteKind::kSync);
+}
+Plan withdraw_seal(const Situation& s) {
+  return {.actions = {record_with_fence(s, cluster(s).sync.leader, false)}};
+}
+
+bool seal_is_gone(const Situation& s) {
+  const auto& sealed_on = s.memory.suspicion.sealed_on;
+  return sealed_on && *sealed_on != cluster(s).sync.revision && !cluster(s).sync.is_sealed();
+}
+Plan note_outcome(const Situation& s) {
+  Plan plan{.memory = s.memory};
+  model::Suspicion& suspicion = plan.memory->suspicion;
+  suspicion.sealed_on.reset();
+  if (!succession::is_offered(cluster(s))) return plan;  // a successor's first record has no offer
+  suspicion.false_alarms = std::min(false_alarms(s) + 1, kMostFalseAlarms);
+  suspicion.false_alarm_at = s.seen.now;
+  const auto patience = s.seen.dynamic().takeover_after / kProbesToTakeOver * (1 << suspicion.false_alarms);
+  plan.actions = {
+      model::RecordEvent{"takeover_called_off", {{"primary", leader_name(s)}, {"patience_ms", patience.count()}}}};
+  plan.notes = {
+      fmt::format("{} is alive: no take-over; the next seal needs {} ms of silence", leader_name(s), patience.count())};
+  return plan;
+}
+
+// ---- the operator's command ----
+
+bool command_is_due(const Situation& s) {
+  return has_fence_command(s) && !unlocked(s) && !key(s)->revision.absent() && patience_is_over(s) && may_fence(s) &&
+         !has<Reason::kLagging>(s) && s.seen.now >= s.memory.suspicion.command_run_at + ttl(s);
+}
+// A standby that is cut off itself hears nobody either.
+Plan run_command(const Situation& s) {
+  if (s.seen.store.read_at < s.memory.suspicion.since) return {.needs = {.linearizable_view = true}};
+  return {.needs = {.fence_command = key(s)},
+          .memory = remembering(s, [&](Memory& memory) { memory.suspicion.command_run_at = s.seen.now; }),
+          .warnings = {fmt::format("{} does not answer: running fence_command", leader_name(s))}};
+}
+
+}  // namespace
+
+std::vector<Rule> suspicion_duties() {
+  return {
+      {"probe-leader", watches_leader, probe_leader,
+       "This standby could fence the primary: ask its host's kernel for signs of life."},
+      {"suspicion-changed", suspicion_changed, note_suspicion,
+       "The primary's host has fallen silent, or answers again."},
+      {"seal-gone", seal_is_gone, note_outcome,
+       "This node's seal is gone. If the primary still leads, wait twice as long next time."},
+      {"suspect-host", store_must_be_told, tell_store,
+       "A server of the store may be lost with the primary's host: do not wait for it."},
+      {"seal", leader_is_silent, seal,
+       "The primary offers a take-over, and its host is silent: fence it in /sync (S32)."},
+      {"seal-after-pause", primary_of_pause_is_silent, seal,
+       "The primary of a pause that has ended neither answers nor streams: fence it in /sync (S32)."},
+      {"withdraw-seal", leader_answers_again, withdraw_seal, "The primary's host answers again: take the seal back."},
+      {"run-fence-command", command_is_due, run_command,
+       "An asynchronous primary's host is silent, and the store is not: run fence_command."},
+  };
+}
+
+}  // namespace matriarch::rules

@@ -1,0 +1,41 @@
+#include "succession/fence.hpp"
+
+#include <algorithm>
+
+#include "model/timestamp.hpp"
+
+namespace matriarch::succession {
+
+std::string why_no_offer(const model::Cluster& cluster, const model::DynamicSettings& settings) {
+  if (!settings.takeover) return "it is off";
+  if (settings.standby_cluster) return "this is a standby cluster";
+  if (!settings.synchronous()) return "it needs a synchronous mode";
+  for (const auto& [name, member] : cluster.members) {
+    if (!member.data.contains("knows_fence"))
+      return fmt::format("{} runs Patroni, an earlier Matriarch or PostgreSQL 12", name);
+  }
+  return {};
+}
+
+bool is_offered(const model::Cluster& cluster) {
+  const model::SyncKey& record = cluster.sync;
+  return record.offer != 0 && !record.revision.absent() && cluster.is_led_by(record.leader) &&
+         cluster.leader->session == record.offer;
+}
+
+bool somebody_is_deposed(const model::SyncKey& record) {
+  return record.fenced.size() > record.fenced.count(record.leader);
+}
+
+// A full disk, say, follows from node to node. Whoever is brought up again where it was begins no timeline.
+int changes_too_many(const model::Cluster& cluster, const model::DynamicSettings& settings, model::WallTime now) {
+  const int most = settings.failover_backoff_after;
+  if (most == 0 || !cluster.history) return 0;
+  const auto is_recent = [&](const model::HistoryLine& line) {
+    const auto at = model::parse_timestamp(line.timestamp);
+    return at && *at > now - settings.failover_window;
+  };
+  return std::max(0, static_cast<int>(std::ranges::count_if(cluster.history->lines, is_recent)) - most + 1);
+}
+
+}  // namespace matriarch::succession
