@@ -94,6 +94,13 @@ std::string check_of(std::string_view path) {
   return fmt::format("  option httpchk\n  http-check send meth HEAD uri {}\n  http-check expect status 200\n", path);
 }
 
+// Where a silent primary is replaced so soon, it is left as soon. `inter` also bounds the connection of a check.
+std::string pace_of_primary(const RoutedCluster& cluster) {
+  if (!cluster.takeover_after) return {};
+  return fmt::format("  default-server inter {}ms\n",
+                     std::clamp<std::int64_t>(cluster.takeover_after->count() * 2 / 3, 200, 500));
+}
+
 }  // namespace
 
 std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wishes) {
@@ -108,9 +115,9 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
       "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
       "  default_backend standbys\n\n"
       "backend standbys\n  balance leastconn\n{7}{6}",
-      model::on_one_line(cluster.scope), wishes.port, wishes.port + 1, wishes.lag, kCommonPart, check_of("/primary"),
-      servers, check_of("/replica?lag=" + wishes.lag), bind_address(cluster, wishes.port),
-      bind_address(cluster, wishes.port + 1));
+      model::on_one_line(cluster.scope), wishes.port, wishes.port + 1, wishes.lag, kCommonPart,
+      pace_of_primary(cluster) + check_of("/primary"), servers, check_of("/replica?lag=" + wishes.lag),
+      bind_address(cluster, wishes.port), bind_address(cluster, wishes.port + 1));
 }
 
 }  // namespace matriarch::ctl

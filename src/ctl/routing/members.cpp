@@ -10,6 +10,7 @@
 #include "model/member_view.hpp"
 #include "model/visible_text.hpp"
 #include "net/http_url.hpp"
+#include "settings/dynamic.hpp"
 #include "settings/effective.hpp"
 #include "settings/yaml.hpp"
 
@@ -81,6 +82,11 @@ RoutedCluster routed_members(const model::Cluster& cluster, std::string scope) {
     add(found, view.member->name.text, view.address, view.member->api_url);
   }
   sort_by_name(found);
+  if (!cluster.config) return found;
+  const auto accepted =
+      settings::accept_dynamic(cluster.config->document, settings::limits_of(model::StoreKind::kEmbedded, {}));
+  if (accepted && accepted->settings.takeover && accepted->settings.synchronous())
+    found.takeover_after = accepted->settings.takeover_after;
   return found;
 }
 

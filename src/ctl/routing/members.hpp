@@ -22,8 +22,9 @@ struct RoutedMember {
 
 struct RoutedCluster {
   std::string scope;
-  std::vector<RoutedMember> members;  // by name
-  std::vector<std::string> left_out;  // why a member is not among them, a sentence each
+  std::vector<RoutedMember> members;                       // by name
+  std::vector<std::string> left_out;                       // why a member is not among them, a sentence each
+  std::optional<model::Milliseconds> takeover_after = {};  // nothing: take-over is off, or only the store would tell
 };
 
 // Addresses come from the store, where others write too: a member is left out if its address could be anything but a
