@@ -4,6 +4,7 @@
 
 #include "rules/house.hpp"
 #include "settings/dynamic.hpp"
+#include "succession/fence.hpp"
 #include "succession/waivers.hpp"
 
 namespace matriarch::checks {
@@ -63,10 +64,12 @@ model::Observation observation(const Facts& facts, const MemberFacts& member, co
   model::Observation seen{.now = now, .wall_now = facts.at, .settings = settings, .peers_asked_at = now, .peers_complete = true};
   seen.store = {.cluster = std::make_shared<const model::Cluster>(remaining(facts, down)), .reachable = true, .fresh = true};
   seen.postgres = server_of(member, now);
+  seen.cut_for = facts.cluster.sync.revision;  // where a cut is needed, it is made
   seen.watchdog_healthy = !member.live.watchdog_failed;
   for (const auto& other : facts.members) {
     if (other.name == member.name) continue;
     seen.peers[other.stored.name] = down.contains(other.name) ? model::PeerStatus{.asked_at = now} : answer_of(other, now);
+    seen.peers[other.stored.name].cut_for = seen.cut_for;
   }
   return seen;
 }
@@ -129,6 +132,7 @@ Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
   }
   const auto successor = std::find_if(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
   if (outlook.lost_leader.empty() || successor == outlook.members.end()) return outlook;
+  outlook.is_taken_over = succession::is_offered(facts.cluster) && !successor->awaits_absent && succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0;
   outlook.loss_bytes = facts.bytes_behind(*facts.find(successor->name));
   return outlook;
 }

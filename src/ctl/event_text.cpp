@@ -22,7 +22,12 @@ struct EventRow {
 
 constexpr EventRow kEventRows[] = {
     {"promoted", "info",
-     "became primary[ in place of {replaces}][: {cause}][ (election {election_ms} ms, promotion {promotion_ms} ms)]"},
+     "became primary[ in place of {replaces}][: {cause}][ (election {election_ms} ms, promotion {promotion_ms} ms)]"
+     "[; fence_command before that: {fence_ms} ms][; seal before that: {seal_ms} ms]"
+     "[; the election: grace {grace_ms} ms, cut {cut_ms} ms, votes {votes_ms} ms, store {store_ms} ms]"},
+    {"takeover_called_off", "warning",
+     "called a take-over off, as {primary} is alive; the next needs {patience_ms} ms of silence"},
+    {"fence_command_failed", "error", "could not fence {primary}: {reason}"},
     {"leading", "info", "leads the cluster[ in place of {replaces}][: {cause}]"},
     {"stepping_down", "warning", "gives up the lead: {cause}", ShownIn::kEventsOnly},
     {"demoted", "info", "is no longer primary[ ({by})]"},
@@ -173,7 +178,9 @@ void find_cause(const std::vector<MemberEvent>& events, MemberEvent& change) {
   } else if (former.empty() || former == change.member) {
     change.details["cause"] = "the cluster had no primary";
   } else {
-    change.details["cause"] = fmt::format("the host of {} went silent", former);
+    change.details["cause"] =
+        fmt::format("the host of {} went silent{}", former,
+                    because == "take-over" || because == "fence_command" ? ", and it was fenced" : "");
   }
 }
 

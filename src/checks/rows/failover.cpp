@@ -5,6 +5,8 @@
 
 #include "checks/rows/rows.hpp"
 #include "model/timestamp.hpp"
+#include "settings/reader.hpp"
+#include "succession/fence.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -57,6 +59,41 @@ Findings no_sync_standby(const Look& look) {
 std::string never_synchronous(const Look& look, const MemberFacts& member) {
   const auto why = model::why_never_synchronous(member.stored.name);
   return why && commits_are_synchronous(look) ? "never becomes a synchronous standby: its name " + *why : "";
+}
+
+// A pause, and a primary without a synchronous standby, have rows of their own.
+Findings no_takeover(const Look& look) {
+  const Facts& facts = look.facts;
+  const auto because = [](const std::string& why) {
+    return "a lost primary would be replaced only after the ttl: " + why;
+  };
+  Findings findings;
+  for (const MemberFacts& member : facts.members) {
+    const auto* arrive = settings::mapping_at(member.live.document, "matriarch").if_contains("probes_arrive");
+    if (arrive != nullptr && *arrive == false && !facts.leads(member))
+      findings.push_back({member.name, "cannot watch the primary for a take-over: it has never reached its REST port"});
+  }
+  if (!look.dynamic.takeover || !commits_are_synchronous(look)) return findings;
+  if (const std::string why = succession::why_no_offer(facts.cluster, look.dynamic); !why.empty())
+    findings.push_back({.text = because(why)});
+  if (succession::changes_too_many(facts.cluster, look.dynamic, facts.at) > 0)
+    findings.push_back(
+        {.text = because("the primary has changed too often lately"),
+         .next = Steps{{"wait for matriarch.failover.window to pass", "or raise matriarch.failover.backoff_after"}}});
+  return findings;
+}
+
+Findings takeover_would_help(const Look& look) {
+  const auto& failover =
+      settings::mapping_at(settings::mapping_at(look.facts.configuration(), "matriarch"), "failover");
+  const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(look.dynamic.timing.ttl).count();
+  const auto could = [](const MemberFacts& member) {
+    return member.live.is_matriarch && member.live.server_version >= 130000;
+  };
+  return finding_if(
+      !failover.contains("takeover") && commits_are_synchronous(look) && ttl >= 10 && look.facts.members.size() > 1 &&
+          std::ranges::all_of(look.facts.members, could),
+      fmt::format("a lost primary stops writes for up to {} s; with a take-over it would be under a second", ttl));
 }
 
 // While no primary is known, to resume could make a second one.
@@ -127,6 +164,20 @@ std::vector<Check> failover_rows() {
        "Commits are on the primary alone.",
        {"let a standby stream that is not tagged nosync"},
        with_store(no_sync_standby)},
+      {"no_takeover",
+       Verdict::kWarn,
+       "the conditions of a take-over",
+       "Take-over is on, but a failover would wait for the lease.",
+       {"mend the condition above", "docs/takeover.md"},
+       with_store(no_takeover)},
+      {"takeover_off",
+       Verdict::kWarn,
+       "whether a take-over would help",
+       "A failover waits for a long lease, and need not.",
+       {"{matriarch} edit-config {cluster} -s matriarch.failover.takeover=true",
+        "read docs/takeover.md first; false ends this advice"},
+       with_store(takeover_would_help),
+       Depth::kDoctor},
       {"switchover_due",
        Verdict::kWarn,
        "the scheduled switchover",

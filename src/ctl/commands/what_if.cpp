@@ -42,6 +42,7 @@ std::string writes_text(const Outlook& outlook) {
   if (outlook.lost_leader.empty()) return "writes go on; if a synchronous standby is among them, they wait until another one has taken its place";
   const bool somebody = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
   if (!somebody) return "no writes until one of them is back, or an operator decides (why-no-leader)";
+  if (outlook.is_taken_over) return fmt::format("no writes until the standbys have fenced {} (matriarch.failover.takeover_after), and for the time of a promotion", outlook.lost_leader);
   const bool at_once = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads && !member.awaits_absent; });
   return fmt::format("no writes for {} s at most, until the lease of {} has run out, {}and for the time of a promotion", ttl_seconds, outlook.lost_leader,
                      at_once ? "" : "for 15 s more because too few servers are complete, ");

@@ -43,6 +43,7 @@ std::string who_leads(const Facts& facts) {
   if (holder_leads(facts)) return fmt::format("{} leads {}.\n", holder, facts.cluster_name);
   const auto* leader = facts.leader();
   const std::string what = !leader || !leader->live.there ? "does not answer" : "does not lead: PostgreSQL is " + leader->live.state + (leader->live.has_positions && leader->live.in_recovery ? ", in recovery" : "");
+  if (facts.cluster.sync.fenced.contains(facts.cluster.leader->name)) return fmt::format("{} holds the leader key of {}, but {}. A take-over has begun.\n", holder, facts.cluster_name, what);
   return fmt::format("{} holds the leader key of {}, but {}. Nobody else may lead before that key ends, one ttl after its last renewal.\n", holder, facts.cluster_name, what);
 }
 

@@ -1,9 +1,9 @@
 // What happened, newest first.
 import {draw, el, moment} from "./dom.js";
 
-const kPhases = ["election", "promotion"];
+const kPhases = ["election", "promotion"], kPhasesOfTakeover = ["seal", "grace", "cut", "votes", "store", "promotion"];
 
-const phasesOf = (event) => kPhases.map((name) => [name, event.details[`${name}_ms`]]).filter(([, length]) => length >= 0);
+const phasesOf = (event) => (event.details.because === "take-over" ? kPhasesOfTakeover : kPhases).map((name) => [name, event.details[`${name}_ms`]]).filter(([, length]) => length >= 0);
 const lengthOf = (event) => phasesOf(event).reduce((sum, [, length]) => sum + length, 0);
 
 // All bars share one scale, so that failovers can be compared.
@@ -11,12 +11,12 @@ function bar(event, longest) {
   const phases = phasesOf(event);
   if (phases.length === 0) return null;
   const parts = phases.map(([, length], i) => {
-    const part = el("span", {class: `colour-${i}`});
+    const part = el("span", {class: `colour-${i % 5}`});
     part.style.width = `${100 * length / longest}%`;
     return part;
   });
   return [el("div", {class: "phases"}, parts),
-    el("div", {class: "legend"}, phases.map(([name, length], i) => el("span", {class: `colour-${i}`}, `${name} ${length} ms`)))];
+    el("div", {class: "legend"}, phases.map(([name, length], i) => el("span", {class: `colour-${i % 5}`}, `${name} ${length} ms`)))];
 }
 
 const eventRow = (event, longest) => el("li", {},
