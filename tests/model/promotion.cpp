@@ -62,6 +62,10 @@ void claim_timeline(Steps& steps, NodeId id) {
   Role& role = next.nodes[id].role;
   role.phase = Phase::kClaimed;
   role.timeline = ++next.last_claimed;
+  // On Kubernetes the claim is written to the key's object, so a compare-and-swap from before it fails.
+  for (Node& other : next.nodes) {
+    if (other.role.replacing == Replacing::kChecked) other.role.replacing = Replacing::kCommitted;
+  }
 }
 
 void promote(Steps& steps, NodeId id) {

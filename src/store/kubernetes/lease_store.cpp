@@ -190,7 +190,7 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::acquire(SessionToken session,
     const auto known = node_->sessions.find(session);
     if (*prolonged && known && known->term != 0) co_return Revision{known->term};
   }
-  co_return co_await take(session, std::move(me), *leader, deadline);
+  co_return co_await take(session, std::move(me), *leader, deadline, guards.replaces.has_value());
 }
 
 // No transaction spans two objects. Whoever acquired reads everything once more before it promotes, and decides anew
@@ -218,7 +218,7 @@ asio::awaitable<StoreResult<void>> LeaseStore::check_guards(model::AcquireLease 
 
 // Only the version that was seen: a request that was given up and arrives late cannot undo what came after it.
 asio::awaitable<StoreResult<Revision>> LeaseStore::take(SessionToken session, MemberName me, std::optional<Object> seen,
-                                                        Deadline deadline) {
+                                                        Deadline deadline, bool holder_may_live) {
   const auto known = node_->sessions.find(session);
   if (!known) co_return tl::unexpected(StoreError{StoreFailure::kLost, "the session has ended"});
   const auto subsets = co_await address(me, deadline);
@@ -253,8 +253,9 @@ asio::awaitable<StoreResult<Revision>> LeaseStore::take(SessionToken session, Me
       node_->sessions.set_term(session, object->version);
       co_return Revision{object->version};
     }
-    // Others may note something on the object, which does not touch the lock.
-    if (!lock.stands_as(watched)) co_return tl::unexpected(another_leads(lock));
+    // Others may note something on the object, which does not touch the lock. A living holder notes there that it is
+    // promoted, and then the guards must be checked anew.
+    if (holder_may_live || !lock.stands_as(watched)) co_return tl::unexpected(another_leads(lock));
     seen = std::move(object);
   }
 }

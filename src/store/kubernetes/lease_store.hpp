@@ -45,7 +45,7 @@ class LeaseStore final : public ports::LeaseStore {
   Result<std::optional<Lock>> prolong(model::SessionToken session, model::MemberName me, Deadline deadline);
   Result<ports::SessionGrant> renew_lock(model::SessionToken session, model::MemberName me, Deadline deadline);
   Result<model::Revision> take(model::SessionToken session, model::MemberName me, std::optional<Object> seen,
-                               Deadline deadline);
+                               Deadline deadline, bool holder_may_live = false);
   Result<void> check_guards(model::AcquireLease guards, Deadline deadline);
   Result<void> give_back(model::MemberName me, std::optional<model::SessionToken> session, Deadline deadline);
   Result<void> leave_pod(model::SessionToken session, Deadline deadline);
