@@ -24,6 +24,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kFirstPause = 20ms;
 constexpr milliseconds kLongestPause = 250ms;
 constexpr milliseconds kShortestAttempt = 10ms;
+constexpr milliseconds kAttemptInElection = 300ms;
 constexpr milliseconds kLoginTime = 5s;
 constexpr milliseconds kLoginAlone = 1s;
 constexpr milliseconds kBetweenSearches = 2s;
@@ -118,7 +119,9 @@ asio::awaitable<Client::Answer> Client::call(Request request, Deadline deadline)
     const auto order = servers_.in_order(Clock::now());
     for (std::size_t i = 0; i < order.size(); ++i) {
       if (left_until(deadline) == 0ms) break;
-      Answer answer = co_await ask(order[i], request, share_of(deadline, i + 1 == order.size()));
+      Deadline until = share_of(deadline, i + 1 == order.size());
+      if (Clock::now() < hurries_until_) until = std::min(until, Clock::now() + kAttemptInElection);
+      Answer answer = co_await ask(order[i], request, until);
       if (answer) co_return answer;
       // The last attempts are short: that one ran out of time hides no better reason.
       if (!answer.error().was_silent || reason.empty()) reason = answer.error().what;

@@ -78,6 +78,8 @@ class Client : public std::enable_shared_from_this<Client> {
   const boost::asio::any_io_executor& executor() const { return executor_; }
   // A host seems lost. If the server in use gives no sign within a moment, what is under way there goes to another.
   void leave_silent_server();
+  // The servers may have lost their leader, and with it whatever they pass on: for a while, attempts are short.
+  void expect_election() { hurries_until_ = Clock::now() + std::chrono::seconds(3); }
   bool is_of_own_node() const { return settings_.prefers_first; }
   // Cancels what is under way; every later call fails.
   void close();
@@ -130,7 +132,7 @@ class Client : public std::enable_shared_from_this<Client> {
   std::uint64_t cluster_id_ = 0;
   std::uint64_t newest_term_ = 0;
   bool discovering_ = false, closed_ = false, searched_ = false;
-  Clock::time_point next_discovery_{}, next_search_{};
+  Clock::time_point next_discovery_{}, next_search_{}, hurries_until_{};
   std::string last_server_;
   std::atomic<std::uint64_t> requests_{0};
   std::minstd_rand random_;
