@@ -405,6 +405,14 @@ asio::awaitable<bool> Session::respond(HttpResponse response, Framing framing) {
   std::string bytes = serialize_head(response, framing.version, keep_alive, length, false);
   if (length && !framing.is_head) bytes.append(response.body);
   const bool sent = co_await send(std::move(bytes));
+  if (sent && !keep_alive && stream_.tls()) {
+    // OpenSSL resumes no session that ended without close_notify. The client's own is not waited for.
+    ::SSL_set_shutdown(stream_.tls()->native_handle(), SSL_RECEIVED_SHUTDOWN);
+    close_after(kLinger);
+    error_code is_gone_already;
+    co_await stream_.tls()->async_shutdown(asio::redirect_error(asio::use_awaitable, is_gone_already));
+    write_deadline_.cancel();
+  }
   co_return sent&& keep_alive;
 }
 
