@@ -27,6 +27,10 @@ bool somebody_is_deposed(const model::SyncKey& record) {
   return record.fenced.size() > record.fenced.count(record.leader);
 }
 
+bool is_standby_on(const model::Member& member, model::Timeline timeline) {
+  return member.role == "replica" && timeline.known() && member.timeline == timeline;
+}
+
 // A full disk, say, follows from node to node. Whoever is brought up again where it was begins no timeline.
 int changes_too_many(const model::Cluster& cluster, const model::DynamicSettings& settings, model::WallTime now) {
   const int most = settings.failover_backoff_after;

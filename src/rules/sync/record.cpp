@@ -42,9 +42,7 @@ std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberNam
 // member will not return, the end of its lease has to do.
 bool needs_no_fence(const Situation& s, const MemberName& name) {
   const model::Member* member = cluster(s).find(name);
-  if (member != nullptr && member->role == "replica" && member->timeline.known() &&
-      member->timeline == s.seen.postgres.timeline)
-    return true;
+  if (member != nullptr && succession::is_standby_on(*member, s.seen.postgres.timeline)) return true;
   const bool lease_is_over = as_leader(s).serving_term == s.seen.lease.term &&
                              s.seen.now >= s.memory.primary.leads_since + 2 * ttl(s) &&
                              (member == nullptr || member->role != "primary");
