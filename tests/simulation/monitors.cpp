@@ -175,6 +175,10 @@ void Monitors::check_commits() {
     last_commit_ = commit.acknowledged;
     check_root(commit);
     check_wait(commit);
+    const bool is_deposed = scene_.stage.deposed.contains(scene_.nodes[static_cast<std::size_t>(commit.node)]->name());
+    if (is_deposed && commit.waited && !scene_.stage.promises_are_in_doubt && !scene_.wal.includes({scene_.wal.branches() - 1, ~0ull}, commit.position)) {
+      scene_.violation(fmt::format("S32 n{} confirmed a commit that its successor lacks", commit.node + 1));
+    }
     const bool is_sound = commit.waited && !scene_.stage.store_is_in_doubt() && knows_its_standbys(*scene_.nodes[static_cast<std::size_t>(commit.node)]);
     if (is_sound && std::exchange(scene_.stage.promises_are_in_doubt, false)) scene_.wal.pardon({commit.position.branch, ~0ull});
   }

@@ -9,6 +9,7 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <random>
 
+#include "net/probe.hpp"
 #include "unit/net/a_loop.hpp"
 #include "unit/net/a_raw_peer.hpp"
 #include "unit/system/a_directory.hpp"
@@ -58,6 +59,17 @@ class Server : public testing::Test {
 };
 
 constexpr const char* kLast = "Connection: close\r\n\r\n";
+
+TEST_F(Server, TakesProbesBesideRequestsUntilItEnds) {
+  serve(echo, {.takes_probes = true});
+  std::vector<ProbeOutcome> outcomes;
+  const auto probing = start_probing(loop.executor(), {.host = "127.0.0.1", .port = server->port()}, 100ms, [&](ProbeOutcome one) { outcomes.push_back(one); });
+  loop.run_until([&] { return std::ranges::count(outcomes, ProbeOutcome::kAcknowledged) >= 3; });
+  EXPECT_THAT(conversation(std::string("GET /a HTTP/1.1\r\n") + kLast), EndsWith("GET /a "));
+  EXPECT_THAT(outcomes, Not(testing::Contains(ProbeOutcome::kRefused)));
+  server->close();
+  loop.run_until([&] { return outcomes.back() == ProbeOutcome::kRefused; });
+}
 
 TEST_F(Server, GivesTheRequestToTheHandlerAndFramesItsAnswer) {
   serve([](HttpRequest request, PeerInfo peer, ChunkWriter&) -> Answer {

@@ -124,8 +124,13 @@ TEST(Compatibility, FieldsOfANodeAreThoseOfTheCode) {
   replica.as_replica().without_store().snapshot.failsafe_active = true;
   sync.as_replica().with_sync(model::SynchronousMode::kOn);
   quorum.as_replica().with_sync(model::SynchronousMode::kQuorum);
+  quorum.snapshot.seen.cut_for = {7};
+  quorum.snapshot.seen.hosts[model::MemberName("pg-b")] = {};
+  Situation offering = a_busy_primary();
+  offering.cluster.leader = {.name = offering.settings.name, .session = 5};
+  offering.cluster.sync = {.leader = offering.settings.name, .revision = {7}, .offer = 5};
   Names in_code;
-  for (const Situation& situation : {a_busy_primary(), replica, sync, quorum}) {
+  for (const Situation& situation : {offering, replica, sync, quorum}) {
     auto reading = situation.reading();
     reading.log_queue = {.waiting = 5, .lost = 1};
     add_fields(node_document(reading, status_of(reading)), "", in_code);

@@ -32,6 +32,7 @@ struct FakeJournal : ports::Journal {
 struct FakePeers : ports::Peers {
   model::PeerStatus answer{.reachable = true};
   std::vector<std::string> asked;
+  std::shared_ptr<void> probe(ports::PeerAddress, model::Milliseconds, std::function<void(Probe)>) override { return nullptr; }
   boost::asio::awaitable<void> poll(std::vector<ports::PeerAddress> members, model::Milliseconds,
                                     std::function<void(model::MemberName, model::PeerStatus)> on_answer,
                                     std::function<void(model::MemberName)>) override {

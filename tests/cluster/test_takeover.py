@@ -1,0 +1,161 @@
+"""A silent primary is replaced long before its lease of 30 s ends, and confirms nothing that its successor lacks (docs/takeover.md)."""
+import contextlib
+import os
+import signal
+import subprocess
+import time
+
+import pytest
+from herd import system
+from herd.client import Client
+from herd.hosts import STORES, takeover_settings
+
+LONG_BEFORE_THE_LEASE_ENDS_S = 10
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+
+
+@contextlib.contextmanager
+def running(build, store="embedded", networked=True, prepare=lambda herd: None, **dynamic):
+    with STORES[store](build, dynamic=takeover_settings() | {"loop_wait": 2} | dynamic, networked=networked, ends_quiet=False) as herd:
+        prepare(herd)
+        herd.start()
+        with Client(herd.nodes) as client:
+            yield herd, client.wait_for_acks(20), client
+
+
+def successor_of(primary, client):
+    return client.wait_for_acks(20, LONG_BEFORE_THE_LEASE_ENDS_S, other_than=primary)
+
+
+def wait_for_line(node, text, deadline_s=15):
+    system.wait_until(lambda: text in node.log.read_text(errors="replace"), deadline_s, f"{node.name} logs '{text}'")
+
+
+def route(node, action, *rule):
+    subprocess.run(["ip", "-n", node.place.name, "rule", action, *map(str, rule)], check=True)
+
+
+def leave_only_postgresql(node):
+    """The worst partition: the host seems lost, but any standby could go on confirming its commits."""
+    route(node, "add", "priority", 10, "ipproto", "tcp", "sport", node.postgres_port, "lookup", "main")
+    route(node, "add", "priority", 20, "ipproto", "tcp", "blackhole")
+
+
+@pytest.mark.smoke
+def test_a_killed_primary_is_replaced_and_returns_as_a_standby(build):
+    with running(build, networked=False) as (herd, primary, client):
+        herd.kill(primary)
+        successor = successor_of(primary, client)
+        herd.bring_back(primary)
+        assert herd.wait_ready() is successor and not client.lost(successor)
+        events = herd.ctl("events").stdout
+        assert "and it was fenced" in events and all(f"{phase} " in events for phase in ("seal", "grace", "cut", "votes", "store", "promotion"))
+
+
+@needs_root
+@pytest.mark.parametrize("store", ["embedded", "etcd-on-hosts", *(pytest.param(name, marks=[pytest.mark.long, pytest.mark.stores])
+                                                                  for name in ("consul", "zookeeper", "kubernetes"))])
+def test_a_primary_that_is_cut_off_fails_its_health_checks(build, store):
+    with running(build, store, synchronous_mode="quorum") as (herd, primary, client):
+        herd.cut_off(primary)
+        successor = successor_of(primary, client)
+        ask = [*primary.place.command_prefix, "curl", "--noproxy", "*", "-so", "/dev/null", "-w", "%{http_code}", primary.url("/primary")]
+        system.wait_until(lambda: subprocess.run(ask, capture_output=True, text=True).stdout == "503", 3, "the old primary says 503")
+        assert primary.postmaster_is_primary()
+        herd.bring_back(primary)
+        assert herd.wait_ready() is successor and not client.lost(successor)
+
+
+@needs_root
+def test_nobody_returns_to_the_fenced_primary_by_tag_reload_or_restart(build):
+    with running(build, "etcd", synchronous_mode="quorum") as (herd, primary, client):
+        other = herd.replicas()[0]
+        other.extra["tags"] = {"replicatefrom": primary.name, "failover_priority": 1}
+        preferred = herd.replicas()[1]
+        preferred.extra["tags"] = {"replicatefrom": primary.name, "failover_priority": 2}
+        for node in (other, preferred):
+            node.write_settings()
+            system.send([node.guardian()], signal.SIGHUP)
+            wait_for_line(node, "configuration reloaded")
+        herd.wait_ready()
+        leave_only_postgresql(primary)
+        successor = successor_of(primary, client)
+        standby = other if successor is preferred else preferred
+        herd.kill(standby)
+        herd.bring_back(standby)
+        system.wait_until(standby.is_streaming, 15, "the standby streams again")
+        assert standby.query("SELECT sender_host FROM pg_stat_wal_receiver") == [(successor.host,)]
+        assert primary.query("SELECT pg_is_in_recovery(), count(*) FROM pg_stat_replication") == [(False, 0)]
+        assert not client.lost(successor)
+
+
+@needs_root
+def test_a_standby_whose_replay_is_paused_has_no_vote(build):
+    with running(build, "etcd", synchronous_mode="quorum") as (herd, primary, client):
+        held = herd.replicas()[0]
+        held.query("SELECT pg_wal_replay_pause()")
+        leave_only_postgresql(primary)
+        wait_for_line(held, "the cut of the stream is not proven: replay is not at its end: RecoveryPause")
+        assert client.wait_for_acks(20) is primary
+        held.query("SELECT pg_wal_replay_resume()")
+        assert not client.lost(successor_of(primary, client))
+
+
+@needs_root
+def test_a_query_that_holds_up_replay_does_not_hold_up_the_vote(build):
+    with running(build, "etcd") as (herd, primary, client):
+        standby = herd.candidate()
+        primary.query("SET synchronous_commit = remote_apply; CREATE TABLE report (i int); SELECT 1")
+        with contextlib.closing(standby.connect()) as reader:
+            reader.cursor().execute("BEGIN; SELECT * FROM report")
+            primary.query("DROP TABLE report; SELECT 1")
+            leave_only_postgresql(primary)
+            assert not client.lost(successor_of(primary, client))
+
+
+@needs_root
+def test_a_primary_that_reaches_the_store_vetoes(build):
+    with running(build, "etcd", **takeover_settings(1.5)) as (herd, primary, client):
+        standby = herd.candidate()
+        receiver = standby.query("SELECT pid FROM pg_stat_wal_receiver")
+        route(primary, "add", "ipproto", "tcp", "sport", primary.rest_port, "to", standby.host, "blackhole")
+        wait_for_line(standby, "the next seal needs 4000 ms of silence")
+        assert client.wait_for_acks(20) is primary and standby.query("SELECT pid FROM pg_stat_wal_receiver") == receiver
+
+
+def test_an_agent_that_hangs_or_dies_is_no_reason(build):
+    with running(build, networked=False) as (herd, primary, client):
+        agent = primary.agent()
+        system.send(agent, signal.SIGSTOP)
+        assert client.wait_for_acks(300) is primary
+        system.send(agent, signal.SIGKILL)
+        assert client.wait_for_acks(300) is primary and herd.wait_ready() is primary
+        assert not any("sealing /sync" in node.log.read_text() for node in herd.nodes)
+
+
+def test_the_primary_of_a_pause_is_fenced_after_resume(build):
+    with running(build, networked=False, ttl=4, loop_wait=1, retry_timeout=1) as (herd, primary, client):
+        standby = herd.candidate()
+        assert herd.ctl("pause", "--wait").returncode == 0
+        herd.kill(primary)
+        system.wait_until(lambda: standby.status().get("cluster_unlocked"), 20, "the lease has ended")
+        assert herd.ctl("resume", node=standby).returncode == 0
+        assert not client.lost(successor_of(primary, client))
+
+
+@pytest.mark.parametrize("ending, complaint", [("exit 0", None), ("exit 3", "keeps its lease"), ("sleep 60", "keeps its lease")])
+def test_an_asynchronous_primary_is_replaced_only_if_fence_command_succeeds(build, ending, complaint):
+    def prepare(herd):
+        for node in herd.nodes:
+            command = f"sh -c 'echo $1 $2 > {node.directory}/fenced; {ending}' fence"
+            node.extra["matriarch"] = {"failover": {"fence_command": command, "fence_timeout": "1s"}}
+
+    with running(build, networked=False, prepare=prepare, synchronous_mode=False, matriarch={}) as (herd, primary, client):
+        standby, at = herd.replicas()[0], herd.kill(primary)
+        if complaint:
+            wait_for_line(standby, complaint)
+            with pytest.raises(TimeoutError):
+                client.wait_for_acks(1, at + 4 - time.monotonic(), other_than=primary)
+        else:
+            standby = successor_of(primary, client)
+        assert (standby.directory / "fenced").read_text().split() == [primary.name, herd.scope]

@@ -1,0 +1,81 @@
+#include "unit/rules/observations.hpp"
+
+namespace matriarch::rules::testing {
+namespace {
+
+bool has_duty(const Scene& scene, std::string_view duty) {
+  return std::ranges::count(decided(scene).duties, duty) > 0;
+}
+
+Scene with_takeover(Scene scene) {
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.settings.dynamic.takeover = true;
+  for (auto& [name, member] : scene.cluster.members) member.data["knows_fence"] = true;
+  return scene;
+}
+
+Scene a_standby_of_a_silent_primary() {
+  Scene scene = with_takeover(a_streaming_replica());
+  scene.cluster.leader->session = 77;
+  scene.cluster.sync = {.leader = MemberName("n2"), .voters = {MemberName("n1")}, .revision = {60}, .offer = 77};
+  scene.memory.evidence.goal = {.server_start = scene.seen.postgres.postmaster_start_time, .is_reached = true};
+  scene.seen.hosts[MemberName("n2")] = {.was_reached = true, .missed = 1};
+  return scene;
+}
+
+TEST(Takeover, EachConditionAloneKeepsAStandbyFromSealing) {
+  ASSERT_TRUE(has_duty(a_standby_of_a_silent_primary(), "seal"));
+  const std::map<std::string, void (*)(Scene&)> conditions{
+      {"off", [](Scene& s) { s.settings.dynamic.takeover = false; }},
+      {"pause", [](Scene& s) { s.settings.dynamic.pause = true; }},
+      {"an earlier offer", [](Scene& s) { ++s.cluster.leader->session; }},
+      {"Patroni", [](Scene& s) { s.member("n3").data.erase("knows_fence"); }},
+      {"not synchronous", [](Scene& s) { s.cluster.sync.voters = {MemberName("n3")}; }},
+      {"restarted", [](Scene& s) { s.seen.postgres.postmaster_start_time = "again"; }},
+      {"a firewall", [](Scene& s) { s.seen.hosts.begin()->second.was_reached = false; }},
+      {"only the agent is gone", [](Scene& s) { s.seen.hosts.begin()->second.refuses = true; }},
+      {"a false alarm", [](Scene& s) { s.memory.suspicion = {.false_alarms = 1, .false_alarm_at = s.seen.now}; }},
+      {"consent", [](Scene& s) { s.seen.failsafe = {.last_update = s.seen.now, .name = MemberName("n2")}; }},
+  };
+  for (const auto& [condition, change] : conditions) {
+    Scene scene = a_standby_of_a_silent_primary();
+    change(scene);
+    EXPECT_FALSE(has_duty(scene, "seal")) << condition;
+  }
+}
+
+TEST(Takeover, NeitherAnEarlierCutNorAnOperatorStandsInForTheCut) {
+  Scene scene = a_standby_of_a_silent_primary();
+  scene.cluster.sync.fenced = {MemberName("n2")};
+  scene.cluster.failover = {.candidate = MemberName("n1")};
+  scene.seen.cut_for = {59};
+  EXPECT_FALSE(decided(scene).needs.cut) << "the primary may still veto";
+  scene.memory = decided(scene).memory;
+  scene.seen.postgres.observed_at = scene.seen.now += 150ms;
+  EXPECT_THAT(decided(scene), FiredRule("await-own-cut"));
+  EXPECT_EQ(decided(scene).needs.cut, Revision{60});
+  scene.seen.cut_for = {60};
+  EXPECT_THAT(decided(scene), FiredRule("commit-take-over"));
+}
+
+TEST(Takeover, ARaceForAFreeKeyNeedsCutsOnlyAfterOneThatWasCommitted) {
+  Scene scene = a_standby_of_a_silent_primary();
+  scene.cluster.leader.reset();
+  scene.cluster.sync.fenced = {MemberName("n2")};
+  EXPECT_FALSE(decided(scene).needs.cut);
+  scene.cluster.sync.fenced = {MemberName("n3")};
+  EXPECT_THAT(decided(scene), FiredRule("await-own-cut"));
+  EXPECT_TRUE(decided(scene).needs.cut);
+}
+
+TEST(Takeover, APrimaryVetoesASealButNeverACommit) {
+  Scene scene = with_takeover(a_healthy_leader());
+  scene.cluster.sync = {.leader = MemberName("n1"), .revision = {60}, .fenced = {MemberName("n1")}};
+  EXPECT_TRUE(has_duty(scene, "veto"));
+  scene.cluster.sync.leader = MemberName("n2");
+  EXPECT_FALSE(has_duty(scene, "veto"));
+  EXPECT_THAT(decided(scene), FiredRule("deposed"));
+}
+
+}  // namespace
+}  // namespace matriarch::rules::testing
