@@ -29,6 +29,9 @@ bootstrap:
     loop_wait: 10
     retry_timeout: 10
     synchronous_mode: true
+    matriarch:
+      failover:
+        takeover: true  # a silent primary is replaced at once, not after the ttl
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

@@ -33,6 +33,9 @@ bootstrap:
     retry_timeout: 0.5
     # true: a failover never loses a confirmed commit. false: it may lose up to maximum_lag_on_failover bytes.
     synchronous_mode: true
+    matriarch:
+      failover:
+        takeover: true  # a silent primary is replaced at once, not after the ttl
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

@@ -82,7 +82,9 @@ json::object bootstrap_section() {
   const json::array access{"local all all peer", "local replication replicator scram-sha-256",
                            "hostssl all all all scram-sha-256", "hostssl replication replicator all scram-sha-256"};
   const json::object postgresql{{"use_pg_rewind", true}, {"pg_hba", access}};
-  return {{"dcs", json::object{{"synchronous_mode", true}, {"postgresql", postgresql}}},
+  return {{"dcs", json::object{{"synchronous_mode", true},
+                               {"matriarch", json::object{{"failover", json::object{{"takeover", true}}}}},
+                               {"postgresql", postgresql}}},
           {"initdb",
            json::array{json::object{{"encoding", "UTF8"}}, json::object{{"locale", "C.UTF-8"}}, "data-checksums"}}};
 }

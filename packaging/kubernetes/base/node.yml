@@ -17,6 +17,9 @@ restapi:
 bootstrap:
   dcs:
     synchronous_mode: true
+    matriarch:
+      failover:
+        takeover: true  # a silent primary is replaced at once, not after the ttl
     postgresql:
       use_pg_rewind: true
       pg_hba:
