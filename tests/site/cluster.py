@@ -5,7 +5,7 @@ from manual import answers_to, blocks, join_lines, until
 
 AUTHORITY = "/etc/matriarch/main/authority.crt"
 TTL_S = 2  # the default with the embedded store
-BOUNDS_S = {"power cut": TTL_S + 0.5, "switchover": 0.5}  # of the time without a commit
+BOUNDS_S = {"power cut": 1, "switchover": 0.5}  # of the time without a commit
 
 
 class Cluster:

@@ -44,6 +44,7 @@ def test_a_full_repository_stops_no_write(cluster, repository, residents):
 def bad_day(request, cluster, repository, residents):
     """The trouble, and for each event how long each writer stopped. The lost host stays off."""
     cluster.heal()
+    cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")  # four changes of primary follow
     primary, stops = residents.settle(), {}
     with getattr(repository, request.param)():
         residents.wait_for_writes()

@@ -280,7 +280,7 @@ void end_connections_to(Context& context, const model::HostPort& lost) {
     if (wrong != trouble && !wrong.empty()) fmt::print(context.streams().err, "Error: {}\n", wrong);
     trouble = wrong;
     context.out().flush();
-    context.sleep_for(kBetweenLooks);
+    context.sleep_for(lookout.successor_is_due() ? kBetweenLooks / 10 : kBetweenLooks);
   }
 }
 

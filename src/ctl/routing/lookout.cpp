@@ -10,6 +10,9 @@ using namespace std::chrono_literals;
 constexpr auto kBetweenRefreshes = 2s;
 // A host that is gone answers nothing, and the others' answers wait for it.
 constexpr std::chrono::milliseconds kAnswerLimit{400};
+// While its successor is due, a primary that has just missed that limit is hardly waited for.
+constexpr std::chrono::milliseconds kLimitOfSilentPrimary{20};
+constexpr auto kSuccessorIsDue = 2s;
 
 }  // namespace
 
@@ -19,13 +22,28 @@ Lookout::Lookout(Context& context, RoutedCluster known, model::Milliseconds forg
   for (const auto& member : known_.members) last_seen_[member.name] = now;
 }
 
+bool Lookout::successor_is_due() const {
+  return silent_since_ && std::chrono::steady_clock::now() < *silent_since_ + kSuccessorIsDue;
+}
+
 std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
   std::vector<Call> calls;
   calls.reserve(known_.members.size());
   for (const auto& member : known_.members) {
-    calls.push_back({.api_url = member.api_url(), .endpoint = endpoint, .timeout = kAnswerLimit});
+    const bool is_given_up = member.postgres == primary_ && successor_is_due();
+    calls.push_back({.api_url = member.api_url(),
+                     .endpoint = endpoint,
+                     .timeout = is_given_up ? kLimitOfSilentPrimary : kAnswerLimit});
   }
-  return context_.call_all(std::move(calls));
+  auto answers = context_.call_all(std::move(calls));
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (known_.members[i].postgres != primary_) continue;
+    if (answers[i])
+      silent_since_.reset();
+    else if (!silent_since_)
+      silent_since_ = std::chrono::steady_clock::now();
+  }
+  return answers;
 }
 
 void Lookout::refresh() {
@@ -42,6 +60,7 @@ void Lookout::refresh() {
 void Lookout::take_over(const RoutedCluster& found) {
   const auto now = std::chrono::steady_clock::now();
   RoutedCluster next = found;
+  next.takeover_after = known_.takeover_after;  // GET /cluster does not tell
   for (const auto& member : found.members) last_seen_[member.name] = now;
   for (const auto& member : known_.members) {
     const bool is_there = std::any_of(found.members.begin(), found.members.end(),
@@ -66,6 +85,7 @@ std::optional<PgbouncerTargets> Lookout::targets(const std::optional<std::string
     const bool is_silent = !writing[i] && writing[i].error().failure != net::NetFailure::kRefused;
     if (is_silent && known_.members[i].postgres == primary_) lost_primary_ = primary_;
   }
+  if (primary_ != found.primary) silent_since_.reset();
   primary_ = found.primary;
   if (lost_primary_ == primary_) lost_primary_.reset();
   return found;

@@ -24,6 +24,8 @@ class Lookout {
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
   // Once: the primary before that of the last targets(), if it was silent when it was replaced.
   std::optional<model::HostPort> take_lost_primary() { return std::exchange(lost_primary_, std::nullopt); }
+  // The primary has just ceased to answer.
+  bool successor_is_due() const;
 
  private:
   // Each member's answers, in the order of the members.
@@ -37,6 +39,7 @@ class Lookout {
   std::map<std::string, Moment> last_seen_;
   Moment next_refresh_;
   std::optional<model::HostPort> primary_, lost_primary_;
+  std::optional<std::chrono::steady_clock::time_point> silent_since_;  // of the primary
 };
 
 }  // namespace matriarch::ctl
