@@ -130,7 +130,7 @@ asio::awaitable<void> Observer::run_once(std::string what, asio::awaitable<void>
 // One poll runs at a time: in a take-over a silent member must not keep the others from being asked again.
 Milliseconds Observer::poll_deadline() const {
   const auto view = world_.store.view();
-  const bool takes_over = view && view->leader && view->sync.is_sealed() && !view->is_led_by(settings_->name);
+  const bool takes_over = view && view->leader && !view->is_led_by(settings_->name) && (view->sync.is_sealed() || !settings_->fence_command.empty());
   return std::min<Milliseconds>(takes_over ? settings_->dynamic.takeover_after : settings_->dynamic.timing.ttl, Milliseconds(2000));
 }
 

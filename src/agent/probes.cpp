@@ -22,6 +22,7 @@ void Probes::note(model::HostState& state, Probe probe) {
   constexpr int kMostMissed = 1 << 20;
   const model::HostState before = state;
   if (probe == Probe::kTaken) state.was_reached = true;
+  if (state.refuses && probe != Probe::kRefused) state.missed = 0;  // a refusal was a sign of life
   state.missed = probe == Probe::kTaken ? 0 : std::min(state.missed + 1, state.was_reached ? kMostMissed : 1);
   state.refuses = probe == Probe::kRefused;
   if (state != before) notify_("probe");

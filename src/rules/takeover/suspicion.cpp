@@ -39,11 +39,15 @@ Plan probe_leader(const Situation& s) {
 bool streams(const Situation& s) {
   return s.seen.postgres.replication_state == model::ReplicationState::kStreaming;
 }
+bool lost_stream_lately(const Situation& s) {
+  const model::Stream& stream = s.memory.standby.stream;
+  return !streams(s) && (stream.is_up || s.seen.now < stream.since + ttl(s));
+}
 // A host that refuses lives, and perhaps only its agent restarts (docs/invariants.md L7).
 int missed_probes(const Situation& s) {
   const auto host = watches_leader(s) ? s.seen.hosts.find(key(s)->name) : s.seen.hosts.end();
   if (host == s.seen.hosts.end() || !host->second.was_reached) return 0;
-  return host->second.refuses && streams(s) ? 0 : host->second.missed;
+  return host->second.refuses && !lost_stream_lately(s) ? 0 : host->second.missed;
 }
 
 bool suspicion_changed(const Situation& s) {
@@ -135,9 +139,14 @@ bool command_is_due(const Situation& s) {
   return has_fence_command(s) && !unlocked(s) && !key(s)->revision.absent() && patience_is_over(s) && may_fence(s) &&
          !has<Reason::kLagging>(s) && s.seen.now >= s.memory.suspicion.command_run_at + ttl(s);
 }
-// A standby that is cut off itself hears nobody either.
+// A standby that is cut off itself hears nobody either, and its probes lag behind its return. So the primary is asked
+// once more, after the store has answered.
 Plan run_command(const Situation& s) {
-  if (s.seen.store.read_at < s.memory.suspicion.since) return {.needs = {.linearizable_view = true}};
+  if (!s.seen.store.read_at || s.seen.store.read_at < s.memory.suspicion.since)
+    return {.needs = {.linearizable_view = true}};
+  const auto* answer = answer_of(s, key(s)->name, *s.seen.store.read_at);
+  if (!answer) return {.needs = {.poll_peers = {key(s)->name}}};
+  if (answer->reachable) return {};
   return {.needs = {.fence_command = key(s)},
           .memory = remembering(s, [&](Memory& memory) { memory.suspicion.command_run_at = s.seen.now; }),
           .warnings = {fmt::format("{} does not answer: running fence_command", leader_name(s))}};

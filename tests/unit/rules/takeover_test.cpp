@@ -44,6 +44,32 @@ TEST(Takeover, EachConditionAloneKeepsAStandbyFromSealing) {
   }
 }
 
+TEST(Takeover, ARefusalCountsOnlyWithTheEndOfAStream) {
+  Scene scene = a_standby_of_a_silent_primary();
+  scene.seen.hosts.begin()->second.refuses = true;
+  scene.seen.postgres.replication_state = {};
+  scene.memory.standby.stream = {.since = scene.seen.now - 1s};
+  EXPECT_TRUE(has_duty(scene, "seal"));
+  scene.memory.standby.stream = {.since = scene.seen.now - 60s};
+  EXPECT_FALSE(has_duty(scene, "seal"));
+}
+
+TEST(Takeover, AStandbyThatWasCutOffItselfSwitchesNobodyOff) {
+  Scene scene = a_streaming_replica();
+  scene.settings.fence_command = "power-off";
+  scene.cluster.leader->revision = {50};
+  scene.seen.hosts[MemberName("n2")] = {.was_reached = true, .missed = 9};
+  scene.memory.suspicion.since = scene.seen.now - 900ms;
+  scene.seen.store.read_at = scene.seen.now - 600ms;
+  EXPECT_FALSE(decided(scene).needs.fence_command);
+  EXPECT_TRUE(decided(scene).needs.poll_peers.contains(MemberName("n2")));
+  for (const bool answers : {true, false}) {
+    scene.seen.peers[MemberName("n2")].asked_at = scene.seen.now;
+    scene.seen.peers[MemberName("n2")].reachable = answers;
+    EXPECT_EQ(decided(scene).needs.fence_command.has_value(), !answers);
+  }
+}
+
 TEST(Takeover, NeitherAnEarlierCutNorAnOperatorStandsInForTheCut) {
   Scene scene = a_standby_of_a_silent_primary();
   scene.cluster.sync.fenced = {MemberName("n2")};
