@@ -16,6 +16,8 @@ namespace json = boost::json;
 
 constexpr std::array<std::string_view, 3> kOfSync{"leader", "quorum", "sync_standby"};
 constexpr std::array<std::string_view, 2> kOfFence{"offer", "fenced"};
+// Patroni and earlier versions leave annotations that they do not know: a fence holds under the leader named here.
+constexpr std::string_view kFenceOf = "fence_of";
 constexpr std::array<std::string_view, 3> kOfFailover{"leader", "member", "scheduled_at"};
 constexpr std::array<std::string_view, 3> kOfStatus{"optime", "slots", "retain_slots"};
 constexpr std::string_view kRosterAnnotation = "matriarch-roster";
@@ -49,6 +51,7 @@ std::optional<std::string> sync_in(const Object& object) {
   json::object record{{"leader", text_or_null("leader")},
                       {"quorum", quorum ? number_or_text(*quorum) : json::value(0)},
                       {"sync_standby", text_or_null("sync_standby")}};
+  if (text_or_null(kFenceOf) != text_or_null("leader")) return model::write_json(record);
   for (const std::string_view name : kOfFence) {
     const auto* text = object.annotation(name);
     if (auto value = text ? model::read_json(*text) : std::nullopt) record.emplace(name, std::move(*value));
@@ -200,7 +203,12 @@ json::object annotations_of(std::string_view record, const std::optional<std::st
   if (layout::member_of(record)) return {{"status", text}};
   if (record == layout::kSync) {
     json::object annotations = fields_of(kOfSync, value);
-    for (const auto& [name, field] : fields_of(kOfFence, value)) annotations[name] = field;
+    json::value fence_of;
+    for (const auto& [name, field] : fields_of(kOfFence, value)) {
+      annotations[name] = field;
+      if (!field.is_null()) fence_of = annotations.at("leader");
+    }
+    annotations[kFenceOf] = fence_of;
     return annotations;
   }
   if (record == layout::kFailover) return fields_of(kOfFailover, value);

@@ -116,6 +116,11 @@ TEST(KubernetesRecords, AreThoseOfPatroni) {
   EXPECT_TRUE(records_in(an_object("another", 9, {{"leader", "pg1"}}), kNames).empty());
 }
 
+TEST(KubernetesRecords, AFenceThatPatroniLeftStandingIsNoSeal) {
+  const Object sync = an_object("demo-sync", 8, {{"leader", "pg1"}, {"fenced", R"(["pg1"])"}, {"fence_of", "pg2"}});
+  EXPECT_EQ(records_in(sync, kNames).at("sync").value, layout::write_sync(MemberName("pg1"), {}, 0));
+}
+
 TEST(KubernetesRecords, WhatIsWrittenIsReadAgain) {
   const std::pair<std::string, std::string> all[] = {
       {"config", R"({"ttl":30})"},
@@ -125,6 +130,7 @@ TEST(KubernetesRecords, WhatIsWrittenIsReadAgain) {
       {"status", R"({"optime":5})"},
       {"failsafe", R"({"pg1":"http://10.0.0.1:8008/patroni"})"},
       {"sync", R"({"leader":"pg1","quorum":1,"sync_standby":null})"},
+      {"sync", R"({"leader":"pg1","quorum":0,"sync_standby":"pg3","offer":7,"fenced":["pg2"]})"},
       {"failover", R"({"leader":"pg1","member":"pg2","scheduled_at":"2026-07-30T12:00:00+00:00"})"},
       {"failover", "{}"},
       {"matriarch/timeline", "7"},
