@@ -103,8 +103,8 @@ std::vector<NamedBug> deliberate_bugs() {
       {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", kByAStory, without({"data-went-back", "lagging", "lags-after-all"})},
       {"absent-not-awaited", "servers that were restarted elect one of them without the others", 145, without({"await-every-member"})},
       {"furthest-passed-over", "a restarted standby leads although the former primary has more", 52, without({"not-the-furthest"})},
-      {"replay-taken-for-the-end", "a restarted standby votes with what it has replayed so far", 1, seeing(take_replay_for_the_end)},
-      {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", 75, without({"pause-may-go-on"})},
+      {"replay-taken-for-the-end", "a restarted standby votes with what it has replayed so far", kByAStory, seeing(take_replay_for_the_end)},
+      {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", kByAStory, without({"pause-may-go-on"})},
       {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", 3116, {.server_begins_anew = true}},
       {"divergence-ignored", "a standby with WAL of its own is never repaired", 1, seeing(find_no_divergence)},
   };

@@ -41,6 +41,7 @@ void Story::begin(const std::string& settings) {
   for (const auto& change : changes) modes.dynamic[change.key()] = change.value();
   modes.has_watchdogs = modes.needs_watchdog = modes.dynamic.erase("watchdog") > 0;
   modes.takes_over = settings.find("takeover") != std::string::npos;
+  modes.replays_slowly = modes.dynamic.erase("slow_replay") > 0;
   modes.spares_wal = modes.dynamic.erase("own_network_for_wal") > 0;
   for (std::uint64_t seed = first_seed_; seed < first_seed_ + 100; ++seed) {
     performance_ = std::make_unique<Performance>(Options{.seed = seed, .bugs = bugs_, .modes = modes});
