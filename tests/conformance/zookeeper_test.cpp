@@ -6,6 +6,7 @@
 #include "net/tls.hpp"
 #include "store/zookeeper/lease_store.hpp"
 #include "store/zookeeper/store.hpp"
+#include "store/zookeeper/watcher.hpp"
 #include "unit/net/certificates.hpp"
 #include "unit/system/a_directory.hpp"
 
@@ -73,6 +74,24 @@ TEST_F(ZooKeeper, NoRecordStaysAtTheFirstVersion) {
   const auto node = zookeeper::node_in(ask_zookeeper(zookeeper::get_data(prefix_ + "config")).record);
   ASSERT_TRUE(node);
   EXPECT_EQ(node->stat.version, 1);
+}
+
+// The leader writes on the connection of its lease, which may get over an outage sooner than that of the watches.
+TEST_F(ZooKeeper, AWriteThatIsAheadOfTheWatchesHidesNoChange) {
+  const auto watcher = std::make_shared<zookeeper::Watcher>(
+      std::make_shared<zookeeper::Session>(loop_.executor(), to(the_server().port(0)),
+                                           zookeeper::Session::Kind::kRecords, zookeeper::Ticket{.timeout = kSilence},
+                                           nullptr),
+      prefix_);
+  watcher->start();
+  for (const char* leader : {"pg1", "pg2", "pg3"}) {
+    put_record("leader", leader);
+    const auto view = wait(watcher->read(zookeeper::Clock::now() + kBudget));
+    ASSERT_THAT(view, Succeeded());
+    EXPECT_TRUE((*view)->is_led_by(model::MemberName(leader))) << leader;
+    watcher->wrote("status", {.value = "{}", .stat = {.modified = record("leader")->mod_revision + 100}});
+  }
+  watcher->stop();
 }
 
 TEST_F(ZooKeeper, ADeletedSyncKeepsItsVersions) {

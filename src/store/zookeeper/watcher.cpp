@@ -163,7 +163,8 @@ void Watcher::publish(std::int64_t zxid) {
       view_.apply(event);
       newest = std::max(newest, event.kv.mod_revision);
     }
-    view_.advance(newest);
+    // A write of ours, on the lease's connection, may be ahead of what this one has yet to tell.
+    view_.advance(std::min(newest, zxid));
   } else {
     std::vector<KeyValue> records;
     for (const auto& [name, node] : nodes_) {
