@@ -54,6 +54,7 @@ def wait_for_replay(primary, standbys):
 @pytest.fixture(scope="module", params=SCENES, ids=lambda scene: f"{scene.event}, {scene.title}")
 def outcome(request, cluster, residents):
     scene, readers = request.param, residents.readers
+    cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")  # each scene changes the primary
     primary, candidate = residents.settle(), cluster.synchronous_standby()
     standbys = [candidate, *(node for node in cluster.hosts if node not in (primary, candidate))]
     wait_for_replay(primary, standbys)
