@@ -26,6 +26,7 @@ from herd.witness import StoreHerd
 
 COVERED = {"log.traceback_level"}  # the table says that it changes nothing
 COVERED |= {f"postgresql.authentication.{user}.next_password" for user in ("superuser", "replication", "rewind")}  # test_logins.py
+COVERED |= {"matriarch.failover.fence_command", "matriarch.failover.fence_timeout"}  # test_takeover.py
 LIBPQ = {"sslmode": "disable", "sslcert": "/new.crt", "sslkey": "/new.key", "sslpassword": "of-the-key", "sslrootcert": "/root.crt", "sslcrl": "/new.crl",
          "sslcrldir": "/lists", "gssencmode": "disable", "channel_binding": "disable", "sslnegotiation": "postgres"}
 LOGIN = " ".join(("username", "password", *LIBPQ))

@@ -9,15 +9,15 @@ import pytest
 from herd import system
 from herd.client import Client
 from herd.hosts import STORES, takeover_settings
+from herd.reloading import reload
 
 LONG_BEFORE_THE_LEASE_ENDS_S = 10
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 
 
 @contextlib.contextmanager
-def running(build, store="embedded", networked=True, prepare=lambda herd: None, **dynamic):
+def running(build, store="embedded", networked=True, **dynamic):
     with STORES[store](build, dynamic=takeover_settings() | {"loop_wait": 2} | dynamic, networked=networked, ends_quiet=False) as herd:
-        prepare(herd)
         herd.start()
         with Client(herd.nodes) as client:
             yield herd, client.wait_for_acks(20), client
@@ -145,12 +145,11 @@ def test_the_primary_of_a_pause_is_fenced_after_resume(build):
 
 @pytest.mark.parametrize("ending, complaint", [("exit 0", None), ("exit 3", "keeps its lease"), ("sleep 60", "keeps its lease")])
 def test_an_asynchronous_primary_is_replaced_only_if_fence_command_succeeds(build, ending, complaint):
-    def prepare(herd):
-        for node in herd.nodes:
+    with running(build, networked=False, synchronous_mode=False, matriarch={}) as (herd, primary, client):
+        for node in herd.replicas():
             command = f"sh -c 'echo $1 $2 > {node.directory}/fenced; {ending}' fence"
-            node.extra["matriarch"] = {"failover": {"fence_command": command, "fence_timeout": "1s"}}
-
-    with running(build, networked=False, prepare=prepare, synchronous_mode=False, matriarch={}) as (herd, primary, client):
+            reload(node, "matriarch.failover", fence_command=command, fence_timeout="1s")
+            system.wait_until(lambda: node.status()["matriarch"].get("probes_arrive"), 10, "it watches the primary")
         standby, at = herd.replicas()[0], herd.kill(primary)
         if complaint:
             wait_for_line(standby, complaint)
