@@ -47,4 +47,4 @@ def test_writes_return_soon_after_direct_ones(address, router, fault):
     with contextlib.nullcontext(address) if router is VirtualIp else router(address.herd) as way:
         delays = [delay_behind_direct(address.herd, way, fault) for _ in range(ROUNDS)]
     print(f"| {way.program} | {fault.__name__} | {statistics.median(delays):.2f} s ({min(delays):.2f} to {max(delays):.2f}) |")
-    assert statistics.median(delays) < 5, "the router has waited for the lease"
+    assert statistics.median(delays) <= 0.5
