@@ -27,6 +27,8 @@ namespace {
 // At least this often the guardian looks and measures how late it woke: a lease that was given up is seen by then even
 // if nobody told.
 constexpr Duration kHeartbeat = std::chrono::milliseconds(250);
+// Beside a standby there is no lease to keep, and the agent tells before there is one.
+constexpr Duration kHeartbeatBesideStandby = std::chrono::seconds(1);
 constexpr int kNormalPriority = 0;
 
 Instant now_since_boot() {
@@ -389,7 +391,10 @@ void Guardian::feed_service_watchdog(Instant now) {
 
 void Guardian::wait(std::optional<Instant> look_at) {
   const Instant now = now_since_boot();
-  due_ = std::max(std::min(look_at.value_or(now + kHeartbeat), now + kHeartbeat), now);
+  const auto posture = page_.posture().read();
+  const bool is_standby = posture.status == ReadStatus::kGood && posture.value.may_write == 0 && state_.fence.armed_term == 0;
+  const Instant beat = now + (is_standby ? kHeartbeatBesideStandby : kHeartbeat);
+  due_ = std::max(std::min(look_at.value_or(beat), beat), now);
   if (!timer_.set_at(due_.time_since_epoch())) due_ = now;  // cannot fail on a timer of ours
   // While it kills, the pace is the sweep's: hundreds of dying children would otherwise mean hundreds of looks at all.
   const bool only_timer = state_.fence.phase == FencePhase::kKilling;

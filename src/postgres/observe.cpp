@@ -251,7 +251,7 @@ asio::awaitable<void> watch_replication(std::shared_ptr<Site> site, ProcessId pr
         "SELECT (SELECT pg_catalog.string_agg(pid || sync_state, ' ' ORDER BY pid) FROM pg_catalog.pg_stat_get_wal_senders() WHERE state = 'streaming'), "
         "(SELECT status FROM pg_catalog.pg_stat_get_wal_receiver()), ";
     sql += is_primary && site->major_version() >= 100000 ? kConfirmedWhileWaiting : "NULL";
-    const auto rows = co_await site->session.query(std::move(sql), deadline_in(model::Milliseconds(1000)));
+    const auto rows = co_await site->session.query_prepared(std::move(sql), deadline_in(model::Milliseconds(1000)));
     if (!rows || rows->empty()) continue;
     if (rows->front()[2]) calm_from = deadline_in(kCalmAfter);
     if (note_confirmations(*site, rows->front()[2])) co_await refresh_after(site, "commits hang");

@@ -149,7 +149,7 @@ void GuardianClient::write_posture(const guardian::Posture& posture) {
 
 // ---- any thread ----------------------------------------------------------------------------------------------------
 
-// The guardian looks four times a second by itself; this makes it look now. One message, sent without waiting; a full
+// The guardian looks at least once a second by itself; this makes it look now. One message, sent without waiting; a full
 // queue means that it is about to look anyway.
 void GuardianClient::ring() noexcept {
   (void)guardian::send_control(bell_, {.kind = MessageKind::kLook, .request = 0});

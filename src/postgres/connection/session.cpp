@@ -85,9 +85,15 @@ asio::awaitable<QueryResult<Rows>> Session::run(std::string sql, std::vector<std
   if (!connection) co_return tl::unexpected(connection.error());
   const std::uint64_t generation = generation_;
   if (keeps_plan) {
-    const std::string before = std::exchange(prepared_, std::move(sql));
-    sql = before == prepared_ ? "" : "DEALLOCATE ALL; PREPARE matriarch_status AS " + prepared_ + "; ";
-    sql += "EXECUTE matriarch_status";
+    const auto known = std::ranges::find(prepared_, sql);
+    const std::string name = "matriarch_" + std::to_string(known - prepared_.begin());
+    std::string preparation;
+    if (known == prepared_.end()) {
+      prepared_.push_back(std::move(sql));
+      preparation = "DEALLOCATE ALL; ";  // it may be sent twice
+      for (std::size_t i = 0; i < prepared_.size(); ++i) preparation += "PREPARE matriarch_" + std::to_string(i) + " AS " + prepared_[i] + "; ";
+    }
+    sql = preparation + "EXECUTE " + name;
   }
   QueryResult<Rows> rows;
   if (parameters.empty())

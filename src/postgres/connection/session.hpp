@@ -27,7 +27,7 @@ class Session {
 
   asio::awaitable<QueryResult<Rows>> query(std::string sql, std::vector<std::string> parameters, Deadline deadline);
   asio::awaitable<QueryResult<Rows>> query(std::string sql, Deadline deadline);
-  // For the one statement that is run all the time: it is planned once for each connection.
+  // For the few statements that are run all the time: each is planned once for each connection.
   asio::awaitable<QueryResult<Rows>> query_prepared(std::string sql, Deadline deadline);
   // 0: never connected.
   int server_version() const { return server_version_; }
@@ -47,7 +47,7 @@ class Session {
   std::unique_ptr<Connection> connection_;
   std::uint64_t generation_ = 0;  // of the target: a connection that was being opened to an old one is not kept
   int server_version_ = 0;
-  std::string prepared_;  // on `connection_`
+  std::vector<std::string> prepared_;  // on `connection_`
   Turn turn_;
 };
 
