@@ -7,6 +7,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/facts.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/member_events.hpp"
 #include "ctl/output.hpp"
 #include "ctl/status_report.hpp"
 #include "model/json_text.hpp"
@@ -62,6 +63,18 @@ std::string why_text(const std::string& name, const json::object& decisions, con
     first = false;
   }
   return text;
+}
+
+// How the leader came to lead, with the time of each phase; empty if it does not remember.
+std::string promotion_text(Context& context, const model::Member& leader) {
+  model::Cluster alone;
+  alone.members.emplace(leader.name, leader);
+  std::map<std::string, std::uint64_t> after;
+  auto events = fetch_events(context, alone, after, 200);
+  put_into_words(events);
+  const auto last = std::find_if(events.rbegin(), events.rend(), [](const auto& event) { return event.kind == "promoted" || event.kind == "stepping_down"; });
+  if (last == events.rend() || last->kind != "promoted") return {};
+  return fmt::format("  leads    {}  {}\n", last->at.substr(0, 23), model::on_one_line(last->text));
 }
 
 json::object object_in(const CallResult& answer) {
@@ -136,6 +149,7 @@ int run_why(Context& context, Words words) {
     if (as_json) continue;
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
+    if (is_ours && cluster->leader && cluster->leader->name == members[i]->name) context.out() << promotion_text(context, *members[i]);
   }
   for (const auto& member : lost) {
     rows.push_back({{"member", member.name}, {"decisions", json::object()}, {"status", json::object()}, {"lost", true},
