@@ -18,18 +18,13 @@
 #include "ctl/failure.hpp"
 #include "ctl/input.hpp"
 #include "ctl/visible_stream.hpp"
+#include "system/find_program.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
 std::optional<std::string> find_program(const std::string& name, const settings::Environment& environment) {
-  if (name.find('/') != std::string::npos) return ::access(name.c_str(), X_OK) == 0 ? std::optional(name) : std::nullopt;
-  std::istringstream directories(settings::variable(environment, "PATH"));
-  for (std::string directory; std::getline(directories, directory, ':');) {
-    const std::string path = directory + "/" + name;
-    if (!directory.empty() && ::access(path.c_str(), X_OK) == 0) return path;
-  }
-  return std::nullopt;
+  return system::find_program(name, settings::variable(environment, "PATH"));
 }
 
 std::vector<std::string> words_of(const std::string& text) {

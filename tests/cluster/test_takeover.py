@@ -48,8 +48,8 @@ def test_a_killed_primary_is_replaced_and_returns_as_a_standby(build):
         successor = successor_of(primary, client)
         herd.bring_back(primary)
         assert herd.wait_ready() is successor and not client.lost(successor)
-        events = herd.ctl("events").stdout
-        assert "and it was fenced" in events and all(f"{phase} " in events for phase in ("seal", "grace", "cut", "votes", "store", "promotion"))
+        for said in (herd.ctl("events").stdout, herd.ctl("why", "-n", "0").stdout):
+            assert "and it was fenced" in said and all(f"{phase} " in said for phase in ("seal", "grace", "cut", "votes", "store", "promotion"))
 
 
 @needs_root
@@ -158,3 +158,9 @@ def test_an_asynchronous_primary_is_replaced_only_if_fence_command_succeeds(buil
         else:
             standby = successor_of(primary, client)
         assert (standby.directory / "fenced").read_text().split() == [primary.name, herd.scope]
+
+
+def test_status_names_a_fence_command_that_is_not_installed(build):
+    with running(build, networked=False, synchronous_mode=False, matriarch={}) as (herd, _, _):
+        reload(herd.replicas()[0], "matriarch.failover", fence_command="/absent/power-off --now")
+        system.wait_until(lambda: "cannot run its fence_command" in herd.ctl("status").stdout, 10, "status says so")

@@ -8,6 +8,7 @@
 #include "postgres/formats/held_wal.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/source_server.hpp"
+#include "system/find_program.hpp"
 #include "system/interface_address.hpp"
 
 namespace matriarch::postgres {
@@ -109,6 +110,25 @@ asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads) {
   if (site.settings->vip.address.empty()) co_return ProbeFindings();
   auto look = [vip = site.settings->vip, leads] { return virtual_ip_trouble(vip, leads); };
   co_return co_await on_file_thread(site.files, std::move(look));  // it may wait for a lock of the kernel
+}
+
+asio::awaitable<ProbeFindings> look_for_scripts(Site& site) {
+  auto commands = site.postgresql().callbacks;
+  commands["pre_promote"] = site.postgresql().pre_promote;
+  commands["before_stop"] = site.postgresql().before_stop;
+  commands["fence_command"] = site.settings->fence_command;
+  std::erase_if(commands, [](const auto& one) { return one.second.empty(); });
+  if (commands.empty()) co_return ProbeFindings();
+  auto look = [commands] {
+    ProbeFindings findings;
+    for (const auto& [key, command] : commands) {
+      const auto words = split_shell_words(command);
+      if (!words || words->empty() || !system::find_program(words->front()))
+        findings.push_back({.says = fmt::format("cannot run its {}: the program is missing or not executable", key)});
+    }
+    return findings;
+  };
+  co_return co_await on_file_thread(site.files, std::move(look));
 }
 
 }  // namespace matriarch::postgres

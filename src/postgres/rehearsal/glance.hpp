@@ -10,7 +10,8 @@
 namespace matriarch::postgres {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost", "virtual_ip"};
+inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost", "script_missing",
+                                             "virtual_ip"};
 
 struct Glance {
   Probed probed;
@@ -25,5 +26,8 @@ asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::C
 
 // Whether the virtual IP is here if this member leads, or could be set if not.
 asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads);
+
+// Whether the site's own programs, which a failover would run, could be started.
+asio::awaitable<ProbeFindings> look_for_scripts(Site& site);
 
 }  // namespace matriarch::postgres

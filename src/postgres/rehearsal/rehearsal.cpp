@@ -133,6 +133,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     if (virtual_ip_waits_)
       of_address.push_back({.says = "has a change of the virtual IP (matriarch.vip) in its file that is not in force"});
     probed.findings["virtual_ip"] = std::move(of_address);
+    ProbeFindings of_scripts = co_await look_for_scripts(*site_);
+    probed.findings["script_missing"] = std::move(of_scripts);
     probed.inventory["virtual_ip"] = site_->settings->vip.address;
     trials.glance.end(std::move(probed), steady_now());
     if (glanced) publish(glanced->access_stamp);

@@ -72,6 +72,12 @@ def database_sorted_by_an_earlier_library(scene):
     scene.primary.ask(found["collation_version"]["next"][0].split("then ")[1])
 
 
+@trouble("script_missing")
+def script_that_was_not_installed(scene):
+    with scene.file_changed(scene.standby, lambda file: file["postgresql"].update(pre_promote="/usr/local/bin/absent")):
+        yield
+
+
 @trouble("archive_behind")
 def archive_hangs(scene):
     with scene.repository.hanging():
