@@ -182,7 +182,10 @@ void read_fields(const json::object& document, model::Settings& settings, Compla
   for (Complaint& mistake : mistakes) {
     if (mistake.severity == Severity::kWarning || mistake.path == "postgresql") continue;  // text for a boolean is nothing unusual here
     mistake.severity = Severity::kWarning;
-    if (const Key* key = find_key(keys, mistake.path); key && key->field) mistake.right = fmt::format("{} is used", key->field.shown(settings));
+    if (const Key* key = find_key(keys, mistake.path); key && key->field) {
+      if (mistake.path.starts_with("matriarch.") && !mistake.right.empty()) mistake.wrong += " (" + mistake.right + ")";
+      mistake.right = fmt::format("{} is used", key->field.shown(settings));
+    }
     fallbacks.push_back(std::move(mistake));
   }
 }

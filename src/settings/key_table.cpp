@@ -487,7 +487,7 @@ void add_own(Keys& keys) {
     {"matriarch.maintenance.**", "mapping", D, "members that somebody works on; written by matriarch maintenance"},
     {"matriarch.paused_primary", "name", D, "a primary that was lost during a pause; written and removed by the members"},
     {"matriarch.failover.takeover", "boolean", D, "in a synchronous mode, the standbys fence a silent primary and replace it without waiting for its lease", flag(AT(dynamic.takeover))},
-    {"matriarch.failover.takeover_after", "time", D, "about how long its host must be silent for that, or for fence_command", duration(AT(dynamic.takeover_after), 150ms, 1min)},
+    {"matriarch.failover.takeover_after", "time", D, "about how long its host must be silent for that, or for fence_command; 150ms to 1min", duration(AT(dynamic.takeover_after), 150ms, 1min)},
     {"matriarch.failover.backoff_after", "number", D, "after this many changes of the primary within the window, switchovers included, a crashed primary is restarted in place although a standby could take over, and a silent one keeps its lease; 0: never. They are counted in the history, so max_timelines_history must not be 1 or 2", number(AT(dynamic.failover_backoff_after), 0, 1000)},
     {"matriarch.failover.window", "time", D, "the window", duration(AT(dynamic.failover_window), 1s, 24h)},
     {"matriarch.health.unresponsive_after", "time", D, "how long the postmaster of a primary may take no new connection before it is killed and treated as crashed; two attempts must have failed. A login that waits for a lock does not count. 0: never", {}, {.default_text = "ttl, but at least loop_wait + 4 s"}},

@@ -194,6 +194,7 @@ TEST(Effective, AMisspeltKeyOfItsOwnSectionsStopsANode) {
   const auto node = a_node("{embedded: {peeers: ['a:7400'], secret: s}}");
   EXPECT_FALSE(make_settings(node).usable());
   EXPECT_THAT(told(node), HasSubstr("error: embedded.peeers is not a known key; did you mean embedded.peers?"));
+  EXPECT_THAT(told(a_node("matriarch: {failover: {takeover: true}}")), HasSubstr("set it with edit-config"));
   EXPECT_THAT(told(a_node("matriarch: {rundir: /x}")), HasSubstr("error: matriarch.rundir is not a known key; did you mean matriarch.run_dir?"));
   EXPECT_TRUE(make_settings(a_node("restapi: {lisen: x}")).usable());
   EXPECT_TRUE(make_settings(node, {}, {.purpose = Purpose::kControl}).usable());
