@@ -4,6 +4,7 @@
 
 #include "rules/house.hpp"
 #include "settings/dynamic.hpp"
+#include "settings/reader.hpp"
 #include "succession/fence.hpp"
 #include "succession/waivers.hpp"
 
@@ -133,6 +134,9 @@ Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
   const auto successor = std::find_if(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
   if (outlook.lost_leader.empty() || successor == outlook.members.end()) return outlook;
   outlook.is_taken_over = succession::is_offered(facts.cluster) && !successor->awaits_absent && succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0;
+  // An asynchronous standby sends probes only for that.
+  outlook.runs_fence_command = !dynamic.synchronous() && succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0 &&
+                               settings::mapping_at(facts.find(successor->name)->live.document, "matriarch").contains("probes_arrive");
   outlook.loss_bytes = facts.bytes_behind(*facts.find(successor->name));
   return outlook;
 }

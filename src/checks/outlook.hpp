@@ -27,6 +27,7 @@ struct Outlook {
   bool store_has_majority = true;       // of the embedded store, where these members vote too
   model::Milliseconds ttl{0};           // how long a lease outlives its holder
   std::vector<Expectation> members;
+  bool runs_fence_command = false;
   bool is_taken_over = false;               // the lease is not waited for
   std::optional<std::uint64_t> loss_bytes;  // WAL of the old leader that its likeliest successor has not received
   bool is_synchronous = false;              // then nothing that was confirmed is in there

@@ -94,6 +94,7 @@ std::string failover_line(const Facts& facts, const Judgement& judgement) {
     if (!candidate.eligible()) continue;
     ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name, candidate.loss_bytes ? fmt::format(" ({} behind)", checks::bytes_text(*candidate.loss_bytes)) : "");
   }
+  if (!ready.empty() && facts.cluster.leader && facts.cluster.sync.offer != 0) ready += "; take-over is on";
   return ready.empty() ? "nobody is ready to take over" : ready;
 }
 

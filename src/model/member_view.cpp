@@ -89,6 +89,11 @@ MemberView describe(const Cluster& cluster, const ClusterModes& modes, const Mem
   view.address = address_of(member);
   if (const auto timeline = number_of(member.data, "timeline")) view.timeline = static_cast<std::int64_t>(*timeline);
   if (view.holds_leader_key) return view;
+  // Its key outlasts it by up to a ttl, and tells of the time when it led.
+  if (cluster.sync.has_deposed(member.name) && member.role == "primary") {
+    view.state = "fenced";
+    return view;
+  }
   view.received = position(member, "receive_lsn", cluster.status.optime);
   view.replayed = position(member, "replay_lsn", cluster.status.optime);
   view.location = position(member, "xlog_location", cluster.status.optime);

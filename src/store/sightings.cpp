@@ -39,7 +39,7 @@ void Sightings::note(const model::Cluster& cluster, model::WallTime now, model::
   for (const auto& [name, member] : cluster.members) {
     Sighting& sighting = seen_[name];
     if (is_first_view) sighting.first_revision = member.revision;
-    if (stale_keys_are_gone || member.revision != sighting.first_revision)
+    if (!cluster.sync.has_deposed(name) && (stale_keys_are_gone || member.revision != sighting.first_revision))
       sighting.at = std::chrono::floor<std::chrono::seconds>(now);
   }
   std::erase_if(seen_, [&](const auto& one) {

@@ -46,6 +46,7 @@ def test_a_killed_primary_is_replaced_and_returns_as_a_standby(build):
     with running(build, networked=False) as (herd, primary, client):
         herd.kill(primary)
         successor = successor_of(primary, client)
+        assert "fenced" in herd.ctl("list", node=successor).stdout
         herd.bring_back(primary)
         assert herd.wait_ready() is successor and not client.lost(successor)
         for said in (herd.ctl("events").stdout, herd.ctl("why", "-n", "0").stdout):
@@ -150,9 +151,11 @@ def test_an_asynchronous_primary_is_replaced_only_if_fence_command_succeeds(buil
             command = f"sh -c 'echo $1 $2 > {node.directory}/fenced; {ending}' fence"
             reload(node, "matriarch.failover", fence_command=command, fence_timeout="1s")
             system.wait_until(lambda: node.status()["matriarch"].get("probes_arrive"), 10, "it watches the primary")
+        assert "until fence_command" in herd.ctl("what-if", f"{primary.name}=down").stdout
         standby, at = herd.replicas()[0], herd.kill(primary)
         if complaint:
             wait_for_line(standby, complaint)
+            assert "waiting for fence_command" in herd.ctl("why", standby.name, node=standby).stdout
             with pytest.raises(TimeoutError):
                 client.wait_for_acks(1, at + 4 - time.monotonic(), other_than=primary)
         else:

@@ -76,6 +76,9 @@ Findings no_takeover(const Look& look) {
   if (!look.dynamic.takeover || !commits_are_synchronous(look)) return findings;
   if (const std::string why = succession::why_no_offer(facts.cluster, look.dynamic); !why.empty())
     findings.push_back({.text = because(why)});
+  if (look.dynamic.takeover_after >= look.dynamic.timing.ttl)
+    findings.push_back(
+        {.text = because("takeover_after is no shorter"), .next = Steps{{"lower matriarch.failover.takeover_after"}}});
   if (succession::changes_too_many(facts.cluster, look.dynamic, facts.at) > 0)
     findings.push_back(
         {.text = because("the primary has changed too often lately"),

@@ -30,9 +30,14 @@ Steps steps_without_primary(const Look& look) {
   // Nobody stops the server of a node whose agent is gone: after a failover there would be two primaries.
   if (look.dynamic.pause) {
     const std::string who = facts.cluster.leader ? facts.cluster.leader->name.text : "the old primary";
-    return {kWhyNoLeader,
-            {fmt::format(
-                "start the agent of {} again: in maintenance mode its PostgreSQL may still run and take writes", who)}};
+    Steps steps{
+        kWhyNoLeader,
+        {fmt::format("start the agent of {} again: in maintenance mode its PostgreSQL may still run and take writes",
+                     who)}};
+    if (look.dynamic.takeover && facts.cluster.sync.offer != 0)
+      steps.insert(steps.begin(),
+                   Step{"{matriarch} resume {cluster}", "the standbys then fence and replace a silent primary"});
+    return steps;
   }
   const auto best =
       std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });

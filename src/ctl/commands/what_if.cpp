@@ -43,6 +43,7 @@ std::string writes_text(const Outlook& outlook) {
   const bool somebody = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
   if (!somebody) return "no writes until one of them is back, or an operator decides (why-no-leader)";
   if (outlook.is_taken_over) return fmt::format("no writes until the standbys have fenced {} (matriarch.failover.takeover_after), and for the time of a promotion", outlook.lost_leader);
+  if (outlook.runs_fence_command) return fmt::format("no writes until fence_command has switched {} off, or for {} s at most if it fails, and for the time of a promotion", outlook.lost_leader, ttl_seconds);
   const bool at_once = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads && !member.awaits_absent; });
   return fmt::format("no writes for {} s at most, until the lease of {} has run out, {}and for the time of a promotion", ttl_seconds, outlook.lost_leader,
                      at_once ? "" : "for 15 s more because too few servers are complete, ");
@@ -84,6 +85,7 @@ int run_what_if(Context& context, Words words) {
     return 0;
   }
   for (const auto& member : outlook.members) fmt::print(context.out(), "{}  {:<11} {} [{}]\n", member.name, member.leads ? "leads" : "does not", member.says, member.rule);
+  if (std::ranges::count(outlook.members, true, &Expectation::leads) > 1) fmt::print(context.out(), "only one leads: the first of these to take the lock\n");
   fmt::print(context.out(), "writes   {}\n", writes);
   if (!lost.empty()) fmt::print(context.out(), "lost     {}\n", lost);
   return 0;

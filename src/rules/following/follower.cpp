@@ -50,6 +50,9 @@ Plan demote_at_once(const Situation& s) {
 bool wishes_wait(const Situation& s) { return wish_needs_the_server(s); }
 
 Plan follow(const Situation& s) {
+  if (const auto& suspicion = s.memory.suspicion; suspicion.since && suspicion.command_run_at >= suspicion.since) {
+    return {.says = fmt::format("{} is silent: waiting for fence_command to succeed (`events` shows a failure), or for the lease to end", leader_name(s))};
+  }
   const char* whom = in_standby_cluster(s) ? "a standby leader" : "a leader";
   return {.says = fmt::format("no action. I am ({}), a secondary, and following {} ({})", me(s), whom, leader_name(s)), .is_calm = true};
 }
