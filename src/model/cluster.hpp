@@ -118,6 +118,14 @@ struct HistoryKey {
   bool operator==(const HistoryKey&) const = default;
 };
 
+// What commands keep in the store for each other and for `status` (src/operations/README.md). No rule reads it.
+struct Ledger {
+  enum class Kind { kOperation, kBackups };
+  boost::json::object document;
+  Revision revision;
+  bool operator==(const Ledger&) const = default;
+};
+
 struct Cluster {
   std::optional<std::string> initialize;  // absent; "" = bootstrap under way; else the system identifier
   Revision initialize_revision;
@@ -134,6 +142,7 @@ struct Cluster {
   Timeline claimed_timeline;              // the last number that a promotion was given; 0: none is known
   std::optional<std::map<MemberName, std::string>> failsafe;  // name -> api_url
   Roster roster;
+  Ledger operation, backups;
   Revision revision;                      // of the whole view: grows with every change of the store
 
   bool is_unlocked() const { return !leader; }

@@ -131,6 +131,9 @@ struct ManualWork {
 // How long a new connection to the local server may take before it counts as unanswered.
 inline constexpr Milliseconds kConnectionPatience{2'000};
 
+// As PostgresNode::disk_trouble, by which members of every version know who should not lead.
+inline constexpr std::string_view kFailsHealthCommand = "matriarch.health.command says that this node should not lead";
+
 // Everything known of the local instance at one moment. Kept by the postgres room; never read from disk by rules.
 struct PostgresNode {
   DataDirectory data_directory = DataDirectory::kEmpty;
@@ -181,6 +184,8 @@ struct PostgresNode {
   std::string access_stamp;              // changes when logins here may fare differently: the other members rehearse theirs again
   std::string disk_trouble;              // why this node can write nothing, or soon will not; empty: it can
   bool disk_stalls = false;              // ... because nothing was written for matriarch.health.storage_stall_after
+  bool is_unfit = false;                 // ... because the disk is full, or matriarch.health.command says so
+  std::string health_warning;            // of that command
   int disk_used = 0;                     // percent, of the fullest file system with data or WAL
   std::string postmaster_start_time;     // "2026-07-01 10:00:00.123456+00:00", empty if not running
   std::map<std::string, std::pair<std::string, std::string>> pending_restart;  // GUC -> old, new value

@@ -51,6 +51,14 @@ struct MaintenanceNote {
 // " by root@pg-a until 2026-07-30T14:00:00+00:00: new disks", without what was not said.
 std::string to_text(const MaintenanceNote& note);
 
+struct BackupSettings {
+  std::string stanza;                              // empty: Matriarch has nothing to do with backups
+  Milliseconds every{0}, verify_every{0};          // 0: only when asked
+  Milliseconds full_every{604'800'000};
+  int keep = 0;                                    // full backups; 0: as the tool is configured
+  bool operator==(const BackupSettings&) const = default;
+};
+
 // Read from the dynamic configuration alone.
 struct DynamicSettings {
   Timing timing;  // as configured; the agent may use a longer effective ttl
@@ -74,6 +82,8 @@ struct DynamicSettings {
   std::optional<Milliseconds> unresponsive_after;  // of a primary that takes no connections; 0 = never, nothing: by the timing
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
+  std::int64_t slot_wal_budget = 0;                // bytes; 0: none
+  BackupSettings backup;
   std::map<MemberName, MaintenanceNote> maintenance;  // of single members
   std::optional<StandbyClusterSettings> standby_cluster;
   int max_timelines_history = 0;
@@ -337,6 +347,8 @@ struct Settings {
   bool lock_commands = false;        // the dynamic configuration names no commands
   std::string fence_command;         // switches a silent primary's host off
   Milliseconds fence_timeout{10'000};
+  std::string health_command;
+  Milliseconds health_timeout{5'000};
   std::string authority_keyfile;     // signs the certificates of new nodes
   std::string run_dir;               // holds the page and the sockets; empty: chosen by runtime
 

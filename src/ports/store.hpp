@@ -68,6 +68,10 @@ class Store {
   virtual boost::asio::awaitable<StoreResult<model::Revision>> claim_timeline(model::Timeline timeline, model::MemberName leader, model::Milliseconds timeout) = 0;
   // Compare-and-swap on its revision.
   virtual boost::asio::awaitable<StoreResult<model::Revision>> write_roster(model::Roster roster, model::Milliseconds timeout) = 0;
+  // Compare-and-swap on its revision.
+  virtual boost::asio::awaitable<StoreResult<model::Revision>> write_ledger(model::Ledger::Kind kind, model::Ledger ledger, model::Milliseconds timeout) = 0;
+  // The data was replaced: erases what says who has which WAL, and for another system the timelines too. Not atomic. REQUIRES: no member takes part.
+  virtual boost::asio::awaitable<StoreResult<model::Revision>> begin_anew(std::string system_id, model::Milliseconds timeout) = 0;
   virtual boost::asio::awaitable<StoreResult<void>> delete_cluster(model::Milliseconds timeout) = 0;
 };
 

@@ -175,7 +175,7 @@ void read_fields(const json::object& document, model::Settings& settings, Compla
   Complaints mistakes;
   Reader root(document, "", mistakes);
   fill(root, keys, settings);
-  for (const char* path : {"postgresql", "matriarch.failover", "matriarch.health"}) {
+  for (const char* path : {"postgresql", "matriarch", "matriarch.backup", "matriarch.failover", "matriarch.health"}) {
     Reader section(value_at(document, path), path, mistakes);
     fill(section, keys, settings);
   }

@@ -418,6 +418,8 @@ void add_rest_of_node(Keys& keys) {
     {"matriarch.pgbouncer.sslrootcert", "path", R, "as in libpq", path(AT(pgbouncer.sslrootcert))},
     {"matriarch.pgbouncer.pause_timeout", "time", R, "how long a switchover waits for open transactions", duration(AT(pgbouncer.pause_timeout), 100ms, 1min)},
     {"matriarch.pgbouncer.resume_timeout", "time", R, "how long clients are held after that, at most", duration(AT(pgbouncer.resume_timeout), 1s, 10min)},
+    {"matriarch.health.command", "command", R, "judges this node every loop_wait, at most every 2 s: exit code 0 is good, 2 gives the lead away, any other warns", text(AT(health_command))},
+    {"matriarch.health.command_timeout", "time", R, "it is ended after this time, which warns", duration(AT(health_timeout), 100ms, 10min)},
     {"matriarch.vip.address", "address/prefix", S, "a virtual IP that is on the host of the leader"},
     {"matriarch.vip.interface", "string", S, "its network interface on this host"},
     {"matriarch.history_dir", "path", S, "this node's events and the history of the configuration; not inside PGDATA", {}, {.default_text = "<postgresql.data_dir>.history"}},
@@ -492,6 +494,12 @@ void add_own(Keys& keys) {
     {"matriarch.failover.window", "time", D, "the window", duration(AT(dynamic.failover_window), 1s, 24h)},
     {"matriarch.health.unresponsive_after", "time", D, "how long the postmaster of a primary may take no new connection before it is killed and treated as crashed; two attempts must have failed. A login that waits for a lock does not count. 0: never", {}, {.default_text = "ttl, but at least loop_wait + 4 s"}},
     {"matriarch.health.storage_stall_after", "time", D, "how long a primary's disk may write nothing before the primary is killed, if a standby with a working disk can take over; 0: never", duration(AT(dynamic.storage_stall_after), 0ms, 24h)},
+    {"matriarch.slot_wal_budget", "size", D, "the most WAL that a slot may keep before PostgreSQL 13 or later gives it up; status names it at half of that. 0: no limit", megabytes(AT(dynamic.slot_wal_budget))},
+    {"matriarch.backup.stanza", "string", D, "this cluster's name in pgBackRest; written by matriarch backup setup", text(AT(dynamic.backup.stanza))},
+    {"matriarch.backup.every", "time", D, "between two backups; 0: only when asked", duration(AT(dynamic.backup.every), 0ms, 8760h)},
+    {"matriarch.backup.full_every", "time", D, "between two full ones; the others are differential", duration(AT(dynamic.backup.full_every), 0ms, 8760h)},
+    {"matriarch.backup.verify_every", "time", D, "between two trial restores; 0: only when asked", duration(AT(dynamic.backup.verify_every), 0ms, 8760h)},
+    {"matriarch.backup.keep", "number", D, "how many full backups are kept, with all that follows them; 0: as pgBackRest is configured", number(AT(dynamic.backup.keep), 0, 10000)},
     {"matriarch.health.ballast", "size", D, "room that is reserved in pg_wal and released when its disk is full, so that PostgreSQL can still start; without a unit MB; 0: none", megabytes(AT(dynamic.ballast))},
   });
 }

@@ -95,8 +95,7 @@ void read_own_section(const boost::json::object& local, model::Settings& setting
   read_api_users(own.section("users"), settings.restapi);
   if (own.has("insecure_api")) settings.restapi.insecure = own.flag("insecure_api");
   if (own.has("pgbouncer")) read_pgbouncer(own.section("pgbouncer"), settings);
-  Reader failover = own.section("failover");
-  fill(failover, local_keys(), settings);
+  for (Reader section : {own.section("failover"), own.section("health")}) fill(section, local_keys(), settings);
   if (own.has("vip")) read_vip(own.section("vip"), settings);
 }
 

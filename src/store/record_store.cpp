@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/json_text.hpp"
 #include "store/layout/legacy.hpp"
 #include "store/layout/records.hpp"
 #include "store/layout/roster.hpp"
@@ -96,6 +97,27 @@ RecordStore::Written RecordStore::write_roster(model::Roster roster, Millisecond
   Change change{
       .name = std::string(layout::kRoster), .value = layout::write_roster(roster), .expected = roster.revision};
   return make(std::move(change), timeout);
+}
+
+RecordStore::Written RecordStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger, Milliseconds timeout) {
+  Change change{.name = std::string(kind == model::Ledger::Kind::kOperation ? layout::kOperation : layout::kBackups),
+                .value = model::write_json(ledger.document),
+                .expected = ledger.revision};
+  return make(std::move(change), timeout);
+}
+
+RecordStore::Written RecordStore::begin_anew(std::string system_id, Milliseconds timeout) {
+  const auto before = co_await read(timeout);
+  if (!before) co_return tl::unexpected(before.error());
+  std::vector names{layout::kSync,    layout::kStatus,   layout::kLegacyOptime,
+                    layout::kHistory, layout::kFailover, layout::kFailsafe};
+  if ((*before)->initialize != system_id) names.push_back(layout::kTimeline);
+  for (const std::string_view name : names) {
+    Change change{.name = std::string(name)};
+    auto erased = co_await make(std::move(change), timeout);
+    if (!erased) co_return erased;
+  }
+  co_return co_await set_initialize(std::move(system_id), timeout);
 }
 
 StoreResult<Revision> RecordStore::not_made(const Change& change, const Found& found, bool may_be_ours) {

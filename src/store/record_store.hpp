@@ -44,6 +44,8 @@ class RecordStore : public ports::Store {
   Written write_history(std::vector<model::HistoryLine> lines, model::Milliseconds timeout) final;
   Written claim_timeline(model::Timeline timeline, model::MemberName leader, model::Milliseconds timeout) final;
   Written write_roster(model::Roster roster, model::Milliseconds timeout) final;
+  Written write_ledger(model::Ledger::Kind kind, model::Ledger ledger, model::Milliseconds timeout) final;
+  Written begin_anew(std::string system_id, model::Milliseconds timeout) final;
 
   // Sends a write of the kind that takes the leader key, made so that it changes nothing. kRejected: the store would
   // refuse the real one, for want of space or rights.

@@ -42,6 +42,8 @@ constexpr Key kKeys[] = {
     {"members/pg1", [](auto& to, const auto& from) { to.members = from.members; }},
     {"failover", [](auto& to, const auto& from) { to.failover = from.failover; to.failover_revision = from.failover_revision; }},
     {"history", [](auto& to, const auto& from) { to.history = from.history; }},
+    {"matriarch/operation", [](auto& to, const auto& from) { to.operation = from.operation; }},
+    {"matriarch/backups", [](auto& to, const auto& from) { to.backups = from.backups; }},
     {"matriarch/roster", [](auto& to, const auto& from) { to.roster = from.roster; }},
     {"sync", [](auto& to, const auto& from) { to.sync = from.sync; }},
     {"failsafe", [](auto& to, const auto& from) { to.failsafe = from.failsafe; }},

@@ -20,7 +20,10 @@ constexpr std::array<std::string_view, 2> kOfFence{"offer", "fenced"};
 constexpr std::string_view kFenceOf = "fence_of";
 constexpr std::array<std::string_view, 3> kOfFailover{"leader", "member", "scheduled_at"};
 constexpr std::array<std::string_view, 3> kOfStatus{"optime", "slots", "retain_slots"};
-constexpr std::string_view kRosterAnnotation = "matriarch-roster";
+// Our own records on the configuration's object, and their annotations.
+const std::map<std::string_view, std::string_view> kBesideConfig{{layout::kRoster, "matriarch-roster"},
+                                                                 {layout::kOperation, "matriarch-operation"},
+                                                                 {layout::kBackups, "matriarch-backups"}};
 
 // Ten years: beyond it the sum with a moment could overflow.
 constexpr std::int64_t kLongestTtl = 315'360'000;
@@ -91,7 +94,7 @@ void put_config(layout::Records& records, const Object& object) {
   put_annotation(records, layout::kConfig, object, "config");
   put_annotation(records, layout::kHistory, object, "history");
   put_annotation(records, layout::kInitialize, object, "initialize");
-  put_annotation(records, layout::kRoster, object, kRosterAnnotation);
+  for (const auto& [record, annotation] : kBesideConfig) put_annotation(records, record, object, annotation);
   const auto begun = bootstrap_in(object);
   if (begun) records[std::string(layout::kInitialize)].session = begun->session;
 }
@@ -133,7 +136,7 @@ std::string Names::of(std::string_view record) const {
   if (record == layout::kSync) return sync;
   if (record == layout::kFailover) return failover;
   const bool is_of_config = record == layout::kConfig || record == layout::kHistory || record == layout::kInitialize ||
-                            record == layout::kRoster;
+                            kBesideConfig.contains(record);
   return is_of_config ? config : leader;
 }
 
@@ -214,7 +217,7 @@ json::object annotations_of(std::string_view record, const std::optional<std::st
   if (record == layout::kFailover) return fields_of(kOfFailover, value);
   if (record == layout::kStatus) return fields_of(kOfStatus, value);
   if (record == layout::kTimeline) return {{kClaimedTimeline, text}};
-  if (record == layout::kRoster) return {{kRosterAnnotation, text}};
+  if (kBesideConfig.contains(record)) return {{kBesideConfig.at(record), text}};
   return {{record, text}};
 }
 

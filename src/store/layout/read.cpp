@@ -272,6 +272,12 @@ model::Cluster read_cluster(const Records& records, Revision revision, const mod
   if (const Record* record = find(records, kFailsafe)) cluster.failsafe = read_failsafe(record->value);
   if (const Record* record = find(records, kTimeline)) cluster.claimed_timeline = read_timeline(record->value);
   if (const Record* record = find(records, kRoster)) cluster.roster = read_or_copy(&before.roster, *record, read_roster);
+  const auto read_ledger = +[](const Record& record) {
+    const auto document = model::read_json(record.value);
+    return model::Ledger{document && document->is_object() ? document->get_object() : boost::json::object(), {record.mod_revision}};
+  };
+  if (const Record* record = find(records, kOperation)) cluster.operation = read_or_copy(&before.operation, *record, read_ledger);
+  if (const Record* record = find(records, kBackups)) cluster.backups = read_or_copy(&before.backups, *record, read_ledger);
   return cluster;
 }
 

@@ -50,6 +50,11 @@ class FakeStore final : public ports::Store {
     if (!conflict_) shelf_.cluster.roster = std::move(roster);
     co_return note("roster");
   }
+  asio::awaitable<Done> write_ledger(model::Ledger::Kind kind, model::Ledger ledger, model::Milliseconds) override {
+    (kind == model::Ledger::Kind::kOperation ? shelf_.cluster.operation : shelf_.cluster.backups) = std::move(ledger);
+    co_return Done();
+  }
+  asio::awaitable<Done> begin_anew(std::string, model::Milliseconds) override { co_return note("anew"); }
   // What no command may do.
   asio::awaitable<Done> create_initialize(std::string, model::SessionToken, model::Milliseconds) override { co_return note("?"); }
   asio::awaitable<Done> set_initialize(std::string, model::Milliseconds) override { co_return note("?"); }
