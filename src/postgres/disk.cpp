@@ -27,6 +27,7 @@ struct Look {
   std::string trouble;
   int used = 0;  // percent
   std::string ballast_error = {};
+  bool is_unfit = false;  // the trouble is certain, and a clean stop still possible
 };
 
 void look_for_room(const std::string& directory, Look& look) {
@@ -73,6 +74,7 @@ Look look_at(const std::string& data_directory, std::int64_t ballast, std::atomi
   const std::string wal = data_directory + "/pg_wal";
   look_at_ballast(wal, ballast, look);
   for (const std::string& directory : {data_directory, wal}) look_for_room(directory, look);
+  look.is_unfit = !look.trouble.empty();
   write_a_block(wal, "matriarch.probe", look);
   wal_writes = true;
   if (are_on_two_devices(data_directory, wal)) write_a_block(data_directory, "pgsql_tmp.matriarch.probe", look);
@@ -89,6 +91,10 @@ asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay>
   auto work = [data = site->data_directory(), size = site->settings->dynamic.ballast,
                wal_writes = under_way->wal_writes] { return look_at(data, size, *wal_writes); };
   under_way->look = co_await on_file_thread(site->disk_thread, std::move(work));
+  if (site->fails_health_command && under_way->look->trouble.empty()) {
+    under_way->look->trouble = model::kFailsHealthCommand;
+    under_way->look->is_unfit = true;
+  }
   under_way->ended.notify_all();
 }
 
@@ -101,6 +107,7 @@ void tell(Site& site, const Look& look, bool stalls) {
   site.board.change([&](model::PostgresNode& node) {
     node.disk_trouble = look.trouble;
     node.disk_stalls = stalls;
+    node.is_unfit = look.is_unfit;
     node.disk_used = look.used;
   });
   if (!is_news) return;

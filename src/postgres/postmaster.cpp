@@ -16,6 +16,7 @@
 #include "postgres/disk.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/formats/local_address.hpp"
+#include "postgres/health_command.hpp"
 #include "postgres/observe.hpp"
 #include "postgres/overrides.hpp"
 #include "postgres/formats/text.hpp"
@@ -190,6 +191,7 @@ model::Result<void, std::string> follow_postmaster(const std::shared_ptr<Site>& 
   asio::co_spawn(site->executor, watch_replication(site, process), asio::detached);
   asio::co_spawn(site->executor, watch_connecting(site, process), asio::detached);
   asio::co_spawn(site->executor, watch_overrides(site, process), asio::detached);
+  asio::co_spawn(site->executor, watch_health(site, process), asio::detached);
   asio::co_spawn(site->executor, watch_disk(site, process), asio::detached);
   return {};
 }

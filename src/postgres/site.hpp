@@ -201,6 +201,7 @@ struct Site : std::enable_shared_from_this<Site> {
   DueCallbacks callbacks;
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started
+  bool fails_health_command = false;                // with exit code 2; `disk` tells it with its next look
   bool closed = false;                              // the Instance is gone: background coroutines end
 
   const model::PostgresSettings& postgresql() const { return settings->postgresql; }

@@ -146,6 +146,7 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
   const auto it = [&](std::string_view is) { return fmt::format("Member {} {}", member.name, is); };
   if (has(Reason::kNotAllowed)) return it("is not allowed to promote");
   if (has(Reason::kNoWatchdog)) return it("is not watchdog capable");
+  if (member.disk_trouble == model::kFailsHealthCommand) return it("fails its health command");
   if (!member.disk_trouble.empty()) return it("has trouble with its disk: " + member.disk_trouble);
   if (has(Reason::kOutsideFailsafe)) return it("is not in the failsafe topology");
   if (has(Reason::kWentBack) || has(Reason::kLagging)) return it("exceeds maximum replication lag");

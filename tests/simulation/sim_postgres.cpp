@@ -85,6 +85,7 @@ void SimPostgres::learn_disk(model::PostgresNode& node) {
   const Milliseconds patience = settings_ ? settings_->dynamic.storage_stall_after : Milliseconds(0);
   node.disk_stalls = troubles.disk_stalls && patience.count() > 0 && clock_.now() >= disk_stalls_since_ + patience;
   node.disk_trouble = node.disk_stalls ? "nothing was written" : troubles.disk_is_full ? "no room is left" : "";
+  node.is_unfit = troubles.disk_is_full && !node.disk_stalls;
 }
 
 void SimPostgres::look() {

@@ -13,7 +13,7 @@ namespace matriarch::checks {
 namespace {
 
 bool has_disk_trouble(const MemberFacts& member) {
-  return !member.live.disk_trouble.empty();
+  return !member.live.disk_trouble.empty() && member.live.disk_trouble != model::kFailsHealthCommand;
 }
 
 Findings members_unreachable(const Look& look) {
@@ -198,7 +198,7 @@ std::vector<Check> server_rows() {
        Verdict::kWarn,
        "the WAL that is kept for the archive",
        "The archive lacks WAL, or does not answer.",
-       {"on {member}: mend archive_command, or the archive", "docs/backups.md"},
+       {"on {member}: mend archive_command, or the archive", "docs/archive.md"},
        of_each_agent(owes_the_archive)},
       {"certificate_ends", Verdict::kWarn, "the certificates of API and store", "A certificate ends soon.", kRenew,
        of_each_agent(certificates_due<false>)},

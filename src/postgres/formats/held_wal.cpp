@@ -34,7 +34,8 @@ ProbeFindings judge_archiver(const ArchiveQueue& queue) {
   return {{.says = fmt::format("has archived nothing for {} s, and {}: {}", stands_for.count(), waiting, cause)}};
 }
 
-ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published) {
+ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published,
+                                std::uint64_t budget) {
   // A consumer at work, and a copy, lag by seconds of WAL, however small max_wal_size is.
   constexpr std::uint64_t kLeastIfIdle = std::uint64_t{128} << 20U, kLeastIfMoving = std::uint64_t{1} << 30U;
   const model::Lsn end = status.in_recovery ? status.replayed : status.flushed;
@@ -44,12 +45,16 @@ ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, c
     const std::uint64_t much = std::max(usual_wal, slot.active || published != nullptr ? kLeastIfMoving : kLeastIfIdle);
     const std::uint64_t held = model::bytes_behind(slot.restart_lsn, end);
     const bool is_at_limit = slot.wal_status == "unreserved";
-    if ((held <= much && !is_at_limit) || (published != nullptr && follows_its_original(slot, *published, much)))
+    const bool nears_budget = budget > 0 && held > budget / 2;
+    const std::string end_of_it =
+        nears_budget ? fmt::format("; it is given up beyond {} MB (matriarch.slot_wal_budget)", budget >> 20U) : "";
+    if ((held <= much && !is_at_limit && !nears_budget) ||
+        (published != nullptr && follows_its_original(slot, *published, much)))
       continue;
     findings.push_back(
         {.says = fmt::format("keeps {} MB of WAL for the slot {}, {}{}", held >> 20U, slot.name,
                              slot.active ? "whose consumer is behind" : "which nobody reads",
-                             is_at_limit ? "; the next checkpoint gives it up (max_slot_wal_keep_size)" : ""),
+                             is_at_limit ? "; the next checkpoint gives it up (max_slot_wal_keep_size)" : end_of_it),
          .next = slot.active ? "" : step_to_drop(slot, "only if its consumer is gone for good; else start that")});
   }
   return findings;

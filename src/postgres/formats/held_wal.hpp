@@ -18,7 +18,8 @@ ProbeFindings judge_archiver(const ArchiveQueue& queue);
 
 // `usual_wal`: the bytes that the server may keep without any slot. `published`: the leader's slots, if this member
 // only keeps copies of them; else null.
-ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published);
+ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published,
+                                std::uint64_t budget = 0);
 ProbeFindings lost_slots(const Status& status);
 
 }  // namespace matriarch::postgres

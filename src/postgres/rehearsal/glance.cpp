@@ -73,7 +73,10 @@ Glance read_glance(const Row& row, const Site& site, const model::Cluster& clust
   if (!is_named_already) findings["archive_behind"] = judge_archiver(queue);
   const Status status = site.observed.status.value_or(Status{});
   const auto* published = cluster.is_led_by(site.settings->name) ? nullptr : &cluster.status;
-  findings["slot_holds_wal"] = slots_holding_wal(status, number(Glanced::kUsualWal), published);
+  findings["slot_holds_wal"] = slots_holding_wal(status, number(Glanced::kUsualWal), published,
+                                                 static_cast<std::uint64_t>(site.settings->dynamic.slot_wal_budget));
+  if (const std::string& warning = site.board.now().health_warning; !warning.empty())
+    findings["health_command"].push_back({.says = warning});
   findings["slot_lost"] = lost_slots(status);
   return glance;
 }

@@ -10,8 +10,8 @@
 namespace matriarch::postgres {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost", "script_missing",
-                                             "virtual_ip"};
+inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost",
+                                             "health_command", "script_missing", "virtual_ip"};
 
 struct Glance {
   Probed probed;

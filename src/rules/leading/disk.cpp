@@ -40,6 +40,22 @@ Plan give_way(const Situation& s) {
           .keep_lease = true};
 }
 
+// What fills one disk may fill the next: the limit on changes of primary holds.
+bool is_unfit(const Situation& s) {
+  return s.seen.postgres.is_unfit && holds_lease(s) && may_write(s) && !paused(s) && !in_standby_cluster(s) &&
+         !cluster(s).failover && changes_too_many(s) == 0;
+}
+bool can_hand_over(const Situation& s) {
+  return is_unfit(s) && successors(s, false).answer == Successors::Answer::kYes;
+}
+Plan hand_over_cleanly(const Situation& s) {
+  return {.actions = {model::StartTask{
+                          {.kind = TaskKind::kDemote, .name = "handing over", .demote = model::DemoteMode::kGraceful}},
+                      model::RecordEvent{"gave_way", {{"reason", s.seen.postgres.disk_trouble}}}},
+          .says = fmt::format("handing over: {}", s.seen.postgres.disk_trouble),
+          .keep_lease = true};
+}
+
 }  // namespace
 
 Rule stalled_disk_duty() {
@@ -49,6 +65,15 @@ Rule stalled_disk_duty() {
 Rule stalled_disk_verdict() {
   return {"disk-stalls-and-successor-ready", can_give_way, give_way,
           "The primary's disk writes nothing, and another member can lead: kill the server, then give the lease back."};
+}
+
+Rule unfit_duty() {
+  return {"unfit", is_unfit, ask_who_could,
+          "The primary's disk is full, or its health command exits with 2: ask who could take over."};
+}
+Rule unfit_verdict() {
+  return {"unfit-and-successor-ready", can_hand_over, hand_over_cleanly,
+          "The primary is unfit, and a member without such trouble can lead: stop cleanly, as in a switchover."};
 }
 
 Rule stalled_task_duty() {

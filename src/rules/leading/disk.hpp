@@ -12,4 +12,7 @@ Rule stalled_disk_verdict();
 Rule stalled_task_duty();
 Rule stalled_task_verdict();
 
+Rule unfit_duty();
+Rule unfit_verdict();
+
 }  // namespace matriarch::rules

@@ -255,6 +255,7 @@ Table leader_table() {
       {"failover-request", request_is_pending, hand_over, "An operator asked this leader to give way: see whether that is possible.", "failover-request"},
       unresponsive_duty(),
       stalled_disk_duty(),
+      unfit_duty(),
   });
   for (const Rule& rule : standby_duties()) duties.push_back(rule);
   duties.insert(duties.end(), {
@@ -278,6 +279,7 @@ Table leader_table() {
               {"not-primary-in-pause", not_a_primary_in_pause, give_back_in_pause, "In pause the lock holder is not a primary: drop the lock."},
               unresponsive_verdict(),
               stalled_disk_verdict(),
+              unfit_verdict(),
               {"give-way", switchover_can_begin, step_down, "An operator asked this leader to give way and somebody can take over: begin."},
               {"leader-wishes", wishes_wait, lead_meanwhile, "An operator asked for something that needs the server.", "wishes"},
               {"become-standby-cluster", primary_of_standby_cluster, become_standby_cluster, "This cluster became a standby cluster: its primary steps down and follows the remote one."},

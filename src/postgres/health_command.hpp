@@ -1,0 +1,12 @@
+// The site's own judgement of this node: matriarch.health.command.
+#pragma once
+
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+// For as long as that server runs. Its last verdict outlasts the server, so that a node that has given way does not win
+// again.
+asio::awaitable<void> watch_health(std::shared_ptr<Site> site, ProcessId process);
+
+}  // namespace matriarch::postgres
