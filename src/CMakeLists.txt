@@ -20,10 +20,11 @@ add_custom_command(OUTPUT dashboard_files.cpp DEPENDS ${dashboard} ${PROJECT_SOU
 target_sources(matriarch_rest PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cpp)
 matriarch_room(settings  ROOMS model LIBRARIES yaml-cpp)
 matriarch_room(setup     ROOMS model settings net system LIBRARIES OpenSSL::Crypto)
+matriarch_room(operations ROOMS model settings setup postgres system)
 matriarch_room(checks    ROOMS model succession rules settings)
 matriarch_room(ctl       ROOMS model ports rules checks store peers settings setup net system LIBRARIES CLI11::CLI11)
 matriarch_room(tools     ROOMS model net postgres system LIBRARIES CLI11::CLI11 OpenSSL::Crypto)
-matriarch_optimise_for_size(matriarch_ctl matriarch_checks matriarch_tools matriarch_setup matriarch_settings matriarch_postgres matriarch_store matriarch_peers)
+matriarch_optimise_for_size(matriarch_operations matriarch_ctl matriarch_checks matriarch_tools matriarch_setup matriarch_settings matriarch_postgres matriarch_store matriarch_peers)
 
 if(MATRIARCH_BATCHES)
   # A quarter of a rule's time went into parsing these.
@@ -40,7 +41,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_matriarch.cpp)
   matriarch_in_batches(matriarch 12)
   matriarch_optimise_for_size(matriarch)
   target_link_libraries(matriarch PRIVATE matriarch_warnings matriarch_agent matriarch_store matriarch_consensus
-    matriarch_postgres matriarch_peers matriarch_runtime matriarch_rest matriarch_ctl matriarch_tools matriarch_settings matriarch_setup CLI11::CLI11)
+    matriarch_postgres matriarch_peers matriarch_runtime matriarch_rest matriarch_ctl matriarch_operations matriarch_tools matriarch_settings matriarch_setup CLI11::CLI11)
 endif()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_guardian.cpp)
   # Static and free of the vocabulary libraries: what fences must not depend on anything that can be upgraded away.

@@ -35,10 +35,11 @@ const std::map<std::string, Rooms> kMayInclude{
     {"rest", {"model", "succession", "ports", "net"}},
     {"settings", {"model"}},
     {"setup", {"model", "settings", "net", "system"}},
+    {"operations", {"model", "settings", "setup", "postgres", "system"}},
     {"checks", {"model", "succession", "rules", "settings"}},
     {"ctl", {"model", "ports", "rules", "checks", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
-    {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "tools"}},
+    {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "operations", "tools"}},
 };
 
 struct Include {

@@ -1,0 +1,161 @@
+#include "operations/node.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+
+#include "postgres/connection/connection.hpp"
+#include "postgres/formats/control_data.hpp"
+#include "postgres/formats/local_address.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/postmaster.hpp"
+#include "postgres/process/child.hpp"
+#include "system/file.hpp"
+#include "system/find_program.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+template <typename T>
+T finish(boost::asio::io_context& io, boost::asio::awaitable<T> work) {
+  T result;
+  boost::asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& thrown, T value) {
+    if (thrown) std::rethrow_exception(thrown);
+    result = std::move(value);
+  });
+  io.restart();
+  io.run();
+  return result;
+}
+
+}  // namespace
+
+std::string failure_of(const std::function<void()>& work) {
+  try {
+    work();
+    return {};
+  } catch (const std::exception& failure) {
+    return failure.what();
+  }
+}
+
+std::string last_lines(std::string_view text, std::size_t count) {
+  Words lines;
+  for (const auto line : postgres::lines_of(text)) {
+    if (!postgres::trim(line).empty()) lines.emplace_back(postgres::trim(line));
+  }
+  if (lines.size() > count) lines.erase(lines.begin(), lines.end() - static_cast<std::ptrdiff_t>(count));
+  return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+std::string run(Words command, const Running& how) {
+  const std::string name = fs::path(command.front()).filename();
+  boost::asio::io_context io;
+  postgres::FileThreads threads(1);
+  postgres::ChildRequest request{.argv = std::move(command),
+                                 .environment = how.environment,
+                                 .working_directory = how.directory,
+                                 .on_error_line = how.on_error_line};
+  request.environment.emplace_back("LC_ALL=C");
+  auto outcome = finish(io, postgres::run_child(threads, std::move(request), postgres::deadline_in(how.limit)));
+  if (!outcome) throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error()));
+  if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
+  if (outcome->success()) return std::move(outcome->output);
+  std::string said = outcome->errors.empty() ? outcome->output : outcome->errors;
+  if (const auto error = said.find("ERROR: "); error != std::string::npos) said.erase(0, error);
+  throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status), last_lines(said, 10)));
+}
+
+std::string shell_quoted(const std::string& word) {
+  return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
+}
+
+std::string sql_literal(const std::string& text) {
+  return "'" + boost::replace_all_copy(text, "'", "''") + "'";
+}
+
+std::vector<Words> ask(const Login& login, const std::string& sql, model::Milliseconds limit) {
+  boost::asio::io_context io;
+  const auto connection =
+      finish(io, postgres::Connection::open(login, postgres::deadline_in(std::chrono::seconds(10))));
+  if (!connection) throw Failed(connection.error().what);
+  const auto rows = finish(io, (*connection)->query(sql, postgres::deadline_in(limit)));
+  if (!rows) throw Failed(rows.error().what);
+  std::vector<Words> texts;
+  for (const auto& row : *rows) {
+    Words& cells = texts.emplace_back();
+    for (const auto& cell : row) cells.push_back(cell.value_or(""));
+  }
+  return texts;
+}
+
+void tell_progress(const std::string& text) {
+  fmt::print(stderr, "{}\n", postgres::one_line(text));
+}
+
+// A link is followed also while its target is moved aside.
+fs::path real_path(const fs::path& path) {
+  fs::path real = fs::weakly_canonical(path);
+  if (!real.has_filename()) real = real.parent_path();
+  return fs::is_symlink(real) ? real_path(real.parent_path() / fs::read_symlink(real)) : real;
+}
+
+fs::path work_directory(const model::Settings& settings) {
+  return real_path(settings.postgresql.data_dir) += ".operation";
+}
+
+// Data that cannot be looked at is not started either, and the agent says why.
+bool is_held(const model::Settings& settings) {
+  bool is_marked = false;
+  return failure_of([&] { is_marked = fs::exists(work_directory(settings) / "held"); }).empty() && is_marked;
+}
+
+std::string major_version_in(const fs::path& data) {
+  return std::string(postgres::trim(system::read_file(data / "PG_VERSION", 64).value_or("")));
+}
+
+fs::path Node::bin_dir() const {
+  if (!settings.postgresql.bin_dir.empty()) return settings.postgresql.bin_dir;
+  const auto found = system::find_program("postgres");
+  if (!found) throw Failed("postgres is not in the service's PATH: set postgresql.bin_dir");
+  return fs::canonical(*found).parent_path();
+}
+
+Login Node::login(const std::string& database) const {
+  return postgres::unhurried_conninfo(settings, postgres::find_postmaster(data(), bin_dir() / "postgres").file,
+                                      database);
+}
+
+Words Node::environment() const {
+  const Login variables{
+      {"host", "PGHOST"},       {"port", "PGPORT"},       {"user", "PGUSER"},     {"password", "PGPASSWORD"},
+      {"sslmode", "PGSSLMODE"}, {"sslcert", "PGSSLCERT"}, {"sslkey", "PGSSLKEY"}, {"sslrootcert", "PGSSLROOTCERT"},
+      {"options", "PGOPTIONS"}};
+  Words environment;
+  for (const auto& [keyword, value] : login()) {
+    if (variables.contains(keyword)) environment.push_back(variables.at(keyword) + "=" + value);
+  }
+  return environment;
+}
+
+Words Node::databases() const {
+  Words names;
+  for (const Words& row : ask(login(), "SELECT datname FROM pg_database WHERE datallowconn")) names.push_back(row[0]);
+  return names;
+}
+
+model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {
+  const auto control = postgres::parse_control_data(run({bin_dir / "pg_controldata", data}));
+  if (!control) throw Failed("pg_controldata cannot read " + data.string());
+  return *control;
+}
+
+bool server_runs(const fs::path& bin_dir, const fs::path& data) {
+  return postgres::find_postmaster(data, bin_dir / "postgres").postmaster.has_value();
+}
+
+void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode) {
+  if (server_runs(bin_dir, data)) run({bin_dir / "pg_ctl", "stop", "-D", data, "-m", mode, "-t", "120"});
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,96 @@
+// This member, as a step sees it.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+#include <functional>
+#include <stdexcept>
+
+#include "model/json_text.hpp"
+#include "model/postgres.hpp"
+#include "model/settings.hpp"
+#include "settings/local.hpp"
+#include "system/error.hpp"
+
+namespace matriarch::operations {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+using model::text_at;
+using Words = std::vector<std::string>;
+using Login = std::map<std::string, std::string>;  // libpq's keywords
+
+// Its text is for the operator.
+struct Failed : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+template <typename T, typename Error>
+T must(tl::expected<T, Error> result) {
+  if (!result) {
+    if constexpr (std::is_same_v<Error, std::string>)
+      throw Failed(result.error());
+    else
+      throw Failed(result.error().message());
+  }
+  if constexpr (!std::is_void_v<T>) return std::move(*result);
+}
+
+// Why `work` has failed; empty if it has not.
+std::string failure_of(const std::function<void()>& work);
+
+inline constexpr std::chrono::hours kLongestStep{24 * 7};
+
+struct Running {
+  Words environment = {};
+  std::string directory = "/";
+  model::Milliseconds limit = kLongestStep;
+  std::function<void(std::string_view)> on_error_line = {};
+};
+// Returns its output. Throws Failed, with its last words.
+std::string run(Words command, const Running& how = {});
+std::string shell_quoted(const std::string& word);
+std::string last_lines(std::string_view text, std::size_t count);
+
+// NULL is an empty text.
+std::vector<Words> ask(const Login& login, const std::string& sql,
+                       model::Milliseconds limit = std::chrono::minutes(10));
+inline std::string ask_one(const Login& login, const std::string& sql) {
+  return ask(login, sql).at(0).at(0);
+}
+std::string sql_literal(const std::string& text);
+
+// The operator sees the latest.
+void tell_progress(const std::string& text);
+
+fs::path real_path(const fs::path& path);
+// Beside the data directory, on its file system.
+fs::path work_directory(const model::Settings& settings);
+bool is_held(const model::Settings& settings);
+// Of the data in that directory; empty: there is none.
+std::string major_version_in(const fs::path& data);
+
+struct Node {
+  model::Settings settings;
+  settings::LocalSource source;
+  fs::path run_directory;
+  std::function<std::string(std::uint64_t offset)> read_catalogs;  // of the primary; empty at their end
+
+  fs::path data() const { return real_path(settings.postgresql.data_dir); }
+  fs::path work() const { return work_directory(settings); }
+  fs::path bin_dir() const;
+  // At its own server, as the superuser.
+  Login login(const std::string& database = {}) const;
+  // The same for PostgreSQL's programs.
+  Words environment() const;
+  Words databases() const;
+};
+
+model::ControlData control_of(const fs::path& bin_dir, const fs::path& data);
+bool server_runs(const fs::path& bin_dir, const fs::path& data);
+// If one runs.
+void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode = "fast");
+
+}  // namespace matriarch::operations

@@ -1,0 +1,135 @@
+#include "operations/private_server.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+#include <fstream>
+#include <thread>
+
+#include "model/quantity.hpp"
+#include "postgres/files/data_directory.hpp"
+#include "postgres/formats/session_options.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+std::string end_of_log(const PrivateServer& server) {
+  constexpr std::streamoff kEnough = 16'384;
+  std::ifstream log(server.home / "log", std::ios::ate);
+  log.seekg(std::max<std::streamoff>(0, static_cast<std::streamoff>(log.tellg()) - kEnough));
+  return {std::istreambuf_iterator<char>(log), {}};
+}
+
+bool has_logged(const PrivateServer& server, std::string_view words) {
+  return end_of_log(server).find(words) != std::string::npos;
+}
+
+// Replay needs as much of these as the primary had.
+void raise_limits(const model::ControlData& control, Login& settings) {
+  for (const auto& [line, value] : control.settings) {
+    if (!line.starts_with("max_")) continue;
+    std::string& ours = settings[boost::replace_all_copy(line, "xact", "transaction")];
+    if (model::parse_integer(ours) < model::parse_integer(value)) ours = value;
+  }
+}
+
+// Only the log tells a pause at the target from one for a limit that is too low.
+void await_target(const PrivateServer& server) {
+  while (!has_logged(server, "pausing at the end of recovery") &&
+         !has_logged(server, "is ready to accept connections")) {
+    if (has_logged(server, "insufficient parameter settings")) server.stop();
+    if (!server_runs(server.bin_dir, server.data))
+      throw Failed("the recovery has failed: " + last_lines(end_of_log(server), 8));
+    tell_progress(last_lines(end_of_log(server), 1));
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
+}  // namespace
+
+Login PrivateServer::login() const {
+  return {{"host", home},
+          {"port", "5432"},
+          {"user", user},
+          {"dbname", "template1"},
+          {"options", postgres::session_options({.is_superuser = true})}};
+}
+
+std::string PrivateServer::psql_command() const {
+  return fmt::format("psql -h {} -p 5432 -U {}", shell_quoted(home), shell_quoted(user));
+}
+
+fs::path PrivateServer::configure(Login settings) const {
+  must(system::make_private_directory(home));
+  fs::permissions(home, fs::perms::owner_all);
+  must(system::write_atomically(home / "pg_hba.conf", "local all all trust\n"));
+  settings.insert({{"hba_file", home / "pg_hba.conf"}, {"ident_file", "/dev/null"}});
+  std::string text;
+  for (const auto& [name, value] : settings)
+    text += fmt::format("{} = {}\n", name, sql_literal(boost::replace_all_copy(value, "\\", "\\\\")));
+  must(system::write_atomically(home / "postgresql.conf", text));
+  return home / "postgresql.conf";
+}
+
+void PrivateServer::start(Login settings) const {
+  settings.insert({{"config_file", configure({})},
+                   {"hba_file", home / "pg_hba.conf"},
+                   {"listen_addresses", ""},
+                   {"port", "5432"},
+                   {"unix_socket_directories", "\"" + home.string() + "\""},
+                   {"ssl", "off"},
+                   {"shared_buffers", "128MB"},
+                   {"huge_pages", "off"},
+                   {"archive_mode", "off"},
+                   {"synchronous_standby_names", ""},
+                   {"max_logical_replication_workers", "0"},
+                   {"logging_collector", "off"},
+                   {"log_destination", "stderr"},
+                   {"log_min_messages", "warning"},
+                   {"lc_messages", "C"},
+                   {"log_statement", "none"},
+                   {"log_min_error_statement", "panic"},
+                   {"log_min_duration_statement", "-1"},
+                   {"password_encryption", "scram-sha-256"},
+                   {"hot_standby", "on"}});
+  Words command{bin_dir / "pg_ctl",
+                "start",
+                "-D",
+                data,
+                "-l",
+                home / "log",
+                "-t",
+                std::to_string(std::chrono::seconds(kLongestStep).count())};
+  for (const auto& [name, value] : settings)
+    command.insert(command.end(), {"-o", "-c " + shell_quoted(fmt::format("{}={}", name, value))});
+  fs::remove(home / "log");
+  if (const std::string failure = failure_of([&] { run(command); }); !failure.empty())
+    throw Failed("PostgreSQL does not start: " + last_lines(failure + "\n" + end_of_log(*this), 6));
+}
+
+bool recover(const PrivateServer& server, const BackupTool& tool, const Recovery& recovery) {
+  Login settings = recovery.settings;
+  const model::ControlData control = control_of(server.bin_dir, server.data);
+  raise_limits(control, settings);
+  // The backup's own timeline may have begun before there was an archive for its history.
+  settings.insert(
+      {{"restore_command", tool.restore_command(server.data)},
+       {"recovery_target_" + recovery.target.kind, recovery.target.value},
+       {"recovery_target_timeline",
+        control.checkpoint_timeline == recovery.timeline ? "current" : std::to_string(recovery.timeline.value)},
+       {"recovery_target_inclusive", recovery.target.kind == "lsn" ? "off" : "on"},
+       {"recovery_target_action", "pause"}});
+  must(postgres::make_recovery_signal(server.data));
+  const std::string failure = failure_of([&] {
+    server.start(settings);
+    await_target(server);
+  });
+  // PostgreSQL 12 ends a recovery without a word if the target never comes.
+  if (failure.empty() && has_logged(server, "recovery stopping")) return true;
+  server.stop("immediate");
+  if (failure.empty() || has_logged(server, "before configured recovery target") ||
+      has_logged(server, "before consistent recovery point"))
+    return false;
+  throw Failed(failure);
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,30 @@
+// A server with a configuration of its own, which only PostgreSQL's user on this host can reach.
+#pragma once
+
+#include "operations/backup_tool.hpp"
+
+namespace matriarch::operations {
+
+struct PrivateServer {
+  fs::path bin_dir, data;
+  fs::path home;  // for its socket, configuration and log
+  std::string user;
+
+  Login login() const;
+  std::string psql_command() const;
+  // Its settings as a file, whose path is returned.
+  fs::path configure(Login settings) const;
+  // Returns when it takes connections. These settings win over ALTER SYSTEM.
+  void start(Login settings) const;
+  void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
+};
+
+struct Recovery {
+  Target target;
+  model::Timeline timeline;
+  Login settings;
+};
+// Starts the server on restored data, and leaves it paused at the target. False: the archive ended before that.
+bool recover(const PrivateServer& server, const BackupTool& tool, const Recovery& recovery);
+
+}  // namespace matriarch::operations

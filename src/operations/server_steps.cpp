@@ -1,0 +1,89 @@
+// Taking a member out of service, and back.
+#include <thread>
+
+#include "operations/steps.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+json::object checkpoint(const Node& node, const json::object& /*arguments*/) {
+  if (server_runs(node.bin_dir(), node.data())) ask(node.login(), "CHECKPOINT", std::chrono::hours(1));
+  return {};
+}
+
+// "tell": "PAUSE", "RESUME", or nothing to try the login.
+json::object tell_poolers(const Node& node, const json::object& arguments) {
+  const model::PgBouncerSettings& poolers = node.settings.pgbouncer;
+  const std::string asked = text_at(arguments, "tell"),
+                    command = asked == "PAUSE" || asked == "RESUME" ? asked : "SHOW VERSION";
+  Words failures;
+  for (const model::HostPort& address : poolers.hosts) {
+    const Login console{{"host", address.host},
+                        {"port", std::to_string(address.port)},
+                        {"dbname", "pgbouncer"},
+                        {"user", poolers.username},
+                        {"password", poolers.password},
+                        {"sslmode", poolers.sslmode},
+                        {"sslrootcert", poolers.sslrootcert}};
+    const std::string failure = failure_of([&] { ask(console, command, poolers.pause_timeout); });
+    const bool was_so = failure.find("already") != std::string::npos || failure.find("not paused") != std::string::npos;
+    if (!failure.empty() && !was_so)
+      failures.push_back(fmt::format("{} of PgBouncer at {}:{}: {}", command, address.host, address.port, failure));
+  }
+  if (failures.empty()) return {};
+  throw Failed(fmt::format("{}{}", fmt::join(failures, "\n"),
+                           asked == "PAUSE" ? "\nTransactions must end within matriarch.pgbouncer.pause_timeout" : ""));
+}
+
+// Whether it has come so far is judged afterwards, by its control file.
+void await_replay(const Node& node, model::Lsn beyond) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  const std::string look = fmt::format(
+      "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> "
+      "pg_backend_pid() "
+      "AND xact_start IS NOT NULL; SELECT pg_last_wal_replay_lsn() > '{}'",
+      beyond);
+  tell_progress(failure_of([&] {
+    while (ask_one(node.login(), look) != "t" && std::chrono::steady_clock::now() < deadline)
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }));
+}
+
+// "after": a position that a standby is to replay first.
+json::object stop(const Node& node, const json::object& arguments) {
+  if (const auto after = model::parse_lsn(text_at(arguments, "after"))) await_replay(node, *after);
+  stop_server(node.bin_dir(), node.data());
+  const model::ControlData control = control_of(node.bin_dir(), node.data());
+  return {{"state", control.cluster_state}, {"checkpoint", model::format_lsn(control.checkpoint_lsn)}};
+}
+
+json::object hold(const Node& node, const json::object& /*arguments*/) {
+  must(system::make_private_directory(node.work()));
+  must(system::sync_path(node.work().parent_path()));
+  must(system::write_atomically(node.work() / "held",
+                                "This member waits for the operation that `matriarch status` names.\n"));
+  return {};
+}
+
+json::object release(const Node& node, const json::object& /*arguments*/) {
+  if (!is_held(node.settings)) return {};
+  fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
+  fs::remove(node.work() / "places");
+  fs::remove(node.work() / "held");
+  must(system::sync_path(node.work()));
+  if (fs::is_empty(node.work())) fs::remove(node.work());
+  return {};
+}
+
+}  // namespace
+
+std::vector<Step> server_steps() {
+  return {{"checkpoint", Step::Kind::kRoutine, checkpoint},
+          {"tell-poolers", Step::Kind::kOnFiles, tell_poolers},
+          {"stop", Step::Kind::kOfOperation, stop},
+          {"hold", Step::Kind::kOfOperation, hold},
+          {"release", Step::Kind::kOfOperation, release}};
+}
+
+}  // namespace matriarch::operations
