@@ -16,7 +16,7 @@ _matriarch() {
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
     demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
-  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls upgrade-minor"
+  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls upgrade-minor upgrade-major backup restore"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
       -c|--config-file|-d|--dcs|--dcs-url) i=$((i + 1)) ;;
@@ -83,7 +83,7 @@ _matriarch() {
     rules) options="--markdown --json" ;;
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
-    create) options="--port --from --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    create) options="--backup-repo --from-backup --backup-option --port --from --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     join) options="--token --replace --witness --port --tls-name --name --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     member) options="--cluster --force --dry-run --json" ;;
@@ -96,6 +96,9 @@ _matriarch() {
     leave) options="--force --json" ;;
     tls) options="status renew --tls-name --json" ;;
     rolling-restart) options="--since --force --dry-run --json" ;;
+    backup) options="setup now list verify --repo --option --stanza --type --member --force --json" ;;
+    restore) options="--to --beside --member --finish --rollback --dry-run --force" ;;
+    upgrade-major) options="--to --bin-dir --check --keep-back --finish --rollback --dry-run --force" ;;
     upgrade-minor) options="--to --force --dry-run --json" ;;
     store)
       case $step in

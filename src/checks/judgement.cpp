@@ -71,6 +71,12 @@ Judgement judge_by(const Facts& facts, std::string_view program, const std::func
   if (lacks_an_answer && judgement.causes.empty())
     judgement.causes.push_back({.code = "unknown", .text = "some checks could not be made"});
   std::ranges::stable_sort(judgement.causes, {}, &Cause::weight);
+  // What is stopped on purpose must not be mended by a failover or a new copy.
+  for (Cause& cause : judgement.causes) {
+    if (facts.cluster.operation.document.contains("members") && !facts.cluster.leader &&
+        cause.code != "operation_unfinished")
+      cause.next.clear();
+  }
   judgement.next = steps_of(judgement.causes);
   judgement.verdict = judgement.causes.empty() ? Verdict::kOk : judgement.causes.front().weight;
   const bool somebody_answers =

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "checks/backups.hpp"
 #include "checks/words.hpp"
 #include "ctl/output.hpp"
 #include "ctl/text_width.hpp"
@@ -278,6 +279,7 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
     }
     text += labelled("blocked", blocked);
   }
+  if (const auto line = checks::backups_line(facts.cluster.backups.document); !line.empty()) text += labelled("backups", {line});
   text += labelled("planned", planned_lines(facts));
   if (!facts.members.empty() || !facts.lost.empty()) text += member_rows(facts, judgement);
   std::vector<std::string> last;
@@ -315,6 +317,7 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   const bool scheduled = facts.cluster.failover && facts.cluster.failover->scheduled_at;
   document["scheduled_switchover"] = scheduled ? json::value(model::format_timestamp(*facts.cluster.failover->scheduled_at)) : json::value(nullptr);
   document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff ? "off" : modes.synchronous == model::SynchronousMode::kOn ? "on" : "quorum";
+  document["backups"] = or_null(checks::backups_line(facts.cluster.backups.document));
   document["guarantee"] = judgement.guarantee;
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};
   if (facts.store_members) {

@@ -32,6 +32,7 @@
 #include "main/reload.hpp"
 #include "main/open_store.hpp"
 #include "main/own_commands.hpp"
+#include "main/steps.hpp"
 #include "main/store_disk.hpp"
 #include "main/this_machine.hpp"
 #include "peers/http_peers.hpp"
@@ -158,6 +159,8 @@ class AgentProgram {
     if (!opened) return opened.error();
     store_ = std::move(*opened);
     write_check_.emplace(main_.get_executor(), store_->records());
+    steps_.emplace(main_.get_executor(), configuration_, run_directory_, store_->records(), journal_);
+    board_.on_publish([this] { steps_->follow(*board_.latest()); });
     registrar_.emplace(main_.get_executor(), store_->records(), board_, main_clock_, journal_);
     board_.on_publish([this] { registrar_->follow_board(); });
     return std::nullopt;
@@ -186,6 +189,7 @@ class AgentProgram {
                       .members = [this] { return inquiries_.members(); },
                       .doctor = [this] { return inquiries_.doctor(); },
                       .logins = [this](net::HttpRequest request) { return asio::co_spawn(main_, logins_.answer(std::move(request)), asio::use_awaitable); },
+                      .steps = [this](net::HttpRequest request) { return asio::co_spawn(main_, steps_->answer(std::move(request)), asio::use_awaitable); },
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
                       .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
@@ -291,6 +295,7 @@ class AgentProgram {
     postgres_ = std::make_unique<postgres::Instance>(main_.get_executor(), settings_, journal_, *launcher_, server_log());
     rehearsal_ = std::make_unique<postgres::Rehearsal>(*postgres_, board_);
     board_.on_publish([this] { rehearsal_->follow_board(); });
+    if (steps_->is_held()) return run_held();
     agent::KeeperWorld keeper_world{.store = store_->leases(), .clock = keeper_clock_, .guardian = *guardian_, .watchdog = watchdog_, .board = board_};
     keeper_ = std::make_unique<agent::Keeper>(keeping_.executor(), keeper_world, settings_->name, settings_->dynamic.timing);
     agent::World world{.store = store_->records(), .postgres = *postgres_, .peers = *peers_, .clock = main_clock_, .guardian = *guardian_, .watchdog = watchdog_,
@@ -335,6 +340,21 @@ class AgentProgram {
     return exit_code_;
   }
 
+  // Neither rules nor a lease: only the API, for the steps of the operation.
+  int run_held() {
+    journal_.log(Level::kWarning, "this member is held for a restore or an upgrade: `matriarch status` tells how it goes on");
+    inbox_.on_request([](const ports::Request&, const std::function<void(ports::Reply)>& answer) { answer({.status = 503, .text = "this member is held for a restore or an upgrade"}); });
+    keeper_ended_ = true;
+    exit_code_ = 0;
+    asio::co_spawn(keeping_.executor(), guardian_->guardian_lost(), [](std::exception_ptr, auto) { std::_Exit(guardian::LastResort::kGuardianGone); });
+    asio::co_spawn(main_, receive_signals(), asio::detached);
+    keeping_.start(0);
+    api_loop_.start(0);
+    (void)system::notify_service_manager("READY=1");
+    run_main();
+    return exit_code_;
+  }
+
   // Nothing of PostgreSQL runs any more, so nobody has to wait for the end of the lease.
   asio::awaitable<void> end_with_guardian() {
     const auto fenced = co_await guardian_->guardian_lost();
@@ -363,7 +383,7 @@ class AgentProgram {
   }
   asio::awaitable<void> goodbye(bool planned) {
     if (planned) {
-      auto told = co_await postmaster_->say_goodbye(exit_code_, agent_->leaves_postgres());
+      auto told = co_await postmaster_->say_goodbye(exit_code_, agent_ && agent_->leaves_postgres());
       if (!told) journal_.log(Level::kWarning, told.error());
     }
     // The keeper closes its session on the way out, which has its own deadline; its end stops this loop.
@@ -379,7 +399,9 @@ class AgentProgram {
     while (true) {
       auto [failed, number] = co_await signals.async_wait(asio::as_tuple(asio::use_awaitable));
       if (failed) co_return;
-      if (number == SIGHUP) {
+      if (!agent_) {
+        if (number != SIGHUP) say_goodbye(true);
+      } else if (number == SIGHUP) {
         agent_->request_reload();
       } else {
         agent_->request_stop();
@@ -408,6 +430,7 @@ class AgentProgram {
   std::unique_ptr<GuardedLauncher> launcher_;
   std::unique_ptr<OpenStore> store_;
   std::optional<store::WriteCheck> write_check_;
+  std::optional<Steps> steps_;
   std::optional<store::Registrar> registrar_;
   Inquiries inquiries_{api_loop_.executor(), board_, configuration_.source(), run_directory_};
   Admission admission_{{.executor = api_loop_.executor(), .board = board_, .journal = journal_, .wall_now = [this] { return main_clock_.wall_now(); },

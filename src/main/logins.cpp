@@ -29,14 +29,6 @@ postgres::Deadline login_deadline() {
   return postgres::deadline_in(model::Milliseconds(4'000));
 }
 
-// Who sets the superuser's password or pg_hba can run programs on this host.
-std::string why_files_are_closed(const model::Settings& settings) {
-  if (settings.lock_commands) return "matriarch.lock_commands keeps the API away from this node's files";
-  return rest::is_unguarded(settings.restapi)
-             ? "its API is open to everybody, and changes no files: set restapi.authentication"
-             : "";
-}
-
 std::string name_of_service_user() {
   std::array<char, 4096> room{};
   passwd entry{}, *found = nullptr;
@@ -116,6 +108,14 @@ setup::Result<setup::FileTexts> files_with_passwords(const settings::LocalSource
 }
 
 }  // namespace
+
+// Who sets the superuser's password or pg_hba can run programs on this host.
+std::string why_files_are_closed(const model::Settings& settings) {
+  if (settings.lock_commands) return "matriarch.lock_commands keeps the API away from this node's files";
+  return rest::is_unguarded(settings.restapi)
+             ? "its API is open to everybody, and changes no files: set restapi.authentication"
+             : "";
+}
 
 postgres::FileThreads& Logins::files() {
   return files_ ? *files_ : files_.emplace(1);

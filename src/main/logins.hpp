@@ -13,6 +13,9 @@
 
 namespace matriarch::main {
 
+// Empty: an admin may have the agent change this node's files.
+std::string why_files_are_closed(const model::Settings& settings);
+
 class Logins {
  public:
   Logins(const Configuration& configuration, const ports::Board& board, std::function<void()> reload)

@@ -13,6 +13,7 @@
 #include "main/configuration.hpp"
 #include "main/operator.hpp"
 #include "main/programs.hpp"
+#include "main/steps.hpp"
 #include "model/version.hpp"
 #include "tools/tools.hpp"
 
@@ -119,6 +120,9 @@ int run_matriarch(int argc, char** argv, Words words) {
     const bool forms_alone = std::erase(words, "--form-new-cluster") > 0;
     return words.size() == 3 ? run_store(words[1], words[2], forms_alone) : usage(stderr, 2);
   }
+  // Started by the agent.
+  if (first == "step" && words.size() == 4) return run_step_program(words[1], words[2], words[3]);
+  if (first == "standby-from-backup") return run_standby_from_backup(words);
   if (first == "witness") return bear_witness("matriarch", {words.begin() + 1, words.end()});
   if (first == "run") return serve("matriarch", {words.begin() + 1, words.end()});
   if (is_operator_command(words)) return run_operator(argc, argv);

@@ -320,6 +320,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kDoctor && !world_.doctor) co_return not_supported(request.method);
     if (action == Route::kDoctor) co_return co_await world_.doctor();
     if (world_.logins && (action == Route::kLookAtLogins || action == Route::kChangeLogins)) co_return co_await world_.logins(std::move(request));
+    if (world_.steps && (action == Route::kStep || action == Route::kLookAtStep)) co_return co_await world_.steps(std::move(request));
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
@@ -370,7 +371,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
                                                   std::chrono::duration_cast<Milliseconds>(took).count()));
     const bool is_refused = answer.status == 401 || answer.status == 403 || answer.status == 429, tells_itself = routed.route == Route::kCommand && !is_refused;
     if (!routed.is_unsafe || routed.route == Route::kPostFailsafe || tells_itself) return;
-    if (routed.route == Route::kLookAtLogins && !is_refused) return;
+    if ((routed.route == Route::kLookAtLogins || routed.route == Route::kLookAtStep) && !is_refused) return;
+    if (routed.route == Route::kStep && answer.shape == Answer::Shape::kStatusOnly) return;  // routine
     details["status"] = answer.status;
     if (answer.shape == Answer::Shape::kNormal && answer.content_type == "text/html") details["answer"] = answer.body;
     if (is_refused && !is_refusal_of_role(answer)) return note_refusal(std::move(details));

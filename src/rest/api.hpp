@@ -47,6 +47,7 @@ struct World {
   std::string process = {};  // names this run of the program
   std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {};  // of these routes; empty: not supported
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logins = {};  // pg_hba and passwords of this node
+  std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> steps = {};   // its part in long operations
   Admission admission = {};
   ReadPeers read_peers = {};    // empty: the dashboard plots this member alone
   RunCommand run_command = {};  // for the dashboard

@@ -20,6 +20,7 @@ enum class Route {
   kCommand, kInvite, kAdmit,   // POST below /matriarch/; who comes with a token needs no login
   kGetRecords, kPostRecords,   // below /matriarch/history/
   kLookAtLogins, kChangeLogins,  // POST too: both are for admins
+  kStep, kLookAtStep,            // of long operations; the same
   kNotSupported,     // 501
 };
 

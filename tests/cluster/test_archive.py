@@ -1,4 +1,4 @@
-"""Failover beside an archive of WAL (docs/backups.md)."""
+"""Failover beside an archive of WAL (docs/archive.md)."""
 import signal
 import time
 

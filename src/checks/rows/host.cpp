@@ -226,7 +226,7 @@ std::vector<Check> host_rows() {
        Verdict::kWarn,
        "the primary's archiver and WAL receivers",
        "No WAL is kept for a backup.",
-       {"set up WAL archiving and base backups", "docs/backups.md"},
+       {"{matriarch} backup setup --help", "docs/backups.md"},
        by_measurement("backup", keeps_no_wal)},
       {"one_failure_domain",
        Verdict::kWarn,

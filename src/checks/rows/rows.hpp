@@ -20,6 +20,7 @@ std::vector<Check> replication_rows();
 std::vector<Check> rehearsal_rows();
 std::vector<Check> difference_rows();
 std::vector<Check> failover_rows();
+std::vector<Check> operation_rows();
 std::vector<Check> host_rows();
 std::vector<Check> history_rows();
 
@@ -33,6 +34,7 @@ inline constexpr std::array kParts{
     rehearsal_rows,      // what the next failover would need
     difference_rows,     // and what it would change
     failover_rows,       // what follows from all that
+    operation_rows,      // backups, restores and upgrades
     host_rows,           // for doctor
     history_rows,        // will it be remembered?
 };

@@ -55,6 +55,9 @@ int run_doctor(Context& context, Words words);
 int run_tls(Context& context, Words words);
 int run_rolling_restart(Context& context, Words words);
 int run_upgrade_minor(Context& context, Words words);
+int run_upgrade_major(Context& context, Words words);
+int run_backup(Context& context, Words words);
+int run_restore(Context& context, Words words);
 int run_generate(Context& context, Words words);
 
 // A new invitation, as the command line for another host.

@@ -7,9 +7,11 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/new_node.hpp"
+#include "ctl/operations/backups.hpp"
 #include "ctl/takeover.hpp"
 #include "ctl/vacancy.hpp"
 #include "model/json_text.hpp"
+#include "setup/backup_repository.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/tls_names.hpp"
@@ -47,6 +49,8 @@ bool leads(const boost::json::object& status) {
 struct CreateOptions {
   std::string cluster = kDefaultCluster;
   std::optional<std::string> from;
+  std::optional<boost::json::object> repository;
+  bool from_backup = false;
   NodeOptions node;
   setup::Place place;
 };
@@ -59,6 +63,12 @@ CreateOptions read_options(Context& context, Words words) {
   arguments.rest(names).option("--from", options.from,
                                "Take over the server that runs on this data directory; it is restarted once",
                                "DIRECTORY");
+  std::optional<std::string> repository, backup;
+  Words more;
+  arguments.option("--backup-repo", repository, "Keep backups there from the start, as `backup setup --repo`", "PLACE")
+      .option("--from-backup", backup,
+              "Begin with the newest data that this repository has of the cluster, and go on using it", "PLACE")
+      .option("--backup-option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE");
   options.node.add_to(arguments);
   arguments.parse(std::move(words));
   if (names.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[1]));
@@ -69,6 +79,13 @@ CreateOptions read_options(Context& context, Words words) {
     arguments.fail(
         "--from does not go with --port, --data-dir and --no-start: the server keeps its port and data, and "
         "is not left off");
+  if (repository && backup) arguments.fail("--from-backup does not go with --backup-repo");
+  options.from_backup = backup.has_value();
+  if (backup) repository = backup;
+  if (repository && (options.from || options.node.no_start))
+    arguments.fail("a repository does not go with --from and --no-start: run `backup setup` afterwards");
+  if (!repository && !more.empty()) arguments.fail("--backup-option needs --backup-repo or --from-backup");
+  if (repository) options.repository = value_of(setup::repository_options(*repository, more, context.environment()));
   options.place = options.node.place(arguments);
   return options;
 }
@@ -114,8 +131,39 @@ boost::json::array take_over(Context& context, NewNode& node, const Takeover& fo
   }
 }
 
-boost::json::array begin(Context& context, NewNode& node) {
+// With archiving from the first start. The stanza is named once the repository has it.
+void plan_backups(boost::json::object& configuration, const CreateOptions& options) {
+  auto& dynamic = configuration.at("bootstrap").at("dcs").as_object();
+  dynamic["postgresql"] = setup::with_backups(dynamic, options.cluster, false).at("postgresql");
+  if (options.from_backup) setup::begin_from_backup(configuration, options.cluster);
+}
+
+void open_repository(Context& context, const CreateOptions& options, const setup::Place& place) {
+  value_of(setup::write_backup_file(context.environment(), options.cluster, options.repository.value(),
+                                    {{"pg1-path", place.data_dir}}));
+  const std::string version = value_of(setup::version_in_repository(options.cluster));
+  if (!options.from_backup && !version.empty())
+    throw Failure{
+        fmt::format("the repository has backups of another cluster {}: choose another place or name, or --from-backup",
+                    options.cluster)};
+  if (options.from_backup && version.empty())
+    throw Failure{fmt::format("the repository has no backup of a cluster {}", options.cluster)};
+  if (options.from_backup && version != std::to_string(major_version_of(place)))
+    throw Failure{fmt::format("the backup is of PostgreSQL {}: install that, and name it with --bin-dir", version)};
+}
+
+boost::json::array begin(Context& context, NewNode& node, const CreateOptions& options) {
   node.start_service();
+  if (options.repository) {
+    node.follow(leads);
+    Members{context, options.cluster}.await(60s, [](const model::Cluster& now) {
+      return now.config && now.leader_member() && leads(now.leader_member()->data);
+    });
+    const std::string failure =
+        failure_in([&] { set_up_backups(context, options.cluster, options.cluster, options.repository, true); });
+    if (!failure.empty())
+      throw Failure{failure + "\nThe cluster runs. When that is mended, go on with `backup setup --repo` and `invite`"};
+  }
   return invite_others(context, node);
 }
 
@@ -135,6 +183,7 @@ int run_create(Context& context, Words words) {
   NewNode node(context, options.cluster, place);
   auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()));
   if (former) configuration = former->configuration(std::move(configuration));
+  if (options.repository) plan_backups(configuration, options);
   value_of(setup::check_options_in(configuration));
   if (former) former->tell();
   if (vacancy && options.node.dry_run) vacancy->tell(context);
@@ -143,6 +192,7 @@ int run_create(Context& context, Words words) {
   fmt::print(context.progress(), "Cluster {}: {} at {}, data in {}\n", options.cluster, place.name, place.address,
              place.data_dir);
   const auto credentials = make_credentials(place);
+  if (options.repository) open_repository(context, options, place);
   if (former) former->make_users(configuration);
   if (vacancy) vacancy->clear(node);
   node.write(configuration, credentials);
@@ -150,7 +200,7 @@ int run_create(Context& context, Words words) {
   auto document = node.document();
   if (!options.node.no_start) {
     context.load(node.files().configuration);
-    document["join"] = former ? take_over(context, node, *former) : begin(context, node);
+    document["join"] = former ? take_over(context, node, *former) : begin(context, node, options);
   } else {
     fmt::print(context.out(), "Start it: systemctl enable --now {}. Then, for the other hosts: {} invite\n",
                service_of(options.cluster), context.program());

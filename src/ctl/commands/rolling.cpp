@@ -8,6 +8,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/facts.hpp"
 #include "ctl/interrupt.hpp"
+#include "ctl/operations/operation.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/unkept_slots.hpp"
 #include "model/json_text.hpp"
@@ -31,6 +32,7 @@ std::int64_t version_number(const std::string& text) {
 struct Rolling {
   Context& context;
   Tally& tally;
+  Operation& operation;
   std::string cluster;
   std::string go_on;       // what to do after it was stopped
   std::int64_t up_to = 0;  // members of this version are done; 0: those that were restarted here, or since then
@@ -93,6 +95,7 @@ Facts await_whole(const Rolling& rolling, const std::string& after) {
       next_word += 30s;
     }
     rolling.context.sleep_for(kBetweenLooks);
+    rolling.operation.members.beat();
   }
 }
 
@@ -127,7 +130,7 @@ const MemberFacts* next(const Rolling& rolling, const Facts& facts, const std::s
 }
 
 // Who leads is looked at anew each time. A switchover restarts the old primary by itself.
-int roll(Rolling rolling) {
+void roll(Rolling rolling) {
   Facts facts = await_whole(rolling, "the first look");
   rolling.look_first(facts);
   for (const auto& lost : facts.lost) rolling.say(fmt::format("{} is lost, and is left out", lost.name));
@@ -147,7 +150,8 @@ int roll(Rolling rolling) {
       rolling.say(fmt::format("{}. {}", plan.size(), step));
       continue;
     }
-    rolling.say(fmt::format("{} {}", hands_over ? "switching over from" : "restarting", name));
+    rolling.operation.note(fmt::format("{} {}", hands_over ? "switching over from" : "restarting", name));
+    rolling.say(rolling.operation.text("says"));
     if (hands_over)
       order(rolling, *member, "switchover", model::write_json(boost::json::object{{"leader", name}}),
             kPatienceWithSwitchover);
@@ -160,15 +164,13 @@ int roll(Rolling rolling) {
   rolling.say(told.empty()                 ? "every member is done already"
               : rolling.tally.is_dry_run() ? "nothing was changed"
                                            : "done: every member was restarted, and all standbys stream");
-  return 0;
 }
 
 // The same command does after an upgrade; a restart has to be told when it began.
-std::string way_to_go_on(const Context& context, const std::string& action, const std::string& cluster,
+std::string way_to_go_on(const std::string& action, const std::string& cluster,
                          const std::optional<std::string>& version, model::WallTime began) {
   const std::string from = version ? "--to " + *version : "--since " + model::format_timestamp(began);
-  return fmt::format("To go on with the members that were not restarted: {} {} {} {}\n", context.invocation(), action,
-                     cluster, from);
+  return fmt::format("{} {} {}", action, cluster, from);
 }
 
 int run_rolling(Context& context, Words words, const std::string& action, const std::string& summary, bool is_upgrade) {
@@ -191,18 +193,32 @@ int run_rolling(Context& context, Words words, const std::string& action, const 
     arguments.fail(fmt::format("Invalid value for '--since': '{}' is no time as in 2030-05-29T04:32:00Z", *since));
   const auto cluster = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
   static std::string go_on;  // a signal handler reads it
-  go_on = way_to_go_on(context, action, cluster, version, begin.value_or(context.wall_now()));
+  const std::string command = way_to_go_on(action, cluster, version, begin.value_or(context.wall_now()));
+  go_on = fmt::format("To go on with the members that were not restarted: {} {}\n", context.invocation(), command);
   return tally.carry_out(arguments, cluster, [&] {
+    Operation operation(context, cluster, action);
+    operation.record["command"] = command;
     const bool is_sure =
         force || tally.is_dry_run() ||
         context.prompt().confirm(fmt::format(
             "Restart PostgreSQL of every member of {}, one after the other, with one switchover?", cluster));
     if (!is_sure) throw Aborted{};
     say_on_interrupt(go_on.c_str());
-    const int code =
-        roll({.context = context, .tally = tally, .cluster = cluster, .go_on = go_on, .up_to = up_to, .since = begin});
+    const auto work = [&] {
+      roll({.context = context,
+            .tally = tally,
+            .operation = operation,
+            .cluster = cluster,
+            .go_on = go_on,
+            .up_to = up_to,
+            .since = begin});
+    };
+    if (tally.is_dry_run())
+      work();
+    else
+      operation.run({{"roll", "looking at the members", work}});
     say_on_interrupt(nullptr);
-    return code;
+    return 0;
   });
 }
 

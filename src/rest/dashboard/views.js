@@ -13,6 +13,7 @@ export function showHead(report) {
   if (verdict.textContent !== text) verdict.textContent = text;
   byId("seen").replaceChildren("as of ", moment(report.generated_at));
   byId("guarantee").textContent = !report.store.ok ? "Without the store, members may be missing here." : isServing(report) ? report.guarantee : "";
+  byId("backups").textContent = report.backups ? `Backups: ${report.backups}` : "";
 }
 
 // A step is "[on MEMBER: ]ACTION[        (REMARK)]". Only an action that can be typed gets a button.

@@ -3,7 +3,10 @@ from contextlib import ExitStack
 
 from manual import until
 
-from . import SERVICE, trouble
+from . import NOT_AT_A_SITE, SERVICE, trouble
+
+NOT_AT_A_SITE.update(dict.fromkeys(("operation_unfinished", "archive_gap", "repository_trouble", "backup_overdue", "backup_unverified"),
+                                   "this story's backups are its own; tests/cluster/test_backups.py"))
 
 LIBRARY = "/usr/lib/postgresql/15/lib/hstore.so"
 CONTROL_FILE = "/usr/share/postgresql/15/extension/hstore.control"
@@ -70,6 +73,12 @@ def database_sorted_by_an_earlier_library(scene):
     found = yield
     scene.primary.type("runuser -u postgres -- reindexdb old")
     scene.primary.ask(found["collation_version"]["next"][0].split("then ")[1])
+
+
+@trouble("health_command")
+def own_check_that_warns(scene):
+    with scene.file_changed(scene.standby, lambda file: file["matriarch"].update(health={"command": "false"})):
+        yield
 
 
 @trouble("script_missing")

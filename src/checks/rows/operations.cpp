@@ -1,0 +1,89 @@
+// What commands have noted in the store: a long operation, and the backups.
+#include "checks/backups.hpp"
+#include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+using model::text_at;
+
+Findings operation_unfinished(const Look& look) {
+  const boost::json::object& operation = look.facts.cluster.operation.document;
+  if (operation.empty()) return {};
+  const std::string text = fmt::format("{} is at: {}", text_at(operation, "kind"), text_at(operation, "says")),
+                    stopped = text_at(operation, "stopped");
+  if (stopped.empty() && !is_older_than(operation, "beat_at", std::chrono::seconds(15), look.facts.at))
+    return {{.text = text, .next = Steps{{"wait for the command on " + text_at(operation, "host")}}}};
+  return {{.text = fmt::format("{}; {}", text, stopped.empty() ? "its command gives no sign of life" : stopped),
+           .next = Steps{{"{matriarch} " + text_at(operation, "command"), "goes on with it"}}}};
+}
+
+// Where Matriarch looks after backups. `trouble` returns the text of a finding, or an empty one.
+Find of_backups(std::string (*trouble)(const boost::json::object&, const model::BackupSettings&, model::WallTime)) {
+  return with_store([trouble](const Look& look) {
+    const std::string text = trouble(look.facts.cluster.backups.document, look.dynamic.backup, look.facts.at);
+    return finding_if(!look.dynamic.backup.stanza.empty() && !text.empty(), text);
+  });
+}
+
+std::string repository_trouble(const boost::json::object& ledger, const model::BackupSettings& /*settings*/,
+                               model::WallTime /*now*/) {
+  return text_at(ledger, "trouble");
+}
+
+std::string backup_overdue(const boost::json::object& ledger, const model::BackupSettings& settings,
+                           model::WallTime now) {
+  const std::string last = text_at(ledger, "last_at");
+  if (text_at(ledger, "failed_at") > last) return "the last backup has failed: " + text_at(ledger, "failure");
+  if (last.empty()) return "there is no backup of this cluster";
+  const auto limit = settings.every.count() > 0 ? 2 * settings.every : 2 * settings.full_every;
+  return is_older_than(ledger, "last_at", limit, now) ? "the last backup ended " + last : "";
+}
+
+std::string backup_unverified(const boost::json::object& ledger, const model::BackupSettings& settings,
+                              model::WallTime now) {
+  if (const std::string failure = text_at(ledger, "verify_failure"); !failure.empty())
+    return "the last trial restore has failed: " + failure;
+  return settings.verify_every.count() > 0 && is_older_than(ledger, "verified_at", 2 * settings.verify_every, now)
+             ? "a trial restore is overdue"
+             : "";
+}
+
+std::string archive_gap(const boost::json::object& ledger, const model::BackupSettings& /*settings*/,
+                        model::WallTime /*now*/) {
+  const std::string gap = text_at(ledger, "gap");
+  return gap.empty() ? "" : "the archive lacks " + gap + ": nothing after that can be restored";
+}
+
+}  // namespace
+
+std::vector<Check> operation_rows() {
+  const Step back_up{"{matriarch} backup now"};
+  return {
+      {"operation_unfinished",
+       Verdict::kWarn,
+       "the store's record of long operations",
+       "A restore, upgrade or rolling restart has not ended.",
+       {"give the same command again"},
+       with_store(operation_unfinished)},
+      {"archive_gap", Verdict::kRisk, "the archive's files since the last backup", "The present cannot be restored.",
+       back_up, of_backups(archive_gap)},
+      {"repository_trouble",
+       Verdict::kWarn,
+       "the primary's last look at the backups",
+       "The repository cannot be read, or a member is not set up for it.",
+       {"{matriarch} backup list", "after mending that"},
+       of_backups(repository_trouble)},
+      {"backup_overdue", Verdict::kWarn, "the last backup", "It has failed, or is twice as old as it should be.",
+       back_up, of_backups(backup_overdue)},
+      {"backup_unverified",
+       Verdict::kWarn,
+       "the last trial restore",
+       "It has failed, or is overdue.",
+       {"{matriarch} backup verify"},
+       of_backups(backup_unverified)},
+  };
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,134 @@
+// backup: setup, now, list, verify, and what the schedule runs.
+#include "checks/backups.hpp"
+#include "checks/words.hpp"
+#include "ctl/new_node.hpp"
+#include "ctl/operations/backups.hpp"
+#include "ctl/output.hpp"
+#include "ctl/table.hpp"
+#include "setup/backup_repository.hpp"
+#include "setup/slips.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+Members running_members(Context& context) {
+  return Members::running(context, context.cluster_name(std::nullopt));
+}
+
+void backup_setup(Context& context, Arguments& arguments, Words words) {
+  std::optional<std::string> repository, stanza;
+  Words more;
+  bool force = false;
+  arguments
+      .option("--repo", repository,
+              "A /PATH that all members have mounted, or s3://BUCKET/PATH. Without it, your own pgBackRest "
+              "configuration is used",
+              "PLACE")
+      .option("--option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE")
+      .option("--stanza", stanza, "The cluster's name in pgBackRest (default: its own name)", "NAME")
+      .flag("--force", force, "Do not ask before the rolling restart")
+      .parse(std::move(words));
+  if (!repository && !more.empty()) arguments.fail("--option needs --repo");
+  const auto options =
+      repository ? std::optional(value_of(setup::repository_options(*repository, more, context.environment())))
+                 : std::nullopt;
+  const Members members = running_members(context);
+  if (!stanza) stanza = backup_settings(members).stanza;
+  if (stanza->empty()) stanza = members.cluster;
+  if (!setup::is_plain_name(*stanza))
+    arguments.fail(fmt::format("'{}' is no --stanza: letters, digits, '_', '.' and '-'", *stanza));
+  set_up_backups(context, members.cluster, *stanza, options, force);
+  members.say(backup_settings(members).every.count() > 0
+                  ? "Backups are set up. `show-config` has their schedule, under matriarch.backup"
+                  : "Backups are set up. For a schedule, set matriarch.backup.every");
+}
+
+void backup_now(Context& context, Arguments& arguments, Words words) {
+  std::optional<std::string> type;
+  arguments.option("--type", type, "full, diff or incr (default: full if one is due, else diff)", "TYPE")
+      .parse(std::move(words));
+  if (type && type != "full" && type != "diff" && type != "incr")
+    arguments.fail_choice("'--type'", *type, "'full', 'diff', 'incr'");
+  const Members members = running_members(context);
+  take_backup(members, type.value_or(checks::type_of_next_backup(survey_backups(members), backup_settings(members),
+                                                                 context.wall_now())));
+}
+
+void backup_list(Context& context, Arguments& arguments, Words words) {
+  bool as_json = false;
+  arguments.flag("--json", as_json, "As JSON (schema matriarch.backups/1)").parse(std::move(words));
+  if (as_json) context.answer_in_json(arguments.wrong("backup list asks nothing"));
+  const Members members = running_members(context);
+  const boost::json::object found = survey_backups(members);
+  Table table{.columns = {{"Backup"}, {"Type"}, {"Ended"}, {"TL", true}, {"Size", true}, {"Note"}}};
+  for (const auto& entry : found.at("backups").as_array()) {
+    const auto& one = entry.as_object();
+    const std::string gap = one.at("gap") == "" ? "" : "the archive lacks " + cell_at(one, "gap");
+    table.rows.push_back({cell_at(one, "label"), cell_at(one, "type"), cell_at(one, "ended"), cell_at(one, "timeline"),
+                          checks::bytes_text(one.at("bytes").to_number<std::uint64_t>()),
+                          one.at("usable") == true ? gap : "of a timeline that was given up"});
+  }
+  const std::string from = cell_at(found, "restorable_from");
+  context.out() << to_text(table)
+                << (from.empty()
+                        ? "The present cannot be restored: take a backup\n"
+                        : fmt::format("Any time from {} on can be restored; without the primary, up to about {}\n",
+                                      from, std::max(cell_at(found, "last_at"), cell_at(found, "archived_at"))));
+  auto document = context.begin_document("backups", members.cluster);
+  document.insert(found.begin(), found.end());
+  if (as_json) context.print_json(document);
+}
+
+void backup_verify(Context& context, Arguments& arguments, Words words) {
+  std::optional<std::string> member;
+  arguments.option("--member", member, "On this member's host (default: a standby's)", "NAME").parse(std::move(words));
+  const Members members = running_members(context);
+  survey_backups(members);
+  verify_backup(members, member.value_or(""));
+}
+
+// By the repository, not by the store: a primary that was lost may have ended a backup without a note.
+void backup_due(Context& context, Arguments& arguments, Words words) {
+  arguments.parse(std::move(words));
+  context.answer_in_json(arguments.wrong("backup due asks nothing"));
+  const Members members = running_members(context);
+  survey_backups(members);
+  const auto ledger = [&] { return context.read(members.cluster)->backups.document; };
+  const model::BackupSettings settings = backup_settings(members);
+  if (checks::backup_is_due(ledger(), settings, context.wall_now()))
+    take_backup(members, checks::type_of_next_backup(ledger(), settings, context.wall_now()));
+  if (checks::verification_is_due(ledger(), settings, context.wall_now())) verify_backup(members, "");
+  context.print_json(ledger());
+}
+
+struct BackupCommand {
+  const char *name, *summary;
+  void (*run)(Context&, Arguments&, Words);
+};
+constexpr std::array kBackupCommands{
+    BackupCommand{"setup", "Configure pgBackRest on all members, turn archiving on, and take a first backup",
+                  backup_setup},
+    BackupCommand{"now", "Take a backup, from a standby where possible", backup_now},
+    BackupCommand{"list", "List the backups, and the times that can be restored", backup_list},
+    BackupCommand{"verify", "Restore the last backup into a scratch directory, and read all of it", backup_verify},
+    BackupCommand{"due", "Do what the schedule asks for; the primary runs this by itself", backup_due},
+};
+
+}  // namespace
+
+int run_backup(Context& context, Words words) {
+  std::string summary = "Backups, by pgBackRest\n\nCommands:";
+  for (const BackupCommand& command : kBackupCommands) {
+    summary += fmt::format("\n  {:<7} {}", command.name, command.summary);
+    if (words.empty() || words.front() != command.name) continue;
+    Arguments arguments(context.command("backup " + words.front()), "", command.summary);
+    command.run(context, arguments, {words.begin() + 1, words.end()});
+    return 0;
+  }
+  Words names;
+  Arguments arguments(context.command("backup"), "COMMAND", summary);
+  arguments.rest(names).parse(std::move(words));
+  arguments.fail("expected one of setup, now, list, verify");
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,104 @@
+#include "ctl/operations/downtime.hpp"
+
+#include "ctl/actor.hpp"
+#include "ctl/config_write.hpp"
+#include "ctl/operations/backups.hpp"
+#include "model/json_merge.hpp"
+#include "model/member_view.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+using namespace std::chrono_literals;
+
+void patch_configuration(const Members& members, const json::object& patch) {
+  const auto view = members.context.read(members.cluster);
+  json::object wanted = view->config.value_or(model::ConfigKey()).document;
+  if (!model::merge_patch(wanted, patch)) return;
+  if (wanted["matriarch"] == json::object()) wanted.erase("matriarch");
+  write_configuration(members.context, members.cluster, *view, wanted);
+}
+
+bool holds_for_each(const model::Cluster& cluster, const Words& names, bool (*is_so)(const model::Member&)) {
+  return std::ranges::all_of(names, [&](const std::string& name) {
+    const model::Member* member = cluster.find(model::MemberName(name));
+    return member != nullptr && is_so(*member);
+  });
+}
+
+}  // namespace
+
+PlannedStep forbid_failover(Operation& operation) {
+  return {"pause", "forbid a failover", [&operation] {
+            const Members& members = operation.members;
+            patch_configuration(
+                members,
+                {{"pause", true},
+                 {"matriarch",
+                  json::object{{"pause", json::object{{"by", own_actor()}, {"reason", operation.text("kind")}}}}}});
+            const auto all_know = [&](const model::Cluster& now) {
+              return holds_for_each(now, members.all(), [](const model::Member& one) { return one.paused; });
+            };
+            if (!members.await(30s, all_know)) throw StepFailed{{"not every member has heard of the pause"}};
+          }};
+}
+
+void stop_servers(Operation& operation) {
+  const Members& members = operation.members;
+  const auto view = members.context.read(members.cluster);
+  if (view->leader && view->leader->name.text != members.primary)
+    throw StepFailed{{"the primary has changed since this was planned"}};
+  if (!model::modes_of(*view).paused) throw StepFailed{{"somebody has ended the pause"}};
+  const json::object stopped = members.run_on(members.primary, "stop");
+  if (stopped.at("state") != "shut down")
+    throw StepFailed{{members.primary + " has not stopped cleanly as the primary"}};
+  operation.record["checkpoint"] = stopped.at("checkpoint");
+  members.run(members.standbys(), "stop", {{"after", stopped.at("checkpoint")}});
+}
+
+void allow_failover(const Members& members) {
+  patch_configuration(members, {{"pause", nullptr}, {"matriarch", json::object{{"pause", nullptr}}}});
+}
+
+void reset_store(const Members& members, const std::string& system_id) {
+  Context& context = members.context;
+  const auto done = context.wait(context.store(members.cluster).begin_anew(system_id, context.store_timeout()));
+  if (!done) throw Failure{"the store was not reset: " + done.error().what};
+  patch_configuration(
+      members, {{"pause", nullptr}, {"matriarch", json::object{{"pause", nullptr}, {"paused_primary", nullptr}}}});
+}
+
+void release_to_lead(const Members& members, const Words& names) {
+  members.run(names, "release");
+  const auto serves = [&](const model::Cluster& now) {
+    const model::Member* leader = now.leader_member();
+    if (leader == nullptr || leader->role != "primary" || !leader->is_running()) return false;
+    const auto answer = members.context.call({.api_url = leader->api_url, .endpoint = "primary", .timeout = kProbe});
+    return answer && answer->status == 200;
+  };
+  if (!members.await(120s, serves)) throw Failure{"no primary serves after two minutes: `why` tells what it waits for"};
+}
+
+void release_to_follow(const Members& members, const Words& names) {
+  members.run(names, "release");
+  const auto follow = [&](const model::Cluster& now) {
+    return holds_for_each(now, names, [](const model::Member& one) {
+      return one.is_running() && (one.role == "primary" || one.tags.nostream() ||
+                                  model::text_at(one.data, "replication_state") == "streaming");
+    });
+  };
+  if (!members.await(60s, follow))
+    members.say("Not every standby streams yet. Their agents go on, and `status` shows how far they are.");
+}
+
+void take_first_backup(const Members& members) {
+  const std::string failure = failure_in([&] {
+    Members now = Members::running(members.context, members.cluster);
+    now.beat = members.beat;
+    take_backup(now, "full");
+  });
+  if (!failure.empty()) members.say("Warning: no backup was taken, run `backup now` when this is mended: " + failure);
+}
+
+}  // namespace matriarch::ctl

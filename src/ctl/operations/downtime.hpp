@@ -1,0 +1,21 @@
+// The steps that a restore and a major upgrade share: out of service, and back in.
+#pragma once
+
+#include "ctl/operations/operation.hpp"
+
+namespace matriarch::ctl {
+
+PlannedStep forbid_failover(Operation& operation);
+// The primary first, so that the standbys get all its WAL. Leaves "checkpoint" in the record.
+void stop_servers(Operation& operation);
+// REQUIRES: every member is held.
+void reset_store(const Members& members, const std::string& system_id);
+void allow_failover(const Members& members);
+// Returns when one of them serves as the primary.
+void release_to_lead(const Members& members, const Words& names);
+// Returns when they stream.
+void release_to_follow(const Members& members, const Words& names);
+// A failure is only told, for the cluster serves. `status` keeps it in view.
+void take_first_backup(const Members& members);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,82 @@
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+
+#include "ctl/member_calls.hpp"
+#include "main/steps.hpp"
+#include "operations/steps.hpp"
+#include "postgres/process/libpq_environment.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::main {
+namespace {
+
+using operations::must;
+
+// From the primary that the store's record names, not the request: it gets this node's login.
+std::string catalogs_of_primary(boost::asio::io_context& io, ctl::MemberCalls& calls,
+                                const boost::json::object& operation, std::uint64_t offset) {
+  const ctl::Call call{
+      .api_url = model::text_at(operation.at("members").as_object(), model::text_at(operation, "primary")),
+      .method = "POST",
+      .endpoint = "matriarch/steps/catalogs",
+      .body = fmt::format(R"({{"offset":"{}"}})", offset),
+      .timeout = std::chrono::seconds(30)};
+  std::optional<net::NetResult<net::HttpResponse>> answer;
+  boost::asio::co_spawn(io, calls.call(call),
+                        [&](const std::exception_ptr& thrown, net::NetResult<net::HttpResponse> got) {
+                          if (thrown) std::rethrow_exception(thrown);
+                          answer = std::move(got);
+                        });
+  for (io.restart(); !answer;) io.run_one();
+  if (!*answer || (*answer)->status != 200)
+    throw operations::Failed("the primary sends no catalogs: " + (*answer ? (*answer)->body : answer->error().what));
+  return std::move((*answer)->body);
+}
+
+}  // namespace
+
+int run_step_program(const std::string& file, const std::string& run_directory, const std::string& request_file) {
+  boost::json::object news;
+  const std::string failure = operations::failure_of([&] {
+    const auto request = boost::json::parse(must(system::read_file(request_file, 8U << 20U))).as_object();
+    std::filesystem::remove(request_file);
+    Configuration configuration = must(Configuration::read(file, settings::Purpose::kNode));
+    configuration.clear_environment();
+    postgres::set_libpq_variables_aside();
+    operations::Node node{
+        *must(configuration.make(request.at("dynamic").as_object(), false)), configuration.source(), run_directory, {}};
+    boost::asio::io_context io;
+    const auto calls = ctl::make_member_calls(io.get_executor(), node.settings, node.settings.ctl.insecure);
+    node.read_catalogs = [&](std::uint64_t offset) {
+      return catalogs_of_primary(io, *calls, request.at("operation").as_object(), offset);
+    };
+    const operations::Step* step = operations::find_step(model::text_at(request, "step"));
+    if (step == nullptr) throw operations::Failed("there is no such step");
+    news.emplace("result", operations::run_step(*step, node, request.at("arguments").as_object()));
+    news["is_held"] = operations::is_held(node.settings);
+  });
+  if (!failure.empty()) news["failure"] = failure;
+  fmt::print("{}\n", model::write_json(news));
+  return failure.empty() ? 0 : 1;
+}
+
+int run_standby_from_backup(const std::vector<std::string>& words) {
+  std::map<std::string, std::string> options;
+  for (const std::string& word : words) options[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
+  operations::Node node;
+  node.settings.postgresql.data_dir = options["--datadir"];
+  node.settings.dynamic.backup.stanza = options["--stanza"];
+  std::string scratch = std::filesystem::temp_directory_path() / "matriarch-XXXXXX";
+  const std::string failure = operations::failure_of([&] {
+    if (options["--datadir"].empty() || options["--connstring"].empty())
+      throw operations::Failed("this is a replica method, which the agent runs: see docs/backups.md");
+    if (::mkdtemp(scratch.data()) == nullptr) throw operations::Failed("cannot make " + scratch);
+    node.run_directory = scratch;
+    operations::restore_standby_of(node, options["--connstring"]);
+  });
+  std::filesystem::remove_all(node.run_directory);
+  if (!failure.empty()) fmt::print(stderr, "no standby from the backup: {}\n", failure);
+  return failure.empty() ? 0 : 1;
+}
+
+}  // namespace matriarch::main

@@ -1,0 +1,94 @@
+"""A cluster with pgBackRest, for restores and upgrades."""
+import contextlib
+import functools
+import re
+import subprocess
+from pathlib import Path
+
+from . import system
+from .cluster import Herd
+
+PROJECT = Path(__file__).resolve().parents[3]
+
+
+@functools.cache
+def fetched(what):
+    return subprocess.run([PROJECT / "scripts/fetch-postgresql", str(what)], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+
+class DayTwo(Herd):
+    def __init__(self, build, size=3, newer_pgbackrest=False, **dynamic):
+        super().__init__(build, size, {"synchronous_mode": True, "matriarch": {"failover": {"backoff_after": 0, "takeover": True}}} | dynamic, bare=True)
+        self.repository = system.owned_directory(self.work / "repository")
+        if newer_pgbackrest:
+            (self.programs / "pgbackrest").symlink_to(f"{fetched('pgbackrest')}/pgbackrest")
+        for node in self.nodes:
+            file = node.directory / "pgbackrest.conf"
+            subprocess.run([*node.prefix, "touch", file], check=True)
+            node.prefix += ["env", f"PATH={self.programs}:/usr/bin:/bin", f"PGBACKREST_CONFIG={file}", f"PGBACKREST_LOCK_PATH={node.directory}/locks",
+                            f"PGBACKREST_LOG_PATH={node.directory}"]
+            node.extra["restapi"] = {"authentication": {"username": "admin", "password": "secret"}}
+
+    def start(self, deadline_s=60):
+        super().start(deadline_s)
+        for node in self.nodes:
+            node.write_settings = lambda: None  # an upgrade changes the file
+        self.write("CREATE TABLE rows AS SELECT generate_series(1, 1000) AS number")
+
+    def do(self, *words):
+        done = self.ctl(*map(str, words), stdin=subprocess.DEVNULL)
+        print(f"$ {' '.join(map(str, words))}\n{done.stdout}{done.stderr}")
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+    def refuses(self, *words):
+        done = self.ctl(*map(str, words), stdin=subprocess.DEVNULL)
+        assert done.returncode != 0, done.stdout
+        return done.stderr
+
+    def write(self, statement):
+        self.wait_leader().query(f"{statement}; SELECT")
+
+    def add_row(self):
+        """Returns how many there are."""
+        self.write("INSERT INTO rows VALUES (0)")
+        return self.leader().query("SELECT count(*) FROM rows")[0][0]
+
+    def now(self):
+        return self.leader().query("SELECT clock_timestamp()::text")[0][0]
+
+    def all_have(self, rows, version=None):
+        self.wait_healthy()
+        for node in self.nodes:
+            system.wait_until(lambda: node.rows_so_far("SELECT count(*) FROM rows") == [(rows,)], 10, f"{node.name} has {rows} rows")
+            assert version in (None, node.status()["server_version"] // 10000)
+
+    def until_step(self, number, *words):
+        """The command, at the moment when it begins that step; None if it has ended before."""
+        node = self.nodes[0]
+        command = subprocess.Popen([*node.prefix, self.programs / "matriarch", "-c", node.file, *map(str, words)], stdout=subprocess.PIPE, text=True)
+        for line in command.stdout:
+            print(line, end="")
+            if (step := re.search(r" s  (\d+)/", line)) and int(step[1]) >= number:
+                return command
+        assert command.wait() == 0
+        return None
+
+    def kill_in_step(self, number, *words, after_s=0.1, and_then=lambda: None):
+        if command := self.until_step(number, *words):
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                command.wait(after_s)
+            command.kill()
+            command.communicate()
+            and_then()
+        return command is not None and command.returncode != 0
+
+    def kill_agents(self):
+        system.send([pid for node in self.nodes for pid in node.agent()], 9)
+
+    def reboot(self):
+        for node in self.nodes:
+            node.kill_everything()
+        for node in self.nodes:
+            node.start()
+        system.wait_until(lambda: self.ctl("show-config").returncode == 0, 30, "the store is back")

@@ -1,0 +1,135 @@
+"""Backups by pgBackRest, and restores beside the cluster and in its place (docs/backups.md)."""
+import itertools
+import json
+import time
+
+import psycopg2
+import pytest
+from herd import system
+from herd.day_two import DayTwo
+
+
+@pytest.fixture(scope="module")
+def cluster(build):
+    with DayTwo(build) as herd:
+        herd.start()
+        assert "no backups yet" in herd.refuses("backup", "now")
+        herd.do("backup", "setup", "--repo", herd.repository, "--force")
+        yield herd
+
+
+def backups(cluster):
+    return json.loads(cluster.do("backup", "list", "--json"))["backups"]
+
+
+def drop_table(cluster):
+    """Returns how many rows it had, and a time when it had them."""
+    ended = max(one["ended"] for one in backups(cluster))
+    system.wait_until(lambda: time.strftime("%FT%T+00:00", time.gmtime()) >= ended, 3, "the second of the last backup is over")
+    rows, moment = cluster.add_row(), cluster.now()
+    cluster.add_row()
+    cluster.write("DROP TABLE rows")
+    return rows, moment
+
+
+def causes(cluster):
+    return {cause["code"] for cause in json.loads(cluster.ctl("status", "--json").stdout)["because"]}
+
+
+def test_the_first_backup_can_be_verified(cluster):
+    assert [one["type"] for one in backups(cluster)] == ["full"]
+    assert "every row was read" in cluster.do("backup", "verify")
+    assert "; verified 2" in cluster.ctl("status").stdout
+    assert not causes(cluster) & {"backup_overdue", "repository_trouble", "archive_gap", "operation_unfinished"}
+
+
+@pytest.mark.parametrize("target, words", [("2020-01-01 10:00", "no time zone"), ("2020-01-01 10:00+02", "before the oldest backup"),
+                                           ("2200-01-01 10:00Z", "in the future"), ("FF/0", "in the future"), ("1.1.2020", "is no time")])
+def test_a_bad_target_stops_nothing(cluster, target, words):
+    started = cluster.leader().status()["postmaster_start_time"]
+    assert words in cluster.refuses("restore", "--to", target, "--force")
+    assert cluster.leader().status()["postmaster_start_time"] == started
+
+
+def test_a_dropped_table_comes_back_after_a_switchover(cluster):
+    cluster.do("switchover", "--force")
+    cluster.wait_healthy()
+    rows, moment = drop_table(cluster)
+    beside = cluster.nodes[0].directory / "l'été 100%"
+    said = cluster.do("restore", "--to", moment, "--beside", beside)
+    cursor = psycopg2.connect(host=beside, user="postgres").cursor()
+    cursor.execute("SELECT count(*) FROM rows")
+    assert cursor.fetchone() == (rows,)
+    assert system.run([*system.unprivileged(), "sh", "-c", said.splitlines()[-1]]).returncode == 0
+
+    assert "down until you decide" in cluster.do("restore", "--to", moment, "--force")
+    assert "restore --finish" in cluster.ctl("status").stdout and cluster.leader() is None
+    assert "restore has not ended" in cluster.refuses("rolling-restart", "--force")
+    cluster.do("restore", "--finish")
+    cluster.all_have(rows)
+    assert len(list(cluster.work.glob("n?/data.before-restore-*/PG_VERSION"))) == 1
+
+
+def test_a_target_that_never_comes_is_taken_back(cluster):
+    rows = cluster.add_row()
+    assert "was taken back" in cluster.refuses("restore", "--to", "no such point", "--force")
+    cluster.all_have(rows)
+
+
+@pytest.mark.long
+def test_a_restore_goes_on_after_a_kill_in_every_step(cluster):
+    rows, moment = drop_table(cluster)
+    for number in itertools.count(1):
+        worse = cluster.reboot if number in (4, 6, 9) else cluster.kill_agents
+        if not cluster.kill_in_step(number, "restore", "--to", moment, "--force", "--finish", and_then=worse):
+            break
+    assert number > 10
+    cluster.all_have(rows)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("number", range(1, 5))
+def test_a_restore_goes_back_after_a_kill(cluster, number):
+    moment, rows = cluster.now(), cluster.add_row()
+    assert cluster.kill_in_step(number, "restore", "--to", moment, "--force", and_then=cluster.reboot)
+    cluster.do("restore", "--rollback")
+    cluster.all_have(rows)
+
+
+def test_a_standby_is_made_anew_from_the_repository(cluster):
+    standby, rows = cluster.replicas()[0], cluster.add_row()
+    (log := standby.directory / f"{cluster.scope}-restore.log").unlink(missing_ok=True)
+    cluster.do("reinit", cluster.scope, standby.name, "--force", "--wait")
+    cluster.all_have(rows)
+    assert "completed successfully" in log.read_text()
+
+
+def test_a_gap_is_named_until_the_schedule_has_taken_a_backup(cluster):
+    for _ in range(3):
+        cluster.add_row()
+        [(last,)] = cluster.leader().query("SELECT pg_walfile_name(pg_switch_wal() - 1)")
+    system.wait_until(lambda: any(cluster.repository.rglob(f"{last}-*.lz4")), 20, "it is archived")
+    sorted(cluster.repository.glob("archive/*/*/*/*.lz4"))[-2].unlink()
+    assert "the archive lacks" in cluster.refuses("backup", "verify")
+    assert {"archive_gap", "backup_unverified"} <= causes(cluster)
+    before = len(backups(cluster))
+    cluster.configure(**{"matriarch.backup.every": "20s"})
+    system.wait_until(lambda: "archive_gap" not in causes(cluster), 60, "a new backup leads past the gap")
+    cluster.configure(**{"matriarch.backup.every": "1d"})
+    assert [one["type"] for one in backups(cluster)[before:]] == ["diff"]
+
+
+def test_a_repository_that_fails_is_named(cluster):
+    (directory := cluster.repository / "backup" / cluster.scope).chmod(0o500)
+    assert "Permission denied" in cluster.refuses("backup", "now")
+    directory.chmod(0)
+    assert "Permission denied" in cluster.refuses("backup", "list")
+    directory.chmod(0o750)
+    assert {"backup_overdue", "repository_trouble"} <= causes(cluster)
+
+
+def test_another_cluster_is_kept_out_of_the_repository(cluster, build):
+    with DayTwo(build, size=1) as other:
+        other.start()
+        assert "another cluster" in other.refuses("backup", "setup", "--repo", cluster.repository, "--force")
+        assert "archive_mode" not in other.do("show-config")

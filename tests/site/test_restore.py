@@ -1,0 +1,92 @@
+"""docs/backups.md as it is written: a table is dropped under load, after two failovers, and comes back in each of the three ways."""
+import time
+
+import pytest
+from day_two import S3, ObjectStore, make_tablespace
+from manual import blocks, join_lines, until
+from routers import ROUTERS
+from writers import Writer
+
+EXAMPLE_TIME = "2030-05-29 14:32:00+02"
+DIGEST = "SELECT count(*), sum(number) FROM orders"
+
+
+def commands(heading):
+    return blocks("docs/backups.md", f"## {heading}", "\n## ")
+
+
+@pytest.fixture(scope="module")
+def object_store(cluster):
+    store = ObjectStore(cluster.site)
+    store.introduce(cluster.hosts)
+    make_tablespace(cluster)
+    assert "instead" not in cluster.type(commands("Setting it up")[0][-1], "y\n", **S3), "the backup comes from a standby"
+    return store
+
+
+@pytest.fixture(scope="module")
+def before_the_drop(cluster, object_store, app):
+    """A time, and what the table had then."""
+    writer = Writer(app, "orders", [ROUTERS["haproxy"]])
+    writer.start(primary := cluster.settle())
+    primary.ask("ALTER TABLE orders SET TABLESPACE fast")
+    for command in commands("Taking and trying backups")[0]:
+        cluster.type(command)
+    for _ in range(2):
+        primary.cut_power()
+        cluster.settle()
+        primary, now = cluster.heal(), time.time()
+        until(lambda: writer.writes_since(now), 30, "the application writes")
+    writer.check(primary)
+    digest, moment = primary.ask(f"LOCK orders; {DIGEST}; SELECT clock_timestamp()").splitlines()[-2:]
+    until(lambda: primary.ask(DIGEST) != digest, 10, "it goes on writing")
+    primary.ask("DROP TABLE orders")
+    writer.stop()
+    return moment, digest
+
+
+def test_no_secret_is_in_the_store_or_a_log(cluster, object_store):
+    assert not cluster.type(f"journalctl | grep -rl {S3['AWS_SECRET_ACCESS_KEY']} - /var/lib/matriarch /run/matriarch /var/log/pgbackrest", may_fail=True)
+
+
+def test_the_table_is_fetched_from_a_server_beside(cluster, before_the_drop):
+    (moment, digest), primary = before_the_drop, cluster.settle()
+    for command in commands("Fetching a dropped table")[0]:
+        primary.type(command.replace(EXAMPLE_TIME, moment))
+    assert primary.ask(DIGEST) == digest
+    primary.ask("DROP TABLE orders")
+
+
+def test_the_whole_cluster_goes_back(cluster, before_the_drop):
+    moment, digest = before_the_drop
+    for command in commands("Taking the whole cluster back")[0]:
+        cluster.type(command.replace(EXAMPLE_TIME, moment), "y\n")
+    cluster.settle().cut_power()
+    cluster.settle()
+    cluster.heal()
+    assert [host.ask(DIGEST) for host in cluster.hosts] == [digest] * 3
+
+
+def test_new_hosts_begin_from_the_backup(cluster, object_store, before_the_drop):
+    primary = cluster.settle()
+    primary.ask("INSERT INTO orders VALUES (1)")
+    digest = primary.ask(DIGEST)
+    primary.type("runuser -u postgres -- pgbackrest --stanza=main check")
+    for host in cluster.hosts:
+        host.destroy()
+    first, second = hosts = cluster.site.begin("db4", "db5")
+    object_store.introduce(hosts)
+    for host in hosts:
+        host.type("install -d -o postgres /srv/fast")
+    assert "backups of another cluster" in first.type("matriarch create --backup-repo s3://backups/postgresql 2>&1", may_fail=True, **S3)
+    second.type(join_lines(first.type(commands("When all hosts are gone")[0][0], **S3))[0])
+    assert first.ask(DIGEST) == second.ask(DIGEST) == digest
+    until(lambda: "repo1-s3-bucket" in second.read("/etc/pgbackrest.conf"), 30, "the new member has the repository's configuration")
+    assert "is good" in first.type("matriarch backup verify")
+
+
+def test_a_cluster_has_backups_from_its_start(site, object_store):
+    [host] = site.begin("db6")
+    object_store.introduce([host])
+    host.type("matriarch create fresh --backup-repo s3://backups/fresh", MATRIARCHCTL_BACKUP_PASSPHRASE="secret", **S3)
+    assert "is good" in host.type("matriarch backup verify")
