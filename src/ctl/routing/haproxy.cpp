@@ -96,9 +96,13 @@ std::string check_of(std::string_view path) {
 
 // Where a silent primary is replaced so soon, it is left as soon. `inter` also bounds the connection of a check.
 std::string pace_of_primary(const RoutedCluster& cluster) {
-  if (!cluster.takeover_after) return {};
-  return fmt::format("  default-server inter {}ms\n",
-                     std::clamp<std::int64_t>(cluster.takeover_after->count() * 2 / 3, 200, 500));
+  if (!cluster.takeover_after)
+    return "  # HAProxy would wait a second before it tried again, which is longer than clients need to come back.\n"
+           "  retries 0\n";
+  return fmt::format(
+      "  # For a moment both the lost primary and its successor may count as up: then the other one is tried.\n"
+      "  timeout connect {0}ms\n  retries 1\n  default-server inter {0}ms\n",
+      std::clamp<std::int64_t>(cluster.takeover_after->count() * 2 / 3, 200, 500));
 }
 
 }  // namespace
@@ -110,8 +114,7 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
       "# Port {1}: the primary. Port {2}: standbys that are at most {3} behind; while there is none, the "
       "primary.\n{4}\n"
       "listen primary\n  bind {8}\n"
-      "  # HAProxy would wait a second before it tried again, which is longer than clients need to come back.\n"
-      "  retries 0\n{5}{6}\n"
+      "{5}{6}\n"
       "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
       "  default_backend standbys\n\n"
       "backend standbys\n  balance leastconn\n{7}{6}",
