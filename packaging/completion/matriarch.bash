@@ -97,8 +97,8 @@ _matriarch() {
     tls) options="status renew --tls-name --json" ;;
     rolling-restart) options="--since --force --dry-run --json" ;;
     backup) options="setup now list verify --repo --option --stanza --type --member --force --json" ;;
-    restore) options="--to --beside --member --finish --rollback --dry-run --force" ;;
-    upgrade-major) options="--to --bin-dir --check --keep-back --finish --rollback --dry-run --force" ;;
+    restore) options="--to --beside --member --finish --rollback --without --dry-run --force" ;;
+    upgrade-major) options="--to --bin-dir --check --keep-back --finish --rollback --without --dry-run --force" ;;
     upgrade-minor) options="--to --force --dry-run --json" ;;
     store)
       case $step in

@@ -96,12 +96,13 @@ json::object end_lending(const Node& node, const json::object& /*arguments*/) {
 }
 
 json::object take(const Node& node, const json::object& arguments) {
-  backup_tool(node)->take(text_at(arguments, "type"), {});
+  backup_tool(node)->take(text_at(arguments, "type"), {}, arguments.at("expires") == true);
   return {};
 }
 
 json::object take_from_standby(const Node& node, const json::object& arguments) {
-  backup_tool(node)->take(text_at(arguments, "type"), arguments.at("lent").as_object());
+  backup_tool(node)->take(text_at(arguments, "type"), arguments.at("lent").as_object(),
+                          arguments.at("expires") == true);
   return {};
 }
 

@@ -27,7 +27,7 @@ class BackupTool {
   virtual json::object lend(const std::string& to) = 0;
   virtual void end_lending() = 0;
   // On the primary. `lent` may be empty.
-  virtual void take(const std::string& type, const json::object& lent) = 0;
+  virtual void take(const std::string& type, const json::object& lent, bool expires_older) = 0;
 
   virtual Contents contents(const std::string& system_id, model::Timeline timeline) = 0;
   // As a standby without recovery settings. Files that are right already stay. With `tablespaces`, all of them go below

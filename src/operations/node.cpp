@@ -3,6 +3,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
+#include <thread>
 
 #include "postgres/connection/connection.hpp"
 #include "postgres/formats/control_data.hpp"
@@ -26,6 +27,17 @@ T finish(boost::asio::io_context& io, boost::asio::awaitable<T> work) {
   io.restart();
   io.run();
   return result;
+}
+
+// Of a log with levels: the error and its hints first, then the warnings, which often have the cause.
+std::string complaint_in(const std::string& said) {
+  std::string errors, warnings;
+  for (const auto written : postgres::lines_of(said)) {
+    const auto line = postgres::trim(written);
+    if (line.starts_with("ERROR: ") || (!errors.empty() && line.starts_with("HINT: "))) errors.append(line) += '\n';
+    if (line.starts_with("WARN: ")) warnings.append(line) += '\n';
+  }
+  return last_lines(errors.empty() ? said : errors + last_lines(warnings, 3), 10);
 }
 
 }  // namespace
@@ -61,9 +73,8 @@ std::string run(Words command, const Running& how) {
   if (!outcome) throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error()));
   if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
   if (outcome->success()) return std::move(outcome->output);
-  std::string said = outcome->errors.empty() ? outcome->output : outcome->errors;
-  if (const auto error = said.find("ERROR: "); error != std::string::npos) said.erase(0, error);
-  throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status), last_lines(said, 10)));
+  throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status),
+                           complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
 }
 
 std::string shell_quoted(const std::string& word) {
@@ -156,6 +167,10 @@ bool server_runs(const fs::path& bin_dir, const fs::path& data) {
 
 void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode) {
   if (server_runs(bin_dir, data)) run({bin_dir / "pg_ctl", "stop", "-D", data, "-m", mode, "-t", "120"});
+  // PostgreSQL takes any process of that number for a server: one that is not reaped yet, or another after a boot.
+  const auto is_stale = [&] { return postgres::find_postmaster(data, bin_dir / "postgres").stale.has_value(); };
+  for (int looks = 0; looks < 100 && is_stale(); ++looks) std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  if (is_stale()) fs::remove(data / "postmaster.pid");
 }
 
 }  // namespace matriarch::operations

@@ -96,7 +96,7 @@ class PgBackRest final : public BackupTool {
     fs::remove(file);
   }
 
-  void take(const std::string& type, const json::object& lent) override {
+  void take(const std::string& type, const json::object& lent, bool expires_older) override {
     Words words;
     if (!lent.empty()) {
       words = tls_options("--pg2-host");
@@ -107,6 +107,7 @@ class PgBackRest final : public BackupTool {
     }
     if (const int keep = node_.settings.dynamic.backup.keep; keep > 0)
       words.insert(words.end(), {"--repo1-retention-full-type=count", fmt::format("--repo1-retention-full={}", keep)});
+    if (!expires_older) words.emplace_back("--no-expire-auto");
     words.insert(words.end(), {"--type=" + type, "backup"});
     with_server(std::move(words));
   }

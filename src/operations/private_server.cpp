@@ -106,6 +106,11 @@ void PrivateServer::start(Login settings) const {
     throw Failed("PostgreSQL does not start: " + last_lines(failure + "\n" + end_of_log(*this), 6));
 }
 
+bool is_at_target(const PrivateServer& server) {
+  return has_logged(server, "pausing at the end of recovery") &&
+         failure_of([&] { ask(server.login(), "SELECT"); }).empty();
+}
+
 bool recover(const PrivateServer& server, const BackupTool& tool, const Recovery& recovery) {
   Login settings = recovery.settings;
   const model::ControlData control = control_of(server.bin_dir, server.data);

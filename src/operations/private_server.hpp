@@ -26,5 +26,6 @@ struct Recovery {
 };
 // Starts the server on restored data, and leaves it paused at the target. False: the archive ended before that.
 bool recover(const PrivateServer& server, const BackupTool& tool, const Recovery& recovery);
+bool is_at_target(const PrivateServer& server);
 
 }  // namespace matriarch::operations

@@ -8,11 +8,17 @@
 namespace matriarch::operations {
 namespace {
 
+// After a restore to before a failover, a later line of the history has the lower position, and counts.
+model::Timeline timeline_before(const Contents& contents, model::Lsn end) {
+  model::Timeline timeline = contents.timeline;
+  for (auto line = contents.history.rbegin(); line != contents.history.rend() && end <= line->lsn; ++line)
+    timeline = line->timeline;
+  return timeline;
+}
+
 // The file in which a timeline begins has a copy of what came before in it.
 std::string file_at(const Contents& contents, model::Lsn start) {
-  const auto line = std::ranges::find_if(
-      contents.history, [&](const auto& one) { return start.value + contents.segment_size <= one.lsn.value; });
-  return postgres::wal_file_name(line == contents.history.end() ? contents.timeline : line->timeline, start,
+  return postgres::wal_file_name(timeline_before(contents, {start.value + contents.segment_size}), start,
                                  contents.segment_size);
 }
 
@@ -24,9 +30,7 @@ bool may_precede(const Backup& backup, const Target& target) {
 }  // namespace
 
 bool is_on_the_way(const Contents& contents, const Backup& backup) {
-  return backup.timeline == contents.timeline || std::ranges::any_of(contents.history, [&](const auto& line) {
-           return line.timeline == backup.timeline && backup.stop <= line.lsn;
-         });
+  return backup.timeline == timeline_before(contents, backup.stop);
 }
 
 std::string gap_after(const Contents& contents, const Backup& backup) {

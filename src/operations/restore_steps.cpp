@@ -30,6 +30,10 @@ Recovery recovery_of(const json::object& arguments) {
 // Libraries and commands are never taken from a request.
 Recovery recovery_for(const Node& node, const json::object& arguments) {
   Recovery recovery = recovery_of(arguments);
+  recovery.settings.insert({{"default_transaction_read_only", "on"},
+                            {"autovacuum", "off"},
+                            {"cron.launch_active_jobs", "off"},
+                            {"timescaledb.max_background_workers", "0"}});
   const auto& own = node.settings.postgresql.parameters;
   if (const auto found = own.find("shared_preload_libraries"); found != own.end()) recovery.settings.insert(*found);
   return recovery;
@@ -42,12 +46,32 @@ std::vector<Backup> choose_backups(const Node& node, const json::object& argumen
   return must(backups_for(contents, recovery.target));
 }
 
+// Replay of CREATE TABLESPACE takes the path as it was written, and would then write into this member's own files.
+void spare_own_tablespaces(const Node& node, const fs::path& restored, const Backup& backup) {
+  for (const auto& [link, place] : links_of(node.data())) {
+    if (!fs::exists(restored / link))
+      throw Failed(
+          fmt::format("the tablespace in {} is newer than the backup {}, and a recovery on this host would overwrite "
+                      "it: take a backup, and restore earlier times by hand on another host",
+                      place.string(), backup.label));
+  }
+}
+
+void promote(const PrivateServer& server) {
+  if (ask_one(server.login(), "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(true, 500) ELSE true END") != "t")
+    throw Failed("the recovery does not end");
+}
+
+// With `tablespaces` it is beside the member's data. Then the recovery is ended, because a paused one keeps the locks
+// of open transactions, such as the DROP TABLE.
 json::object restore_to_target(const Node& node, const PrivateServer& server, const fs::path& tablespaces,
                                const json::object& arguments) {
   const auto tool = backup_tool(node);
   for (const Backup& backup : choose_backups(node, arguments)) {
     tool->restore(backup, server.data, tablespaces);
+    if (!tablespaces.empty()) spare_own_tablespaces(node, server.data, backup);
     if (!recover(server, *tool, recovery_for(node, arguments))) continue;
+    if (!tablespaces.empty()) promote(server);
     return {{"backup", backup.label},
             {"psql", server.psql_command()},
             {"last_commit", ask_one(server.login(), "SELECT pg_last_xact_replay_timestamp()")}};
@@ -90,8 +114,8 @@ json::object verify(const Node& node, const json::object& arguments) {
     require_room(scratch.parent_path(), choose_backups(node, arguments).front().bytes);
     reached = restore_to_target(node, server, scratch / "tablespaces", arguments);
     tell_progress("reading every row");
-    run({server.bin_dir / "pg_dumpall", "-h", server.home, "-p", "5432", "-U", server.user, "--no-sync", "-f",
-         "/dev/null"});
+    run({server.bin_dir / "pg_dumpall", "-h", server.home, "-p", "5432", "-U", server.user, "--no-sync",
+         "--lock-wait-timeout=60s", "-f", "/dev/null"});
   });
   clear();
   if (!failure.empty()) throw Failed(failure);
@@ -140,7 +164,7 @@ json::object undo_restore(const Node& node, const json::object& arguments) {
 }
 
 // With the archiver, which sends the new timeline's history and first file before the server has stopped.
-json::object end_recovery(const Node& node, const json::object& arguments) {
+json::object recover_with_archiver(const Node& node, const json::object& arguments) {
   const PrivateServer server = server_in_place(node);
   Recovery recovery = recovery_for(node, arguments);
   const auto& own = node.settings.postgresql.parameters;
@@ -151,8 +175,14 @@ json::object end_recovery(const Node& node, const json::object& arguments) {
     server.start(recovery.settings);
   else if (!recover(server, *backup_tool(node), recovery))
     throw Failed("the recovery has not reached its target again");
-  if (ask_one(server.login(), "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(true, 500) ELSE true END") != "t")
-    throw Failed("the recovery does not end");
+  return {};
+}
+
+json::object end_recovery(const Node& node, const json::object& arguments) {
+  const PrivateServer server = server_in_place(node);
+  // After a kill it may be gone, or on its way to the target again.
+  if (!is_at_target(server)) recover_with_archiver(node, arguments);
+  promote(server);
   // They may have been changed since the target.
   const model::PostgresSettings& postgresql = node.settings.postgresql;
   for (const model::Credentials& user :
@@ -191,10 +221,10 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
 
 std::vector<Step> restore_steps() {
   using enum Step::Kind;
-  return {{"verify-backup", kRoutine, verify},          {"restore-beside", kOnFiles, restore_beside},
-          {"check-restore", kOnFiles, check_restore},   {"restore-primary", kOnData, restore_in_place},
-          {"undo-restore", kOnData, undo_restore},      {"end-recovery", kOnData, end_recovery},
-          {"restore-standby", kOnData, restore_standby}};
+  return {{"verify-backup", kRoutine, verify},        {"restore-beside", kOnFiles, restore_beside},
+          {"check-restore", kOnFiles, check_restore}, {"restore-primary", kOnData, restore_in_place},
+          {"undo-restore", kOnData, undo_restore},    {"recover-with-archiver", kOnData, recover_with_archiver},
+          {"end-recovery", kOnData, end_recovery},    {"restore-standby", kOnData, restore_standby}};
 }
 
 }  // namespace matriarch::operations

@@ -54,6 +54,7 @@ void await_replay(const Node& node, model::Lsn beyond) {
 json::object stop(const Node& node, const json::object& arguments) {
   if (const auto after = model::parse_lsn(text_at(arguments, "after"))) await_replay(node, *after);
   stop_server(node.bin_dir(), node.data());
+  if (!fs::exists(node.data() / "global/pg_control")) return {{"state", "without data"}, {"checkpoint", ""}};
   const model::ControlData control = control_of(node.bin_dir(), node.data());
   return {{"state", control.cluster_state}, {"checkpoint", model::format_lsn(control.checkpoint_lsn)}};
 }

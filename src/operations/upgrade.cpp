@@ -55,7 +55,7 @@ void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
 // waits for the archiver of then.
 void Upgrade::pg_upgrade(const fs::path& data, bool only_checks) const {
   const model::PostgresSettings& own = node.settings.postgresql;
-  const PrivateServer server{new_bin, data, node.run_directory / "upgrade", own.superuser.username};
+  const PrivateServer server{new_bin, data, node.run_directory / "upgrade", text_at(old, "username")};
   const fs::path new_file = server.configure(
       {{"shared_preload_libraries", text_at(old, "libraries")}, {"max_locks_per_transaction", text_at(old, "locks")}});
   const fs::path old_file =

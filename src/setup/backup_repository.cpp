@@ -94,6 +94,9 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
   if (!text)
     return tl::unexpected(text.error().message() + ": install pgbackrest, whose file must belong to PostgreSQL's user");
   file.is_ours = text->starts_with(kBackupFileMark);
+  constexpr std::string_view kDataLine = "\npg1-path=";
+  if (const auto at = text->find(kDataLine); at != std::string::npos)
+    file.data_dir = text->substr(at + kDataLine.size(), text->find('\n', at + 1) - at - kDataLine.size());
   std::istringstream lines(*text);
   for (std::string written; !file.has_stanza && std::getline(lines, written);) {
     const std::string_view line = model::without_outer_blanks(written);
@@ -114,6 +117,10 @@ Result<void> write_backup_file(const settings::Environment& environment, const s
   if (file->has_stanza && !file->is_ours)
     return tl::unexpected(file->path +
                           " is the site's own, and stays: use `backup setup --stanza NAME` without a repository");
+  if (file->data_dir != model::text_at(server, "pg1-path") && system::exists(file->data_dir + "/PG_VERSION"))
+    return tl::unexpected(
+        fmt::format("{} serves the data in {}: give this node a file of its own, by PGBACKREST_CONFIG in its service",
+                    file->path, file->data_dir));
   if (!is_plain_name(stanza))
     return tl::unexpected(fmt::format("'{}' is no name for a stanza: letters, digits, '_', '.' and '-'", stanza));
   const auto global = lines_of_options(options), own = lines_of_options(server);

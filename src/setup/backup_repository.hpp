@@ -14,6 +14,8 @@ Result<boost::json::object> repository_options(const std::string& repository, co
 
 struct BackupFile {
   std::string path;
+  std::string data_dir;  // in ours
+
   bool is_ours = false;
   bool has_stanza = false;      // Debian's has none
   boost::json::object options;  // of [global]

@@ -27,7 +27,6 @@ def drop_table(cluster):
     ended = max(one["ended"] for one in backups(cluster))
     system.wait_until(lambda: time.strftime("%FT%T+00:00", time.gmtime()) >= ended, 3, "the second of the last backup is over")
     rows, moment = cluster.add_row(), cluster.now()
-    cluster.add_row()
     cluster.write("DROP TABLE rows")
     return rows, moment
 
@@ -52,12 +51,12 @@ def test_a_bad_target_stops_nothing(cluster, target, words):
 
 
 def test_a_dropped_table_comes_back_after_a_switchover(cluster):
+    rows, moment = drop_table(cluster)
     cluster.do("switchover", "--force")
     cluster.wait_healthy()
-    rows, moment = drop_table(cluster)
     beside = cluster.nodes[0].directory / "l'été 100%"
     said = cluster.do("restore", "--to", moment, "--beside", beside)
-    cursor = psycopg2.connect(host=beside, user="postgres").cursor()
+    cursor = psycopg2.connect(host=beside, user="postgres", options="-c lock_timeout=5s").cursor()
     cursor.execute("SELECT count(*) FROM rows")
     assert cursor.fetchone() == (rows,)
     assert system.run([*system.unprivileged(), "sh", "-c", said.splitlines()[-1]]).returncode == 0
@@ -80,10 +79,10 @@ def test_a_target_that_never_comes_is_taken_back(cluster):
 def test_a_restore_goes_on_after_a_kill_in_every_step(cluster):
     rows, moment = drop_table(cluster)
     for number in itertools.count(1):
-        worse = cluster.reboot if number in (4, 6, 9) else cluster.kill_agents
+        worse = cluster.reboot if number in (4, 7, 10) else cluster.kill_agents
         if not cluster.kill_in_step(number, "restore", "--to", moment, "--force", "--finish", and_then=worse):
             break
-    assert number > 10
+    assert number > 11
     cluster.all_have(rows)
 
 
@@ -128,8 +127,26 @@ def test_a_repository_that_fails_is_named(cluster):
     assert {"backup_overdue", "repository_trouble"} <= causes(cluster)
 
 
+def test_a_newer_tablespace_is_not_written_to(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        alone.leader().connect().cursor().execute(f"CREATE TABLESPACE late LOCATION '{system.owned_directory(alone.work / 'late')}'")
+        assert "newer than the backup" in alone.refuses("backup", "verify")
+        alone.do("backup", "now")
+        alone.do("backup", "verify")
+
+
 def test_another_cluster_is_kept_out_of_the_repository(cluster, build):
     with DayTwo(build, size=1) as other:
         other.start()
         assert "another cluster" in other.refuses("backup", "setup", "--repo", cluster.repository, "--force")
         assert "archive_mode" not in other.do("show-config")
+
+
+def test_a_restore_goes_back_without_a_lost_standby(cluster):
+    moment, rows, lost = cluster.now(), cluster.add_row(), next(node for node in cluster.replicas() if node is not cluster.candidate())
+    cluster.do("restore", "--to", moment, "--force")
+    lost.kill_everything()
+    cluster.do("restore", "--rollback", "--without", lost.name)
+    assert cluster.add_row() == rows + 1

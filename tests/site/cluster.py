@@ -25,9 +25,9 @@ class Cluster:
     def running(self):
         return [host for host in self.hosts if host.is_on]
 
-    def type(self, command, **options):
+    def type(self, command, answers="", **options):
         """On any of its hosts."""
-        return self.running()[0].type(command, **options)
+        return self.running()[0].type(command, answers, **options)
 
     def members(self):
         return {row["Member"]: row for row in json.loads(self.type("matriarch list --format json", may_fail=True, quiet=True) or "[]")}

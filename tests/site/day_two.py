@@ -10,10 +10,13 @@ S3 = {"AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "the-s3-secret", "AWS
 def install(hosts, name, fetch, link):
     """Programs below build/ find their libraries by whole paths, so the hosts get them at the same place."""
     output(PROJECT / "scripts" / fetch[0], *fetch[1:])
+    here = PROJECT / "build" / name
     if not (hosts[0].site.shared / name).exists():
-        run("cp", "-a", PROJECT / "build" / name, hosts[0].site.shared)
+        run("cp", "-a", here.resolve(), hosts[0].site.shared / name)
     for host in hosts:
-        host.type(f"mkdir -p {PROJECT}/build && ln -s /src/{name} {PROJECT}/build/ && ln -sf /src/{name}/{link} /{link}", quiet=True)
+        for place in {here, here.resolve()}:
+            host.type(f"mkdir -p {place.parent} && ln -s /src/{name} {place}", quiet=True)
+        host.type(f"ln -sf /src/{name}/{link} /{link}", quiet=True)
 
 
 def install_postgresql(hosts, version):

@@ -14,6 +14,7 @@ using model::text_at;
 
 struct RestoreOptions {
   std::optional<std::string> to, beside, member;
+  Words without;
   bool force = false, dry_run = false, finish = false, rollback = false;
 };
 
@@ -68,6 +69,7 @@ class Restore {
       : options_(std::move(options)), operation_(context, context.cluster_name(std::nullopt), "restore") {}
 
   int run(const json::object& target) {
+    operation_.go_on_without(options_.without);
     if (!operation_.has_begun())
       plan(target);
     else if (options_.to && aim().at("value") != target.at("value"))
@@ -116,6 +118,7 @@ class Restore {
     tell_where_to_look(members_, members_.primary, operation_.record.at("reached").as_object());
     members_.say(fmt::format("The cluster is down until you decide:\n  {0} restore --finish\n  {0} restore --rollback",
                              members_.context.invocation()));
+    members_.say("A table that an open transaction was dropping or altering at the target stays locked until then.");
     throw Waits{"it waits for `restore --finish` or `restore --rollback`"};
   }
 
@@ -127,6 +130,8 @@ class Restore {
             {"restore", "keep the data of " + primary + " aside, and restore there",
              [this] { operation_.record["reached"] = members_.run_on(members_.primary, "restore-primary", aim()); }},
             {"look", "pause at the target", [this] { let_operator_look(); }},
+            {"archiver", "start it again, with its archiver",
+             [this] { members_.run_on(members_.primary, "recover-with-archiver", aim()); }},
             {"end-recovery", "begin a new timeline; from here on there is no rollback",
              [this] { members_.run_on(members_.primary, "end-recovery", aim()); }},
             {"reset", "erase the old positions from the store",
@@ -168,6 +173,7 @@ int run_restore(Context& context, Words words) {
       .option("--member", options.member, "With --beside: on this member's host (default: this one)", "NAME")
       .flag("--finish", options.finish, "Go on from the pause at the target, or make none")
       .flag("--rollback", options.rollback, "Give an unfinished restore up, and serve the data of before")
+      .option("--without", options.without, "Go on or back without this standby, which is lost for good", "MEMBER")
       .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask")
       .parse(std::move(words));

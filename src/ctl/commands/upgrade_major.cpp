@@ -1,4 +1,5 @@
 // upgrade-major: in place by pg_upgrade --link, standbys included.
+#include "checks/facts.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/operations/backups.hpp"
 #include "ctl/operations/downtime.hpp"
@@ -13,6 +14,7 @@ using model::text_at;
 
 struct UpgradeOptions {
   std::optional<std::string> to, bin_dir, keep_back;
+  Words without;
   bool check = false, force = false, dry_run = false, finish = false, rollback = false;
 };
 
@@ -22,6 +24,7 @@ class MajorUpgrade {
       : options_(std::move(options)), operation_(context, context.cluster_name(std::nullopt), "upgrade-major") {}
 
   int run() {
+    operation_.go_on_without(options_.without);
     if (operation_.has_begun() && (options_.check || (options_.to && options_.to != operation_.text("to"))))
       throw Failure{"an upgrade to " + operation_.text("to") + " is under way: see `status`"};
     if (!operation_.has_begun() && !plan())
@@ -53,11 +56,17 @@ class MajorUpgrade {
     });
     return names;
   }
-  json::object on(const Words& names, const std::string& step) const { return members_.run(names, step, record_); }
+  json::object on(Words names, const std::string& step) const {
+    std::erase_if(names, [&](const auto& name) { return !members_.api_urls.contains(name); });
+    return members_.run(names, step, record_);
+  }
   json::object on_primary(const std::string& step) const { return members_.run_on(members_.primary, step, record_); }
   // Once the cluster serves again, it may fail over.
   std::string leader() const { return Members::running(members_.context, members_.cluster).primary; }
   void tell_poolers(const char* what) const { members_.run_on(members_.primary, "tell-poolers", {{"tell", what}}); }
+  void or_warn(const std::function<void()>& work) const {
+    if (const std::string failure = failure_in(work); !failure.empty()) members_.say("Warning: " + failure);
+  }
   void confirm(const std::string& question) const {
     if (!options_.force && !options_.dry_run && !members_.context.prompt().confirm(question)) throw Aborted{};
   }
@@ -77,6 +86,9 @@ class MajorUpgrade {
       throw Failure{"the cluster runs PostgreSQL " + old("version") + ", and pg_upgrade does not go back"};
     if (options_.keep_back && std::ranges::count(members_.standbys(), kept()) == 0)
       throw Failure{"--keep-back: " + kept() + " is no standby"};
+    if (options_.keep_back && members_.standbys().size() == 1 &&
+        checks::dynamic_of({.cluster = *members_.context.read(members_.cluster)}).synchronous_mode_strict)
+      throw Failure{"--keep-back: in strict mode, commits would wait for the only standby"};
     check();
     return true;
   }
@@ -104,7 +116,7 @@ class MajorUpgrade {
 
   void turn_back() {
     if (operation_.has_reached(forward(), "start-primary")) {
-      if (kept().empty() || operation_.has_reached(forward(), "empty-kept"))
+      if (!members_.api_urls.contains(kept()) || operation_.has_reached(forward(), "empty-kept"))
         throw Failure{
             "the new version has run on the data, and no standby is kept back: `upgrade-major --finish` completes the "
             "upgrade"};
@@ -112,7 +124,13 @@ class MajorUpgrade {
                                operation_.text("stopped_at")));
       confirm("Go back to it?");
       const auto view = members_.context.read(members_.cluster);
-      if (view->leader) record_["primary"] = operation_.members.primary = view->leader->name.text;
+      for (const auto& [name, member] : view->members) {
+        if (!members_.api_urls.contains(name.text))
+          throw Failure{name.text + " has joined since the upgrade: let it `leave` first"};
+      }
+      on(members_.all(), "checkpoint");  // all are there, before any is stopped
+      record_["newest"] =
+          json::value_from(view->leader ? Words{view->leader->name.text} : without_kept(members_.all()));
     }
     operation_.turn_back();
   }
@@ -120,7 +138,8 @@ class MajorUpgrade {
   void stop() {
     record_["stopped_at"] = now_in_seconds(members_.context);
     stop_servers(operation_);
-    if (!kept().empty() && members_.run_on(kept(), "stop").at("checkpoint") != record_.at("checkpoint"))
+    if (members_.api_urls.contains(kept()) &&
+        members_.run_on(kept(), "stop").at("checkpoint") != record_.at("checkpoint"))
       throw StepFailed{{kept() + " lacks the last WAL, and would be no way back"}};
   }
 
@@ -190,11 +209,12 @@ class MajorUpgrade {
         {"start-primary", "start the primary; from here on its old data is gone",
          [this] { release_to_lead(members_, {members_.primary}); }},
         {"start-standbys", "start the standbys", [this] { start_standbys(); }},
-        {"resume-clients", "let the clients in", [this] { tell_poolers("RESUME"); }},
-        {"analyze", "make statistics", [this] { on({leader()}, "analyze"); }},
+        {"resume-clients", "let the clients in", [this] { or_warn([&] { tell_poolers("RESUME"); }); }},
+
         {"empty", "empty any standby that was behind", [this] { on(standbys_that(true), "empty-for-copy"); }},
         {"copy", "wait for all standbys", [this] { release_to_follow(members_, without_kept(members_.standbys())); }},
         {"enrol", "tell the repository of the new system, if there is one", [this] { enrol(); }},
+        {"analyze", "make statistics", [this] { or_warn([&] { on({leader()}, "analyze"); }); }},
         {"extensions", "update the extensions", [this] { update_extensions(); }},
         {"clean", "remove the old catalogs", [this] { on(without_kept(members_.all()), "remove-old-data"); }},
         {"backup", "take a backup, if they are set up", [this] { back_up(); }}};
@@ -205,7 +225,7 @@ class MajorUpgrade {
                                 leader();
                                 on({kept()}, "empty-for-copy");
                               }},
-                             {"copy-kept", "copy it anew", [this] { release_to_follow(members_, {kept()}); }}});
+                             {"copy-kept", "copy it anew", [this] { release_to_follow(members_, members_.all()); }}});
     return plan;
   }
 
@@ -219,21 +239,29 @@ class MajorUpgrade {
             {"start-primary", "start the primary",
              [=, this] { release_to_lead(members_, was_reset ? Words{members_.primary} : members_.all()); }},
             {"start-standbys", "start the standbys", [this] { release_to_follow(members_, members_.standbys()); }},
-            {"resume-clients", "let the clients in", [this] { tell_poolers("RESUME"); }}};
+            {"resume-clients", "let the clients in", [this] { or_warn([&] { tell_poolers("RESUME"); }); }}};
   }
 
   Plan back_to_kept_standby() {
     record_["goes_back"] = true;
-    const Words others = without_kept(members_.all());
-    return {{"reach", "make sure that " + kept() + " is there", [this] { on({kept()}, "stop"); }},
-            {"hold", "take all members out of the cluster", [=, this] { on(others, "hold"); }},
+    const Words others = without_kept(members_.all()), newest = json::value_to<Words>(record_.at("newest"));
+    return {{"hold", "take all members out of the cluster",
+             [=, this] {
+               Words standbys = others;
+               std::erase(standbys, newest.front());
+               on(standbys, "hold");  // first, or one would take over
+               on(newest, "hold");
+             }},
             {"stop", "stop all servers",
              [=, this] {
                on(others, "stop");
                on(others, "remove-old-data");
              }},
-            {"keep", "keep the data of " + members_.primary + " aside",
-             [this] { members_.say("    in " + text_at(on_primary("keep-upgraded-data"), "kept_in")); }},
+            {"keep", "keep the newest data aside",
+             [=, this] {
+               for (const auto& [name, done] : on(newest, "keep-upgraded-data"))
+                 members_.say(fmt::format("    {}: {}", std::string(name), text_at(done.as_object(), "kept_in")));
+             }},
             {"reset", "tell the store of the old system", [this] { reset_store(members_, old("system_id")); }},
             {"start-primary", "start " + kept() + " as the primary", [this] { release_to_lead(members_, {kept()}); }},
             {"empty", "empty the other members", [=, this] { on(others, "empty-for-copy"); }},
@@ -265,6 +293,7 @@ int run_upgrade_major(Context& context, Words words) {
               "MEMBER")
       .flag("--finish", options.finish, "Give the standby that was kept back the new version too")
       .flag("--rollback", options.rollback, "Go back to the old version")
+      .option("--without", options.without, "Go on or back without this standby, which is lost for good", "MEMBER")
       .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask")
       .parse(std::move(words));

@@ -49,11 +49,17 @@ std::string spare_standby(const Members& members) {
   return found;
 }
 
+// Standbys may still replay from the backup that a restore has used, and the operator may want another target.
+bool may_expire(const Members& members) {
+  return !members.context.read(members.cluster)->operation.document.contains("members");
+}
+
 // Older versions of pgBackRest find only names in a certificate, not addresses.
 void take_from_standby(const Members& members, const std::string& standby, const std::string& type) {
   json::object lent = members.run_on(standby, "lend-data", {{"to", members.primary}});
   const auto take = [&] {
-    members.run_on(members.primary, "take-backup-from-standby", {{"type", type}, {"lent", lent}});
+    members.run_on(members.primary, "take-backup-from-standby",
+                   {{"type", type}, {"lent", lent}, {"expires", may_expire(members)}});
   };
   std::string failure = failure_in(take);
   lent["host"] = standby;
@@ -167,7 +173,9 @@ void take_backup(const Members& members, const std::string& type) {
   std::string failure = standby.empty() ? "" : failure_in([&] { take_from_standby(members, standby, type); });
   if (!failure.empty()) members.say(fmt::format("{}\ntaking it from {} instead", failure, members.primary));
   if (standby.empty() || !failure.empty())
-    failure = failure_in([&] { members.run_on(members.primary, "take-backup", {{"type", type}}); });
+    failure = failure_in([&] {
+      members.run_on(members.primary, "take-backup", {{"type", type}, {"expires", may_expire(members)}});
+    });
   note_backups(members, {{"failure", failure}, {"failed_at", failure.empty() ? "" : now_in_seconds(members.context)}});
   if (!failure.empty()) throw Failure{failure};
   members.say("the backup has ended at " + text_at(survey_backups(members), "last_at"));

@@ -74,6 +74,8 @@ void release_to_lead(const Members& members, const Words& names) {
   const auto serves = [&](const model::Cluster& now) {
     const model::Member* leader = now.leader_member();
     if (leader == nullptr || leader->role != "primary" || !leader->is_running()) return false;
+    if (std::ranges::count(members.all(), leader->name.text) == 0)
+      throw Failure{leader->name.text + " leads, and has no part in this operation: stop it"};
     const auto answer = members.context.call({.api_url = leader->api_url, .endpoint = "primary", .timeout = kProbe});
     return answer && answer->status == 200;
   };

@@ -58,6 +58,20 @@ void Operation::gather_everybody() {
   record["began"] = members.context.wall_now().time_since_epoch() / std::chrono::seconds(1);
 }
 
+void Operation::go_on_without(const Words& names) {
+  for (const std::string& name : names) {
+    if (!has_begun() || name == members.primary)
+      throw Failure{"--without is for a standby of an operation that has begun"};
+    if (members.api_urls.erase(name) == 0)
+      throw Failure{fmt::format("--without: {} has no part in this operation, or has been left out already", name)};
+    record["members"] = members.api_urls;
+    members.say(
+        fmt::format("Going on without {0}. Its data must never run again: `member remove {0}`, and empty its host "
+                    "before it joins anew.",
+                    name));
+  }
+}
+
 void Operation::show(const Plan& plan) const {
   for (std::size_t i = 0; i < plan.size(); ++i)
     members.say(

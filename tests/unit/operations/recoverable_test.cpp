@@ -34,6 +34,13 @@ TEST(Recoverable, TakesTheNewestBackupOnTheWayToTheTarget) {
   EXPECT_THAT(chosen_for(after_a_restore(), {"lsn", "0/30000FF"}), testing::HasSubstr("before the oldest backup"));
 }
 
+TEST(Recoverable, ARestoreToBeforeAFailoverGivesThatUp) {
+  Contents contents = after_a_restore();
+  contents.history = {{.timeline = {1}, .lsn = {0xA000000}}, {.timeline = {2}, .lsn = {0x5000500}}};
+  EXPECT_EQ(chosen_for(contents, {"name", "release"}), "late;early;");
+  EXPECT_EQ(gap_after(contents, contents.backups.front()), "");
+}
+
 TEST(Recoverable, FindsAGapOnlyOnTheWay) {
   Contents contents = after_a_restore();
   EXPECT_EQ(gap_after(contents, contents.backups.front()), "");
