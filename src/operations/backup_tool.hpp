@@ -15,7 +15,7 @@ class BackupTool {
   BackupTool& operator=(const BackupTool&) = delete;
   virtual ~BackupTool() = default;
 
-  // The repository takes the running primary's system from now on. Without `was_upgraded`, one that has another is
+  // The repository takes the primary's system from now on. Without `was_upgraded`, one that has another is
   // refused.
   virtual void enrol(bool was_upgraded) = 0;
   // Returns when all that the primary has written is in the repository.

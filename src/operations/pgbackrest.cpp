@@ -50,6 +50,10 @@ class PgBackRest final : public BackupTool {
   }
 
   void enrol(bool was_upgraded) override {
+    if (was_upgraded && is_held(node_.settings)) {
+      run(command({"--no-online", "stanza-upgrade"}), {.limit = std::chrono::seconds(10)});  // clients wait
+      return;
+    }
     const std::string failure = failure_of([&] { with_server({was_upgraded ? "stanza-upgrade" : "stanza-create"}); });
     if (failure.find("do not match the database") != std::string::npos)
       throw Failed(fmt::format("the repository has another cluster under the name {}: choose another place or --stanza",

@@ -90,11 +90,13 @@ void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
   const auto note = [&](std::string_view line) {
     const auto error = line.find("ERROR:");
     if (error != std::string_view::npos && !line.ends_with("already exists") && reasons.size() < 10)
-      reasons.push_back(fmt::format("the schema does not load: {}; change or drop that object",
-                                    postgres::trim(line.substr(error + 6))));
+      reasons.push_back(
+          fmt::format("the schema does not load: {}; install the newest minor version, or change that object",
+                      postgres::trim(line.substr(error + 6))));
   };
   run({upgrade.new_bin / "psql", "-Xq", "-h", trial.home, "-p", "5432", "-U", trial.user, "-d", "postgres", "-f", dump},
       {.on_error_line = note});
+  reasons.erase(std::unique(reasons.begin(), reasons.end()), reasons.end());
   refuse_for(reasons);
 }
 

@@ -12,7 +12,7 @@ DIGEST = "SELECT count(*), sum(number) FROM orders"
 
 
 def commands(heading):
-    return blocks("docs/backups.md", f"## {heading}", "\n## ")
+    return blocks("docs/backups.md", f"## {heading}", r"\n## |\Z")
 
 
 @pytest.fixture(scope="module")

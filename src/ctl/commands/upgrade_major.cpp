@@ -179,6 +179,13 @@ class MajorUpgrade {
     if (record_.at("has_backups") == true) members_.run_on(leader(), "enrol-in-repository", {{"was_upgraded", true}});
   }
 
+  // A promotion would wait for a repository that refuses this system. If that is away, a later step tries again.
+  void start_as_primary(const std::string& name) const {
+    if (record_.at("has_backups") == true)
+      or_warn([&] { members_.run_on(name, "enrol-in-repository", {{"was_upgraded", true}}); });
+    release_to_lead(members_, {name});
+  }
+
   void let_operator_decide() const {
     if (options_.finish) return;
     members_.say(
@@ -207,13 +214,13 @@ class MajorUpgrade {
         {"exchange", "put the new data and programs in place", [this] { exchange(); }},
         {"reset", "tell the store of the new system", [this] { reset_store(members_, operation_.text("system_id")); }},
         {"start-primary", "start the primary; from here on its old data is gone",
-         [this] { release_to_lead(members_, {members_.primary}); }},
+         [this] { start_as_primary(members_.primary); }},
         {"start-standbys", "start the standbys", [this] { start_standbys(); }},
         {"resume-clients", "let the clients in", [this] { or_warn([&] { tell_poolers("RESUME"); }); }},
 
         {"empty", "empty any standby that was behind", [this] { on(standbys_that(true), "empty-for-copy"); }},
         {"copy", "wait for all standbys", [this] { release_to_follow(members_, without_kept(members_.standbys())); }},
-        {"enrol", "tell the repository of the new system, if there is one", [this] { enrol(); }},
+        {"enrol", "make sure that the repository, if any, takes the new system", [this] { enrol(); }},
         {"analyze", "make statistics", [this] { or_warn([&] { on({leader()}, "analyze"); }); }},
         {"extensions", "update the extensions", [this] { update_extensions(); }},
         {"clean", "remove the old catalogs", [this] { on(without_kept(members_.all()), "remove-old-data"); }},
@@ -263,7 +270,7 @@ class MajorUpgrade {
                  members_.say(fmt::format("    {}: {}", std::string(name), text_at(done.as_object(), "kept_in")));
              }},
             {"reset", "tell the store of the old system", [this] { reset_store(members_, old("system_id")); }},
-            {"start-primary", "start " + kept() + " as the primary", [this] { release_to_lead(members_, {kept()}); }},
+            {"start-primary", "start " + kept() + " as the primary", [this] { start_as_primary(kept()); }},
             {"empty", "empty the other members", [=, this] { on(others, "empty-for-copy"); }},
             {"copy", "copy them anew", [=, this] { release_to_follow(members_, others); }},
             {"backup", "take a backup, if they are set up", [this] {
