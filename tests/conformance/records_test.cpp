@@ -160,6 +160,27 @@ TEST_F(Records, TheOldPositionIsWrittenOnlyForOldMembers) {
   EXPECT_EQ(record("optime/leader")->value, "6");
 }
 
+TEST_F(Records, ANewBeginningErasesPositionsAndKeepsTheOperation) {
+  const model::Ledger operation{.document = {{"kind", "restore"}}};
+  ASSERT_THAT(wait(store_->set_initialize("7000000000000000001", kBudget)), Succeeded());
+  ASSERT_THAT(wait(store_->write_ledger(model::Ledger::Kind::kOperation, operation, kBudget)), Succeeded());
+  EXPECT_THAT(wait(store_->write_ledger(model::Ledger::Kind::kOperation, {}, kBudget)), FailedWith(StoreFailure::kConflict));
+  ASSERT_THAT(wait(leases_->acquire(a_session(*leases_), kMe, {}, kBudget)), Succeeded());
+  ASSERT_THAT(wait(store_->write_status({.optime = {5}}, kMe, kBudget)), Succeeded());
+  ASSERT_THAT(wait(store_->claim_timeline({7}, kMe, kBudget)), Succeeded());
+  ASSERT_THAT(wait(store_->write_sync({.leader = kMe}, kBudget)), Succeeded());
+  ASSERT_THAT(wait(store_->write_history({{.timeline = {6}, .lsn = {4}}}, kBudget)), Succeeded());
+  ASSERT_THAT(wait(leases_->release(kMe, kBudget)), Succeeded());
+  for (const auto& [system, timeline] : {std::pair("7000000000000000001", 7u), {"7000000000000000002", 0u}}) {
+    ASSERT_THAT(wait(store_->begin_anew(system, kBudget)), Succeeded());
+    const auto view = wait(store_->read(kBudget)).value();
+    EXPECT_EQ(view->initialize, system);
+    EXPECT_EQ(view->claimed_timeline.value, timeline);
+    EXPECT_FALSE(view->sync.active() || view->status.optime.known() || view->history);
+    EXPECT_EQ(view->operation.document, operation.document);
+  }
+}
+
 TEST_F(Records, HistoryIsKept) {
   std::vector<model::HistoryLine> lines = {{.timeline = {1}, .lsn = {50331808}, .reason = "no recovery target specified"}};
   ASSERT_THAT(wait(store_->write_history(lines, kBudget)), Succeeded());

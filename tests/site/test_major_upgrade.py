@@ -13,6 +13,11 @@ EXECUTE format('CREATE TABLE t%s (id int PRIMARY KEY, note text) TABLESPACE %s',
 EXECUTE format('INSERT INTO t%s SELECT n, md5(n::text) FROM generate_series(1, 20) n', i); END LOOP; END $$; CREATE EXTENSION amcheck"""
 CHECKSUMS = """SELECT md5(string_agg(query_to_xml(format('SELECT count(*), sum(hashtext(t::text)) FROM %I t', tablename), false, true, '')::text, '' ORDER BY tablename))
 FROM pg_tables WHERE schemaname = 'public'"""
+# 17.12 gives columns an option that 18.6 does not know. The check names it, and the operator takes it out.
+FOR_OLDER_MINOR_VERSION = """DO $$ DECLARE one record; BEGIN
+FOR one IN SELECT attrelid::regclass, attname FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+  WHERE attrelid >= 16384 AND relkind = 'r' AND attoptions::text ~ 'pg_attver' LOOP
+EXECUTE format('ALTER TABLE %s ALTER %I RESET (pg_attver)', one.attrelid, one.attname); END LOOP; END $$"""
 POOLER = f"'{ROUTERS['pgbouncer']}'"
 
 
@@ -46,8 +51,8 @@ def all_agree(cluster, version):
 def upgrade_under_load(cluster, app, version, scale):
     """Returns the longest time between two commits, in seconds."""
     install_postgresql(cluster.hosts, version)
-    # The same tables throughout: those that 17.12 makes have an option that 18.6 does not know, and the check refuses them.
     app.type(f"pgbench --initialize --init-steps=Gv --scale={scale} {POOLER}", quiet=True)
+    cluster.settle().ask(FOR_OLDER_MINOR_VERSION, quiet=True)
     app.type(f"systemd-run --unit=load{version} /usr/lib/postgresql/15/bin/pgbench -n --client=4 --rate=20 --time=3600 --log --log-prefix=/run/load{version} {POOLER}")
     for command in blocks("docs/upgrading.md", "## PostgreSQL, major version", "\n##")[0]:
         assert "Warning" not in cluster.type(command.replace("18", str(version)), "y\n")

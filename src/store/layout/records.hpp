@@ -34,7 +34,8 @@ inline constexpr std::string_view kSync = "sync";
 inline constexpr std::string_view kFailsafe = "failsafe";
 inline constexpr std::string_view kTimeline = "matriarch/timeline";  // ours: Patroni passes over it
 inline constexpr std::string_view kRoster = "matriarch/roster";      // the same
-inline constexpr std::string_view kOperation = "matriarch/operation", kBackups = "matriarch/backups";
+inline constexpr std::string_view kOperation = "matriarch/operation";
+inline constexpr std::string_view kBackups = "matriarch/backups";
 // All but the members'. What is missing here is not read where others keep much below the same prefix.
 inline constexpr std::array kSingleRecords{kInitialize, kConfig, kLeader, kStatus, kLegacyOptime, kFailover, kHistory, kSync, kFailsafe, kTimeline, kRoster, kOperation, kBackups};
 
