@@ -10,6 +10,7 @@
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
+#include "setup/backup_repository.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
@@ -70,6 +71,7 @@ class PgBackRest final : public BackupTool {
   }
 
   json::object lend(const std::string& to) override {
+    if (has_repository_host()) return as_seen_from_repository_host();
     end_lending();
     Words words = tls_options("--tls-server");
     const std::string address = node_.settings.restapi.connect_address.host;
@@ -102,7 +104,7 @@ class PgBackRest final : public BackupTool {
 
   void take(const std::string& type, const json::object& lent, bool expires_older) override {
     Words words;
-    if (!lent.empty()) {
+    if (!lent.empty() && !has_repository_host()) {
       words = tls_options("--pg2-host");
       words.insert(words.end(),
                    {"--backup-standby", "--pg2-host-type=tls", fmt::format("--pg2-host-port={}", kLendingPort)});
@@ -113,7 +115,10 @@ class PgBackRest final : public BackupTool {
       words.insert(words.end(), {"--repo1-retention-full-type=count", fmt::format("--repo1-retention-full={}", keep)});
     if (!expires_older) words.emplace_back("--no-expire-auto");
     words.insert(words.end(), {"--type=" + type, "backup"});
-    with_server(std::move(words));
+    if (has_repository_host())
+      on_repository_host(std::move(words), lent);
+    else
+      with_server(std::move(words));
   }
 
   Contents contents(const std::string& system_id, model::Timeline timeline) override {
@@ -173,6 +178,51 @@ class PgBackRest final : public BackupTool {
   void with_server(Words words) const {
     run(command(std::move(words)),
         {.environment = {"PGPASSWORD=" + node_.settings.postgresql.superuser.password}, .on_error_line = tell_share});
+  }
+
+  setup::BackupFile own_file() const { return must(setup::read_backup_file(node_.source.environment)); }
+
+  bool has_repository_host() const { return own_file().options.contains("repo1-host"); }
+
+  json::object as_seen_from_repository_host() const {
+    const model::PostgresSettings& own = node_.settings.postgresql;
+    return {{"host", own.connect_address.host},
+            {"host-config", own_file().path},
+            {"path", own.data_dir},
+            {"port", std::to_string(own.port)}};
+  }
+
+  // pgBackRest takes backups only there. With our configuration that host is told all it needs; a site's own knows its
+  // members.
+  void on_repository_host(Words words, const json::object& standby) const {
+    const setup::BackupFile file = own_file();
+    if (text_at(file.options, "repo1-host-type") == "tls")
+      throw Failed("the repository host is reached by TLS, not by ssh: take backups there");
+    const auto add = [&](const std::string& prefix, const json::object& options, const Words& names) {
+      for (const std::string& name : names) {
+        const std::string value = text_at(options, name);
+        if (!value.empty() && value != "n")
+          words.push_back(fmt::format("--{}{}{}", prefix, name, value == "y" ? "" : "=" + value));
+      }
+    };
+    if (file.is_ours) {
+      const Words of_member{"host", "host-config", "path", "port"};
+      add("", file.options,
+          {"repo1-path", "repo1-bundle", "compress-type", "compress-level", "start-fast", "process-max"});
+      add("pg1-", as_seen_from_repository_host(), of_member);
+      add("pg2-", standby, of_member);
+      if (!standby.empty()) words.emplace_back("--backup-standby");
+    }
+    const std::string user = text_at(file.options, "repo1-host-user");
+    Words line{"ssh",
+               "-oBatchMode=yes",
+               "-oServerAliveInterval=15",
+               "-l",
+               user.empty() ? "pgbackrest" : user,
+               "--",
+               text_at(file.options, "repo1-host")};
+    for (const std::string& word : command(std::move(words))) line.push_back(shell_quoted(word));
+    run(line, {.on_error_line = tell_share});
   }
 
   // Through a file: the list of an archive is longer than what run() keeps.

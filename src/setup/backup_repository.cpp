@@ -56,6 +56,15 @@ json::object s3_options(std::string_view place, const settings::Environment& env
   return options;
 }
 
+json::object host_options(std::string_view place) {
+  const auto slash = std::min(place.find('/'), place.size());
+  const std::string_view login = place.substr(0, slash);
+  const auto at = login.find('@');
+  return {{"repo1-host", login.substr(at + 1)},
+          {"repo1-host-user", at == std::string_view::npos ? "postgres" : login.substr(0, at)},
+          {"repo1-path", slash == place.size() ? "/var/lib/pgbackrest" : place.substr(slash)}};
+}
+
 std::string archive_get(const std::string& stanza) {
   return fmt::format("pgbackrest --stanza={} archive-get %f \"%p\"", stanza);
 }
@@ -65,11 +74,13 @@ std::string archive_get(const std::string& stanza) {
 Result<json::object> repository_options(const std::string& repository, const std::vector<std::string>& more,
                                         const settings::Environment& environment) {
   const std::string place = repository.substr(0, repository.find_last_not_of('/') + 1);
-  const bool is_s3 = place.starts_with("s3://");
-  if (!is_s3 && !place.starts_with('/'))
-    return tl::unexpected(fmt::format("'{}' is no repository: expected /PATH, or s3://BUCKET/PATH", repository));
+  const bool is_s3 = place.starts_with("s3://"), is_host = place.starts_with("ssh://");
+  if (!is_s3 && !is_host && !place.starts_with('/'))
+    return tl::unexpected(
+        fmt::format("'{}' is no repository: expected /PATH, s3://BUCKET/PATH, or ssh://USER@HOST/PATH", repository));
   json::object options =
       is_s3 ? s3_options(std::string_view(place).substr(5), environment) : json::object{{"repo1-path", place}};
+  if (is_host) options = host_options(std::string_view(place).substr(6));
   options.insert({{"repo1-bundle", "y"}, {"compress-type", "lz4"}, {"start-fast", "y"}});
   if (const std::string passphrase = settings::variable(environment, "MATRIARCHCTL_BACKUP_PASSPHRASE");
       !passphrase.empty())
@@ -79,6 +90,11 @@ Result<json::object> repository_options(const std::string& repository, const std
     if (sign == std::string::npos) return tl::unexpected(fmt::format("'{}' is not NAME=VALUE", option));
     options[option.substr(0, sign)] = option.substr(sign + 1);
   }
+  if (is_host && options.contains("repo1-cipher-pass"))
+    return tl::unexpected(
+        std::string("a repository host encrypts by its own /etc/pgbackrest.conf: put the passphrase there"));
+  if (is_host && !is_plain_name(model::text_at(options, "repo1-host")))
+    return tl::unexpected(fmt::format("'{}' names no host; a port belongs into ssh's configuration", repository));
   if (is_s3 && !options.contains("repo1-s3-key-secret") && !options.contains("repo1-s3-key-type"))
     return tl::unexpected(std::string(
         "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or the option repo1-s3-key-type"));

@@ -8,7 +8,8 @@
 
 namespace matriarch::setup {
 
-// The options of [global] for "/PATH" or "s3://BUCKET/PATH". `more` are NAME=VALUE. Secrets come from the environment.
+// The options of [global] for "/PATH", "s3://BUCKET/PATH" or "ssh://USER@HOST/PATH". `more` are NAME=VALUE. Secrets
+// come from the environment.
 Result<boost::json::object> repository_options(const std::string& repository, const std::vector<std::string>& more,
                                                const settings::Environment& environment);
 

@@ -21,7 +21,8 @@ void backup_setup(Context& context, Arguments& arguments, Words words) {
   bool force = false;
   arguments
       .option("--repo", repository,
-              "A /PATH that all members have mounted, or s3://BUCKET/PATH. Without it, your own pgBackRest "
+              "A /PATH that all members have mounted, s3://BUCKET/PATH, or ssh://USER@HOST/PATH. Without it, your own "
+              "pgBackRest "
               "configuration is used",
               "PLACE")
       .option("--option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE")
