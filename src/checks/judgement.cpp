@@ -6,6 +6,7 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "checks/guarantee.hpp"
+#include "model/json_text.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -33,6 +34,19 @@ std::vector<std::string> steps_of(const std::vector<Cause>& causes) {
     }
   }
   return steps;
+}
+
+// What a restore or upgrade has stopped on purpose must not be mended by a failover or a new copy.
+void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& causes) {
+  const boost::json::object& operation = cluster.operation.document;
+  if (!operation.contains("members")) return;
+  std::erase_if(causes, [&](const Cause& cause) {
+    return !cause.member.empty() && cause.weight != Verdict::kSplit &&
+           (!cluster.leader || cause.member == model::text_at(operation, "keep_back"));
+  });
+  for (Cause& cause : causes) {
+    if (!cluster.leader && cause.code != "operation_unfinished") cause.next.clear();
+  }
 }
 
 }  // namespace
@@ -71,12 +85,7 @@ Judgement judge_by(const Facts& facts, std::string_view program, const std::func
   if (lacks_an_answer && judgement.causes.empty())
     judgement.causes.push_back({.code = "unknown", .text = "some checks could not be made"});
   std::ranges::stable_sort(judgement.causes, {}, &Cause::weight);
-  // What is stopped on purpose must not be mended by a failover or a new copy.
-  for (Cause& cause : judgement.causes) {
-    if (facts.cluster.operation.document.contains("members") && !facts.cluster.leader &&
-        cause.code != "operation_unfinished")
-      cause.next.clear();
-  }
+  leave_to_operation(facts.cluster, judgement.causes);
   judgement.next = steps_of(judgement.causes);
   judgement.verdict = judgement.causes.empty() ? Verdict::kOk : judgement.causes.front().weight;
   const bool somebody_answers =

@@ -55,6 +55,7 @@ class PgBackRest final : public BackupTool {
       run(command({"--no-online", "stanza-upgrade"}), {.limit = std::chrono::seconds(10)});  // clients wait
       return;
     }
+    if (!was_upgraded && own_file().is_ours) refuse_unknown_options();
     const std::string failure = failure_of([&] { with_server({was_upgraded ? "stanza-upgrade" : "stanza-create"}); });
     if (failure.find("do not match the database") != std::string::npos)
       throw Failed(fmt::format("the repository has another cluster under the name {}: choose another place or --stanza",
@@ -182,6 +183,13 @@ class PgBackRest final : public BackupTool {
 
   setup::BackupFile own_file() const { return must(setup::read_backup_file(node_.source.environment)); }
 
+  void refuse_unknown_options() const {
+    const std::string said =
+        run({"sh", "-c", R"(exec pgbackrest --stanza="$0" info 2>&1)", stanza_}, {.limit = kPatienceWithRepository});
+    if (const auto at = said.find("invalid option"); at != std::string::npos)
+      throw Failed("pgBackRest: " + said.substr(at, said.find('\n', at) - at));
+  }
+
   bool has_repository_host() const { return own_file().options.contains("repo1-host"); }
 
   json::object as_seen_from_repository_host() const {
@@ -234,6 +242,8 @@ class PgBackRest final : public BackupTool {
     auto text = system::read_file(file, 1U << 30U);
     fs::remove(file);
     if (!failure.empty()) throw Failed("the repository cannot be read: " + failure);
+    // It complains of its configuration before it knows where its log goes.
+    while (text && text->starts_with("P00 ")) text->erase(0, std::min(text->find('\n'), text->size() - 1) + 1);
     return must(std::move(text));
   }
 

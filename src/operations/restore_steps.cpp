@@ -76,6 +76,8 @@ json::object restore_to_target(const Node& node, const PrivateServer& server, co
             {"psql", server.psql_command()},
             {"last_commit", ask_one(server.login(), "SELECT pg_last_xact_replay_timestamp()")}};
   }
+  if (arguments.at("kind") == "name")
+    throw Failed(fmt::format("the archive has no restore point named '{}'", text_at(arguments, "value")));
   throw Failed(fmt::format("the archive ends, or has a gap, before {}: `backup list` shows what can be restored",
                            text_at(arguments, "value")));
 }
@@ -92,7 +94,15 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
     throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
   require_room(home, bytes);
   const PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
-  json::object reached = restore_to_target(node, server, home / "tablespaces", arguments);
+  json::object reached;
+  const std::string failure =
+      failure_of([&] { reached = restore_to_target(node, server, home / "tablespaces", arguments); });
+  if (!failure.empty()) {
+    server.stop("immediate");
+    for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf"})
+      fs::remove_all(home / ours);
+    throw Failed(failure);
+  }
   reached["stop"] = fmt::format("{} stop -D {}", shell_quoted(server.bin_dir / "pg_ctl"), shell_quoted(server.data));
   return reached;
 }

@@ -45,7 +45,7 @@ void check_places(const Upgrade& upgrade) {
   if (fs::exists(upgrade.old_data()))
     throw Failed(upgrade.old_data().string() + " is left of another upgrade: remove it");
   if (!upgrade.new_wal().empty()) require_renamable(real_path(node.data() / "pg_wal"));
-  if (fs::exists(upgrade.new_wal()))
+  if (fs::exists(upgrade.new_wal()) && !fs::is_empty(upgrade.new_wal()))
     throw Failed(upgrade.new_wal().string() + " is needed for the new WAL: move it away");
   std::uint64_t catalogs = 0;
   for (const std::string& database : node.databases())

@@ -42,6 +42,11 @@ def test_the_first_backup_can_be_verified(cluster):
     assert not causes(cluster) & {"backup_overdue", "repository_trouble", "archive_gap", "operation_unfinished"}
 
 
+def test_a_mistyped_option_leaves_the_backups_working(cluster):
+    assert "invalid option 'compres'" in cluster.refuses("backup", "setup", "--repo", cluster.repository, "--option", "compres=y")
+    assert backups(cluster) and not any("compres=" in file.read_text() for file in cluster.work.glob("n?/pgbackrest.conf"))
+
+
 @pytest.mark.parametrize("target, words", [("2020-01-01 10:00", "no time zone"), ("2020-01-01 10:00+02", "before the oldest backup"),
                                            ("2200-01-01 10:00Z", "in the future"), ("FF/0", "in the future"), ("1.1.2020", "is no time")])
 def test_a_bad_target_stops_nothing(cluster, target, words):
@@ -55,6 +60,7 @@ def test_a_dropped_table_comes_back_after_a_switchover(cluster):
     cluster.do("switchover", "--force")
     cluster.wait_healthy()
     beside = cluster.nodes[0].directory / "l'été 100%"
+    assert "no restore point named" in cluster.refuses("restore", "--to", "yesterday", "--beside", beside)
     said = cluster.do("restore", "--to", moment, "--beside", beside)
     cursor = psycopg2.connect(host=beside, user="postgres", options="-c lock_timeout=5s").cursor()
     cursor.execute("SELECT count(*) FROM rows")
@@ -62,7 +68,8 @@ def test_a_dropped_table_comes_back_after_a_switchover(cluster):
     assert system.run([*system.unprivileged(), "sh", "-c", said.splitlines()[-1]]).returncode == 0
 
     assert "down until you decide" in cluster.do("restore", "--to", moment, "--force")
-    assert "restore --finish" in cluster.ctl("status").stdout and cluster.leader() is None
+    said = cluster.ctl("status").stdout
+    assert "restore --finish" in said and "does not reach the store" not in said and cluster.leader() is None
     assert "restore has not ended" in cluster.refuses("rolling-restart", "--force")
     cluster.do("restore", "--finish")
     cluster.all_have(rows)

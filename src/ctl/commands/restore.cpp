@@ -86,10 +86,10 @@ class Restore {
       throw Aborted{};
     const std::string kept_in = operation_.text("kept_in");
     if (!operation_.run(forward(), "end-recovery", [this] { return back(); })) return 0;
-    members_.say(goes_back
-                     ? "The restore was taken back; nothing is lost."
-                     : fmt::format("The cluster is restored. The data of before stays in {} on {} until you remove it.",
-                                   kept_in, members_.primary));
+    members_.say(goes_back ? "The restore was taken back; nothing is lost."
+                           : fmt::format("The cluster is restored. The data of before stays in {} on {} until you "
+                                         "remove it, and likewise its WAL and tablespaces if they lie elsewhere.",
+                                         kept_in, members_.primary));
     return goes_back && !options_.rollback ? 1 : 0;
   }
 
@@ -105,12 +105,12 @@ class Restore {
     for (const char* key : {"primary", "began"}) aim()[key] = operation_.record.at(key);
     const json::object found = members_.run(members_.all(), "check-restore", aim()).at(members_.primary).as_object();
     operation_.record["kept_in"] = found.at("kept_in");
-    members_.say(
-        fmt::format("Every database of {} goes back to {}, by the backup {}.\nLost: all that was committed since, and "
-                    "the replication slots. Subscribers and standby clusters must begin anew.\n"
-                    "The present data is kept in {} on {}. For a single table, --beside is enough.",
-                    members_.cluster, text_at(target, "value"), text_at(found, "backup"), text_at(found, "kept_in"),
-                    members_.primary));
+    members_.say(fmt::format(
+        "Every database of {} goes back to {}, by the backup {}.\nLost: all that was committed since, and "
+        "the replication slots. Subscribers and standby clusters must begin anew.\n"
+        "The present data is kept in {} on {}. For a single table, --beside is enough.",
+        members_.cluster, (target.at("kind") == "name" ? "the restore point named " : "") + text_at(target, "value"),
+        text_at(found, "backup"), text_at(found, "kept_in"), members_.primary));
   }
 
   void let_operator_look() {
@@ -126,7 +126,7 @@ class Restore {
     const std::string primary = members_.primary;
     return {forbid_failover(operation_),
             {"stop", "stop all servers", [this] { stop_servers(operation_); }},
-            {"hold", "take all members out of the cluster", [this] { members_.run(members_.all(), "hold"); }},
+            {"hold", "take all members out of the cluster", [this] { hold_members(members_); }},
             {"restore", "keep the data of " + primary + " aside, and restore there",
              [this] { operation_.record["reached"] = members_.run_on(members_.primary, "restore-primary", aim()); }},
             {"look", "pause at the target", [this] { let_operator_look(); }},

@@ -207,7 +207,7 @@ class MajorUpgrade {
         {"pause-clients", "have PgBouncer hold its clients, if matriarch.pgbouncer names one",
          [this] { tell_poolers("PAUSE"); }},
         {"stop", "stop all servers", [this] { stop(); }},
-        {"hold", "take all members out of the cluster", [this] { on(members_.all(), "hold"); }},
+        {"hold", "take all members out of the cluster", [this] { hold_members(members_); }},
         {"upgrade", "run pg_upgrade --link on " + members_.primary,
          [this] { record_["system_id"] = on_primary("upgrade-primary").at("system_id"); }},
         {"upgrade-standbys", "give the standbys the new catalogs", [this] { upgrade_standbys(); }},
@@ -252,16 +252,16 @@ class MajorUpgrade {
   Plan back_to_kept_standby() {
     record_["goes_back"] = true;
     const Words others = without_kept(members_.all()), newest = json::value_to<Words>(record_.at("newest"));
-    return {{"hold", "take all members out of the cluster",
-             [=, this] {
-               Words standbys = others;
-               std::erase(standbys, newest.front());
-               on(standbys, "hold");  // first, or one would take over
-               on(newest, "hold");
-             }},
+    return {forbid_failover(operation_),
             {"stop", "stop all servers",
              [=, this] {
+               on(newest, "stop");
                on(others, "stop");
+             }},
+            {"hold", "take all members out of the cluster",
+             [=, this] {
+               hold_members(members_);
+               on(others, "stop");  // a copy may have ended meanwhile
                on(others, "remove-old-data");
              }},
             {"keep", "keep the newest data aside",

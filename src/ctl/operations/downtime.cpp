@@ -38,7 +38,7 @@ PlannedStep forbid_failover(Operation& operation) {
                  {"matriarch",
                   json::object{{"pause", json::object{{"by", own_actor()}, {"reason", operation.text("kind")}}}}}});
             const auto all_know = [&](const model::Cluster& now) {
-              return holds_for_each(now, members.all(), [](const model::Member& one) { return one.paused; });
+              return std::ranges::all_of(now.members, [](const auto& one) { return one.second.paused; });
             };
             if (!members.await(30s, all_know)) throw StepFailed{{"not every member has heard of the pause"}};
           }};
@@ -55,6 +55,12 @@ void stop_servers(Operation& operation) {
     throw StepFailed{{members.primary + " has not stopped cleanly as the primary"}};
   operation.record["checkpoint"] = stopped.at("checkpoint");
   members.run(members.standbys(), "stop", {{"after", stopped.at("checkpoint")}});
+}
+
+// A held agent could not give its lease back, and the next primary would wait for a ttl.
+void hold_members(const Members& members) {
+  members.await(5s, [](const model::Cluster& now) { return now.is_unlocked(); });
+  members.run(members.all(), "hold");
 }
 
 void allow_failover(const Members& members) {

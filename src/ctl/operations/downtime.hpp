@@ -8,6 +8,7 @@ namespace matriarch::ctl {
 PlannedStep forbid_failover(Operation& operation);
 // The primary first, so that the standbys get all its WAL. Leaves "checkpoint" in the record.
 void stop_servers(Operation& operation);
+void hold_members(const Members& members);
 // REQUIRES: every member is held.
 void reset_store(const Members& members, const std::string& system_id);
 void allow_failover(const Members& members);

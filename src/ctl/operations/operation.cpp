@@ -129,6 +129,7 @@ bool Operation::run(const Plan& plan) {
     }
   } catch (const Waits& waits) {
     record["stopped"] = waits.why;
+    record["command"] = kind_ + " --finish";
     save();
     return false;
   } catch (const Failure& failure) {
