@@ -151,9 +151,15 @@ def test_another_cluster_is_kept_out_of_the_repository(cluster, build):
         assert "archive_mode" not in other.do("show-config")
 
 
-def test_a_restore_goes_back_without_a_lost_standby(cluster):
-    moment, rows, lost = cluster.now(), cluster.add_row(), next(node for node in cluster.replicas() if node is not cluster.candidate())
-    cluster.do("restore", "--to", moment, "--force")
-    lost.kill_everything()
-    cluster.do("restore", "--rollback", "--without", lost.name)
-    assert cluster.add_row() == rows + 1
+@pytest.mark.parametrize("is_primary", [False, True])
+def test_a_restore_goes_back_without_a_lost_member(build, is_primary):
+    with DayTwo(build) as cluster:
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
+        cluster.write("SELECT pg_create_restore_point('then')")
+        rows = cluster.add_row()
+        lost = cluster.leader() if is_primary else next(node for node in cluster.replicas() if node is not cluster.candidate())
+        cluster.do("restore", "--to", "then", "--force")
+        lost.kill_everything()
+        cluster.do("restore", "--rollback", "--without", lost.name)
+        assert cluster.add_row() == rows + 1

@@ -69,7 +69,7 @@ class Restore {
       : options_(std::move(options)), operation_(context, context.cluster_name(std::nullopt), "restore") {}
 
   int run(const json::object& target) {
-    operation_.go_on_without(options_.without);
+    operation_.go_on_without(options_.without, options_.rollback);
     if (!operation_.has_begun())
       plan(target);
     else if (options_.to && aim().at("value") != target.at("value"))
@@ -86,7 +86,7 @@ class Restore {
       throw Aborted{};
     const std::string kept_in = operation_.text("kept_in");
     if (!operation_.run(forward(), "end-recovery", [this] { return back(); })) return 0;
-    members_.say(goes_back ? "The restore was taken back; nothing is lost."
+    members_.say(goes_back ? "The restore was taken back."
                            : fmt::format("The cluster is restored. The data of before stays in {} on {} until you "
                                          "remove it, and likewise its WAL and tablespaces if they lie elsewhere.",
                                          kept_in, members_.primary));
@@ -151,8 +151,10 @@ class Restore {
     Plan plan{{"resume", "allow a failover", [this] { allow_failover(members_); }},
               {"start", "start all members", [this] { release_to_lead(members_, members_.all()); }}};
     if (operation_.has_reached(forward(), "restore"))
-      plan.insert(plan.begin(), {"undo", "put the data of before back",
-                                 [this] { members_.run_on(members_.primary, "undo-restore", aim()); }});
+      plan.insert(plan.begin(), {"undo", "put the data of before back", [this] {
+                                   if (members_.api_urls.contains(members_.primary))
+                                     members_.run_on(members_.primary, "undo-restore", aim());
+                                 }});
     return plan;
   }
 
@@ -173,7 +175,7 @@ int run_restore(Context& context, Words words) {
       .option("--member", options.member, "With --beside: on this member's host (default: this one)", "NAME")
       .flag("--finish", options.finish, "Go on from the pause at the target, or make none")
       .flag("--rollback", options.rollback, "Give an unfinished restore up, and serve the data of before")
-      .option("--without", options.without, "Go on or back without this standby, which is lost for good", "MEMBER")
+      .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
       .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask")
       .parse(std::move(words));

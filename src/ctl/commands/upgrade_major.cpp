@@ -24,7 +24,7 @@ class MajorUpgrade {
       : options_(std::move(options)), operation_(context, context.cluster_name(std::nullopt), "upgrade-major") {}
 
   int run() {
-    operation_.go_on_without(options_.without);
+    operation_.go_on_without(options_.without, options_.rollback);
     if (operation_.has_begun() && (options_.check || (options_.to && options_.to != operation_.text("to"))))
       throw Failure{"an upgrade to " + operation_.text("to") + " is under way: see `status`"};
     if (!operation_.has_begun() && !plan())
@@ -44,6 +44,7 @@ class MajorUpgrade {
 
  private:
   std::string old(std::string_view key) const { return text_at(record_.at("old").as_object(), key); }
+  bool has_primary() const { return members_.api_urls.contains(members_.primary); }
   std::string kept() const { return operation_.text("keep_back"); }
   Words without_kept(Words names) const {
     std::erase(names, kept());
@@ -63,7 +64,9 @@ class MajorUpgrade {
   json::object on_primary(const std::string& step) const { return members_.run_on(members_.primary, step, record_); }
   // Once the cluster serves again, it may fail over.
   std::string leader() const { return Members::running(members_.context, members_.cluster).primary; }
-  void tell_poolers(const char* what) const { members_.run_on(members_.primary, "tell-poolers", {{"tell", what}}); }
+  void tell_poolers(const char* what) const {
+    members_.run_on(has_primary() ? members_.primary : members_.all().front(), "tell-poolers", {{"tell", what}});
+  }
   void or_warn(const std::function<void()>& work) const {
     if (const std::string failure = failure_in(work); !failure.empty()) members_.say("Warning: " + failure);
   }
@@ -244,7 +247,9 @@ class MajorUpgrade {
             {"resume", "allow a failover",
              [=, this] { was_reset ? reset_store(members_, old("system_id")) : allow_failover(members_); }},
             {"start-primary", "start the primary",
-             [=, this] { release_to_lead(members_, was_reset ? Words{members_.primary} : members_.all()); }},
+             [=, this] {
+               release_to_lead(members_, was_reset && has_primary() ? Words{members_.primary} : members_.all());
+             }},
             {"start-standbys", "start the standbys", [this] { release_to_follow(members_, members_.standbys()); }},
             {"resume-clients", "let the clients in", [this] { or_warn([&] { tell_poolers("RESUME"); }); }}};
   }
@@ -300,7 +305,7 @@ int run_upgrade_major(Context& context, Words words) {
               "MEMBER")
       .flag("--finish", options.finish, "Give the standby that was kept back the new version too")
       .flag("--rollback", options.rollback, "Go back to the old version")
-      .option("--without", options.without, "Go on or back without this standby, which is lost for good", "MEMBER")
+      .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
       .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask")
       .parse(std::move(words));

@@ -58,10 +58,15 @@ void Operation::gather_everybody() {
   record["began"] = members.context.wall_now().time_since_epoch() / std::chrono::seconds(1);
 }
 
-void Operation::go_on_without(const Words& names) {
+void Operation::go_on_without(const Words& names, bool is_rollback) {
   for (const std::string& name : names) {
-    if (!has_begun() || name == members.primary)
-      throw Failure{"--without is for a standby of an operation that has begun"};
+    if (!has_begun()) throw Failure{"--without is for an operation that has begun"};
+    const bool another_leads =
+        members.context.read(members.cluster)->leader.value_or(model::LeaderKey{model::MemberName(name)}).name.text !=
+        name;
+    if (name == members.primary && !is_rollback && !another_leads)
+      throw Failure{"without the primary there is only --rollback"};
+    if (members.api_urls.size() == 1) throw Failure{"--without: no member would be left"};
     if (members.api_urls.erase(name) == 0)
       throw Failure{fmt::format("--without: {} has no part in this operation, or has been left out already", name)};
     record["members"] = members.api_urls;

@@ -36,8 +36,8 @@ class Operation {
 
   // For a new one that needs every member, and replaces their data.
   void gather_everybody();
-  // Standbys that are lost for good.
-  void go_on_without(const Words& names);
+  // Members that are lost for good. Without the primary there is only the way back.
+  void go_on_without(const Words& names, bool is_rollback);
   void show(const Plan& plan) const;
   // From the step that the record names to the end, where the record goes. False: it waits.
   bool run(const Plan& plan);
