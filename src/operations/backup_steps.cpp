@@ -38,7 +38,12 @@ Node with_stanza(Node node, const json::object& arguments) {
 }
 
 json::object enrol(const Node& node, const json::object& arguments) {
-  backup_tool(with_stanza(node, arguments))->enrol(arguments.contains("was_upgraded"));
+  backup_tool(with_stanza(node, arguments))->enrol(false);
+  return {};
+}
+
+json::object enrol_upgraded(const Node& node, const json::object& /*arguments*/) {
+  backup_tool(node)->enrol(true);
   return {};
 }
 
@@ -120,6 +125,7 @@ std::vector<Step> backup_steps() {
           {"end-lending", kRoutine, end_lending},
           {"tell-repository", kOnFiles, tell_repository},
           {"configure-backup-tool", kOnFiles, configure_tool},
+          {"enrol-upgraded", kOfOperation, enrol_upgraded},
           {"enrol-in-repository", kOnFiles, enrol}};
 }
 

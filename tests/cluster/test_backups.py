@@ -118,11 +118,11 @@ def test_a_gap_is_named_until_the_schedule_has_taken_a_backup(cluster):
     sorted(cluster.repository.glob("archive/*/*/*/*.lz4"))[-2].unlink()
     assert "the archive lacks" in cluster.refuses("backup", "verify")
     assert {"archive_gap", "backup_unverified"} <= causes(cluster)
-    before = len(backups(cluster))
+    before = backups(cluster)[-1]["ended"]
     cluster.configure(**{"matriarch.backup.every": "20s"})
     system.wait_until(lambda: "archive_gap" not in causes(cluster), 60, "a new backup leads past the gap")
     cluster.configure(**{"matriarch.backup.every": "1d"})
-    assert [one["type"] for one in backups(cluster)[before:]] == ["diff"]
+    assert [one["type"] for one in backups(cluster) if one["ended"] > before] == ["diff"]
 
 
 def test_a_repository_that_fails_is_named(cluster):

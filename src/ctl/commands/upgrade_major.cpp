@@ -179,13 +179,12 @@ class MajorUpgrade {
     if (record_.at("has_backups") == true) take_first_backup(members_);
   }
   void enrol() const {
-    if (record_.at("has_backups") == true) members_.run_on(leader(), "enrol-in-repository", {{"was_upgraded", true}});
+    if (record_.at("has_backups") == true) members_.run_on(leader(), "enrol-upgraded");
   }
 
   // A promotion would wait for a repository that refuses this system. If that is away, a later step tries again.
   void start_as_primary(const std::string& name) const {
-    if (record_.at("has_backups") == true)
-      or_warn([&] { members_.run_on(name, "enrol-in-repository", {{"was_upgraded", true}}); });
+    if (record_.at("has_backups") == true) or_warn([&] { members_.run_on(name, "enrol-upgraded"); });
     release_to_lead(members_, {name});
   }
 
