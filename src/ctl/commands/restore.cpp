@@ -148,7 +148,7 @@ class Restore {
   }
 
   Plan back() {
-    Plan plan{{"resume", "allow a failover", [this] { allow_failover(members_); }},
+    Plan plan{{"resume", "allow a failover", [this] { allow_failover(operation_); }},
               {"start", "start all members", [this] { release_to_lead(members_, members_.all()); }}};
     if (operation_.has_reached(forward(), "restore"))
       plan.insert(plan.begin(), {"undo", "put the data of before back", [this] {

@@ -244,7 +244,7 @@ class MajorUpgrade {
     const bool was_reset = operation_.has_reached(forward(), "reset");
     return {{"undo", "put the old data and programs back", [this] { on(members_.all(), "undo-upgrade"); }},
             {"resume", "allow a failover",
-             [=, this] { was_reset ? reset_store(members_, old("system_id")) : allow_failover(members_); }},
+             [=, this] { was_reset ? reset_store(members_, old("system_id")) : allow_failover(operation_); }},
             {"start-primary", "start the primary",
              [=, this] {
                release_to_lead(members_, was_reset && has_primary() ? Words{members_.primary} : members_.all());

@@ -63,8 +63,12 @@ void hold_members(const Members& members) {
   members.run(members.all(), "hold");
 }
 
-void allow_failover(const Members& members) {
-  patch_configuration(members, {{"pause", nullptr}, {"matriarch", json::object{{"pause", nullptr}}}});
+void allow_failover(const Operation& operation) {
+  json::object own{{"pause", nullptr}};
+  // Standbys wait for a primary that was lost in a pause, as it may still run. This one was seen to stop.
+  if (operation.record.contains("checkpoint") && !operation.members.api_urls.contains(operation.members.primary))
+    own["paused_primary"] = nullptr;
+  patch_configuration(operation.members, {{"pause", nullptr}, {"matriarch", own}});
 }
 
 void reset_store(const Members& members, const std::string& system_id) {

@@ -11,7 +11,7 @@ void stop_servers(Operation& operation);
 void hold_members(const Members& members);
 // REQUIRES: every member is held.
 void reset_store(const Members& members, const std::string& system_id);
-void allow_failover(const Members& members);
+void allow_failover(const Operation& operation);
 // Returns when one of them serves as the primary.
 void release_to_lead(const Members& members, const Words& names);
 // Returns when they stream.
