@@ -1,5 +1,8 @@
 #include "operations/node.hpp"
 
+#include <fcntl.h>
+#include <sys/file.h>
+
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -153,6 +156,13 @@ Words Node::databases() const {
   Words names;
   for (const Words& row : ask(login(), "SELECT datname FROM pg_database WHERE datallowconn")) names.push_back(row[0]);
   return names;
+}
+
+system::Fd Node::lock(const std::string& name) const {
+  system::Fd file(::open((run_directory / (name + ".lock")).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) tell_progress("waiting for an earlier " + name + " to end");
+  if (::flock(file.get(), LOCK_EX) != 0) throw Failed("the run directory cannot be locked");
+  return file;
 }
 
 model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {

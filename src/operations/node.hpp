@@ -13,6 +13,7 @@
 #include "model/settings.hpp"
 #include "settings/local.hpp"
 #include "system/error.hpp"
+#include "system/fd.hpp"
 
 namespace matriarch::operations {
 
@@ -86,6 +87,8 @@ struct Node {
   // The same for PostgreSQL's programs.
   Words environment() const;
   Words databases() const;
+  // Waits until no other step on this member has the lock of that name.
+  system::Fd lock(const std::string& name) const;
 };
 
 model::ControlData control_of(const fs::path& bin_dir, const fs::path& data);

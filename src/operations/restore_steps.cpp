@@ -1,7 +1,4 @@
 // Their arguments are what "describe-primary" has told, with "kind" and "value" of the target.
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include "model/quantity.hpp"
 #include "operations/places.hpp"
 #include "operations/private_server.hpp"
@@ -109,8 +106,7 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
 
 // Reading every row also checks the pages' checksums.
 json::object verify(const Node& node, const json::object& arguments) {
-  const system::Fd lock(::open((node.run_directory / "verify.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) throw Failed("another verification runs on this member");
+  const system::Fd lock = node.lock("verification");
   const fs::path scratch = node.data() += ".verify";
   const PrivateServer server{node.bin_dir(), scratch / "data", node.run_directory / "verify",
                              node.settings.postgresql.superuser.username};

@@ -2,6 +2,7 @@
 #include <thread>
 
 #include "operations/steps.hpp"
+#include "postgres/pgbouncers.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -19,13 +20,7 @@ json::object tell_poolers(const Node& node, const json::object& arguments) {
                     command = asked == "PAUSE" || asked == "RESUME" ? asked : "SHOW VERSION";
   Words failures;
   for (const model::HostPort& address : poolers.hosts) {
-    const Login console{{"host", address.host},
-                        {"port", std::to_string(address.port)},
-                        {"dbname", "pgbouncer"},
-                        {"user", poolers.username},
-                        {"password", poolers.password},
-                        {"sslmode", poolers.sslmode},
-                        {"sslrootcert", poolers.sslrootcert}};
+    const Login console = postgres::console_conninfo(poolers, address);
     const std::string failure = failure_of([&] { ask(console, command, poolers.pause_timeout); });
     const bool was_so = failure.find("already") != std::string::npos || failure.find("not paused") != std::string::npos;
     if (!failure.empty() && !was_so)

@@ -1,8 +1,5 @@
 #include "operations/steps.hpp"
 
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include <algorithm>
 
 #include "system/fd.hpp"
@@ -19,9 +16,7 @@ const Step* find_step(std::string_view name) {
 
 json::object run_step(const Step& step, const Node& node, const json::object& arguments) {
   if (step.kind < Step::Kind::kOfOperation) return step.run(node, arguments);
-  const system::Fd lock(::open((node.run_directory / "step.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) tell_progress("waiting for an earlier step to end");
-  if (::flock(lock.get(), LOCK_EX) != 0) throw Failed("the run directory cannot be locked");
+  const system::Fd lock = node.lock("step");
   if (step.kind == Step::Kind::kOnData && !is_held(node.settings))
     throw Failed("this member is not held: its data stays as it is");
   return step.run(node, arguments);

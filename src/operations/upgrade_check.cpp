@@ -1,7 +1,4 @@
 // All that can be tried of an upgrade while the cluster serves.
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include "operations/places.hpp"
 #include "operations/private_server.hpp"
 #include "operations/upgrade.hpp"
@@ -133,8 +130,7 @@ FROM pg_control_system(), pg_database WHERE datname = 'template0')"))
 }
 
 json::object check_upgrade(const Node& node, const json::object& arguments) {
-  const system::Fd lock(::open((node.run_directory / "trial.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (::flock(lock.get(), LOCK_EX) != 0) throw Failed("the run directory cannot be locked");
+  const system::Fd lock = node.lock("check");
   const Upgrade upgrade(node, arguments);
   const bool is_primary = text_at(arguments, "primary") == node.settings.name.text;
   const PrivateServer trial{upgrade.new_bin, (node.data() += ".trial") / "data", node.run_directory / "trial",

@@ -42,6 +42,16 @@ void report_pooler(ports::Journal& journal, const std::string& pooler, const std
 
 }  // namespace
 
+Conninfo console_conninfo(const model::PgBouncerSettings& login, const model::HostPort& address) {
+  return {{"host", address.host},
+          {"port", std::to_string(address.port)},
+          {"dbname", "pgbouncer"},
+          {"user", login.username},
+          {"password", login.password},
+          {"sslmode", login.sslmode},
+          {"sslrootcert", login.sslrootcert}};
+}
+
 struct PgBouncers::Console {
   std::shared_ptr<const model::Settings> settings;
   model::HostPort address;
@@ -49,20 +59,9 @@ struct PgBouncers::Console {
 
   std::string name() const { return fmt::format("PgBouncer at {}:{}", address.host, address.port); }
 
-  Conninfo conninfo() const {
-    const auto& login = settings->pgbouncer;
-    return {{"host", address.host},
-            {"port", std::to_string(address.port)},
-            {"dbname", "pgbouncer"},
-            {"user", login.username},
-            {"password", login.password},
-            {"sslmode", login.sslmode},
-            {"sslrootcert", login.sslrootcert}};
-  }
-
   asio::awaitable<QueryResult<Rows>> ask(const char* command, Deadline deadline) {
     if (!connection) {
-      Conninfo to = conninfo();
+      Conninfo to = console_conninfo(settings->pgbouncer, address);
       auto opened = co_await Connection::open(std::move(to), deadline);
       if (!opened && opened.error().what.find("not allowed") != std::string::npos)
         opened.error().what += fmt::format(" (is {} among its admin_users?)", settings->pgbouncer.username);

@@ -9,9 +9,12 @@
 #include "ports/board.hpp"
 #include "ports/journal.hpp"
 #include "ports/poolers.hpp"
+#include "postgres/formats/conninfo.hpp"
 #include "postgres/process/waiting.hpp"
 
 namespace matriarch::postgres {
+
+Conninfo console_conninfo(const model::PgBouncerSettings& login, const model::HostPort& address);
 
 // All on the agent's executor, which must not run any more once this is gone.
 class PgBouncers final : public ports::Poolers {
