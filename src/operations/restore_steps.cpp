@@ -158,8 +158,6 @@ json::object restore_in_place(const Node& node, const json::object& arguments) {
   const std::string suffix = suffix_in(arguments);
   server.stop();
   move_aside(node, suffix);
-  if (const std::string wal = links_of(node.data() += suffix)["pg_wal"]; !wal.empty())
-    fs::create_symlink(wal.substr(0, wal.size() - suffix.size()), node.data() / "pg_wal");
   return restore_to_target(node, server, {}, arguments);
 }
 

@@ -66,6 +66,7 @@ json::object release(const Node& node, const json::object& /*arguments*/) {
   if (!is_held(node.settings)) return {};
   fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
   fs::remove(node.work() / "places");
+  fs::remove(node.work() / "aside");
   fs::remove(node.work() / "held");
   must(system::sync_path(node.work()));
   if (fs::is_empty(node.work())) fs::remove(node.work());

@@ -3,14 +3,10 @@
 #include <mntent.h>
 
 #include <array>
-#include <filesystem>
 #include <memory>
-#include <set>
 
 namespace matriarch::system {
-namespace {
 
-// Each with a slash at its end.
 std::set<std::filesystem::path> mount_points(const std::string& table) {
   std::set<std::filesystem::path> points;
   const std::unique_ptr<FILE, int (*)(FILE*)> file(::setmntent(table.c_str(), "re"), ::endmntent);
@@ -19,8 +15,6 @@ std::set<std::filesystem::path> mount_points(const std::string& table) {
     points.insert((std::filesystem::path(entry.mnt_dir) / "").lexically_normal());
   return points;
 }
-
-}  // namespace
 
 // Only directories on the way to `path` are looked at: another mount may hang.
 std::optional<std::string> missing_mount(const std::string& path, const std::string& wanted,
