@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/wait.h>
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -178,7 +179,11 @@ bool server_runs(const fs::path& bin_dir, const fs::path& data) {
 void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode) {
   if (server_runs(bin_dir, data)) run({bin_dir / "pg_ctl", "stop", "-D", data, "-m", mode, "-t", "120"});
   // PostgreSQL takes any process of that number for a server: one that is not reaped yet, or another after a boot.
-  const auto is_stale = [&] { return postgres::find_postmaster(data, bin_dir / "postgres").stale.has_value(); };
+  const auto is_stale = [&] {
+    const auto stale = postgres::find_postmaster(data, bin_dir / "postgres").stale;
+    if (stale && ::waitpid(*stale, nullptr, WNOHANG) == *stale) fs::remove(data / "postmaster.pid");  // our own child
+    return stale.has_value();
+  };
   for (int looks = 0; looks < 100 && is_stale(); ++looks) std::this_thread::sleep_for(std::chrono::milliseconds(50));
   if (is_stale()) fs::remove(data / "postmaster.pid");
 }

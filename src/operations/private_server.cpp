@@ -1,5 +1,7 @@
 #include "operations/private_server.hpp"
 
+#include <fcntl.h>
+
 #include <boost/algorithm/string/replace.hpp>
 #include <fstream>
 #include <thread>
@@ -7,7 +9,9 @@
 #include "model/quantity.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/session_options.hpp"
+#include "postgres/postmaster.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -70,12 +74,12 @@ fs::path PrivateServer::configure(Login settings) const {
   return home / "postgresql.conf";
 }
 
-void PrivateServer::start(Login settings) const {
+system::Fd PrivateServer::launch(Login settings, const Words& environment) const {
   settings.insert({{"config_file", configure({})},
                    {"hba_file", home / "pg_hba.conf"},
                    {"listen_addresses", ""},
                    {"port", "5432"},
-                   {"unix_socket_directories", "\"" + home.string() + "\""},
+                   {"unix_socket_directories", "\"" + boost::replace_all_copy(home.string(), "\"", "\"\"") + "\""},
                    {"ssl", "off"},
                    {"shared_buffers", "128MB"},
                    {"huge_pages", "off"},
@@ -91,19 +95,32 @@ void PrivateServer::start(Login settings) const {
                    {"log_min_duration_statement", "-1"},
                    {"password_encryption", "scram-sha-256"},
                    {"hot_standby", "on"}});
-  Words command{bin_dir / "pg_ctl",
-                "start",
-                "-D",
-                data,
-                "-l",
-                home / "log",
-                "-t",
-                std::to_string(std::chrono::seconds(kLongestStep).count())};
-  for (const auto& [name, value] : settings)
-    command.insert(command.end(), {"-o", "-c " + shell_quoted(fmt::format("{}={}", name, value))});
+  // Not by pg_ctl, which hands its arguments to a shell.
+  Words command{bin_dir / "postgres", "-D", data};
+  for (const auto& [name, value] : settings) command.insert(command.end(), {"-c", fmt::format("{}={}", name, value)});
   fs::remove(home / "log");
-  if (const std::string failure = failure_of([&] { run(command); }); !failure.empty())
-    throw Failed("PostgreSQL does not start: " + last_lines(failure + "\n" + end_of_log(*this), 6));
+  const system::Fd log(::open((home / "log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)),
+      nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  return must(system::spawn({.argv = std::move(command),
+                             .environment = postgres::environment_with(environment),
+                             .working_directory = "/",
+                             .redirections = {{0, nothing.get()}, {1, log.get()}, {2, log.get()}},
+                             .new_session = true}))
+      .pidfd;
+}
+
+void PrivateServer::start(Login settings) const {
+  const system::Fd process = launch(std::move(settings));
+  const auto deadline = std::chrono::steady_clock::now() + kLongestStep;
+  while (!has_ended(process, std::chrono::milliseconds(10)) && std::chrono::steady_clock::now() < deadline) {
+    const auto found = postgres::find_postmaster(data, bin_dir / "postgres");
+    if (found.postmaster && found.file.status == postgres::PostmasterStatus::kReady) return;
+  }
+  throw Failed("PostgreSQL does not start: " + last_lines(end_of_log(*this), 6));
+}
+
+bool has_ended(const system::Fd& child, model::Milliseconds within) {
+  return must(system::wait_for_end(child, within)) && must(system::try_reap(child));
 }
 
 bool is_at_target(const PrivateServer& server) {

@@ -14,10 +14,15 @@ struct PrivateServer {
   std::string psql_command() const;
   // Its settings as a file, whose path is returned.
   fs::path configure(Login settings) const;
-  // Returns when it takes connections. These settings win over ALTER SYSTEM.
+  // Returns its pidfd at once. These settings win over ALTER SYSTEM.
+  system::Fd launch(Login settings, const Words& environment = {}) const;
+  // Returns when it takes connections.
   void start(Login settings) const;
   void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
 };
+
+// Reaps it then.
+bool has_ended(const system::Fd& child, model::Milliseconds within);
 
 struct Recovery {
   Target target;
