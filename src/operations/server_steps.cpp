@@ -2,6 +2,7 @@
 #include <thread>
 
 #include "operations/steps.hpp"
+#include "operations/stopping.hpp"
 #include "postgres/pgbouncers.hpp"
 #include "system/file.hpp"
 
@@ -45,13 +46,12 @@ void await_replay(const Node& node, model::Lsn beyond) {
   }));
 }
 
-// "after": a position that a standby is to replay first.
+// "after": a position that a standby is to replay first. "member_names": who is to get all the WAL.
 json::object stop(const Node& node, const json::object& arguments) {
   if (const auto after = model::parse_lsn(text_at(arguments, "after"))) await_replay(node, *after);
-  stop_server(node.bin_dir(), node.data());
-  if (!fs::exists(node.data() / "global/pg_control")) return {{"state", "without data"}, {"checkpoint", ""}};
-  const model::ControlData control = control_of(node.bin_dir(), node.data());
-  return {{"state", control.cluster_state}, {"checkpoint", model::format_lsn(control.checkpoint_lsn)}};
+  const json::value* members = arguments.if_contains("member_names");
+  stop_promptly(node, members != nullptr ? json::value_to<Words>(*members) : Words());
+  return where_it_stopped(node);
 }
 
 json::object hold(const Node& node, const json::object& /*arguments*/) {

@@ -44,17 +44,26 @@ PlannedStep forbid_failover(Operation& operation) {
           }};
 }
 
-void stop_servers(Operation& operation) {
+json::object stop_servers(Operation& operation, const std::string& step_of_primary) {
   const Members& members = operation.members;
+  const bool has_primary = !operation.record.contains("without_primary") || operation.record["without_primary"] != true;
   const auto view = members.context.read(members.cluster);
-  if (view->leader && view->leader->name.text != members.primary)
+  const model::Member* leader = view->leader_member();
+  const bool leader_serves = leader != nullptr && leader->role == "primary" && leader->is_running();
+  if (view->leader && view->leader->name.text != members.primary && (has_primary || leader_serves))
     throw StepFailed{{"the primary has changed since this was planned"}};
   if (!model::modes_of(*view).paused) throw StepFailed{{"somebody has ended the pause"}};
-  const json::object stopped = members.run_on(members.primary, "stop");
-  if (stopped.at("state") != "shut down")
-    throw StepFailed{{members.primary + " has not stopped cleanly as the primary"}};
-  operation.record["checkpoint"] = stopped.at("checkpoint");
-  members.run(members.standbys(), "stop", {{"after", stopped.at("checkpoint")}});
+  json::object arguments = operation.record;
+  arguments["member_names"] = json::value_from(members.all());
+  json::object stopped = members.run_on(members.primary, step_of_primary, arguments);
+  if (has_primary) {
+    if (stopped.at("state") != "shut down")
+      throw StepFailed{{fmt::format("{} has not stopped cleanly as the primary, and its log tells why: {}",
+                                    members.primary, model::text_at(stopped, "state"))}};
+    arguments["after"] = operation.record["checkpoint"] = stopped.at("checkpoint");
+  }
+  members.run(members.standbys(), "stop", arguments);
+  return stopped;
 }
 
 // A held agent could not give its lease back, and the next primary would wait for a ttl.

@@ -6,8 +6,9 @@
 namespace matriarch::ctl {
 
 PlannedStep forbid_failover(Operation& operation);
-// The primary first, so that the standbys get all its WAL. Leaves "checkpoint" in the record.
-void stop_servers(Operation& operation);
+// The primary first, so that the standbys get all its WAL. Leaves "checkpoint" in the record, unless that has
+// "without_primary": then the servers may be in any state. Returns the primary's answer.
+boost::json::object stop_servers(Operation& operation, const std::string& step_of_primary = "stop");
 void hold_members(const Members& members);
 // REQUIRES: every member is held.
 void reset_store(const Members& members, const std::string& system_id);
