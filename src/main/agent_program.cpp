@@ -354,6 +354,7 @@ class AgentProgram {
   int run_held() {
     journal_.log(Level::kWarning, "this member is held for a restore or an upgrade: `matriarch status` tells how it goes on");
     inbox_.on_request([](const ports::Request&, const std::function<void(ports::Reply)>& answer) { answer({.status = 503, .text = "this member is held for a restore or an upgrade"}); });
+    steps_->may_start(*postgres_, *guardian_);
     keeper_ended_ = true;
     exit_code_ = 0;
     asio::co_spawn(keeping_.executor(), guardian_->guardian_lost(), [](std::exception_ptr, auto) { std::_Exit(guardian::LastResort::kGuardianGone); });

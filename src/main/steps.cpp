@@ -14,12 +14,26 @@
 #include "postgres/process/child.hpp"
 #include "rest/bodies.hpp"
 #include "rest/target.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::main {
 
 namespace asio = boost::asio;
 namespace json = boost::json;
 using model::text_at;
+
+namespace {
+
+// A step does not take these from the request: the leader's address gets this node's login.
+json::object as_steps_see(const model::Cluster& cluster) {
+  const model::Member* leader = cluster.leader_member();
+  return {{"has_leader", !cluster.is_unlocked()},
+          {"leader_url", leader != nullptr ? leader->conn_url : ""},
+          {"system_id", cluster.initialize.value_or("")},
+          {"timeline", cluster.timeline().value}};
+}
+
+}  // namespace
 
 Steps::Steps(asio::any_io_executor executor, const Configuration& configuration, std::string run_directory,
              ports::Store& store, ports::Journal& journal)
@@ -29,6 +43,11 @@ Steps::Steps(asio::any_io_executor executor, const Configuration& configuration,
       store_(store),
       journal_(journal),
       is_held_(operations::is_held(*configuration.settings())) {}
+
+void Steps::may_start(ports::Postgres& postgres, ports::Guardian& guardian) {
+  postgres_ = &postgres;
+  guardian_ = &guardian;
+}
 
 postgres::FileThreads& Steps::files() {
   return files_ ? *files_ : files_.emplace(1);
@@ -66,6 +85,7 @@ asio::awaitable<rest::Answer> Steps::begin(json::object body) {
   if (runs_.size() >= kMostRuns) co_return rest::text(503, "too many steps are under way");
   body["dynamic"] = (*view)->config.value_or(model::ConfigKey()).document;
   body["operation"] = operation;
+  body["arguments"].as_object()["store"] = as_steps_see(**view);
   if (const auto [at, is_new] = runs_.emplace(id, std::make_shared<Run>()); is_new)
     asio::co_spawn(executor_, run(at->second, std::move(body)), asio::detached);
   // The audit keeps what is said in words.
@@ -86,16 +106,41 @@ asio::awaitable<void> Steps::run(std::shared_ptr<Run> state, json::object body) 
         co_await postgres::run_child(files(), std::move(request), postgres::deadline_in(operations::kLongestStep));
   }
   const auto told = outcome ? model::read_json(outcome->output) : std::nullopt;
+  json::object news;
   if (told && told->is_object())
-    state->news = told->get_object();
+    news = told->get_object();
   else
-    state->news["failure"] = outcome ? "the step " + outcome->describe() : outcome.error();
+    news["failure"] = outcome ? "the step " + outcome->describe() : outcome.error();
+  if (json::object how = settings::mapping_at(settings::mapping_at(news, "result"), "agent_starts"); !how.empty()) {
+    const std::string failure = co_await start_primary(std::move(how), body.at("dynamic").as_object());
+    if (!failure.empty()) news = json::object({{"failure", failure}});
+  }
+  state->news = std::move(news);
   if (state->news.contains("failure"))
     journal_.log(ports::Level::kWarning,
                  fmt::format("step {}: {}", text_at(body, "step"), text_at(state->news, "failure")));
   // The caller then finds the step unknown, and asks the next agent, whose answer proves the change.
   if (state->news.contains("is_held") && state->news.at("is_held") != is_held_) std::_Exit(0);
   state->ended.notify_all();
+}
+
+// The node's file may name other programs by now. The next agent finds the server running, and takes the lock for it.
+asio::awaitable<std::string> Steps::start_primary(json::object how, json::object dynamic) {
+  if (postgres_ == nullptr) co_return "this member is not held: its agent starts the server by the rules";
+  Configuration configuration = configuration_;
+  const auto made = configuration.make(std::move(dynamic), false);
+  if (!made) co_return made.error();
+  const auto settings = std::make_shared<model::Settings>(**made);
+  settings->postgresql.bin_dir = text_at(how, "bin_dir");
+  postgres_->apply_settings(settings);
+  guardian_->publish_pause(true);
+  guardian_->publish_writable(true);
+  ports::PostgresResult<void> done;
+  if (std::string names = text_at(how, "sync_names"); !names.empty())
+    done = co_await postgres_->set_sync_names(std::move(names));
+  if (done) done = co_await postgres_->start(model::PostgresRole::kPrimary, std::nullopt, std::nullopt);
+  if (!postgres_->node()->is_running) guardian_->publish_writable(false);
+  co_return done ? std::string() : done.error().what;
 }
 
 asio::awaitable<rest::Answer> Steps::tell_progress(std::string id) {

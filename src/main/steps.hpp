@@ -6,7 +6,9 @@
 
 #include "main/configuration.hpp"
 #include "ports/board.hpp"
+#include "ports/guardian.hpp"
 #include "ports/journal.hpp"
+#include "ports/postgres.hpp"
 #include "ports/store.hpp"
 #include "postgres/process/waiting.hpp"
 #include "rest/answer.hpp"
@@ -21,6 +23,8 @@ class Steps {
 
   // As it was when this agent began. The agent ends when that changes, and the guardian starts the next.
   bool is_held() const { return is_held_; }
+  // Lets a step have the server of a held member started. Both outlive this.
+  void may_start(ports::Postgres& postgres, ports::Guardian& guardian);
   // POST /matriarch/steps and below. REQUIRES: access was granted.
   boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request);
   // The primary runs `backup due` when it may be.
@@ -33,6 +37,8 @@ class Steps {
   };
   boost::asio::awaitable<rest::Answer> begin(boost::json::object body);
   boost::asio::awaitable<void> run(std::shared_ptr<Run> state, boost::json::object body);
+  // Returns why it has failed.
+  boost::asio::awaitable<std::string> start_primary(boost::json::object how, boost::json::object dynamic);
   boost::asio::awaitable<rest::Answer> tell_progress(std::string id);
   boost::asio::awaitable<rest::Answer> read_catalogs(std::int64_t offset);
   boost::asio::awaitable<void> keep_schedule();
@@ -44,6 +50,8 @@ class Steps {
   ports::Store& store_;
   ports::Journal& journal_;
   bool is_held_;
+  ports::Postgres* postgres_ = nullptr;
+  ports::Guardian* guardian_ = nullptr;
   std::map<std::string, std::shared_ptr<Run>> runs_;  // by the caller's id
   postgres::Deadline schedule_rests_until_{};
   std::optional<postgres::FileThreads> files_;  // most nodes never need the thread

@@ -3,6 +3,8 @@
 
 #include "operations/steps.hpp"
 #include "operations/stopping.hpp"
+#include "postgres/files/data_directory.hpp"
+#include "postgres/formats/config_text.hpp"
 #include "postgres/pgbouncers.hpp"
 #include "system/file.hpp"
 
@@ -62,6 +64,29 @@ json::object hold(const Node& node, const json::object& /*arguments*/) {
   return {};
 }
 
+// A start as a standby empties the unlogged tables. So data that has stopped cleanly as the primary's starts as that,
+// as an operator may start it in a pause (S13). The agent does it, for the server must be its guardian's.
+json::object start_as_primary(const Node& node, const json::object& arguments) {
+  const json::object& store = arguments.at("store").as_object();
+  if (!node.settings.dynamic.pause) return {};
+  if (server_runs(node.bin_dir(), node.data())) return {{"runs", true}};
+  if (!is_held(node.settings) || store.at("has_leader") == true) return {};
+  const model::ControlData control = control_of(node.bin_dir(), node.data());
+  if (control.cluster_state != "shut down" || postgres::look_at(node.data()).has_recovery_signal ||
+      control.system_id.text != text_at(store, "system_id") ||
+      control.checkpoint_timeline.value < store.at("timeline").to_number<std::uint32_t>())
+    return {};
+  // Commits wait for the same standbys as before, which /sync may still promise.
+  const model::PostgresSettings& own = node.settings.postgresql;
+  const fs::path file =
+      fs::path(own.config_dir.empty() ? own.data_dir : own.config_dir) / (own.config_base_name + ".conf");
+  const std::string names =
+      node.settings.dynamic.synchronous()
+          ? postgres::written_parameter(must(system::read_file(file, 16U << 20U)), "synchronous_standby_names")
+          : "";
+  return {{"runs", true}, {"agent_starts", json::object{{"bin_dir", own.bin_dir}, {"sync_names", names}}}};
+}
+
 json::object release(const Node& node, const json::object& /*arguments*/) {
   if (!is_held(node.settings)) return {};
   fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
@@ -80,6 +105,7 @@ std::vector<Step> server_steps() {
           {"tell-poolers", Step::Kind::kOnFiles, tell_poolers},
           {"stop", Step::Kind::kOfOperation, stop},
           {"hold", Step::Kind::kOfOperation, hold},
+          {"start-as-primary", Step::Kind::kOfOperation, start_as_primary},
           {"release", Step::Kind::kOfOperation, release}};
 }
 

@@ -80,10 +80,22 @@ void allow_failover(const Operation& operation) {
   patch_configuration(operation.members, {{"pause", nullptr}, {"matriarch", own}});
 }
 
-void reset_store(const Members& members, const std::string& system_id) {
+void reset_store_in_pause(const Members& members, const std::string& system_id) {
   Context& context = members.context;
   const auto done = context.wait(context.store(members.cluster).begin_anew(system_id, context.store_timeout()));
   if (!done) throw Failure{"the store was not reset: " + done.error().what};
+}
+
+bool start_primary_in_pause(const Members& members) {
+  if (!members.run_on(members.primary, "start-as-primary").contains("runs")) return false;
+  members.run({members.primary}, "release");
+  // Only in the pause does its guardian bear a primary without the lock. If it is slow, it starts anew as a standby.
+  members.await(30s, [&](const model::Cluster& now) { return now.is_led_by(model::MemberName(members.primary)); });
+  return true;
+}
+
+void reset_store(const Members& members, const std::string& system_id) {
+  reset_store_in_pause(members, system_id);
   patch_configuration(
       members, {{"pause", nullptr}, {"matriarch", json::object{{"pause", nullptr}, {"paused_primary", nullptr}}}});
 }
