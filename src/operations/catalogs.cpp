@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "operations/data_files.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -12,15 +13,20 @@ namespace {
 
 constexpr std::size_t kLargestFile = 1U << 30U;  // a segment of a table, or of WAL
 
+// Below a tablespace, each major version has a directory of its own. A standby's agent copies the slots that it needs.
+bool is_part_of_cluster(const fs::path& relative, int depth, const std::string& version) {
+  const fs::path top = *relative.begin();
+  if (top == "pg_tblspc" && depth == 2) return relative.filename().string().starts_with("PG_" + version + "_");
+  return is_server_state(top.native()) && (top != "pg_replslot" || depth == 0);
+}
+
 void walk(const fs::path& data, const std::function<void(const fs::path& relative, const struct stat& file)>& visit) {
   const std::string version = major_version_in(data);
   const auto options = fs::directory_options::follow_directory_symlink | fs::directory_options::skip_permission_denied;
   for (fs::recursive_directory_iterator at(data, options); at != fs::recursive_directory_iterator(); ++at) {
     const fs::path relative = at->path().lexically_relative(data);
     struct stat file {};
-    const bool is_foreign =
-        at.depth() == 2 && *relative.begin() == "pg_tblspc" && !is_directory_of_version(relative, version);
-    if (is_foreign || !at->exists())
+    if (!is_part_of_cluster(relative, at.depth(), version) || !at->exists())
       at.disable_recursion_pending();
     else if (::stat(at->path().c_str(), &file) != 0)
       throw Failed("cannot look at " + at->path().string());
@@ -55,21 +61,27 @@ void unpack_file(std::istream& in, const fs::path& file, std::size_t length, std
 
 }  // namespace
 
-bool is_directory_of_version(const fs::path& directory, const std::string& version) {
-  return directory.filename().string().starts_with("PG_" + version + "_");
+std::map<fs::path, fs::path> linked_files(const fs::path& old_data, const fs::path& new_data) {
+  std::map<std::pair<dev_t, ino_t>, fs::path> old_files;
+  walk(old_data, [&](const fs::path& relative, const struct stat& file) {
+    if (S_ISREG(file.st_mode) && file.st_nlink > 1) old_files[{file.st_dev, file.st_ino}] = relative;
+  });
+  std::map<fs::path, fs::path> linked;
+  walk(new_data, [&](const fs::path& relative, const struct stat& file) {
+    if (const auto old = old_files.find({file.st_dev, file.st_ino}); old != old_files.end())
+      linked[relative] = old->second;
+  });
+  return linked;
 }
 
 void pack_catalogs(const fs::path& old_data, const fs::path& new_data, std::ostream& out) {
-  std::map<std::pair<dev_t, ino_t>, std::string> linked;
-  walk(old_data, [&](const fs::path& relative, const struct stat& file) {
-    if (S_ISREG(file.st_mode) && file.st_nlink > 1) linked[{file.st_dev, file.st_ino}] = relative;
-  });
+  const auto linked = linked_files(old_data, new_data);
   walk(new_data, [&](const fs::path& relative, const struct stat& file) {
     json::object entry{{"path", relative.string()}};
     std::string bytes;
     if (S_ISREG(file.st_mode)) entry["size"] = file.st_size;
-    if (const auto old = linked.find({file.st_dev, file.st_ino}); old != linked.end()) {
-      entry["from"] = old->second;
+    if (const auto old = linked.find(relative); old != linked.end()) {
+      entry["from"] = old->second.string();
     } else if (S_ISREG(file.st_mode)) {
       bytes = must(system::read_file(new_data / relative, kLargestFile));
       bytes.erase(bytes.find_last_not_of('\0') + 1);

@@ -10,11 +10,10 @@
 
 namespace matriarch::operations {
 
+// The files that both have, by their paths in the new directory and in the old.
+std::map<fs::path, fs::path> linked_files(const fs::path& old_data, const fs::path& new_data);
 void pack_catalogs(const fs::path& old_data, const fs::path& new_data, std::ostream& out);
 // No file that exists is written to. REQUIRES: `new_data` has nothing but its links to WAL and tablespaces.
 void unpack_catalogs(std::istream& in, const fs::path& old_data, const fs::path& new_data);
-
-// Below a tablespace, each major version has a directory of its own.
-bool is_directory_of_version(const fs::path& directory, const std::string& version);
 
 }  // namespace matriarch::operations

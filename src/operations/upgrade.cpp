@@ -1,9 +1,13 @@
 #include "operations/upgrade.hpp"
 
-#include <boost/algorithm/string/replace.hpp>
-#include <thread>
+#include <unistd.h>
 
-#include "operations/private_server.hpp"
+#include <boost/algorithm/string/replace.hpp>
+#include <fstream>
+
+#include "operations/data_files.hpp"
+#include "operations/places.hpp"
+#include "postgres/formats/text.hpp"
 #include "settings/reader.hpp"
 #include "setup/layout.hpp"
 #include "setup/yaml_edit.hpp"
@@ -12,16 +16,6 @@
 namespace matriarch::operations {
 namespace {
 
-// What pg_upgrade objects to stands in files of its own.
-std::string reports_in(const fs::path& directory) {
-  std::string text;
-  for (const auto& entry : fs::recursive_directory_iterator(directory)) {
-    if (entry.path().extension() == ".txt")
-      text += "\n" + last_lines(system::read_file(entry.path(), 1U << 20U).value_or(""), 20);
-  }
-  return text;
-}
-
 // Beside the old ones if they are there. Red Hat's have no version in their path.
 fs::path programs_after(const fs::path& old_bin, const std::string& from, const std::string& to) {
   fs::path beside = boost::replace_all_copy(old_bin.string(), from, to);
@@ -29,6 +23,15 @@ fs::path programs_after(const fs::path& old_bin, const std::string& from, const 
   const bool is_red_hats = old_bin == "/usr/bin" && setup::has_rpm_layout();
   return setup::programs_of(std::stoi(to))
       .value_or(is_red_hats ? fmt::format("/usr/pgsql-{}/bin", to) : beside.string());
+}
+
+Login labelled_lines(const std::string& text) {
+  Login lines;
+  for (const auto line : postgres::lines_of(text)) {
+    if (const auto colon = line.find(':'); colon != std::string_view::npos)
+      lines.emplace(line.substr(0, colon), postgres::trim(line.substr(colon + 1)));
+  }
+  return lines;
 }
 
 }  // namespace
@@ -42,9 +45,9 @@ Upgrade::Upgrade(const Node& of, const json::object& arguments)
   if (new_bin.empty()) new_bin = programs_after(old_bin, from, to);
 }
 
-fs::path Upgrade::new_wal() const {
-  if (!fs::is_symlink(node.data() / "pg_wal")) return {};
-  return real_path(node.data() / "pg_wal") += "." + to;
+fs::path Upgrade::config_file() const {
+  const model::PostgresSettings& own = node.settings.postgresql;
+  return fs::path(own.config_dir.empty() ? own.data_dir : own.config_dir) / (own.config_base_name + ".conf");
 }
 
 void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
@@ -61,40 +64,33 @@ void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
   run(command);
 }
 
-// The old server keeps its settings, which its standbys need if the upgrade is taken back. What it writes meanwhile
-// waits for the archiver of then.
-void Upgrade::pg_upgrade(const fs::path& data, bool only_checks) const {
-  const model::PostgresSettings& own = node.settings.postgresql;
-  const PrivateServer server{new_bin, data, node.run_directory / "upgrade", text_at(old, "username")};
-  const fs::path new_file = server.configure(
-      {{"shared_preload_libraries", text_at(old, "libraries")}, {"max_locks_per_transaction", text_at(old, "locks")}});
-  const fs::path old_file =
-      fs::path(own.config_dir.empty() ? own.data_dir : own.config_dir) / (own.config_base_name + ".conf");
-  Words command{new_bin / "pg_upgrade",
-                "--link",
-                "-b",
-                old_bin,
-                "-B",
-                new_bin,
-                "-d",
-                node.data(),
-                "-D",
-                data,
-                "-U",
-                server.user,
-                "-s",
-                server.home,
-                "-j",
-                std::to_string(std::max(2U, std::thread::hardware_concurrency())),
-                "-O",
-                "-c config_file=" + shell_quoted(new_file),
-                "-o",
-                fmt::format("-c config_file={} -c hba_file={} -c archive_command= -c ssl=off", shell_quoted(old_file),
-                            shell_quoted(server.home / "pg_hba.conf"))};
-  if (only_checks) command.insert(command.end(), {"--check", "-p", std::to_string(own.port)});
-  const Running how{.environment = {"PGPASSWORD=" + own.superuser.password}, .directory = server.home};
-  if (const std::string failure = failure_of([&] { run(command, how); }); !failure.empty())
-    throw Failed(failure + reports_in(data));
+// Only pg_resetwal tells the version of the catalogs without a cluster: it shows what it would make of an empty one.
+std::string Upgrade::name_in_tablespaces(const std::string& version) const {
+  const fs::path empty = node.run_directory / fmt::format("empty-cluster-{}", ::getpid());
+  for (const char* directory : {"global", "pg_wal"}) must(system::make_private_directory(empty / directory));
+  std::ofstream(empty / "PG_VERSION") << version << '\n';
+  std::ofstream(empty / "global/pg_control").flush();
+  const Login lines = labelled_lines(run({(version == to ? new_bin : old_bin) / "pg_resetwal", "--dry-run", empty}));
+  remove_ours(empty);
+  return fmt::format("PG_{}_{}", version, lines.at("Catalog version number"));
+}
+
+std::vector<fs::path> Upgrade::in_tablespaces(const fs::path& data, const std::string& version) const {
+  auto links = links_of(data);
+  links.erase("pg_wal");
+  if (links.empty()) return {};
+  const std::string name = name_in_tablespaces(version);
+  std::vector<fs::path> directories;
+  directories.reserve(links.size());
+  for (const auto& [link, place] : links) directories.push_back(place / name);
+  return directories;
+}
+
+fs::path Upgrade::with_old_control_file(const fs::path& data) const {
+  fs::path stand_in = node.work() / "old-control";
+  must(system::make_private_directory(stand_in / "global"));
+  fs::copy_file(data / "global/pg_control.old", stand_in / "global/pg_control", fs::copy_options::overwrite_existing);
+  return stand_in;
 }
 
 setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
@@ -110,6 +106,14 @@ setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
   if (!changed)
     throw Failed("postgresql.bin_dir cannot be changed in " + path + ": write it as a plain line of its own");
   return {{path, *changed}};
+}
+
+Login control_lines(const fs::path& bin_dir, const fs::path& data) {
+  return labelled_lines(run({bin_dir / "pg_controldata", data}));
+}
+
+void refuse_for(const Words& reasons) {
+  if (!reasons.empty()) throw Failed(fmt::format("{}", fmt::join(reasons, "\n")));
 }
 
 }  // namespace matriarch::operations

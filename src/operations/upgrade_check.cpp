@@ -1,30 +1,18 @@
 // All that can be tried of an upgrade while the cluster serves.
+#include "operations/data_files.hpp"
+#include "operations/pg_upgrade.hpp"
 #include "operations/places.hpp"
-#include "operations/private_server.hpp"
-#include "operations/upgrade.hpp"
+#include "operations/upgrade_files.hpp"
+#include "operations/upgrade_replication.hpp"
+#include "operations/upgrade_trial.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
 #include "setup/layout.hpp"
 #include "system/fd.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::operations {
 namespace {
-
-constexpr const char* kObstaclesOfPrimary = R"(
-SELECT format('the logical slot %s would be lost: let its consumer catch up, drop the slot, and make it again afterwards', slot_name)
-  FROM pg_replication_slots WHERE slot_type = 'logical'
-UNION ALL SELECT format('the subscription %s would lose its position: drop it, and make it again afterwards', subname)
-  FROM pg_subscription WHERE current_setting('server_version_num')::int < 170000)";
-
-void refuse_for(const Words& reasons) {
-  if (!reasons.empty()) throw Failed(fmt::format("{}", fmt::join(reasons, "\n")));
-}
-
-Words column_of(const Login& login, const std::string& sql) {
-  Words values;
-  for (const Words& row : ask(login, sql)) values.push_back(row[0]);
-  return values;
-}
 
 void check_programs(const Upgrade& upgrade) {
   if (!fs::exists(upgrade.new_bin / "pg_upgrade"))
@@ -37,73 +25,39 @@ void check_programs(const Upgrade& upgrade) {
         fmt::format("{} has PostgreSQL {}: name the new programs with --bin-dir", upgrade.new_bin.string(), version));
 }
 
-void check_places(const Upgrade& upgrade) {
+void check_room(const Upgrade& upgrade) {
   const Node& node = upgrade.node;
-  require_renamable(node.data());
-  if (fs::exists(upgrade.old_data()))
-    throw Failed(upgrade.old_data().string() + " is left of another upgrade: remove it");
-  if (!upgrade.new_wal().empty()) require_renamable(real_path(node.data() / "pg_wal"));
-  if (fs::exists(upgrade.new_wal()) && !fs::is_empty(upgrade.new_wal()))
-    throw Failed(upgrade.new_wal().string() + " is needed for the new WAL: move it away");
   std::uint64_t catalogs = 0;
   for (const std::string& database : node.databases())
     catalogs += std::stoull(
         ask_one(node.login(database),
                 "SELECT sum(pg_relation_size(oid)) FROM pg_class WHERE oid < 16384 AND relname !~ '^pg_largeobject'"));
   require_room(node.data(), 3 * catalogs);  // themselves, their WAL, and what is sent
+  if (const std::uint64_t wal = catalogs + 3 * upgrade.wal_segment_size();
+      fs::space(node.data() / "pg_wal").available < wal)
+    throw Failed(
+        fmt::format("{} needs {} MB for the new WAL: make room", (node.data() / "pg_wal").string(), wal >> 20U));
 }
 
-void check_parameters(const Upgrade& upgrade, const Login& trial) {
-  json::object files;
-  for (const Words& row :
-       ask(upgrade.node.login(), "SELECT name, sourcefile FROM pg_file_settings WHERE name !~ '\\.'"))
-    files[row[0]] = row[1];
-  refuse_for(column_of(
-      trial, fmt::format("SELECT format('PostgreSQL {} has no parameter %s, which stands in %s: remove it where it is "
-                         "configured', key, value) FROM json_each_text({}) WHERE current_setting(key, true) IS NULL",
-                         upgrade.to, sql_literal(json::serialize(files)))));
-}
-
-void check_extensions(const Upgrade& upgrade, const Login& trial) {
-  const Words available = column_of(trial, "SELECT name FROM pg_available_extensions");
-  Words reasons;
-  for (const std::string& database : upgrade.node.databases()) {
-    for (const std::string& name : column_of(upgrade.node.login(database), "SELECT extname FROM pg_extension")) {
-      if (std::ranges::count(available, name) == 0)
-        reasons.push_back(
-            fmt::format("PostgreSQL {} lacks the extension {} of the database {}: install its package, or drop it",
-                        upgrade.to, name, database));
-    }
-  }
-  refuse_for(reasons);
-}
-
-// pg_upgrade --check restores nothing: a view on a catalog that has changed would fail only when all is stopped.
-void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
-  const fs::path dump = trial.data / "schema.sql";
-  run({upgrade.new_bin / "pg_dumpall", "--schema-only", "--no-tablespaces", "--no-subscriptions", "--no-role-passwords",
-       "--no-sync", "--lock-wait-timeout=60s", "-f", dump},
-      {.environment = upgrade.node.environment()});
-  Words reasons;
-  const auto note = [&](std::string_view line) {
-    const auto error = line.find("ERROR:");
-    if (error != std::string_view::npos && !line.ends_with("already exists") && reasons.size() < 10)
-      reasons.push_back(
-          fmt::format("the schema does not load: {}; install the newest minor version, or change that object",
-                      postgres::trim(line.substr(error + 6))));
-  };
-  run({upgrade.new_bin / "psql", "-Xq", "-h", trial.home, "-p", "5432", "-U", trial.user, "-d", "postgres", "-f", dump},
-      {.on_error_line = note});
-  reasons.erase(std::unique(reasons.begin(), reasons.end()), reasons.end());
-  refuse_for(reasons);
+// After --keep-back, any member may have the newest data when the upgrade is taken back.
+void check_room_aside(const Node& node) {
+  for (const fs::path& directory : places_aside(node, ".before-rollback-trial")) try_directory(directory);
 }
 
 // The new system begins with timeline 1 again, and must not meet the files of the old.
 void check_archive(const Upgrade& upgrade, const PrivateServer& trial) {
   const Node& node = upgrade.node;
+  const Words archiving = ask(node.login(), R"(
+SELECT current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bin/true', ':'),
+  CASE WHEN current_setting('archive_mode') <> 'off' THEN current_setting('archive_library', true) END)")
+                              .at(0);
+  if (!archiving[1].empty())
+    throw Failed(
+        fmt::format("the archive of the library {} would get WAL of two systems: take archive_library out for "
+                    "the upgrade, and give it a new archive afterwards",
+                    archiving[1]));
   if (node.settings.dynamic.backup.stanza.empty()) {
-    if (text_at(upgrade.old, "archives") == "true" ||
-        node.settings.postgresql.recovery_conf.contains("restore_command"))
+    if (archiving[0] == "t" || node.settings.postgresql.recovery_conf.contains("restore_command"))
       throw Failed(
           "the archive would get WAL of two systems: run `backup setup` if it is pgBackRest's, else take "
           "archive_command and restore_command out for the upgrade");
@@ -116,57 +70,122 @@ void check_archive(const Upgrade& upgrade, const PrivateServer& trial) {
                              postgres::lines_of(failure).front()));
 }
 
+class UpgradeCheck {
+ public:
+  UpgradeCheck(const Node& node, const json::object& arguments)
+      : arguments_(arguments),
+        upgrade_(node, arguments),
+        trial_{upgrade_.new_bin, node.work() / "trial/data", node.run_directory / "trial",
+               text_at(upgrade_.old, "username")} {}
+
+  json::object run() {
+    passes("the node's file", [&] { upgrade_.file_with(upgrade_.new_bin); });
+    if (is("keep_back")) passes("the way back", [&] { check_kept_standby(node(), arguments_); });
+    if (is("primary")) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
+    if (!is("primary") && !is("keep_back")) note_checksums();
+    const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
+    const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
+    if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
+      clear_trial();
+      if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
+      clear_trial();
+    }
+    return {{"obstacles", obstacles_},
+            {"losses", losses_},
+            {"afterwards", afterwards_},
+            {"bin_dirs", json::object{{"old", upgrade_.old_bin.string()}, {"new", upgrade_.new_bin.string()}}}};
+  }
+
+ private:
+  const Node& node() const { return upgrade_.node; }
+  bool is(std::string_view role) const { return text_at(arguments_, role) == node().settings.name.text; }
+
+  bool passes(const std::string& what, const std::function<void()>& check) {
+    tell_progress("checking " + what);
+    const std::string failure = failure_of(check);
+    if (!failure.empty()) obstacles_.emplace_back(failure);
+    return failure.empty();
+  }
+
+  void clear_trial() const {
+    trial_.stop("immediate");
+    remove_ours(trial_.data.parent_path());
+    if (fs::exists(node().work()) && fs::is_empty(node().work())) fs::remove(node().work());
+  }
+
+  void note_checksums() {
+    const std::string own = ask_one(node().login(), "SHOW data_checksums"),
+                      of_primary = text_at(upgrade_.old, "checksums");
+    if (own != of_primary)
+      losses_.emplace_back(fmt::format("{} will be copied anew: its data checksums are {}, and the primary's are {}",
+                                       node().settings.name.text, own, of_primary));
+  }
+
+  void try_new_version() {
+    must(system::make_private_directory(trial_.data.parent_path()));
+    passes("directories", [&] {
+      try_places(upgrade_, trial_.data.parent_path());
+      if (!text_at(arguments_, "keep_back").empty()) check_room_aside(node());
+    });
+    if (!passes("initdb", [&] { upgrade_.initdb(trial_.data, {}); })) return;
+    passes("the archive", [&] { check_archive(upgrade_, trial_); });
+    Login settings = settings_of_quiet_server(upgrade_);
+    if (is("primary")) passes("with pg_upgrade", [&] { check_with_pg_upgrade(upgrade_, trial_.data, settings); });
+    settings["fsync"] = "off";
+    if (!passes("libraries", [&] { trial_.start(settings); })) return;
+    const bool knows_parameters = passes("parameters", [&] { try_parameters(upgrade_, trial_); });
+    if (passes("extensions", [&] { try_extensions(upgrade_, trial_); }) && is("primary")) {
+      passes("the schema", [&] {
+        try_schema(upgrade_, trial_);
+        afterwards_ = json::value_from(changed_collations(upgrade_, trial_)).as_array();
+      });
+    }
+    trial_.stop();
+    if (knows_parameters && passes("the site's files", [&] { try_files_of_site(upgrade_, trial_); }))
+      passes("plugins and origins", [&] { try_replication_on(node(), trial_); });
+  }
+
+  const json::object& arguments_;
+  Upgrade upgrade_;
+  PrivateServer trial_;
+  json::array obstacles_, losses_, afterwards_;
+};
+
 }  // namespace
 
 json::object describe_for_upgrade(const Node& node, const json::object& /*arguments*/) {
-  return json::parse(ask_one(node.login(), R"(
+  json::object facts = json::parse(ask_one(node.login(), R"(
 SELECT json_build_object('version', (current_setting('server_version_num')::int / 10000)::text, 'system_id', system_identifier::text,
   'username', pg_get_userbyid(10), 'encoding', pg_encoding_to_char(encoding), 'lc-collate', datcollate, 'lc-ctype', datctype,
   'wal-segsize', (pg_size_bytes(current_setting('wal_segment_size')) >> 20)::text, 'checksums', current_setting('data_checksums'),
-  'libraries', current_setting('shared_preload_libraries'), 'locks', current_setting('max_locks_per_transaction'),
-  'archives', (current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bin/true'))::text,
-  'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name !~ '^matriarch_'))
+  'commit_timestamps', current_setting('track_commit_timestamp'),
+  'tablespaces', (SELECT coalesce(json_object_agg(oid, pg_tablespace_location(oid)), '{}') FROM pg_tablespace WHERE pg_tablespace_location(oid) ~ '^/'),
+  'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name !~ '^matriarch_'),
+  'logical_slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary))
 FROM pg_control_system(), pg_database WHERE datname = 'template0')"))
-      .as_object();
+                           .as_object();
+  facts["edition"] = kEditionOfUpgrade;
+  return facts;
 }
 
 json::object check_upgrade(const Node& node, const json::object& arguments) {
+  if (text_at(arguments, "edition") != kEditionOfUpgrade)
+    throw Failed("this member runs another release of Matriarch than the command: install the same one on every node");
   const system::Fd lock = node.lock("check");
+  return UpgradeCheck(node, arguments).run();
+}
+
+json::object check_kept_standby(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
-  const bool is_primary = text_at(arguments, "primary") == node.settings.name.text;
-  const PrivateServer trial{upgrade.new_bin, (node.data() += ".trial") / "data", node.run_directory / "trial",
-                            text_at(upgrade.old, "username")};
-  json::array obstacles;
-  const auto passes = [&](const std::string& what, const std::function<void()>& check) {
-    tell_progress("checking " + what);
-    const std::string failure = failure_of(check);
-    if (!failure.empty()) obstacles.emplace_back(failure);
-    return failure.empty();
-  };
-  const auto clear = [&] {
-    trial.stop("immediate");
-    fs::remove_all(trial.data.parent_path());
-  };
-  clear();
-  passes("the node's file", [&] { upgrade.file_with(upgrade.new_bin); });
-  if (is_primary) passes("slots", [&] { refuse_for(column_of(node.login(), kObstaclesOfPrimary)); });
-  const bool has_room = passes("room", [&] { check_places(upgrade); });
-  if (passes("programs", [&] { check_programs(upgrade); }) && has_room &&
-      passes("initdb", [&] { upgrade.initdb(trial.data, {}); })) {
-    passes("the archive", [&] { check_archive(upgrade, trial); });
-    if (is_primary) passes("with pg_upgrade", [&] { upgrade.pg_upgrade(trial.data, true); });
-    if (passes("libraries", [&] {
-          trial.start(
-              {{"fsync", "off"}, {"shared_preload_libraries", ask_one(node.login(), "SHOW shared_preload_libraries")}});
-        })) {
-      passes("parameters", [&] { check_parameters(upgrade, trial.login()); });
-      if (passes("extensions", [&] { check_extensions(upgrade, trial.login()); }) && is_primary)
-        passes("the schema", [&] { try_schema(upgrade, trial); });
-    }
-  }
-  clear();
-  return {{"obstacles", obstacles},
-          {"bin_dirs", json::object{{"old", upgrade.old_bin.string()}, {"new", upgrade.new_bin.string()}}}};
+  if (node.settings.tags.nofailover())
+    throw Failed(
+        "it may never lead, by its tag nofailover or failover_priority, and so is no way back: change the tag, "
+        "or keep another standby back");
+  if (major_version_in(node.data()) != upgrade.from) throw Failed("it has no data of PostgreSQL " + upgrade.from);
+  if (const std::string failure = failure_of([&] { control_of(upgrade.old_bin, node.data()); }); !failure.empty())
+    throw Failed(
+        fmt::format("the way back needs PostgreSQL {} in {}: {}", upgrade.from, upgrade.old_bin.string(), failure));
+  return {};
 }
 
 }  // namespace matriarch::operations

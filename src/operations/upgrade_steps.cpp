@@ -1,25 +1,24 @@
+// The steps of a major upgrade. Their arguments are the operation's record.
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <fstream>
 
 #include "operations/catalogs.hpp"
+#include "operations/data_files.hpp"
+#include "operations/pg_upgrade.hpp"
 #include "operations/places.hpp"
 #include "operations/steps.hpp"
-#include "operations/upgrade.hpp"
+#include "operations/stopping.hpp"
+#include "operations/upgrade_aftercare.hpp"
+#include "operations/upgrade_copy.hpp"
+#include "operations/upgrade_files.hpp"
+#include "operations/upgrade_replication.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
 namespace {
-
-void remove_from_tablespaces(const fs::path& data, const std::string& version) {
-  for (const auto& [link, place] : links_of(data)) {
-    for (const auto& entry : fs::directory_iterator(place)) {
-      if (is_directory_of_version(entry.path(), version)) fs::remove_all(entry.path());
-    }
-  }
-}
 
 void sync_file_systems(const fs::path& data) {
   auto places = links_of(data);
@@ -30,45 +29,74 @@ void sync_file_systems(const fs::path& data) {
   }
 }
 
-// REQUIRES: the new server has never run. Then the old data is as it was, but for the name of its control file.
-void discard_new_data(const Upgrade& upgrade) {
-  const fs::path data = upgrade.node.data();
-  if (major_version_in(data) != upgrade.from) throw Failed(data.string() + " is not of PostgreSQL " + upgrade.from);
-  stop_server(upgrade.new_bin, upgrade.new_data(), "immediate");
-  fs::remove(upgrade.node.work() / "untouched");
-  fs::remove(upgrade.node.work() / "catalogs");
-  fs::remove_all(upgrade.new_data());
-  fs::remove_all(upgrade.new_wal());
-  remove_from_tablespaces(data, upgrade.to);
-  if (fs::exists(data / "global/pg_control.old"))
-    must(system::rename_durably(data / "global/pg_control.old", data / "global/pg_control"));
+std::optional<model::Lsn> position_at(const json::object& arguments, std::string_view key) {
+  return model::parse_lsn(text_at(arguments, key));
+}
+
+// They are read while the old server still runs. An earlier release has put the two that it needed into the record.
+Login settings_noted_for(const Upgrade& upgrade) {
+  const fs::path note = upgrade.node.work() / "settings";
+  if (fs::exists(note)) return json::value_to<Login>(json::parse(must(system::read_file(note, 1U << 20U))));
+  Login settings = silence_of(upgrade.to);
+  settings.insert({{"shared_preload_libraries", text_at(upgrade.old, "libraries")},
+                   {"max_locks_per_transaction", text_at(upgrade.old, "locks")}});
+  return settings;
+}
+
+void remove_notes_of_upgrade(const Node& node) {
+  for (const char* note : {"settings", "replication"}) fs::remove(node.work() / note);
+  if (fs::exists(node.work()) && fs::is_empty(node.work())) fs::remove(node.work());
+}
+
+// It is "untouched" until pg_upgrade begins.
+void make_empty_cluster(const Upgrade& upgrade) {
+  discard_new_data(upgrade);
+  require_free_places(upgrade);
+  upgrade.initdb(upgrade.new_data(), upgrade.new_wal());
+  sync_file_systems(upgrade.new_data());
+  must(system::write_atomically(upgrade.node.work() / "untouched", ""));
 }
 
 json::object prepare(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
-  discard_new_data(upgrade);
-  upgrade.initdb(upgrade.new_data(), upgrade.new_wal());
-  sync_file_systems(upgrade.new_data());
-  must(system::write_atomically(node.work() / "untouched", ""));
+  remove_notes_of_upgrade(node);
+  make_empty_cluster(upgrade);
+  must(system::write_atomically(node.work() / "settings",
+                                json::serialize(json::value_from(settings_of_quiet_server(upgrade)))));
   return {};
+}
+
+// As "stop". With "counters" of the control file, and an "objection" if logical replication cannot be carried over.
+json::object stop_for_upgrade(const Node& node, const json::object& arguments) {
+  const Upgrade upgrade(node, arguments);
+  drain_and_stop(upgrade, json::value_to<Words>(arguments.at("member_names")));
+  json::object stopped = where_it_stopped(node);
+  if (stopped.at("state") == "shut down")
+    stopped.insert(
+        {{"counters", counters_of(upgrade.old_bin, node.data())}, {"objection", objection_to_drain(upgrade)}});
+  return stopped;
 }
 
 json::object upgrade_primary(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
   stop_server(upgrade.old_bin, node.data());
-  // An earlier attempt may have started the old server, so only the first can tell that nobody else has.
+  // An earlier attempt may have started the old server. What anybody has written since shows in the proof.
   if (!fs::exists(node.work() / "untouched"))
-    prepare(node, arguments);
-  else if (control_of(upgrade.old_bin, node.data()).checkpoint_lsn !=
-           model::parse_lsn(text_at(arguments, "checkpoint")))
+    make_empty_cluster(upgrade);
+  else if (control_of(upgrade.old_bin, node.data()).checkpoint_lsn != position_at(arguments, "checkpoint"))
     throw Failed("the primary has run again since it was stopped");
+  require_free_places(upgrade);
   fs::remove(node.work() / "untouched");
   must(system::sync_path(node.work()));
+  const Login settings = settings_noted_for(upgrade);
   tell_progress("pg_upgrade");
-  upgrade.pg_upgrade(upgrade.new_data(), false);
+  run_pg_upgrade(upgrade, settings);
+  carry_replication_over(upgrade, settings);
+  prove_that_nothing_wrote(upgrade, arguments);
   std::ofstream catalogs(node.work() / "catalogs", std::ios::binary);
   pack_catalogs(node.data(), upgrade.new_data(), catalogs);
-  return {{"system_id", control_of(upgrade.new_bin, upgrade.new_data()).system_id.text}};
+  const model::ControlData control = control_of(upgrade.new_bin, upgrade.new_data());
+  return {{"system_id", control.system_id.text}, {"new_checkpoint", model::format_lsn(control.checkpoint_lsn)}};
 }
 
 void fetch_catalogs(const Node& node) {
@@ -79,22 +107,31 @@ void fetch_catalogs(const Node& node) {
   }
 }
 
-// "needs_copy": why its files are of no use. Nothing but their names is compared, so it must have stopped where the
-// primary has.
+// Nothing but the names of its files is compared, and it gets the primary's control file. Of all that this says about
+// the files, only the checksums can differ on a standby, by pg_checksums.
+std::string why_files_are_of_no_use(const Upgrade& upgrade, std::optional<model::Lsn> checkpoint) {
+  const model::ControlData control = control_of(upgrade.old_bin, upgrade.node.data());
+  if (control.cluster_state != "shut down in recovery" || control.checkpoint_lsn != checkpoint)
+    return fmt::format("it has not stopped at the primary's last checkpoint, but is {} at {}", control.cluster_state,
+                       control.checkpoint_lsn);
+  if (control.data_checksums != (text_at(upgrade.old, "checksums") == "on"))
+    return "its data checksums are not as the primary's";
+  return {};
+}
+
+// "needs_copy": why its files are of no use.
 json::object upgrade_standby(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
   discard_new_data(upgrade);
-  const model::ControlData control = control_of(upgrade.old_bin, node.data());
-  if (control.cluster_state != "shut down in recovery" ||
-      control.checkpoint_lsn != model::parse_lsn(text_at(arguments, "checkpoint")))
-    return {{"needs_copy", fmt::format("it has not stopped at the primary's last checkpoint, but is {} at {}",
-                                       control.cluster_state, control.checkpoint_lsn)}};
+  if (const std::string why = why_files_are_of_no_use(upgrade, position_at(arguments, "checkpoint")); !why.empty())
+    return {{"needs_copy", why}};
   fetch_catalogs(node);
-  fs::create_directory(upgrade.new_data(), node.data());
-  fs::create_directory(upgrade.new_data() / "pg_tblspc");
-  if (!upgrade.new_wal().empty()) fs::create_directory(upgrade.new_wal());
-  for (const auto& [link, place] : links_of(node.data()))
-    fs::create_symlink(link == "pg_wal" ? upgrade.new_wal() : place, upgrade.new_data() / link);
+  require_free_places(upgrade);
+  for (const fs::path& directory : {upgrade.new_data(), upgrade.new_data() / "pg_tblspc", upgrade.new_wal()})
+    fs::create_directory(directory, node.data());
+  auto links = links_of(node.data());
+  links["pg_wal"] = upgrade.new_wal();
+  for (const auto& [link, place] : links) fs::create_symlink(place, upgrade.new_data() / link);
   std::ifstream catalogs(node.work() / "catalogs", std::ios::binary);
   unpack_catalogs(catalogs, node.data(), upgrade.new_data());
   must(system::write_atomically(upgrade.new_data() / "standby.signal", ""));
@@ -102,98 +139,75 @@ json::object upgrade_standby(const Node& node, const json::object& arguments) {
   return {};
 }
 
-// Configuration, certificates and whatever else a site keeps there. Hard links take no time, however long the logs are.
-void carry_over(const Upgrade& upgrade) {
-  for (const auto& entry : fs::directory_iterator(upgrade.node.data())) {
-    const std::string name = entry.path().filename();
-    const fs::path there = upgrade.new_data() / name;
-    const bool is_of_server = name == "base" || name == "global" || name == "PG_VERSION" ||
-                              (entry.is_directory() && name.starts_with("pg_") && name != "pg_log") ||
-                              name.starts_with("postmaster.") || name.starts_with("backup_") ||
-                              name.starts_with("tablespace_map") || name.starts_with("matriarch");
-    if (is_of_server || entry.is_other()) continue;
-    fs::remove_all(there);
-    const auto how = name.ends_with("log") ? fs::copy_options::create_hard_links : fs::copy_options::none;
-    fs::copy(entry.path(), there, how | fs::copy_options::recursive | fs::copy_options::copy_symlinks);
-  }
-  sync_file_systems(upgrade.new_data());
-}
-
 json::object exchange(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
-  if (!fs::exists(upgrade.old_data())) {
-    carry_over(upgrade);
-    must(system::rename_durably(node.data(), upgrade.old_data()));
-  }
-  if (fs::exists(upgrade.new_data())) must(system::rename_durably(upgrade.new_data(), node.data()));
+  exchange_data(upgrade);
   must(setup::rewrite(upgrade.file_with(upgrade.new_bin)));
   return {};
 }
 
+json::object look_at_new_data(const Node& node, const json::object& arguments) {
+  return {{"has_run", new_server_has_run(Upgrade(node, arguments), position_at(arguments, "new_checkpoint"))}};
+}
+
+// "runs": whether the old server does, because it was never stopped.
 json::object undo(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
-  if (fs::exists(upgrade.old_data())) {
-    if (!is_held(node.settings)) throw Failed("the new server may have run here: the old data is of no use");
-    if (fs::exists(node.data())) must(system::rename_durably(node.data(), upgrade.new_data()));
-    must(system::rename_durably(upgrade.old_data(), node.data()));
+  if (is_exchange_begun(upgrade)) {
+    if (!is_held(node.settings) || new_server_has_run(upgrade, position_at(arguments, "new_checkpoint")))
+      throw Failed("the new server may have run here: the old data is of no use");
+    exchange_back(upgrade);
   }
   if (is_held(node.settings)) stop_server(upgrade.old_bin, node.data());
   discard_new_data(upgrade);
+  remove_notes_of_upgrade(node);
   if (node.bin_dir() != upgrade.old_bin) must(setup::rewrite(upgrade.file_with(upgrade.old_bin)));
-  return {};
+  return {{"runs", server_runs(upgrade.old_bin, node.data())}};
 }
 
-// Its agent copies it anew. What is left of a kill is found again, because the links go last.
-json::object empty_for_copy(const Node& node, const json::object& arguments) {
+// "source": what "describe-for-upgrade" tells of the present primary.
+json::object copy_from_primary(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
-  const auto empty = [](const fs::path& directory) {
-    for (const auto& entry : fs::directory_iterator(directory)) {
-      if (entry.path().filename() != "lost+found") fs::remove_all(entry.path());
-    }
-  };
-  for (const auto& [link, place] : links_of(node.data())) empty(place);
-  empty(node.data());
-  must(setup::rewrite(upgrade.file_with(arguments.contains("goes_back") ? upgrade.old_bin : upgrade.new_bin)));
+  const json::object& source = arguments.at("source").as_object();
+  const fs::path bin_dir = text_at(source, "version") == upgrade.to ? upgrade.new_bin : upgrade.old_bin;
+  if (server_runs(node.bin_dir(), node.data())) throw Failed("a server runs on this member's data: stop it");
+  copy_anew(upgrade, bin_dir,
+            {.conn_url = text_at(arguments.at("store").as_object(), "leader_url"),
+             .system_id = text_at(source, "system_id"),
+             .tablespaces = json::value_to<Login>(source.at("tablespaces"))});
+  must(setup::rewrite(upgrade.file_with(bin_dir)));
   return {};
 }
 
 json::object keep_upgraded_data(const Node& node, const json::object& arguments) {
   const std::string suffix = fmt::format(".before-rollback-{}", arguments.at("began").to_number<std::uint64_t>());
+  remember_tablespaces(Upgrade(node, arguments));
   move_aside(node, suffix);
   return {{"kept_in", node.data().string() + suffix}};
 }
 
+json::object archive_old_wal(const Node& node, const json::object& arguments) {
+  archive_former_wal(Upgrade(node, arguments), position_at(arguments, "checkpoint").value());
+  return {};
+}
+
+// "left_in": a directory with files of the site. On the way back to a standby, that one has the old data.
 json::object remove_old_data(const Node& node, const json::object& arguments) {
   const Upgrade upgrade(node, arguments);
   if (major_version_in(node.data()) != upgrade.to) return {};
-  remove_from_tablespaces(node.data(), upgrade.from);
-  if (fs::is_symlink(upgrade.old_data() / "pg_wal")) fs::remove_all(real_path(upgrade.old_data() / "pg_wal"));
-  fs::remove_all(upgrade.old_data());
-  fs::remove(node.work() / "catalogs");
-  if (fs::exists(node.work()) && fs::is_empty(node.work())) fs::remove(node.work());
-  return {};
+  if (is_exchange_begun(upgrade) && !arguments.contains("goes_back")) require_file_of_each_relation(node);
+  const auto left = remove_former_data(upgrade);
+  remove_notes_of_upgrade(node);
+  return {{"left_in", left.value_or("").string()}};
 }
 
 json::object analyze(const Node& node, const json::object& arguments) {
-  const bool kept_statistics = std::stoi(text_at(arguments, "to")) >= 18;
-  run({node.bin_dir() / "vacuumdb", "--all", "--quiet", "--jobs=2",
-       kept_statistics ? "--analyze-only" : "--analyze-in-stages"},
-      {.environment = node.environment()});
-  return {};
+  const Statistics made = make_statistics(Upgrade(node, arguments));
+  return {{"damage", json::value_from(made.damage)}, {"failures", json::value_from(made.failures)}};
 }
 
-json::object update_extensions(const Node& node, const json::object& /*arguments*/) {
-  json::array failures;
-  for (const std::string& database : node.databases()) {
-    const Login login = node.login(database);
-    for (const Words& row : ask(login,
-                                "SELECT format('ALTER EXTENSION %I UPDATE', name) FROM pg_available_extensions WHERE "
-                                "installed_version <> default_version")) {
-      if (const std::string failure = failure_of([&] { ask(login, row[0]); }); !failure.empty())
-        failures.emplace_back(fmt::format("{} in {}: {}", row[0], database, failure));
-    }
-  }
-  return {{"failures", failures}};
+json::object update_all_extensions(const Node& node, const json::object& /*arguments*/) {
+  return {{"failures", json::value_from(update_extensions(node))}};
 }
 
 }  // namespace
@@ -202,16 +216,20 @@ std::vector<Step> upgrade_steps() {
   using enum Step::Kind;
   return {{"describe-for-upgrade", kRoutine, describe_for_upgrade},
           {"check-upgrade", kOnFiles, check_upgrade},
+          {"check-kept-standby", kOnFiles, check_kept_standby},
+          {"look-at-new-data", kOnFiles, look_at_new_data},
           {"prepare-upgrade", kOfOperation, prepare},
+          {"stop-for-upgrade", kOfOperation, stop_for_upgrade},
           {"upgrade-primary", kOnData, upgrade_primary},
           {"upgrade-standby", kOnData, upgrade_standby},
           {"exchange-data", kOnData, exchange},
           {"undo-upgrade", kOfOperation, undo},
-          {"empty-for-copy", kOnData, empty_for_copy},
+          {"copy-from-primary", kOnData, copy_from_primary},
           {"keep-upgraded-data", kOnData, keep_upgraded_data},
+          {"archive-old-wal", kOfOperation, archive_old_wal},
           {"remove-old-data", kOfOperation, remove_old_data},
           {"analyze", kOfOperation, analyze},
-          {"update-extensions", kOfOperation, update_extensions}};
+          {"update-extensions", kOfOperation, update_all_extensions}};
 }
 
 }  // namespace matriarch::operations

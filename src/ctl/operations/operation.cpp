@@ -155,12 +155,20 @@ void Operation::turn_back() {
   record["command"] = kind_ + " --rollback";
 }
 
+void Operation::turn_forward(const std::string& command) {
+  record["step"] = text("turned_at");
+  record.erase("turned_at");
+  record["command"] = command;
+}
+
 bool Operation::run(const Plan& forward, std::string_view point_of_no_return, const std::function<Plan()>& back) {
   say_on_interrupt("The operation stands still. The same command goes on with it, and --rollback takes it back.\n");
   std::string cause;
   try {
     try {
       return run(goes_back() ? back() : forward);
+    } catch (const FailedHarmlessly& failure) {
+      cause = failure.text + "\n";
     } catch (const StepFailed& failure) {
       if (goes_back() || has_reached(forward, point_of_no_return)) throw;
       cause = failure.text + "\n";

@@ -17,6 +17,9 @@ struct Waits {
   std::string why;
 };
 
+// The step at the point of no return has failed, and the members have shown that it has changed nothing.
+struct FailedHarmlessly : StepFailed {};
+
 class Operation {
  public:
   // With the record of an unfinished one of this kind, if there is one. Throws Failure if another is in the way.
@@ -44,6 +47,8 @@ class Operation {
   // The same, but a step that fails before `point_of_no_return` is followed by `back`.
   bool run(const Plan& forward, std::string_view point_of_no_return, const std::function<Plan()>& back);
   void turn_back();
+  // To the step where it has turned back. `command` goes on from there.
+  void turn_forward(const std::string& command);
   void note(const std::string& says);
 
  private:

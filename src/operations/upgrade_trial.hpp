@@ -1,0 +1,20 @@
+// Trials of the new version on an empty cluster, while the old one serves. Each throws Failed with the remedy.
+#pragma once
+
+#include "operations/private_server.hpp"
+#include "operations/upgrade.hpp"
+
+namespace matriarch::operations {
+
+// REQUIRES for these: the trial server runs.
+void try_parameters(const Upgrade& upgrade, const PrivateServer& trial);
+void try_extensions(const Upgrade& upgrade, const PrivateServer& trial);
+void try_schema(const Upgrade& upgrade, const PrivateServer& trial);
+// A sentence for each collation that the new programs sort by another version of. REQUIRES: the schema is loaded.
+Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial);
+
+// Starts the stopped trial server with the node's real configuration, keys and rules of access, and logs in as an
+// ordinary user. It is left running with that configuration.
+void try_files_of_site(const Upgrade& upgrade, const PrivateServer& trial);
+
+}  // namespace matriarch::operations
