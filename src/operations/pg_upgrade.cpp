@@ -61,11 +61,13 @@ void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Login& 
 // In portions, because only the end of a long output is kept.
 void for_each_record(const fs::path& bin_dir, const fs::path& wal, model::Lsn from, const model::ControlData& until,
                      const std::function<void(const std::string& line)>& visit) {
-  constexpr std::size_t kPortion = 500;
+  constexpr std::size_t kPortion = 500, kRecordHeader = 24;
+  // After a switch of files pg_waldump judges the next header even if it was told to end before it.
+  const model::Lsn end{until.checkpoint_lsn.value + kRecordHeader};
   for (std::size_t count = kPortion; count == kPortion && from < until.checkpoint_lsn;) {
     const std::string dump =
         run({bin_dir / "pg_waldump", "-p", wal, "-t", std::to_string(until.checkpoint_timeline.value), "-s",
-             model::format_lsn(from), "-e", model::format_lsn(until.checkpoint_lsn), "-n", std::to_string(kPortion)});
+             model::format_lsn(from), "-e", model::format_lsn(end), "-n", std::to_string(kPortion)});
     count = 0;
     for (const auto line : postgres::lines_of(dump)) {
       if (const auto record = postgres::parse_wal_record(line)) {
