@@ -41,7 +41,12 @@ constexpr const char* kTablesInTheMiddle = R"(
 SELECT format('the subscription %s is still copying the table %s of the database %s: wait until that has ended', subname, srrelid::regclass, current_database())
 FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid WHERE srsubstate NOT IN ('i', 'r'))";
 
-// The agent's own sessions write nothing.
+// The agent's empty messages, by which it makes standbys report, are no changes.
+constexpr const char* kHasChanges = R"(
+SELECT count(*) >= 10000 OR count(*) FILTER (WHERE encode(data, 'escape') !~ '^(BEGIN|COMMIT|message: transactional: 1 prefix: matriarch, sz: 0 content:)$') > 0
+FROM pg_logical_slot_peek_binary_changes('matriarch_peek', NULL, 10000, 'skip-empty-xacts', '1', 'include-xids', '0'))";
+
+// The agent's own sessions change no table.
 constexpr const char* kEndOtherSessions = R"(
 SELECT format('%s %s', backend_type, pid), pg_terminate_backend(pid) FROM pg_stat_activity
 WHERE datid IS NOT NULL AND backend_type <> 'walsender' AND NOT coalesce(application_name ~ '^Matriarch' AND usename = session_user, false))";
@@ -59,18 +64,17 @@ Words databases_that_replicate(const Login& login) {
 // Why its consumer may lack something; empty: no change lies ahead of the slot. A copy is decoded, because the slot may
 // be in use, and its own plugin may want options. REQUIRES: a session in the slot's database.
 std::string unread_in(Session& session, const std::string& slot, model::Milliseconds limit) {
-  const std::string copy = "'matriarch_peek_' || pg_backend_pid()";
-  std::string unread;
+  std::string has_changes;
   const std::string failure = failure_of([&] {
-    session.ask(fmt::format("SET statement_timeout = {}", std::max<std::int64_t>(limit.count(), 1000)));
-    session.ask(
-        fmt::format("SELECT pg_copy_logical_replication_slot({}, {}, true, 'test_decoding')", sql_literal(slot), copy));
-    unread = session.ask_one(fmt::format(
-        "SELECT count(*) FROM pg_logical_slot_peek_binary_changes({}, NULL, 1, 'skip-empty-xacts', '1')", copy));
-    session.ask(fmt::format("SELECT pg_drop_replication_slot({})", copy));
+    session.ask(fmt::format("SET statement_timeout = {}", limit.count()));
+    session.ask(fmt::format("SELECT pg_copy_logical_replication_slot({}, 'matriarch_peek', true, 'test_decoding')",
+                            sql_literal(slot)));
+    has_changes = session.ask_one(kHasChanges);
+    session.ask("SELECT pg_drop_replication_slot('matriarch_peek')");  // an error drops it too
   });
+  session.ask("RESET statement_timeout");
   if (!failure.empty()) return fmt::format("may hold changes that its consumer has not confirmed ({})", failure);
-  return unread == "0" ? "" : "holds changes that its consumer has not confirmed";
+  return has_changes == "t" ? "holds changes that its consumer has not confirmed" : "";
 }
 
 std::string not_drained(const std::string& slot, const std::string& why, bool has_consumer) {
@@ -124,27 +128,39 @@ class Drain {
     }
   }
 
+  // A slot that nobody reads is drained at once or never, for its consumer cannot log in any more. It is moved to the
+  // end, where pg_upgrade wants it.
+  void pass_over_nothing(const std::string& slot, const std::string& database, const std::string& end) {
+    Session& session = databases_.at(database);
+    if (const std::string why = unread_in(session, slot, kTimeToDrain); !why.empty())
+      throw Failed(not_drained(slot, why, false));
+    session.ask(fmt::format("SELECT pg_replication_slot_advance({}, '{}')", sql_literal(slot), end));
+  }
+
   // Decoding is the second way, for a consumer that confirms only what it was sent.
   void await_consumers(const std::string& end) {
+    constexpr std::chrono::seconds kBetweenDecodings{1};
     const std::string behind =
         fmt::format("SELECT slot_name, database, active FROM {} AND NOT coalesce(confirmed_flush_lsn >= '{}', false)",
                     kLogicalSlots, end);
-    for (auto decode_at = std::chrono::steady_clock::now();;
+    for (auto decode_at = std::chrono::steady_clock::now() + kBetweenDecodings;;
          std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
-      const auto slots = watch_.ask(behind);
+      auto slots = watch_.ask(behind);
+      for (const Words& slot : slots) {
+        if (slot[2] != "t") pass_over_nothing(slot[0], slot[1], end);
+      }
+      std::erase_if(slots, [](const Words& slot) { return slot[2] != "t"; });
       if (slots.empty()) return;
       if (std::chrono::steady_clock::now() < decode_at) continue;
+      const bool is_last_look = time_left().count() <= 0;
       Words reasons;
-      bool is_hopeless = time_left().count() <= 0;
       for (const Words& slot : slots) {
-        const std::string why = unread_in(databases_.at(slot[1]), slot[0], time_left());
-        if (why.empty()) continue;
-        reasons.push_back(not_drained(slot[0], why, slot[2] == "t"));
-        is_hopeless |= slot[2] != "t";  // it cannot log in any more
+        const std::string why = unread_in(databases_.at(slot[1]), slot[0], 2 * kBetweenDecodings);
+        if (!why.empty()) reasons.push_back(not_drained(slot[0], why, true));
       }
-      if (reasons.empty() || is_hopeless) return refuse_for(reasons);
-      tell_progress(reasons.front().substr(0, reasons.front().find(':')));
-      decode_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(500);
+      if (reasons.empty() || is_last_look) return refuse_for(reasons);
+      tell_progress("waiting for the consumer of " + slots.front()[0]);
+      decode_at = std::chrono::steady_clock::now() + kBetweenDecodings;
     }
   }
 
