@@ -137,6 +137,7 @@ class UpgradeCheck {
     if (passes("extensions", [&] { try_extensions(upgrade_, trial_); }) && is("primary")) {
       passes("the schema", [&] {
         try_schema(upgrade_, trial_);
+        for (const std::string& stuck : extensions_without_update(upgrade_, trial_)) losses_.emplace_back(stuck);
         afterwards_ = json::value_from(changed_collations(upgrade_, trial_)).as_array();
       });
     }

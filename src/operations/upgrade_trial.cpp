@@ -1,6 +1,7 @@
 #include "operations/upgrade_trial.hpp"
 
 #include "operations/data_files.hpp"
+#include "operations/pg_upgrade.hpp"
 #include "operations/session.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
@@ -57,7 +58,8 @@ fs::path configuration_without_translated_parameter(const Upgrade& upgrade) {
 // The libraries that ALTER DATABASE and ALTER ROLE ask for are tried one by one.
 void log_in_as_ordinary_user(const Upgrade& upgrade, const PrivateServer& trial) {
   ask(trial.login(), "CREATE ROLE matriarch_trial LOGIN");
-  Login ordinary = trial.login();
+  ask(trial.login(), "CREATE DATABASE matriarch_trial TEMPLATE template0");  // the site's may be closed to that role
+  Login ordinary = login_at(trial, "matriarch_trial");
   ordinary["user"] = "matriarch_trial";
   ordinary["options"] = "-c application_name=trial";
   Words settings = column_of(ask(upgrade.node.login(), R"(
@@ -125,6 +127,25 @@ void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
   refuse_for(reasons);
 }
 
+Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& trial) {
+  Words stuck;
+  for (const std::string& database : upgrade.node.databases()) {
+    for (const Words& extension : ask(upgrade.node.login(database), "SELECT extname, extversion FROM pg_extension")) {
+      for (const std::string& version :
+           column_of(ask(trial.login(), fmt::format("SELECT default_version FROM pg_available_extensions WHERE name = "
+                                                    "{0} AND default_version <> {1} AND NOT EXISTS "
+                                                    "(SELECT FROM pg_extension_update_paths({0}) WHERE source = {1} "
+                                                    "AND target = default_version AND path IS NOT NULL)",
+                                                    sql_literal(extension[0]), sql_literal(extension[1])))))
+        stuck.push_back(
+            fmt::format("the extension {} of the database {} has no update from {} to {}, and may not work until it is "
+                        "created anew",
+                        extension[0], database, extension[1], version));
+    }
+  }
+  return stuck;
+}
+
 Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
   Words changes;
   for (const std::string& database : upgrade.node.databases()) {
@@ -149,10 +170,9 @@ void try_files_of_site(const Upgrade& upgrade, const PrivateServer& trial) {
   Login settings{{"config_file", file},
                  {"data_directory", trial.data},
                  {"external_pid_file", trial.home / "pid"},
-                 {"max_worker_processes", "0"},
-                 {"autovacuum", "off"},
                  {"fsync", "off"},
                  {"ssl", ask_one(own, "SHOW ssl")}};
+  settings.merge(silence_of(upgrade.to));
   if (std::stoi(upgrade.to) < 15) settings["stats_temp_directory"] = "pg_stat_tmp";
   Login with_access = settings;
   for (const std::string name : {"hba_file", "ident_file"}) with_access[name] = ask_one(own, "SHOW " + name);

@@ -10,6 +10,8 @@ namespace matriarch::operations {
 void try_parameters(const Upgrade& upgrade, const PrivateServer& trial);
 void try_extensions(const Upgrade& upgrade, const PrivateServer& trial);
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial);
+// A sentence for each extension that would stay at its old version.
+Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& trial);
 // A sentence for each collation that the new programs sort by another version of. REQUIRES: the schema is loaded.
 Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial);
 
