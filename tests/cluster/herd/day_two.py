@@ -29,6 +29,9 @@ class DayTwo(Herd):
                             f"PGBACKREST_LOG_PATH={node.directory}"]
             node.extra["restapi"] = {"authentication": {"username": "admin", "password": "secret"}}
 
+    def store_section(self, node):
+        return {"embedded": super().store_section(node)["embedded"] | {"two_voters_without_witness": len(self.nodes) == 2}}
+
     def start(self, deadline_s=60):
         super().start(deadline_s)
         for node in self.nodes:
