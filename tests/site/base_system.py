@@ -1,7 +1,9 @@
 """The Debian that every host begins with. Made once, from where this machine's apt takes its packages, and kept below build/."""
+import fcntl
 import hashlib
 import shutil
 import subprocess
+from contextlib import contextmanager
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
@@ -30,6 +32,16 @@ def digest(text):
     return hashlib.sha256(text.encode()).hexdigest()[:12]
 
 
+@contextmanager
+def alone():
+    """Several sites may run at once, and share what lies below build/."""
+    CACHE.parent.mkdir(exist_ok=True)
+    with open(CACHE.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+@alone()
 def base_root(suite="bookworm"):
     cache = CACHE if suite == "bookworm" else CACHE.with_name(f"site-{suite}")
     root = cache / f"debian-{digest(INSTALLED + FINISH)}"
@@ -50,6 +62,7 @@ def download_for(root, package):
     download(root, ", ".join(output("dpkg-deb", "--field", package, field) for field in ("Depends", "Recommends")))
 
 
+@alone()
 def download(root, wanted):
     done = root / f"var/cache/apt/downloaded-{digest(wanted)}"
     if done.exists():

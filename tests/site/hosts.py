@@ -19,13 +19,13 @@ NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "a
 
 
 class Host:
-    """A disk that begins as the site's layers, and keeps what is written through every power cut."""
+    """A disk that begins as the site's layers, and keeps what is written through every power cut. /mnt/volumes is a second file system."""
 
     def __init__(self, site, name):
         self.site, self.name, self.address = site, name, f"10.0.0.{NUMBERS[name]}"
         self.disk, self.network, self.cgroup = site.work / name, f"{site.network}-{name}", site.cgroup / name
         self.nspawn = self.init = None
-        for directory in ("upper/etc/systemd/network", "work", "root"):
+        for directory in ("upper/etc/systemd/network", "work", "root", "volumes"):
             (self.disk / directory).mkdir(parents=True)
         # Its own name as Debian's installer writes it.
         names = "".join(f"{'127.0.1.1' if one == name else f'10.0.0.{number}'} {one}.example.org {one}\n" for one, number in NUMBERS.items())
@@ -53,7 +53,7 @@ class Host:
         with open(self.disk / "console", "a") as console:
             self.nspawn = subprocess.Popen(
                 ["unshare", "--mount", "--propagation=slave", "--time", f"--monotonic={back}", f"--boottime={back}", "--fork", HERE / "boot",
-                 self.disk, ":".join(map(str, self.site.layers)), self.cgroup, self.network, self.site.shared, base_root()],
+                 self.disk, ":".join(map(str, self.site.layers)), self.cgroup, self.network, self.site.shared, base_root(), self.site.nfs],
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True)
 
     def wait_for_boot(self):
@@ -81,11 +81,15 @@ class Host:
         run("ip", "netns", "del", self.network)
         self.nspawn = self.init = None
 
-    def type(self, command, answers="", may_fail=False, quiet=False, **environment):
-        """What a shell does with that line, as root on this host. Returns what it printed."""
+    def shell(self, command, **environment):
+        """The words that run that line as root on this host."""
         login = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', self.cgroup / "payload/login/cgroup.procs", "nsenter", "--all", f"--target={self.init}"]
         variables = [f"{key}={value}" for key, value in (ENVIRONMENT | environment).items()]
-        done = subprocess.run([*login, "/usr/bin/env", "-i", *variables, "bash", "-c", command], input=answers, capture_output=True, text=True, timeout=180)
+        return [*login, "/usr/bin/env", "-i", *variables, "bash", "-c", command]
+
+    def type(self, command, answers="", may_fail=False, quiet=False, **environment):
+        """What a shell does with that line, as root on this host. Returns what it printed."""
+        done = subprocess.run(self.shell(command, **environment), input=answers, capture_output=True, text=True, timeout=180)
         failed = done.returncode != 0 and not may_fail
         if failed or not quiet:
             print(f"{time.strftime('%T')} {self.name}# {command}\n{done.stdout}{done.stderr}", flush=True)
@@ -129,15 +133,19 @@ class Host:
 
 
 class Site:
-    """This machine itself has no address there. Hosts see `shared` as /src: the packages, and the programs of this directory."""
+    """This machine itself has no address there. Hosts see `shared` as /src: the packages, and the programs of this directory.
+    They see `nfs` as /mnt/nfs, and can write there. Disks `in_memory` are quicker, and say nothing about times on real ones."""
 
-    def __init__(self, suite="bookworm"):
-        self.layers, self.hosts = [base_root(suite)], []
+    def __init__(self, suite="bookworm", in_memory=False):
+        self.layers, self.hosts, self.in_memory = [base_root(suite)], [], in_memory
         self.work = Path(tempfile.mkdtemp(prefix="site-", dir="/tmp"))
-        self.shared, self.network = self.work / "shared", f"site{uuid.uuid4().hex[:6]}"
+        self.shared, self.nfs, self.network = self.work / "shared", self.work / "nfs", f"site{uuid.uuid4().hex[:6]}"
         self.cgroup = Path(output("findmnt", "--first-only", "-n", "-t", "cgroup2", "-o", "TARGET")) / self.network
 
     def __enter__(self):
+        if self.in_memory:
+            run("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", self.work)
+        self.nfs.mkdir()
         self.cgroup.mkdir()
         run("ip", "netns", "add", self.network)
         run("ip", "-n", self.network, "link", "add", "name", "lan", "up", "type", "bridge")
@@ -152,9 +160,35 @@ class Site:
         [image] = self.begin("image")
         image.type(f"cd /src && {blocks('README.md')[1][1]}", "y\n", quiet=True)
         image.type("systemctl stop 'postgresql@*'", quiet=True)
-        image.cut_power()
-        self.layers.insert(0, (image.disk / "upper").rename(self.work / "installed"))
-        image.destroy()
+        self.add_layer(image)
+
+    def add_layer(self, host):
+        """That host ends, and each later one begins with what was written on it."""
+        host.cut_power()
+        self.layers.insert(0, (host.disk / "upper").rename(self.work / f"layer-{len(self.layers)}"))
+        host.destroy()
+
+    def save(self, name):
+        """All hosts end. Returns their disks and what /mnt/nfs had, for `revive`."""
+        saved = self.work / name
+        for host in self.hosts:
+            host.cut_power()
+            (saved / "hosts" / host.name).mkdir(parents=True)
+            for directory in ("upper", "volumes"):
+                (host.disk / directory).rename(saved / "hosts" / host.name / directory)
+        self.nfs.rename(saved / "nfs")
+        self.nfs.mkdir()
+        self.clear()
+        return saved
+
+    def revive(self, saved):
+        """Hosts with copies of those disks. As layers they would not do: no directory of a layer can be renamed."""
+        hosts = [Host(self, disk.name) for disk in sorted((saved / "hosts").iterdir())]
+        for source, place in [(saved / "nfs", self.nfs), *((saved / "hosts" / host.name, host.disk) for host in hosts)]:
+            run("cp", "--archive", "--sparse=always", "--no-target-directory", source, place)
+        self.hosts += hosts
+        self.boot(hosts)
+        return hosts
 
     def begin(self, *names):
         """Fresh hosts, on each of which Debian's own empty cluster runs."""
@@ -173,9 +207,13 @@ class Site:
     def clear(self):
         for host in list(self.hosts):
             host.destroy()
+        shutil.rmtree(self.nfs)
+        self.nfs.mkdir()
 
     def __exit__(self, kind, error, trace):
         self.clear()
         run("ip", "netns", "del", self.network)
         self.cgroup.rmdir()
+        if self.in_memory:
+            run("umount", self.work)
         shutil.rmtree(self.work)
