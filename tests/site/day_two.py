@@ -5,6 +5,9 @@ from base_system import PROJECT, output, run
 from manual import until
 
 S3 = {"AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "the-s3-secret", "AWS_ENDPOINT_URL": "https://backup"}
+# 17.12 gives columns an option that 18.6 does not know, and the check refuses that pair. A site would wait for a newer 18.
+FOR_OLDER_MINOR_VERSION = """UPDATE pg_attribute SET attoptions = NULL
+WHERE attrelid >= 16384 AND attoptions::text ~ 'pg_attver' AND current_setting('server_version') ~ '^17'"""
 
 
 def install(hosts, name, fetch, link):

@@ -5,6 +5,7 @@ from manual import until
 LOGIN = "user=app password=secret dbname=postgres"  # the README's
 VERIFIED = "sslmode=verify-full sslrootcert=/etc/authority.crt"
 ROUTERS = {"haproxy": f"host=app.example.org port=5000 {VERIFIED} {LOGIN}", "pgbouncer": f"host=app.example.org port=6432 {LOGIN}"}
+FILES = {"haproxy": "/etc/haproxy/haproxy.cfg", "pgbouncer": "/etc/pgbouncer/matriarch.ini"}
 # A host without power sends no reset.
 TIMEOUTS = "connect_timeout=2 keepalives_idle=2 keepalives_interval=1 tcp_user_timeout=4000"
 
@@ -22,12 +23,16 @@ def dsn_of_primary(cluster, user, application):
 def start_routers(host, cluster):
     for node in cluster.hosts:
         node.type(f"matriarch tls renew --tls-name {host.name}.example.org")
+    serve_routers(host, cluster, FILES)
+
+
+def serve_routers(host, cluster, routers):
     primary = cluster.settle()
     host.write("/etc/authority.crt", primary.read(AUTHORITY))
     host.write("/etc/pgbouncer/userlist.txt", primary.ask("""SELECT format('"%s" "%s"', rolname, rolpassword) FROM pg_authid WHERE rolname = 'app'""") + "\n")
     host.write("/etc/pgbouncer/pgbouncer.ini", "[pgbouncer]\n%include /etc/pgbouncer/matriarch.ini\npool_mode = transaction\n")
-    for router, file in (("haproxy", "/etc/haproxy/haproxy.cfg"), ("pgbouncer", "/etc/pgbouncer/matriarch.ini")):
-        generate = f"env PATRONI_CTL_CACERT=/etc/authority.crt matriarch -d https://db1:8008 generate {router} --output {file}"
+    for router in routers:
+        generate = f"env PATRONI_CTL_CACERT=/etc/authority.crt matriarch -d https://db1:8008 generate {router} --output {FILES[router]}"
         host.type(f"{generate} && systemctl start {router}")
         host.serve(f"matriarch-{router}", f"{generate} --follow --reload 'systemctl reload {router}'")
 

@@ -1,11 +1,8 @@
 """docs/upgrading.md as it is written: 15 to 17 to 18, with 500 tables and a tablespace, under pgbench through PgBouncer."""
-import time
-
 import pytest
-import yaml
-from day_two import S3, ObjectStore, install, install_postgresql, make_tablespace
+from day_two import FOR_OLDER_MINOR_VERSION, S3, ObjectStore, install, install_postgresql, make_tablespace
 from manual import blocks, until
-from routers import ROUTERS
+from pooled_load import POOLER, PooledLoad, let_cluster_pause
 from writers import Pgbench
 
 TABLES = """DO $$ BEGIN FOR i IN 1..500 LOOP
@@ -13,10 +10,6 @@ EXECUTE format('CREATE TABLE t%s (id int PRIMARY KEY, note text) TABLESPACE %s',
 EXECUTE format('INSERT INTO t%s SELECT n, md5(n::text) FROM generate_series(1, 20) n', i); END LOOP; END $$; CREATE EXTENSION amcheck"""
 CHECKSUMS = """SELECT md5(string_agg(query_to_xml(format('SELECT count(*), sum(hashtext(t::text)) FROM %I t', tablename), false, true, '')::text, '' ORDER BY tablename))
 FROM pg_tables WHERE schemaname = 'public'"""
-# 17.12 gives columns an option that 18.6 does not know, and the check refuses that pair. A site would wait for a newer 18.
-FOR_OLDER_MINOR_VERSION = """UPDATE pg_attribute SET attoptions = NULL
-WHERE attrelid >= 16384 AND attoptions::text ~ 'pg_attver' AND current_setting('server_version') ~ '^17'"""
-POOLER = f"'{ROUTERS['pgbouncer']}'"
 
 
 @pytest.fixture(scope="module")
@@ -27,12 +20,7 @@ def shop(cluster, app):
     make_tablespace(cluster)
     cluster.settle().ask(f"{TABLES}; GRANT CREATE ON SCHEMA public TO app")
     app.type(f"pgbench --initialize --init-steps=dtp {POOLER}")
-    app.type("echo admin_users = app >> /etc/pgbouncer/pgbouncer.ini; systemctl reload pgbouncer")
-    for host in cluster.hosts:
-        file = yaml.safe_load(host.read("/etc/matriarch/main.yml"))
-        file["matriarch"]["pgbouncer"] = {"hosts": ["app"], "username": "app", "password": "secret"}
-        host.write("/etc/matriarch/main.yml", yaml.safe_dump(file))
-        host.type("systemctl reload matriarch@main")
+    let_cluster_pause(app, cluster)
     return cluster
 
 
@@ -51,17 +39,10 @@ def upgrade_under_load(cluster, app, version, scale):
     install_postgresql(cluster.hosts, version)
     app.type(f"pgbench --initialize --init-steps=Gv --scale={scale} {POOLER}", quiet=True)
     cluster.settle().ask(FOR_OLDER_MINOR_VERSION, quiet=True)
-    app.type(f"systemd-run --unit=load{version} /usr/lib/postgresql/15/bin/pgbench -n --client=4 --rate=20 --time=3600 --log --log-prefix=/run/load{version} {POOLER}")
+    load = PooledLoad(app, cluster, f"load{version}")
     for command in blocks("docs/upgrading.md", "## PostgreSQL, major version", "\n##")[0]:
         assert "Warning" not in cluster.type(command.replace("18", str(version)), "y\n")
-    ended = time.time()
-    until(lambda: cluster.settle().ask(f"SELECT max(mtime) > to_timestamp({ended}) FROM pgbench_history") == "t", 30, "pgbench goes on")
-    app.type(f"systemctl kill --signal=ALRM load{version}")  # its own way to end
-    said = until(lambda: "tps =" in (text := app.type(f"journalctl -o cat -u load{version}", quiet=True)) and text, 20, "pgbench has ended")
-    assert "failed transactions: 0 " in said and "aborted" not in said, said
-    commits = sorted(int(line[4]) + int(line[5]) / 1e6 for line in map(str.split, app.type(f"cat /run/load{version}.*", quiet=True).splitlines()))
-    assert int(cluster.settle().ask("SELECT count(*) FROM pgbench_history")) == len(commits)
-    return max(later - earlier for earlier, later in zip(commits, commits[1:]))
+    return load.end()
 
 
 @pytest.fixture(scope="module")
