@@ -1,10 +1,13 @@
 """The site that a story begins with: see README.md."""
 import pytest
 from cluster import Cluster
+from hosts import Site
+from old_cluster import Pasts
 from repository import Repository
 from residents import Residents
 from routers import start_routers
 from site_fixtures import installed_site, pytest_exception_interact, site  # noqa: F401
+from traits import SHARED
 
 
 def host_without_server(site, name):  # noqa: F811
@@ -41,6 +44,21 @@ def residents(request, cluster, repository, app):
     """They come after the first backup, so all that they write must come back from the archive."""
     [warehouse] = cluster.site.begin("warehouse")
     return Residents(app, warehouse, cluster, without=getattr(request.module, "WITHOUT", ()))
+
+
+@pytest.fixture(scope="session")
+def saved_pasts():
+    """At a site of their own, whose hosts have more programs."""
+    with Site(in_memory=True) as own:
+        own.install()
+        yield Pasts(own, SHARED)
+
+
+@pytest.fixture(scope="module")
+def pasts(saved_pasts):
+    """`cluster(VERSION, TRAITS)` gives an old cluster."""
+    yield saved_pasts
+    saved_pasts.site.clear()
 
 
 def pytest_terminal_summary(terminalreporter):

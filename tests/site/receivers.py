@@ -1,5 +1,6 @@
 """Residents that receive the primary's WAL and are no members, each on a permanent slot of its name."""
 import json
+import re
 import shlex
 from contextlib import contextmanager
 
@@ -47,6 +48,7 @@ class Subscriber(Receiver):
     def start(self, primary):
         self.host.write("/etc/authority.crt", primary.read(AUTHORITY))
         schema = primary.type(f"runuser -u postgres -- pg_dump --schema-only --no-owner --no-privileges -t '{'|'.join(self.tables)}'", quiet=True)
+        schema = re.sub(r"(?m)^SET .*", "", schema)  # a newer pg_dump sets what this server does not know
         self.host.type("runuser -u postgres -- psql -v ON_ERROR_STOP=1", schema, quiet=True)
         primary.ask(f"ALTER PUBLICATION {self.name} ADD TABLE {', '.join(self.tables)}")
         self.host.ask(f"CREATE SUBSCRIPTION {self.name} CONNECTION '{self.dsn}' PUBLICATION {self.name} WITH (create_slot = false)")

@@ -3,6 +3,8 @@ import pytest
 from base_system import PROJECT
 from hosts import Site
 
+LOGS = "journalctl --output=short-precise; tail -n 2000 /var/log/postgresql/* $(find /run/matriarch -name log -type f)"
+
 
 @pytest.fixture(scope="session")
 def installed_site():
@@ -20,12 +22,13 @@ def site(installed_site):
 
 def pytest_exception_interact(node, report):
     """Hosts go with their tests, so their logs are kept at a failure."""
-    site = getattr(node, "funcargs", {}).get("installed_site")
+    fixtures = getattr(node, "funcargs", {})
+    site = fixtures["saved_pasts"].site if "saved_pasts" in fixtures else fixtures.get("installed_site")
     if site is None:
         return
     kept = PROJECT / "build/site/logs" / node.name.replace("/", "_")
     kept.mkdir(parents=True, exist_ok=True)
     for host in site.hosts:
         if host.init:
-            (kept / f"{host.name}.log").write_text(host.type("journalctl --output=short-precise; tail -n 2000 /var/log/postgresql/*", may_fail=True, quiet=True))
+            (kept / f"{host.name}.log").write_text(host.type(LOGS, may_fail=True, quiet=True))
     report.sections.append(("logs of the hosts", str(kept)))
