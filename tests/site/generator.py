@@ -1,0 +1,279 @@
+"""From a seed: an old cluster, a few operations on it with their faults, and the judge after each."""
+import random
+import re
+import shlex
+from dataclasses import replace
+from typing import NamedTuple
+
+import faults
+import inventory
+import judge
+import traits
+from commands import operation_is_unfinished, type_command
+from day_two import FOR_OLDER_MINOR_VERSION
+from manual import until
+from old_cluster import STANZA, sql
+
+BESIDE = "/var/lib/postgresql/then"
+NEXT_VERSION = {15: 17, 17: 18}
+
+
+class Moment(NamedTuple):
+    """What the primary had, the segment with the last commit before, and the options by which a restore can ask for it."""
+
+    data: dict
+    segment: str
+    targets: list
+
+
+class Story:
+    """Each operation is a method. It begins with `before`, the inventory of the present, and `moments` to go back to."""
+
+    def __init__(self, seed):
+        self.dice, self.told, self.moments, self.counts = random.Random(seed), [], [], {"done": 0, "refused": 0}
+        self.version = self.dice.choice((15, 15, 17))
+        self.traits = [self.make(trait) for trait in traits.OPTIONAL if self.dice.random() < trait.CHANCE and self.version >= trait.SINCE_VERSION]
+        # Seeds in a row take turns with one of the operations, so that thirty have them all.
+        weighted = [operation for operation, weight in OPERATIONS.items() for _ in range(weight)]
+        self.operations = [weighted[seed * 7 % len(weighted)], self.dice.choice(weighted)]
+        self.dice.shuffle(self.operations)
+        self.operations += self.dice.choice(([], [], [self.dice.choice(weighted)], [self.dice.choice(ENDINGS)]))
+        # Dice of its own for each operation: its choices do not depend on how those before have ended.
+        self.seeds = [self.dice.random() for _ in self.operations]
+
+    def make(self, trait):
+        return trait(sorted(self.dice.sample(["db1", "db2", "db3"], self.dice.choice((1, 2))))) if trait is traits.ChecksumsOnSome else trait()
+
+    def __str__(self):
+        return f"{self.version} with {' '.join(map(str, self.traits))}: {'; '.join(self.told)}"
+
+    def play(self, pasts):
+        """Asserts that the judge has no finding."""
+        print(self)
+        self.cluster = pasts.cluster(self.version, self.traits)
+        for operation, seed in zip(self.operations, self.seeds):
+            self.dice, self.excuses = random.Random(seed), ""
+            self.told.append(operation.__name__.replace("_", " "))
+            self.cluster.work(self.cluster.settle())
+            self.moments.append(self.note_moment())
+            self.cluster.work(self.cluster.settle())
+            self.before = inventory.of_cluster(self.cluster, thorough=False)
+            operation(self)
+
+    def note_moment(self):
+        primary, segment = inventory.prove_service(self.cluster)
+        data, name = inventory.of_server(primary, "data"), f"{self.cluster.day} days old"
+        position, moment, in_words = sql(primary, f"""SELECT pg_create_restore_point('{name}'); SELECT clock_timestamp();
+            SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC-2', 'YYYY-MM-DD"T"HH24:MI:SS.US+02:00')""").splitlines()
+        return Moment(data, segment, [f"--to '{moment}'", f"--to {in_words}", f"--to {position}", f"--to-name {shlex.quote(name)}"])
+
+    # ---- what all operations do ----
+
+    def any_member(self):
+        return self.dice.choice(self.cluster.hosts)
+
+    def any_standby(self):
+        return self.dice.choice([host for host in self.cluster.hosts if host.name != self.before.primary])
+
+    def any_moment(self, kinds=4):
+        """Also one on a timeline that a restore has given up."""
+        moment = self.moments[int(self.dice.random() * len(self.moments))]
+        return moment, self.dice.choice(moment.targets[:kinds])
+
+    def any_fault(self, lines, needs=None, may_interrupt=True):
+        """For a command that prints about that many lines, and `needs` the WAL up to that moment."""
+        line, host, seconds, leaves_empty_file = self.dice.randint(1, lines), self.any_member(), self.dice.randint(3, 8), self.dice.random() < 0.5
+        choices = [faults.RepositoryAway(line - 1, seconds), faults.RepositoryReadOnly()]
+        if may_interrupt:
+            choices += [faults.Kill(line), faults.Kill(line), faults.PowerCut(line, host), faults.PowerCut(line, host)]
+        if needs:
+            choices += [faults.LostWal(needs.segment, leaves_empty_file)] * 2
+        return self.dice.choice(choices) if self.dice.random() < 0.5 else faults.Fault()
+
+    def type(self, words, fault=faults.Fault(), host=None):
+        outcome = type_command(self.cluster, host or self.any_member(), f"matriarch {words}", fault)
+        if str(fault) and outcome.was_struck:
+            self.told[-1] += f" [{fault}]"
+            if isinstance(fault, faults.PowerCut):
+                self.excuses += judge.ANOTHER_PRIMARY_OR_A_CRASH + "\n"
+        self.counts["done" if outcome.has_succeeded else "refused"] += 1
+        if not outcome.has_succeeded:
+            self.told[-1] += f" REFUSED ({outcome.last_words[-160:]})"
+            assert not outcome.has_stopped_a_server, f"`{words}` has failed after it had stopped a server: {outcome.last_words}"
+        return outcome
+
+    def hear_judge(self, plan="", data=None):
+        """Without a plan nothing may differ."""
+        self.convict(judge.findings(self.cluster, self.before, self.excuses + plan, data))
+
+    def hear_judge_at_end(self, outcome, plan="", data=None):
+        self.hear_judge(*((f"{plan}\n{outcome.plan}", data) if outcome.has_succeeded else ()))
+        assert not operation_is_unfinished(self.cluster), "`status` says that an operation has not ended"
+
+    def hear_judge_of_copy(self, host, outcome, data, sockets=inventory.SOCKETS):
+        found = judge.differences_of_data(host.name, data, inventory.of_server(host, "data amcheck", sockets))
+        self.convict(judge.unannounced(found, outcome.plan))
+
+    @staticmethod
+    def convict(findings):
+        assert not findings, f"{len(findings)} not in the plan: " + "\n".join(map(str, findings))
+
+    def new_backups(self):
+        return {name: state for name, state in inventory.of_repositories(self.cluster.site)["backup"].items() if name not in self.before.shared["backup"]}
+
+    # ---- the operations ----
+
+    def backup_now(self):
+        outcome = self.type(f"backup now --type {self.dice.choice(('full', 'diff', 'incr'))}", self.any_fault(1))
+        assert not outcome.has_succeeded or "sound" in self.new_backups().values(), f"it reports success, and the new backups are {self.new_backups()}"
+        self.hear_judge_at_end(outcome)
+
+    def backup_of_damaged_page_and_reinit(self):
+        """Without checksums nobody could know of the damage."""
+        has_checksums = all(member["server"]["checksums"] == "on" for member in self.before.members.values())
+        hosts = sorted(self.dice.sample(self.cluster.hosts, self.dice.choice((2, 3))), key=lambda host: host.name)
+        outcome = self.type("backup now --type full", faults.DamagedPage(hosts) if has_checksums else faults.Fault())
+        assert not outcome.has_succeeded or "sound" in self.new_backups().values(), f"it reports success, and the new backups are {self.new_backups()}"
+        self.reinit()
+
+    def backup_verify(self):
+        fault = self.any_fault(1, needs=self.moments[-1])
+        outcome = self.type("backup verify", fault)
+        assert not (outcome.has_succeeded and isinstance(fault, faults.LostWal)), f"it finds the backup good, with {fault}"
+        self.hear_judge_at_end(outcome)
+
+    def backup_setup_elsewhere(self):
+        place = f"/mnt/nfs/since-day-{self.cluster.day}"
+        self.cluster.make_repository(place)
+        outcome = self.type(f"backup setup --repo {place} --force", self.any_fault(2))
+        if outcome.has_succeeded:
+            assert any(name.startswith(place.split("/")[-1]) for name in self.new_backups()), f"it reports success, and {place} has no backup"
+            self.cluster.repository, self.moments = place, []
+        self.hear_judge_at_end(outcome, judge.ANOTHER_REPOSITORY)
+
+    def switchover(self):
+        candidate = self.cluster.synchronous_standby()
+        outcome = self.type(f"switchover main --candidate {candidate.name} --force")
+        assert not outcome.has_succeeded or self.cluster.settle() is candidate, f"it reports success, and {candidate.name} does not lead"
+        self.hear_judge_at_end(outcome, judge.ANOTHER_PRIMARY_OR_A_CRASH)
+
+    def reinit(self):
+        standby = self.any_standby()
+        self.hear_judge_at_end(self.type(f"reinit main {standby.name} --force --wait", self.any_fault(1, needs=self.moments[-1], may_interrupt=False)))
+
+    def restore(self):
+        moment, target = self.any_moment()
+        self.hear_judge_at_end(self.type(f"restore {target} --force --finish", self.any_fault(15, needs=moment)), data=moment.data)
+
+    def restore_without_primary(self):
+        """No server starts any more. If it is refused, a new host is the way out."""
+        moment, target = self.any_moment()
+        self.cluster.everywhere(f"cd {self.cluster.data} && dd if=/dev/zero of=global/pg_control bs=8k count=1 status=none && kill -QUIT $(head -1 postmaster.pid)")
+        until(lambda: not any(row["State"] in ("running", "streaming") for row in self.cluster.members().values()), 60, "no server runs")
+        outcome = self.type(f"restore {target} --force --finish")
+        if outcome.has_succeeded:
+            self.hear_judge_at_end(outcome, data=moment.data)
+        else:
+            self.lose_all_hosts()
+
+    def restore_and_finish(self):
+        moment, target = self.any_moment()
+        outcome = paused = self.type(f"restore {target} --force")
+        if paused.has_succeeded:
+            outcome = self.type("restore --finish", self.any_fault(6))
+            assert outcome.has_succeeded or not operation_is_unfinished(self.cluster), f"it cannot be finished: {outcome.last_words}"
+        # The command may have been killed when its work was done.
+        self.hear_judge_at_end(paused, data=moment.data)
+
+    def restore_and_roll_back(self):
+        moment, target = self.any_moment()
+        outcome = self.type(f"restore {target} --force", self.any_fault(8, needs=moment))
+        if outcome.has_succeeded:
+            outcome = self.type("restore --rollback --force")
+        self.hear_judge_at_end(outcome)
+
+    def restore_beside(self):
+        (moment, target), host = self.any_moment(), self.any_member()
+        outcome = self.type(f"restore {target} --beside {BESIDE}", self.any_fault(1, needs=moment, may_interrupt=False), host)
+        if outcome.has_succeeded:
+            self.hear_judge_of_copy(host, outcome, moment.data, BESIDE)
+            host.type(f"runuser -u postgres -- /usr/lib/postgresql/{self.cluster.version}/bin/pg_ctl stop -D {BESIDE}/data", quiet=True)
+        host.type(f"rm -rf {BESIDE}", quiet=True)
+        self.hear_judge()
+
+    def create_from_backup(self, words, may_go_back):
+        """On a spare host, which is returned if the command has succeeded."""
+        [spare] = self.cluster.site.begin("db4")
+        for place in self.cluster.tablespaces:
+            if not place.startswith(self.cluster.data):
+                spare.type(f"install -d -o postgres -g postgres -m 700 {place}", quiet=True)
+        moment, target = self.any_moment(kinds=3)
+        if not may_go_back or self.dice.random() < 0.5:
+            moment, target = self.moments[-1]._replace(data=self.before.data), ""
+        command = f"create {words} --from-backup {self.cluster.repository} --bin-dir /usr/lib/postgresql/{self.cluster.version}/bin {target}"
+        outcome = self.type(command, self.any_fault(3, needs=moment, may_interrupt=False), spare)
+        takes_writes = spare.ask("SELECT NOT pg_is_in_recovery()", may_fail=True, quiet=True) == "t"
+        assert takes_writes == outcome.has_succeeded, f"the new server {'takes' if takes_writes else 'takes no'} writes after: {outcome.last_words}"
+        if not outcome.has_succeeded:
+            return spare.destroy()
+        self.hear_judge_of_copy(spare, outcome, moment.data)
+        return spare
+
+    def drill(self):
+        if spare := self.create_from_backup(f"drill --stanza {STANZA} --drill", may_go_back=True):
+            segment = sql(spare, "DELETE FROM orders; SELECT pg_walfile_name(pg_switch_wal() - 1)")
+            ready = f"SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name = '{segment}.ready'"
+            until(lambda: sql(spare, ready) == "0", 30, "no WAL piles up in the drill", every_s=0.2)
+            spare.destroy()
+        self.hear_judge()
+
+    def take_over_living_repository(self):
+        assert not self.create_from_backup("main", may_go_back=False), "a second cluster writes to the repository of one that lives"
+        self.hear_judge()
+
+    def lose_all_hosts(self):
+        for host in self.cluster.hosts:
+            host.cut_power()
+        if spare := self.create_from_backup("main", may_go_back=True):
+            segment = sql(spare, "DELETE FROM orders; SELECT pg_walfile_name(pg_switch_wal() - 1)")
+            until(lambda: self.cluster.archived(segment), 60, f"the repository gets {segment}")
+            self.convict(judge.differences_of_repositories(self.before.shared, inventory.of_repositories(self.cluster.site), int(segment[:8], 16)))
+
+    def upgrade(self, option="", lines=22):
+        """Types the command. A cluster of the newest version has nothing to do."""
+        primary, version = self.cluster.settle(), NEXT_VERSION.get(self.cluster.version, self.cluster.version)
+        for database in sql(primary, "SELECT datname FROM pg_database WHERE datallowconn").split():
+            sql(primary, FOR_OLDER_MINOR_VERSION, database)
+        outcome = self.type(f"upgrade-major --to {version} --force {option}", self.any_fault(lines))
+        if outcome.has_succeeded and version != self.cluster.version:
+            self.cluster.version, self.moments = version, []
+        return outcome
+
+    def upgrade_major(self):
+        self.hear_judge_at_end(self.upgrade())
+
+    def upgrade_major_and_finish(self):
+        outcome = self.upgrade(f"--keep-back {self.any_standby().name}")
+        finish = self.type("upgrade-major --finish --force").plan if outcome.has_succeeded and operation_is_unfinished(self.cluster) else ""
+        # What a rollback would lose excuses nothing here.
+        self.hear_judge_at_end(replace(outcome, plan=re.sub(r".*rollback.*", "", outcome.plan)), finish)
+
+    def upgrade_major_and_roll_back(self):
+        version = self.cluster.version
+        outcome = upgraded = self.upgrade(f"--keep-back {self.any_standby().name}")
+        if self.cluster.version != version:
+            members = self.cluster.members()
+            primary = next(host for host in self.cluster.hosts if members.get(host.name, {}).get("Role") == "Leader")
+            sql(primary, "INSERT INTO customers (name) VALUES ('only in the new version')", "shop")
+            outcome = self.type("upgrade-major --rollback --force")
+            assert outcome.has_succeeded, f"the way back that was promised is refused: {outcome.last_words}"
+            self.cluster.version = version
+        self.hear_judge_at_end(outcome, upgraded.plan)
+
+
+# With their weights.
+OPERATIONS = {Story.backup_now: 2, Story.backup_of_damaged_page_and_reinit: 1, Story.backup_verify: 2, Story.backup_setup_elsewhere: 1, Story.switchover: 2,
+              Story.reinit: 2, Story.restore: 4, Story.restore_and_finish: 1, Story.restore_and_roll_back: 2, Story.restore_beside: 2, Story.drill: 2,
+              Story.take_over_living_repository: 1, Story.upgrade_major: 4, Story.upgrade_major_and_finish: 1, Story.upgrade_major_and_roll_back: 2}
+# No cluster may be left after these.
+ENDINGS = [Story.lose_all_hosts, Story.lose_all_hosts, Story.restore_without_primary]
