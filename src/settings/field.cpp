@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/quantity.hpp"
 #include "settings/values.hpp"
 
 namespace matriarch::settings {
@@ -79,6 +80,34 @@ Field whole_seconds(At<Milliseconds> at, std::int64_t least) {
 Field duration(At<Milliseconds> at, Milliseconds least, Milliseconds most) {
   const auto read = [=](Reader& section, std::string_view key, Settings& settings) {
     at(settings) = section.duration(key, at(settings), least, most);
+  };
+  return {read, [=](Settings& settings) { return with_unit(at(settings)); }};
+}
+
+Field period(At<Milliseconds> at, int most_days, bool may_be_never) {
+  const auto read = [=](Reader& section, std::string_view key, Settings& settings) {
+    constexpr Milliseconds kYear = std::chrono::days(365);
+    const boost::json::value* value = section.find(key);
+    const std::string text = value == nullptr     ? ""
+                             : value->is_string() ? std::string(trimmed(value->get_string()))
+                                                  : boost::json::serialize(*value);
+    const auto count_in = [](std::string_view digits) {
+      return digits.find_first_not_of("0123456789") == std::string_view::npos && digits.size() < 4
+                 ? model::parse_integer(digits).value_or(0)
+                 : 0;
+    };
+    const auto days = count_in(text),
+               weeks = text.ends_with('w') ? count_in(trimmed(std::string_view(text).substr(0, text.size() - 1))) : 0;
+    if (text == "never" && may_be_never) {
+      at(settings) = {};
+    } else if (weeks > 0 && std::chrono::weeks(weeks) <= kYear) {
+      at(settings) = std::chrono::weeks(weeks);
+    } else if (days > 0 && days <= most_days) {
+      at(settings) = std::chrono::days(days);
+      section.wrong(key, "has no unit", fmt::format("write {0}d, or {0}s if you mean seconds", days));
+    } else {
+      at(settings) = section.duration(key, at(settings), {}, kYear);
+    }
   };
   return {read, [=](Settings& settings) { return with_unit(at(settings)); }};
 }

@@ -38,6 +38,8 @@ Field mapping(At<std::map<std::string, std::string>> at);
 Field megabytes(At<std::int64_t> at);  // the field is in bytes; other units may be named
 Field whole_seconds(At<model::Milliseconds> at, std::int64_t least = 0);
 Field duration(At<model::Milliseconds> at, model::Milliseconds least, model::Milliseconds most);
+// Of a schedule: also "2w" and "never". A bare number up to `most_days` is a slip for days, and is read as that.
+Field period(At<model::Milliseconds> at, int most_days, bool may_be_never = true);
 
 // What is beyond `enough` counts as that.
 template <typename T>

@@ -499,10 +499,11 @@ void add_own(Keys& keys) {
     {"matriarch.health.storage_stall_after", "time", D, "how long a primary's disk may write nothing before the primary is killed, if a standby with a working disk can take over; 0: never", duration(AT(dynamic.storage_stall_after), 0ms, 24h)},
     {"matriarch.slot_wal_budget", "size", D, "the most WAL that a slot may keep before PostgreSQL 13 or later gives it up; status names it at half of that. 0: no limit", megabytes(AT(dynamic.slot_wal_budget))},
     {"matriarch.backup.stanza", "string", D, "this cluster's name in pgBackRest; written by matriarch backup setup", text(AT(dynamic.backup.stanza))},
-    {"matriarch.backup.every", "time", D, "between two backups; 0: only when asked", duration(AT(dynamic.backup.every), 0ms, 8760h)},
-    {"matriarch.backup.full_every", "time", D, "between two full ones; the others are differential", duration(AT(dynamic.backup.full_every), 0ms, 8760h)},
-    {"matriarch.backup.verify_every", "time", D, "between two trial restores; 0: only when asked", duration(AT(dynamic.backup.verify_every), 0ms, 8760h)},
-    {"matriarch.backup.keep", "number", D, "how many full backups are kept, with all that follows them; 0: as pgBackRest is configured", number(AT(dynamic.backup.keep), 0, 10000)},
+    {"matriarch.backup.every", "time", D, "between two backups, as in 12h, 1d or 2w; never or 0: only when asked", period(AT(dynamic.backup.every), 59)},
+    {"matriarch.backup.full_every", "time", D, "between two full ones; the others are differential", period(AT(dynamic.backup.full_every), 365, false)},
+    {"matriarch.backup.verify_every", "time", D, "between two trial restores; never or 0: only when asked", period(AT(dynamic.backup.verify_every), 365)},
+    {"matriarch.backup.keep", "number", D, "how many sound full backups are kept at least, with all that follows them; 0: only what pgBackRest is configured to keep", number(AT(dynamic.backup.keep), 0, 10000)},
+    {"matriarch.backup.drill_of", "string", D, "the stanza that this cluster is a drill of; written by matriarch create --drill, and keeps backup setup out of that stanza"},
     {"matriarch.health.ballast", "size", D, "room that is reserved in pg_wal and released when its disk is full, so that PostgreSQL can still start; without a unit MB; 0: none", megabytes(AT(dynamic.ballast))},
   });
 }
