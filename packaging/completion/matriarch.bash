@@ -83,7 +83,7 @@ _matriarch() {
     rules) options="--markdown --json" ;;
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
-    create) options="--backup-repo --from-backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    create) options="--backup-repo --from-backup --drill --stanza --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     join) options="--token --replace --witness --port --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     member) options="--cluster --force --dry-run --json" ;;
@@ -97,7 +97,7 @@ _matriarch() {
     tls) options="status renew --tls-name --json" ;;
     rolling-restart) options="--since --force --dry-run --json" ;;
     backup) options="setup now list verify --repo --option --stanza --type --member --force --json" ;;
-    restore) options="--to --beside --member --finish --rollback --without --dry-run --force" ;;
+    restore) options="--to --to-name --timeline --backup --beside --member --finish --rollback --without --dry-run --force" ;;
     upgrade-major) options="--to --bin-dir --check --keep-back --finish --rollback --without --dry-run --force" ;;
     upgrade-minor) options="--to --force --dry-run --json" ;;
     store)

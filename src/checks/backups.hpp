@@ -13,6 +13,10 @@ std::string type_of_next_backup(const boost::json::object& ledger, const model::
                                 model::WallTime now);
 bool backup_is_due(const boost::json::object& ledger, const model::BackupSettings& settings, model::WallTime now);
 bool verification_is_due(const boost::json::object& ledger, const model::BackupSettings& settings, model::WallTime now);
+// Since the last trial restore, or else since the setup.
+bool is_unverified_for(const boost::json::object& ledger, model::Milliseconds age, model::WallTime now);
+// Or a setup: a command has the turn, and lives.
+bool has_backup_under_way(const boost::json::object& ledger, model::WallTime now);
 // A new member needs the repository's configuration, and a new primary may have left a gap.
 std::string occasion_for_survey(const model::Cluster& cluster);
 bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, model::WallTime now);

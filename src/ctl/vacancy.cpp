@@ -8,6 +8,7 @@
 #include "setup/layout.hpp"
 #include "setup/machine.hpp"
 #include "setup/server_unit.hpp"
+#include "setup/sorted_entries.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -42,12 +43,14 @@ void check_server_units(const setup::Place& place, bool may_take_over) {
 
 }  // namespace
 
-Vacancy::Vacancy(const setup::Place& place, bool may_take_over) : data_dir_(place.data_dir) {
+Vacancy::Vacancy(const setup::Place& place, bool may_take_over, std::string_view ours) : data_dir_(place.data_dir) {
   if (const auto usable = setup::check_data_directory(data_dir_); !usable)
     throw Failure{fmt::format("{}: change that, or choose another place with --data-dir", usable.error())};
   if (setup::has_rpm_layout()) check_server_units(place, may_take_over);
   std::error_code error;
   bool has_data = std::filesystem::exists(data_dir_, error) && !std::filesystem::is_empty(data_dir_, error);
+  const auto entries = setup::sorted_entries(data_dir_);
+  if (entries.size() == 1 && entries.front().filename() == ours) has_data = false;
   bool is_taken = setup::is_taken(place.port);
   const std::string not_empty = data_dir_ + " is not empty", taken = fmt::format("port {} is taken", place.port);
   for (const auto& cluster : setup::debian_clusters()) {

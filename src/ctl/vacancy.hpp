@@ -14,7 +14,8 @@ class Vacancy {
  public:
   // Throws Failure unless both are free, or held by an empty cluster. Changes nothing.
   // `may_take_over`: a server in use could become the node.
-  Vacancy(const setup::Place& place, bool may_take_over);
+  // `ours`: an entry of the data directory that an earlier attempt may have left.
+  Vacancy(const setup::Place& place, bool may_take_over, std::string_view ours = {});
 
   // What clear() would do to others.
   void tell(Context& context) const;

@@ -5,6 +5,7 @@
 #include "main/logins.hpp"
 #include "main/steps.hpp"
 #include "operations/steps.hpp"
+#include "postgres/clone.hpp"
 #include "postgres/process/libpq_environment.hpp"
 #include "system/file.hpp"
 
@@ -32,6 +33,24 @@ std::string catalogs_of_primary(boost::asio::io_context& io, ctl::MemberCalls& c
   if (!*answer || (*answer)->status != 200)
     throw operations::Failed("the primary sends no catalogs: " + (*answer ? (*answer)->body : answer->error().what));
   return std::move((*answer)->body);
+}
+
+std::map<std::string, std::string> options_in(const std::vector<std::string>& words) {
+  std::map<std::string, std::string> options;
+  for (const std::string& word : words) options[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
+  return options;
+}
+
+// As much of a node as a program without its file is told.
+operations::Node node_of(std::map<std::string, std::string>& options) {
+  operations::Node node;
+  node.settings.postgresql.data_dir = options["--datadir"];
+  node.settings.postgresql.bin_dir = options["--bindir"];
+  node.settings.postgresql.superuser.username = options["--superuser"];
+  node.settings.dynamic.backup.stanza = options["--stanza"];
+  node.source.environment = process_environment();
+  node.run_directory = options["--rundir"];
+  return node;
 }
 
 }  // namespace
@@ -63,21 +82,30 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
 }
 
 int run_standby_from_backup(const std::vector<std::string>& words) {
-  std::map<std::string, std::string> options;
-  for (const std::string& word : words) options[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
-  operations::Node node;
-  node.settings.postgresql.data_dir = options["--datadir"];
-  node.settings.dynamic.backup.stanza = options["--stanza"];
-  std::string scratch = std::filesystem::temp_directory_path() / "matriarch-XXXXXX";
+  auto options = options_in(words);
   const std::string failure = operations::failure_of([&] {
     if (options["--datadir"].empty() || options["--connstring"].empty())
       throw operations::Failed("this is a replica method, which the agent runs: see docs/backups.md");
-    if (::mkdtemp(scratch.data()) == nullptr) throw operations::Failed("cannot make " + scratch);
-    node.run_directory = scratch;
-    operations::restore_standby_of(node, options["--connstring"]);
+    const operations::Node node = node_of(options);
+    operations::restore_standby_of(node, options["--connstring"],
+                                   node.source.environment.contains(postgres::kAgentWritesHba));
   });
-  std::filesystem::remove_all(node.run_directory);
   if (!failure.empty()) fmt::print(stderr, "no standby from the backup: {}\n", failure);
+  return failure.empty() ? 0 : 1;
+}
+
+int run_first_node_step(const std::vector<std::string>& words) {
+  auto options = options_in(words);
+  postgres::set_libpq_variables_aside();
+  boost::json::object news;
+  const std::string failure = operations::failure_of([&] {
+    const boost::json::value arguments =
+        boost::json::parse(options.contains("--arguments") ? options["--arguments"] : "{}");
+    news.emplace("result",
+                 operations::run_step_of_first_node(options["--step"], node_of(options), arguments.as_object()));
+  });
+  if (!failure.empty()) news["failure"] = failure;
+  fmt::print("{}\n", model::write_json(news));
   return failure.empty() ? 0 : 1;
 }
 

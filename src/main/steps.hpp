@@ -61,5 +61,7 @@ class Steps {
 int run_step_program(const std::string& file, const std::string& run_directory, const std::string& request_file);
 // `matriarch standby-from-backup`, a replica method.
 int run_standby_from_backup(const std::vector<std::string>& words);
+// `matriarch first-node --step=NAME ...`, which `create` and its bootstrap method run.
+int run_first_node_step(const std::vector<std::string>& words);
 
 }  // namespace matriarch::main

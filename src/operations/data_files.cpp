@@ -71,6 +71,16 @@ std::vector<fs::path> mounts_below(const fs::path& path) {
   return below;
 }
 
+void require_no_mount_in_state(const fs::path& data) {
+  for (const fs::path& mount : mounts_below(data)) {
+    const fs::path top = *mount.lexically_relative(data).begin();
+    if (is_server_state(top.native()) && !(mount == data / top && is_anchored(mount)))
+      throw Failed(mount.string() +
+                   " is a mount point among PostgreSQL's own files: move its content to the data directory's disk, or "
+                   "into a tablespace");
+  }
+}
+
 bool share_a_mount(const fs::path& one, const fs::path& other) {
   const fs::path first = real_path(one), second = real_path(other);
   return std::ranges::all_of(system::mount_points("/proc/self/mounts"), [&](const fs::path& point) {

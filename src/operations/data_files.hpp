@@ -17,6 +17,8 @@ bool is_anchored(const fs::path& entry);
 
 // The mount points at and below that path, bind mounts included. Links are not followed.
 std::vector<fs::path> mounts_below(const fs::path& path);
+// Throws, with the remedy, if a mount is in the way of move_server_state().
+void require_no_mount_in_state(const fs::path& data);
 // Whether rename() works between the two directories.
 bool share_a_mount(const fs::path& one, const fs::path& other);
 // With all below it. REQUIRES: we have made it, or know it by name. Throws before it removes anything if a mount is

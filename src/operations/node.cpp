@@ -7,6 +7,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
+#include <csignal>
 #include <thread>
 
 #include "postgres/connection/connection.hpp"
@@ -81,6 +82,39 @@ std::string run(Words command, const Running& how) {
                            complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
 }
 
+void run_into(const fs::path& file, Words command, const Running& how) {
+  const std::string name = fs::path(command.front()).filename(), complaints = file.string() + ".errors";
+  constexpr int kAnew = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC;
+  const system::Fd output(::open(file.c_str(), kAnew, 0600)), errors(::open(complaints.c_str(), kAnew, 0600));
+  if (!output || !errors) throw Failed("cannot write " + file.string());
+  Words environment = how.environment;
+  environment.emplace_back("LC_ALL=C");
+  const auto child = system::spawn({.argv = std::move(command),
+                                    .environment = postgres::environment_with(environment),
+                                    .working_directory = how.directory,
+                                    .redirections = {{1, output.get()}, {2, errors.get()}}});
+  if (!child)
+    throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, child.error().message()));
+  if (!must(system::wait_for_end(child->pidfd, how.limit))) {
+    must(system::send_signal(child->pidfd, SIGKILL));
+    throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
+  }
+  if (const system::ExitStatus status = must(system::try_reap(child->pidfd)).value(); !status.success())
+    throw Failed(fmt::format("{} {}: {}", name, system::describe(status),
+                             complaint_in(must(system::read_file(complaints, 1U << 24U)))));
+}
+
+Scratch::Scratch() {
+  std::string name = fs::temp_directory_path() / "matriarch-XXXXXX";
+  if (::mkdtemp(name.data()) == nullptr) throw Failed("cannot make " + name);
+  path_ = name;
+}
+
+Scratch::~Scratch() {
+  std::error_code left_to_the_system;
+  fs::remove_all(path_, left_to_the_system);
+}
+
 std::string shell_quoted(const std::string& word) {
   return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
 }
@@ -105,7 +139,8 @@ std::vector<Words> ask(const Login& login, const std::string& sql, model::Millis
 }
 
 void tell_progress(const std::string& text) {
-  fmt::print(stderr, "{}\n", postgres::one_line(text));
+  static std::string told;
+  if (std::exchange(told, text) != text) fmt::print(stderr, "{}\n", postgres::one_line(text));
 }
 
 // A link is followed also while its target is moved aside.

@@ -52,6 +52,8 @@ struct Running {
 };
 // Returns its output. Throws Failed, with its last words.
 std::string run(Words command, const Running& how = {});
+// The same for output of any length.
+void run_into(const fs::path& file, Words command, const Running& how);
 std::string shell_quoted(const std::string& word);
 std::string last_lines(std::string_view text, std::size_t count);
 
@@ -65,6 +67,19 @@ std::string sql_literal(const std::string& text);
 
 // The operator sees the latest.
 void tell_progress(const std::string& text);
+
+// A new directory among the temporary files, which goes with this object.
+class Scratch {
+ public:
+  Scratch();
+  Scratch(const Scratch&) = delete;
+  Scratch& operator=(const Scratch&) = delete;
+  ~Scratch();
+  const fs::path& path() const { return path_; }
+
+ private:
+  fs::path path_;
+};
 
 fs::path real_path(const fs::path& path);
 // Beside the data directory, on its file system.

@@ -1,16 +1,16 @@
 #include <fcntl.h>
 
-#include <boost/algorithm/string/replace.hpp>
 #include <csignal>
-#include <fstream>
+#include <thread>
 
 #include "operations/backup_tool.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
-#include "postgres/formats/wal_file.hpp"
+#include "settings/environment.hpp"
 #include "setup/backup_repository.hpp"
+#include "setup/slips.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
@@ -29,21 +29,6 @@ void tell_share(std::string_view line) {
   tell_progress(fmt::format("{} % of the files", line.substr(begin, end - begin)));
 }
 
-Backup read_backup(const json::object& entry) {
-  const auto position = [&](const char* key) {
-    return model::parse_lsn(text_at(entry.at("lsn").as_object(), key)).value_or(model::Lsn{});
-  };
-  const std::string first_file = text_at(entry.at("archive").as_object(), "start");
-  return {
-      .label = text_at(entry, "label"),
-      .type = text_at(entry, "type"),
-      .ended = model::WallTime(std::chrono::seconds(entry.at("timestamp").at("stop").to_number<std::int64_t>() + 1)),
-      .timeline = {postgres::to_number<std::uint32_t>(first_file.substr(0, 8), 16).value_or(0)},
-      .start = position("start"),
-      .stop = position("stop"),
-      .bytes = entry.at("info").at("size").to_number<std::uint64_t>()};
-}
-
 class PgBackRest final : public BackupTool {
  public:
   explicit PgBackRest(const Node& node) : node_(node), stanza_(node.settings.dynamic.backup.stanza) {
@@ -52,7 +37,7 @@ class PgBackRest final : public BackupTool {
 
   void enrol(bool was_upgraded) override {
     if (was_upgraded && is_held(node_.settings)) {
-      run(command({"--no-online", "stanza-upgrade"}), {.limit = std::chrono::seconds(10)});  // clients wait
+      call({"--no-online", "stanza-upgrade"}, std::chrono::seconds(10));  // clients wait
       return;
     }
     if (!was_upgraded && own_file().is_ours) refuse_unknown_options();
@@ -60,7 +45,13 @@ class PgBackRest final : public BackupTool {
     if (failure.find("do not match the database") != std::string::npos)
       throw Failed(fmt::format("the repository has another cluster under the name {}: choose another place or --stanza",
                                stanza_));
+    if (failure.find("unexpected control version") != std::string::npos)
+      throw Failed("pgBackRest does not know this version of PostgreSQL: install a newer one");
     if (!failure.empty()) throw Failed(failure);
+  }
+
+  void enrol_stopped(const fs::path& data) override {
+    call({"--pg1-path=" + data.string(), "--no-online", "stanza-upgrade"}, kPatienceWithRepository);
   }
 
   void flush_archive() override { with_server({"check"}); }
@@ -71,24 +62,31 @@ class PgBackRest final : public BackupTool {
         {.environment = {"PGBACKREST_CONFIG"}});
   }
 
+  // Older versions find no address in a certificate's list of hosts, and a member's name need not resolve. So the
+  // server gets a certificate for this one backup, whose own name is the address.
   json::object lend(const std::string& to) override {
     if (has_repository_host()) return as_seen_from_repository_host();
     end_lending();
-    Words words = tls_options("--tls-server");
-    const std::string address = node_.settings.restapi.connect_address.host;
-    words.insert(words.begin(), {"pgbackrest", "server", "--tls-server-address=" + address,
-                                 fmt::format("--tls-server-port={}", kLendingPort),
-                                 fmt::format("--tls-server-auth={}={}", to, stanza_)});
-    const system::Fd log(
-        ::open((node_.run_directory / "lending.log").c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-    const auto server = must(system::spawn({.argv = words,
-                                            .working_directory = "/",
-                                            .redirections = {{1, log.get()}, {2, log.get()}},
-                                            .new_session = true}));
+    const std::string address = node_.settings.restapi.connect_address.host, key = must(setup::make_key());
+    const setup::Authority authority = must(setup::make_authority());
+    const setup::Subject subject = setup::is_ip_address(address) ? setup::Subject{address, {}}
+                                                                 : setup::Subject{node_.settings.name.text, {address}};
+    const fs::path own = node_.run_directory / "lending.pem", said = node_.run_directory / "lending.log";
+    must(system::write_atomically(own, must(setup::sign(must(setup::make_request(key)), subject, authority)) + key));
+    const system::Fd log(::open(said.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    const auto server = must(system::spawn(
+        {.argv = {"pgbackrest", "server", "--tls-server-address=" + address,
+                  fmt::format("--tls-server-port={}", kLendingPort),
+                  fmt::format("--tls-server-auth={}={}", to, stanza_), "--tls-server-ca-file=" + member_tls().cafile,
+                  "--tls-server-cert-file=" + own.string(), "--tls-server-key-file=" + own.string()},
+         .working_directory = "/",
+         .redirections = {{1, log.get()}, {2, log.get()}},
+         .new_session = true}));
     must(system::write_atomically(node_.run_directory / "lending.pid", std::to_string(server.pid)));
     return {{"host", address},
             {"path", node_.settings.postgresql.data_dir},
-            {"port", std::to_string(node_.settings.postgresql.port)}};
+            {"port", std::to_string(node_.settings.postgresql.port)},
+            {"authority", authority.certificate}};
   }
 
   void end_lending() override {
@@ -101,46 +99,120 @@ class PgBackRest final : public BackupTool {
       must(system::wait_for_end(*server, std::chrono::seconds(5)));
     }
     fs::remove(file);
+    fs::remove(node_.run_directory / "lending.pem");
   }
 
-  void take(const std::string& type, const json::object& lent, bool expires_older) override {
-    Words words;
-    if (!lent.empty() && !has_repository_host()) {
-      words = tls_options("--pg2-host");
-      words.insert(words.end(),
-                   {"--backup-standby", "--pg2-host-type=tls", fmt::format("--pg2-host-port={}", kLendingPort)});
-      for (const char* key : {"host", "path", "port"})
-        words.push_back(fmt::format("--pg2-{}={}", key, text_at(lent, key)));
-    }
-    if (const int keep = node_.settings.dynamic.backup.keep; keep > 0)
-      words.insert(words.end(), {"--repo1-retention-full-type=count", fmt::format("--repo1-retention-full={}", keep)});
-    if (!expires_older) words.emplace_back("--no-expire-auto");
-    words.insert(words.end(), {"--type=" + type, "backup"});
+  void take(const BackupOrder& order) override {
+    Words words = order.lent.empty() || has_repository_host() ? Words() : options_for_standby(order.lent);
+    if (!order.members.empty() && run({"pgbackrest", "help", "backup"}).find("--annotation") != std::string::npos)
+      words.push_back(fmt::format("--annotation={}={}", kMembersAnnotation, fmt::join(order.members, " ")));
+    words.insert(words.end(), {"--repo=1", "--no-expire-auto", "--type=" + order.type, "backup"});
     if (has_repository_host())
-      on_repository_host(std::move(words), lent);
+      run(on_repository_host(with_members(std::move(words), order.lent)), {.on_error_line = tell_share});
     else
       with_server(std::move(words));
   }
 
-  Contents contents(const std::string& system_id, model::Timeline timeline) override {
-    const json::value info = json::parse(read({"--repo=1", "--output=json", "info"})).at(0);
-    const json::value* system = nullptr;
-    for (const auto& one : info.at("db").as_array()) {
-      if (json::serialize(one.at("system-id")) == system_id) system = &one;
+  // A repository host has a configuration of its own, and the longer of the two counts.
+  Retention retention() override {
+    Retention retention;
+    for (const bool is_there : {false, true}) {
+      if (is_there && !has_repository_host()) continue;
+      const auto configured = [&](const char* option) {
+        const Words words{"help", "backup", option};
+        return parse_configured(is_there ? run(on_repository_host(words)) : read(words))[1];
+      };
+      int& limit = configured("repo-retention-full-type") == "time" ? retention.days : retention.fulls;
+      limit = std::max(limit, postgres::to_number<int>(configured("repo-retention-full")).value_or(0));
+      if (configured("expire-auto") == "false") retention.expires_after_backup = false;
     }
-    if (info.at("db").as_array().empty())
-      throw Failed(fmt::format("the repository has nothing of {}: {}", stanza_,
-                               text_at(info.at("repo").at(0).at("status").as_object(), "message")));
-    if (system == nullptr) throw Failed(fmt::format("the repository has another cluster under the name {}", stanza_));
-    Contents contents{.timeline = timeline};
-    for (const auto& one : info.at("backup").as_array()) {
-      if (one.at("database").at("id") == system->at("id") && one.as_object().contains("lsn"))
-        contents.backups.push_back(read_backup(one.as_object()));
+    return retention;
+  }
+
+  void expire(std::size_t fulls) override {
+    Words words{"--repo=1", "expire"};
+    if (fulls > 0)
+      words.insert(words.end(), {"--repo1-retention-full-type=count", fmt::format("--repo1-retention-full={}", fulls)});
+    if (has_repository_host())
+      run(on_repository_host(with_own_options(std::move(words), {"repo1-path"})));
+    else
+      call(std::move(words));
+  }
+
+  Stanza stanza() override {
+    Stanza stanza = parse_info(read({"--repo=1", "--output=json", "info"}));
+    std::map<std::string, std::string> lacking;
+    for (Backup& backup : stanza.backups) {
+      backup.lacks = lacking[backup.label] = what_lacks(backup.label);
+      for (const std::string& base : backup.needs) {
+        if (backup.lacks.empty() && (!lacking.contains(base) || !lacking.at(base).empty()))
+          backup.lacks = "base, " + base;
+      }
     }
-    read_archive(fmt::format("archive/{}/{}-{}", stanza_, text_at(system->as_object(), "version"),
-                             json::serialize(system->at("id"))),
-                 contents);
+    return stanza;
+  }
+
+  Contents contents(const std::string& system_id) override {
+    const Stanza all = stanza();
+    if (all.systems.empty())
+      throw Failed(
+          fmt::format("the repository has nothing of {}: is it mounted, and is that the stanza's name?", stanza_));
+    Contents contents{.system_id = system_id};
+    for (const System& system : all.systems) {
+      if (system.id != system_id) continue;
+      contents.version = system.version;
+      const std::string directory = fmt::format("archive/{}/{}", stanza_, system.directory);
+      add_archive(list({"--recurse", directory}), directory, contents);
+    }
+    if (contents.version.empty())
+      throw Failed(fmt::format("the repository has another cluster under the name {}", stanza_));
+    std::ranges::copy_if(all.backups, std::back_inserter(contents.backups),
+                         [&](const Backup& one) { return one.system_id == system_id && one.stop.known(); });
+    contents.segment_size = segment_size_of(contents.backups, contents.segment_size);
     return contents;
+  }
+
+  // A timeline may have begun before there was an archive for its history.
+  Line line(const Contents& contents, model::Timeline timeline) override {
+    const auto file = contents.histories.find(timeline);
+    if (file == contents.histories.end() || file->second.empty()) return {timeline, {}};
+    return {timeline, postgres::parse_history_file(read({"--repo=1", "repo-get", file->second}))};
+  }
+
+  // Asked for one that is not configured, `info` fails.
+  std::vector<int> idle_repositories() override {
+    std::vector<int> idle;
+    for (int number = 2; number <= 4; ++number) {
+      std::string info;
+      const std::string failure = failure_of([&] {
+        info = read({fmt::format("--repo={}", number), "--output=json", "info"});
+      });
+      if (failure.find("is not valid for 'repo' option") != std::string::npos) break;
+      if (!failure_of([&] { parse_info(info).backups.at(0); }).empty()) idle.push_back(number);
+    }
+    return idle;
+  }
+
+  void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) override {
+    const Words words{"--repo=1", "--pg1-path=" + data.string(), "--no-archive-async", "archive-get", name, to};
+    constexpr int kAttempts = 6;
+    for (int attempt = 1;; ++attempt) {
+      const std::string failure = failure_of([&] { call(words, kPatienceWithRepository); });
+      if (failure.empty()) return;
+      if (attempt == kAttempts) throw Failed(fmt::format("the archive's {} cannot be read: {}", name, failure));
+      std::this_thread::sleep_for(std::chrono::seconds(attempt));
+    }
+  }
+
+  void push_wal(const fs::path& file, const fs::path& data) override {
+    call({"--pg1-path=" + data.string(), "--no-archive-async", "--reset-archive-push-queue-max", "archive-push", file},
+         std::chrono::minutes(1));
+  }
+
+  WalSource wal_source(const fs::path& data) const override {
+    Words environment = own_environment();
+    environment.insert(environment.end(), {"PGBACKREST_STANZA=" + stanza_, "PGBACKREST_PG1_PATH=" + data.string()});
+    return {"pgbackrest --repo=1 --no-archive-async --log-level-console=info archive-get %f %p", environment};
   }
 
   void restore(const Backup& backup, const fs::path& data, const fs::path& tablespaces) override {
@@ -155,18 +227,10 @@ class PgBackRest final : public BackupTool {
                 "--no-link-all",
                 "restore"};
     if (!tablespaces.empty()) words.push_back("--tablespace-map-all=" + tablespaces.string());
-    if (fs::is_symlink(data / "pg_wal"))
-      words.push_back("--link-map=pg_wal=" + fs::read_symlink(data / "pg_wal").string());
-    if (!fs::exists(data / "PG_VERSION")) fs::remove(data / "pg_wal");
-    run(command(std::move(words)), {.on_error_line = tell_share});
+    call(std::move(words));
     const postgres::ConfigPaths paths{.data_directory = data};
     must(postgres::remove_from_auto_conf(paths,
                                          postgres::recovery_settings_in(postgres::read_config(paths.auto_conf()))));
-  }
-
-  std::string restore_command(const fs::path& data) const override {
-    return fmt::format("pgbackrest --stanza={} --pg1-path={} --no-archive-async archive-get %f %p",
-                       shell_quoted(stanza_), boost::replace_all_copy(shell_quoted(data), "%", "%%"));
   }
 
  private:
@@ -176,16 +240,28 @@ class PgBackRest final : public BackupTool {
     return words;
   }
 
+  // A repository that is only tried has a configuration of its own.
+  Words own_environment() const {
+    const std::string file = settings::variable(node_.source.environment, "PGBACKREST_CONFIG");
+    return file.empty() ? Words() : Words{"PGBACKREST_CONFIG=" + file};
+  }
+
+  void call(Words words, model::Milliseconds limit = kLongestStep) const {
+    run(command(std::move(words)), {.environment = own_environment(), .limit = limit, .on_error_line = tell_share});
+  }
+
   void with_server(Words words) const {
-    run(command(std::move(words)),
-        {.environment = {"PGPASSWORD=" + node_.settings.postgresql.superuser.password}, .on_error_line = tell_share});
+    Words environment = own_environment();
+    environment.push_back("PGPASSWORD=" + node_.settings.postgresql.superuser.password);
+    run(command(std::move(words)), {.environment = environment, .on_error_line = tell_share});
   }
 
   setup::BackupFile own_file() const { return must(setup::read_backup_file(node_.source.environment)); }
 
   void refuse_unknown_options() const {
     const std::string said =
-        run({"sh", "-c", R"(exec pgbackrest --stanza="$0" info 2>&1)", stanza_}, {.limit = kPatienceWithRepository});
+        run({"pgbackrest", "--stanza=" + stanza_, "--log-level-stderr=off", "--log-level-console=warn", "info"},
+            {.environment = own_environment(), .limit = kPatienceWithRepository});
     if (const auto at = said.find("invalid option"); at != std::string::npos)
       throw Failed("pgBackRest: " + said.substr(at, said.find('\n', at) - at));
   }
@@ -200,72 +276,96 @@ class PgBackRest final : public BackupTool {
             {"port", std::to_string(own.port)}};
   }
 
-  // pgBackRest takes backups only there. With our configuration that host is told all it needs; a site's own knows its
-  // members.
-  void on_repository_host(Words words, const json::object& standby) const {
-    const setup::BackupFile file = own_file();
-    if (text_at(file.options, "repo1-host-type") == "tls")
-      throw Failed("the repository host is reached by TLS, not by ssh: take backups there");
-    const auto add = [&](const std::string& prefix, const json::object& options, const Words& names) {
-      for (const std::string& name : names) {
-        const std::string value = text_at(options, name);
-        if (!value.empty() && value != "n")
-          words.push_back(fmt::format("--{}{}{}", prefix, name, value == "y" ? "" : "=" + value));
-      }
-    };
-    if (file.is_ours) {
-      const Words of_member{"host", "host-config", "path", "port"};
-      add("", file.options,
-          {"repo1-path", "repo1-bundle", "compress-type", "compress-level", "start-fast", "process-max"});
-      add("pg1-", as_seen_from_repository_host(), of_member);
-      add("pg2-", standby, of_member);
-      if (!standby.empty()) words.emplace_back("--backup-standby");
+  static void add_options(Words& words, const std::string& prefix, const json::object& options, const Words& names) {
+    for (const std::string& name : names) {
+      const std::string value = text_at(options, name);
+      if (!value.empty() && value != "n")
+        words.push_back(fmt::format("--{}{}{}", prefix, name, value == "y" ? "" : "=" + value));
     }
-    const std::string user = text_at(file.options, "repo1-host-user");
+  }
+
+  // With our configuration a repository host is told all it needs; a site's own knows its members.
+  Words with_own_options(Words words, const Words& names) const {
+    if (const setup::BackupFile file = own_file(); file.is_ours) add_options(words, "", file.options, names);
+    return words;
+  }
+
+  Words with_members(Words words, const json::object& standby) const {
+    if (!own_file().is_ours) return words;
+    const Words of_member{"host", "host-config", "path", "port"};
+    add_options(words, "pg1-", as_seen_from_repository_host(), of_member);
+    add_options(words, "pg2-", standby, of_member);
+    if (!standby.empty()) words.emplace_back("--backup-standby");
+    return with_own_options(std::move(words), {"repo1-path", "repo1-bundle", "compress-type", "compress-level",
+                                               "start-fast", "process-max"});
+  }
+
+  // pgBackRest takes and expires backups only there.
+  Words on_repository_host(Words words) const {
+    const json::object options = own_file().options;
+    if (text_at(options, "repo1-host-type") == "tls")
+      throw Failed("the repository host is reached by TLS, not by ssh: take backups there");
+    const std::string user = text_at(options, "repo1-host-user");
     Words line{"ssh",
                "-oBatchMode=yes",
                "-oServerAliveInterval=15",
                "-l",
                user.empty() ? "pgbackrest" : user,
                "--",
-               text_at(file.options, "repo1-host")};
+               text_at(options, "repo1-host")};
     for (const std::string& word : command(std::move(words))) line.push_back(shell_quoted(word));
-    run(line, {.on_error_line = tell_share});
+    return line;
   }
 
   // Through a file: the list of an archive is longer than what run() keeps.
   std::string read(Words words) const {
-    const fs::path file = node_.run_directory / fmt::format("repository.{}", ::getpid());
-    words = command(std::move(words));
-    words.insert(words.begin(), {"sh", "-c", R"(exec "$@" > "$0")", file});
-    const std::string failure = failure_of([&] { run(words, {.limit = kPatienceWithRepository}); });
-    auto text = system::read_file(file, 1U << 30U);
-    fs::remove(file);
+    const Scratch scratch;
+    const std::string failure = failure_of([&] {
+      run_into(scratch.path() / "output", command(std::move(words)),
+               {.environment = own_environment(), .limit = kPatienceWithRepository});
+    });
     if (!failure.empty()) throw Failed("the repository cannot be read: " + failure);
-    // It complains of its configuration before it knows where its log goes.
-    while (text && text->starts_with("P00 ")) text->erase(0, std::min(text->find('\n'), text->size() - 1) + 1);
-    return must(std::move(text));
+    return must(system::read_file(scratch.path() / "output", 1U << 30U));
   }
 
-  void read_archive(const std::string& directory, Contents& contents) const {
-    const std::string list = read({"--repo=1", "--recurse", "repo-ls", directory});
-    for (const auto line : postgres::lines_of(list)) {
-      const auto name = postgres::split(postgres::split(line, '/').back(), '-').front();
-      if (postgres::is_wal_file(name)) contents.wal_files.emplace(name);
+  Listing list(Words words) const {
+    words.insert(words.begin(), {"--repo=1", "--output=json", "repo-ls"});
+    return parse_listing(read(std::move(words)));
+  }
+
+  // Not every file is looked at, for there may be millions: `verify` does that.
+  std::string what_lacks(const std::string& label) const {
+    const std::string directory = fmt::format("backup/{}/{}", stanza_, label);
+    Listing top = list({directory});
+    if (top["backup.manifest"].value_or(0) == 0 && top["backup.manifest.copy"].value_or(0) == 0) return "manifest";
+    if (!top.contains("bundle")) return top.contains("pg_data") ? "" : "files";
+    const Listing bundles = list({directory + "/bundle"});
+    for (const auto& [name, size] : bundles) {
+      if (size == 0U) return "bundle " + name;
     }
-    if (contents.timeline.value == 1 || contents.backups.empty() ||
-        contents.backups.front().timeline == contents.timeline)
-      return;
-    contents.history = postgres::parse_history_file(
-        read({"--repo=1", "repo-get", directory + "/" + postgres::history_file_name(contents.timeline)}));
+    return bundles.size() > 1 ? "" : "bundles";  // one is "."
   }
 
-  Words tls_options(const std::string& prefix) const {
+  const model::TlsFiles& member_tls() const {
     const model::TlsFiles& tls = node_.settings.restapi.tls;
     if (!tls.enabled() || tls.cafile.empty())
       throw Failed("restapi has no certfile and cafile, by which the two would know each other");
-    return {prefix + "-ca-file=" + tls.cafile, prefix + "-cert-file=" + tls.certfile,
-            prefix + "-key-file=" + (tls.keyfile.empty() ? tls.certfile : tls.keyfile)};
+    return tls;
+  }
+
+  // A standby of release 0.2.0 shows its own certificate.
+  Words options_for_standby(const json::object& lent) const {
+    const model::TlsFiles& tls = member_tls();
+    const fs::path authority = node_.run_directory / "lender.crt";
+    must(system::write_atomically(authority, text_at(lent, "authority")));
+    Words words{"--backup-standby",
+                "--pg2-host-type=tls",
+                fmt::format("--pg2-host-port={}", kLendingPort),
+                "--pg2-host-ca-file=" + (lent.contains("authority") ? authority.string() : tls.cafile),
+                "--pg2-host-cert-file=" + tls.certfile,
+                "--pg2-host-key-file=" + (tls.keyfile.empty() ? tls.certfile : tls.keyfile)};
+    add_options(words, "pg2-", lent, {"host", "path", "port"});
+    return words;
   }
 
   const Node& node_;

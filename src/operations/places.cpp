@@ -193,13 +193,7 @@ void require_movable(const fs::path& data) {
   if (::access(data.parent_path().c_str(), W_OK) != 0)
     throw Failed(fmt::format("directories beside {} are needed: let PostgreSQL's user write to {}", data.string(),
                              data.parent_path().string()));
-  for (const fs::path& mount : mounts_below(data)) {
-    const fs::path top = *mount.lexically_relative(data).begin();
-    if (is_server_state(top.native()) && !(mount == data / top && is_anchored(mount)))
-      throw Failed(mount.string() +
-                   " is a mount point among PostgreSQL's own files: move its content to the data directory's disk, or "
-                   "into a tablespace");
-  }
+  require_no_mount_in_state(data);
 }
 
 std::vector<fs::path> places_aside(const Node& node, const std::string& suffix) {

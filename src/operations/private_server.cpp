@@ -4,51 +4,20 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <fstream>
-#include <thread>
 
-#include "model/quantity.hpp"
-#include "postgres/files/data_directory.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/postmaster.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::operations {
-namespace {
 
-std::string end_of_log(const PrivateServer& server) {
+std::string PrivateServer::end_of_log() const {
   constexpr std::streamoff kEnough = 16'384;
-  std::ifstream log(server.home / "log", std::ios::ate);
+  std::ifstream log(home / "log", std::ios::ate);
   log.seekg(std::max<std::streamoff>(0, static_cast<std::streamoff>(log.tellg()) - kEnough));
   return {std::istreambuf_iterator<char>(log), {}};
 }
-
-bool has_logged(const PrivateServer& server, std::string_view words) {
-  return end_of_log(server).find(words) != std::string::npos;
-}
-
-// Replay needs as much of these as the primary had.
-void raise_limits(const model::ControlData& control, Login& settings) {
-  for (const auto& [line, value] : control.settings) {
-    if (!line.starts_with("max_")) continue;
-    std::string& ours = settings[boost::replace_all_copy(line, "xact", "transaction")];
-    if (model::parse_integer(ours) < model::parse_integer(value)) ours = value;
-  }
-}
-
-// Only the log tells a pause at the target from one for a limit that is too low.
-void await_target(const PrivateServer& server) {
-  while (!has_logged(server, "pausing at the end of recovery") &&
-         !has_logged(server, "is ready to accept connections")) {
-    if (has_logged(server, "insufficient parameter settings")) server.stop();
-    if (!server_runs(server.bin_dir, server.data))
-      throw Failed("the recovery has failed: " + last_lines(end_of_log(server), 8));
-    tell_progress(last_lines(end_of_log(server), 1));
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
-}
-
-}  // namespace
 
 Login PrivateServer::login() const {
   return {{"host", home},
@@ -116,42 +85,11 @@ void PrivateServer::start(Login settings) const {
     const auto found = postgres::find_postmaster(data, bin_dir / "postgres");
     if (found.postmaster && found.file.status == postgres::PostmasterStatus::kReady) return;
   }
-  throw Failed("PostgreSQL does not start: " + last_lines(end_of_log(*this), 6));
+  throw Failed("PostgreSQL does not start: " + last_lines(end_of_log(), 6));
 }
 
 bool has_ended(const system::Fd& child, model::Milliseconds within) {
   return must(system::wait_for_end(child, within)) && must(system::try_reap(child));
-}
-
-bool is_at_target(const PrivateServer& server) {
-  return has_logged(server, "pausing at the end of recovery") &&
-         failure_of([&] { ask(server.login(), "SELECT"); }).empty();
-}
-
-bool recover(const PrivateServer& server, const BackupTool& tool, const Recovery& recovery) {
-  Login settings = recovery.settings;
-  const model::ControlData control = control_of(server.bin_dir, server.data);
-  raise_limits(control, settings);
-  // The backup's own timeline may have begun before there was an archive for its history.
-  settings.insert(
-      {{"restore_command", tool.restore_command(server.data)},
-       {"recovery_target_" + recovery.target.kind, recovery.target.value},
-       {"recovery_target_timeline",
-        control.checkpoint_timeline == recovery.timeline ? "current" : std::to_string(recovery.timeline.value)},
-       {"recovery_target_inclusive", recovery.target.kind == "lsn" ? "off" : "on"},
-       {"recovery_target_action", "pause"}});
-  must(postgres::make_recovery_signal(server.data));
-  const std::string failure = failure_of([&] {
-    server.start(settings);
-    await_target(server);
-  });
-  // PostgreSQL 12 ends a recovery without a word if the target never comes.
-  if (failure.empty() && has_logged(server, "recovery stopping")) return true;
-  server.stop("immediate");
-  if (failure.empty() || has_logged(server, "before configured recovery target") ||
-      has_logged(server, "before consistent recovery point"))
-    return false;
-  throw Failed(failure);
 }
 
 }  // namespace matriarch::operations

@@ -18,19 +18,11 @@ struct PrivateServer {
   system::Fd launch(Login settings, const Words& environment = {}) const;
   // Returns when it takes connections.
   void start(Login settings) const;
+  std::string end_of_log() const;
   void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
 };
 
 // Reaps it then.
 bool has_ended(const system::Fd& child, model::Milliseconds within);
-
-struct Recovery {
-  Target target;
-  model::Timeline timeline;
-  Login settings;
-};
-// Starts the server on restored data, and leaves it paused at the target. False: the archive ended before that.
-bool recover(const PrivateServer& server, const BackupTool& tool, const Recovery& recovery);
-bool is_at_target(const PrivateServer& server);
 
 }  // namespace matriarch::operations

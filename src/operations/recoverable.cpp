@@ -2,64 +2,95 @@
 
 #include <algorithm>
 
-#include "model/timestamp.hpp"
+#include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 
 namespace matriarch::operations {
-namespace {
+
+std::string Backup::flaw() const {
+  return !lacks.empty() ? "the repository lacks its " + lacks : has_damaged_pages ? "it has damaged pages" : "";
+}
+
+std::set<model::Timeline> Contents::timelines() const {
+  std::set<model::Timeline> all;
+  for (const std::string& file : wal_files)
+    all.insert({postgres::to_number<std::uint32_t>(file.substr(0, 8), 16).value_or(0)});
+  for (const auto& [timeline, file] : histories) {
+    if (!file.empty()) all.insert(timeline);
+  }
+  return all;
+}
+
+model::Timeline Contents::highest_number() const {
+  auto all = timelines();
+  if (!histories.empty()) all.insert(histories.rbegin()->first);
+  return all.empty() ? model::Timeline{} : *all.rbegin();
+}
+
+std::uint64_t segment_size_of(const std::vector<Backup>& backups, std::uint64_t usual) {
+  const auto fits = [&](std::uint64_t size) {
+    return std::ranges::all_of(backups, [&](const Backup& one) {
+      return postgres::wal_file_name(one.timeline, one.start, size) == one.first_file;
+    });
+  };
+  for (std::uint64_t size = 1U << 20U; !fits(usual) && size <= 1U << 30U; size *= 2) {
+    if (fits(size)) return size;
+  }
+  return usual;
+}
 
 // After a restore to before a failover, a later line of the history has the lower position, and counts.
-model::Timeline timeline_before(const Contents& contents, model::Lsn end) {
-  model::Timeline timeline = contents.timeline;
-  for (auto line = contents.history.rbegin(); line != contents.history.rend() && end <= line->lsn; ++line)
-    timeline = line->timeline;
+model::Timeline timeline_before(const Line& line, model::Lsn end) {
+  model::Timeline timeline = line.timeline;
+  for (auto entry = line.history.rbegin(); entry != line.history.rend() && end <= entry->lsn; ++entry)
+    timeline = entry->timeline;
   return timeline;
 }
 
 // The file in which a timeline begins has a copy of what came before in it.
-std::string file_at(const Contents& contents, model::Lsn start) {
-  return postgres::wal_file_name(timeline_before(contents, {start.value + contents.segment_size}), start,
-                                 contents.segment_size);
+std::string file_at(const Contents& contents, const Line& line, model::Lsn start) {
+  return postgres::wal_file_name(timeline_before(line, contents.after(start)), start, contents.segment_size);
 }
 
-bool may_precede(const Backup& backup, const Target& target) {
-  if (target.kind == "time") return backup.ended <= model::parse_timestamp(target.value);
-  return target.kind != "lsn" || backup.stop <= model::parse_lsn(target.value);
+bool is_on_the_way(const Line& line, const Backup& backup) {
+  return backup.timeline == timeline_before(line, backup.stop);
 }
 
-}  // namespace
-
-bool is_on_the_way(const Contents& contents, const Backup& backup) {
-  return backup.timeline == timeline_before(contents, backup.stop);
+model::Lsn reach_from(const Contents& contents, const Line& line, model::Lsn position) {
+  model::Lsn at = contents.start_of(position);
+  while (contents.wal_files.contains(file_at(contents, line, at))) at = contents.after(at);
+  return at;
 }
 
-std::string gap_after(const Contents& contents, const Backup& backup) {
-  model::Lsn at{backup.start.value - backup.start.value % contents.segment_size};
-  while (contents.wal_files.contains(file_at(contents, at))) at.value += contents.segment_size;
-  const auto is_later = [&](const std::string& file) {
+model::Lsn end_of_archive(const Contents& contents, const Line& line) {
+  model::Lsn end;
+  for (const std::string& file : contents.wal_files) {
     const model::Lsn start = postgres::start_of_wal_file(file, contents.segment_size);
-    return start > at && file == file_at(contents, start);
-  };
-  return at < backup.stop || std::ranges::any_of(contents.wal_files, is_later) ? file_at(contents, at) : "";
+    if (start >= end && file == file_at(contents, line, start)) end = contents.after(start);
+  }
+  return end;
 }
 
-model::Result<std::vector<Backup>, std::string> backups_for(const Contents& contents, const Target& target) {
-  std::vector<Backup> fit(contents.backups.rbegin(), contents.backups.rend());
-  std::erase_if(fit, [&](const Backup& one) { return !is_on_the_way(contents, one); });
-  if (fit.empty()) return tl::unexpected(std::string("the repository has no backup that leads to this cluster's data"));
-  const Backup oldest = fit.back();
-  std::erase_if(fit, [&](const Backup& one) { return !may_precede(one, target); });
-  if (fit.empty())
-    return tl::unexpected(fmt::format("{} is before the oldest backup, which ended at {} ({})", target.value,
-                                      model::format_timestamp(oldest.ended), oldest.stop));
-  if (target.kind != "name") fit.resize(1);
-  const std::string gap = gap_after(contents, fit.front());
-  if (!gap.empty() &&
-      (target.kind.empty() || (target.kind == "lsn" && postgres::start_of_wal_file(gap, contents.segment_size) <=
-                                                           model::parse_lsn(target.value))))
-    return tl::unexpected(
-        fmt::format("the archive lacks {}, which is needed after the backup {}", gap, fit.front().label));
-  return fit;
+std::string gap_after(const Contents& contents, const Line& line, const Backup& backup, model::Lsn archived) {
+  const model::Lsn reach = reach_from(contents, line, backup.start);
+  return reach < std::max({backup.stop, archived, end_of_archive(contents, line)}) ? file_at(contents, line, reach)
+                                                                                   : "";
+}
+
+std::size_t fulls_to_keep(const std::vector<Backup>& backups, int keep, const Retention& retention,
+                          model::WallTime now) {
+  int wanted = std::max(keep, retention.fulls);
+  bool lacks_an_old_one = retention.days > 0;
+  if (wanted == 0 && !lacks_an_old_one) return 0;
+  std::size_t kept = 0;
+  for (auto one = backups.rbegin(); one != backups.rend() && (wanted > 0 || lacks_an_old_one); ++one) {
+    if (one->type != "full") continue;
+    ++kept;
+    if (!one->flaw().empty()) continue;
+    --wanted;
+    if (one->ended <= now - std::chrono::days(retention.days)) lacks_an_old_one = false;
+  }
+  return std::max<std::size_t>(1, kept + static_cast<std::size_t>(std::max(wanted, 0)));
 }
 
 }  // namespace matriarch::operations

@@ -1,6 +1,7 @@
-// What can be restored from a repository. Pure.
+// What can be restored from a repository, and what may leave it. Pure.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "model/cluster.hpp"
@@ -13,28 +14,62 @@ struct Backup {
   model::Timeline timeline;
   model::Lsn start, stop;
   std::uint64_t bytes = 0;
+  std::string system_id = {}, first_file = {};
+  std::vector<std::string> needs = {};    // the backups that it builds on
+  std::vector<std::string> members = {};  // their APIs, when it was taken
+  bool has_damaged_pages = false;
+  std::string lacks = {};  // a part of it that the repository has lost
+
+  // Why it is not to be relied on; empty: it is sound.
+  std::string flaw() const;
 };
 
-// What a repository has of one database system, and the way to one of its timelines.
-struct Contents {
-  std::vector<Backup> backups;  // the oldest first
+// A timeline, and the way by which it came about.
+struct Line {
   model::Timeline timeline;
-  std::vector<model::HistoryLine> history;  // of that timeline
-  std::set<std::string> wal_files;
+  std::vector<model::HistoryLine> history;
+};
+
+// What a repository has of one database system.
+struct Contents {
+  std::string system_id, version;
+  std::vector<Backup> backups;                       // the oldest first
+  std::set<std::string> wal_files;                   // without empty ones
+  std::map<model::Timeline, std::string> histories;  // where their files are; empty for a number that is only taken
   std::uint64_t segment_size = 16U << 20U;
+
+  model::Lsn start_of(model::Lsn position) const { return {position.value - position.value % segment_size}; }
+  model::Lsn after(model::Lsn start) const { return {start.value + segment_size}; }
+  // Those with WAL or a history.
+  std::set<model::Timeline> timelines() const;
+  model::Timeline highest_number() const;
 };
 
-// Where a recovery stops. `value` is as PostgreSQL reads it.
-struct Target {
-  std::string kind;  // "time", "lsn", "name"; empty: it does not
-  std::string value;
-};
+// By the names of the backups' first files; `usual` where they leave it open.
+std::uint64_t segment_size_of(const std::vector<Backup>& backups, std::uint64_t usual);
 
+// Of the byte before `end`.
+model::Timeline timeline_before(const Line& line, model::Lsn end);
+// The WAL file of that line that begins at `start`.
+std::string file_at(const Contents& contents, const Line& line, model::Lsn start);
 // False for a backup of what a failover or restore has given up.
-bool is_on_the_way(const Contents& contents, const Backup& backup);
-// The first WAL file after this backup's start that is missing although later ones are there; empty: none.
-std::string gap_after(const Contents& contents, const Backup& backup);
-// Those that may lead to the target, the best first. Only a recovery tells where a name lies.
-model::Result<std::vector<Backup>, std::string> backups_for(const Contents& contents, const Target& target);
+bool is_on_the_way(const Line& line, const Backup& backup);
+// Where the first file is missing, from the one with `position` on.
+model::Lsn reach_from(const Contents& contents, const Line& line, model::Lsn position);
+// Where the last file of that line ends.
+model::Lsn end_of_archive(const Contents& contents, const Line& line);
+// The first WAL file after this backup's start that is missing although it should be there: later ones are, or the
+// primary has archived up to `archived`. Empty: none.
+std::string gap_after(const Contents& contents, const Line& line, const Backup& backup, model::Lsn archived = {});
+
+// What the backup tool's own configuration keeps. 0: nothing is said.
+struct Retention {
+  int fulls = 0, days = 0;
+  bool expires_after_backup = true;
+};
+// How many of the newest full backups must stay, so that `keep` and the tool's retention are both met by sound ones.
+// 0: neither sets a limit.
+std::size_t fulls_to_keep(const std::vector<Backup>& backups, int keep, const Retention& retention,
+                          model::WallTime now);
 
 }  // namespace matriarch::operations

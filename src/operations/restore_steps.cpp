@@ -1,9 +1,11 @@
-// Their arguments are what "describe-primary" has told, with "kind" and "value" of the target.
+// Their arguments are the aim of a Recovery.
 #include "model/quantity.hpp"
+#include "model/timestamp.hpp"
+#include "operations/data_files.hpp"
 #include "operations/places.hpp"
-#include "operations/private_server.hpp"
+#include "operations/recovery.hpp"
 #include "operations/steps.hpp"
-#include "postgres/files/data_directory.hpp"
+#include "postgres/files/config_files.hpp"
 #include "postgres/formats/conninfo.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
@@ -11,93 +13,76 @@
 namespace matriarch::operations {
 namespace {
 
-Recovery recovery_of(const json::object& arguments) {
-  Recovery recovery{{text_at(arguments, "kind"), text_at(arguments, "value")},
-                    {arguments.at("timeline").to_number<std::uint32_t>()},
-                    {}};
-  const json::object& settings = arguments.at("settings").as_object();
-  for (const auto& entry : settings) {
-    const std::string name = entry.key();
-    if (name.starts_with("max_") || name.starts_with("wal_") || name.starts_with("track_"))
-      recovery.settings[name] = text_at(settings, name);
-  }
-  return recovery;
-}
-
-// Libraries and commands are never taken from a request.
-Recovery recovery_for(const Node& node, const json::object& arguments) {
-  Recovery recovery = recovery_of(arguments);
-  recovery.settings.insert({{"default_transaction_read_only", "on"},
-                            {"autovacuum", "off"},
-                            {"cron.launch_active_jobs", "off"},
-                            {"timescaledb.max_background_workers", "0"}});
-  const auto& own = node.settings.postgresql.parameters;
-  if (const auto found = own.find("shared_preload_libraries"); found != own.end()) recovery.settings.insert(*found);
-  return recovery;
-}
-
-std::vector<Backup> choose_backups(const Node& node, const json::object& arguments) {
-  const Recovery recovery = recovery_of(arguments);
-  Contents contents = backup_tool(node)->contents(text_at(arguments, "system_id"), recovery.timeline);
-  contents.segment_size = arguments.at("segment_size").to_number<std::uint64_t>();
-  return must(backups_for(contents, recovery.target));
-}
-
-// Replay of CREATE TABLESPACE takes the path as it was written, and would then write into this member's own files.
-void spare_own_tablespaces(const Node& node, const fs::path& restored, const Backup& backup) {
-  for (const auto& [link, place] : links_of(node.data())) {
-    if (!fs::exists(restored / link))
-      throw Failed(
-          fmt::format("the tablespace in {} is newer than the backup {}, and a recovery on this host would overwrite "
-                      "it: take a backup, and restore earlier times by hand on another host",
-                      place.string(), backup.label));
+// Returns the "plan", or why the target is "beyond" the archive.
+json::object plan_step(const Node& node, const json::object& arguments) {
+  try {
+    return {{"plan", to_json(Recovery(node, arguments).plan())}};
+  } catch (const BeyondArchive& beyond) {
+    return {{"beyond", beyond.what()}};
   }
 }
 
-void promote(const PrivateServer& server) {
-  if (ask_one(server.login(), "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(true, 500) ELSE true END") != "t")
-    throw Failed("the recovery does not end");
-}
-
-// With `tablespaces` it is beside the member's data. Then the recovery is ended, because a paused one keeps the locks
-// of open transactions, such as the DROP TABLE.
-json::object restore_to_target(const Node& node, const PrivateServer& server, const fs::path& tablespaces,
-                               const json::object& arguments) {
-  const auto tool = backup_tool(node);
-  for (const Backup& backup : choose_backups(node, arguments)) {
-    tool->restore(backup, server.data, tablespaces);
-    if (!tablespaces.empty()) spare_own_tablespaces(node, server.data, backup);
-    if (!recover(server, *tool, recovery_for(node, arguments))) continue;
-    if (!tablespaces.empty()) promote(server);
-    return {{"backup", backup.label},
-            {"psql", server.psql_command()},
-            {"last_commit", ask_one(server.login(), "SELECT pg_last_xact_replay_timestamp()")}};
-  }
-  if (arguments.at("kind") == "name")
-    throw Failed(fmt::format("the archive has no restore point named '{}'", text_at(arguments, "value")));
-  throw Failed(fmt::format("the archive ends, or has a gap, before {}: `backup list` shows what can be restored",
-                           text_at(arguments, "value")));
+json::object where_it_stands(const PrivateServer& server, const RecoveryPlan& plan) {
+  return {{"backup", plan.backup.label},
+          {"psql", server.psql_command()},
+          {"last_commit", plan.last_commit ? model::format_timestamp(*plan.last_commit, {}, ' ') : ""}};
 }
 
 // ---- beside the cluster ----
 
+// Replay of CREATE TABLESPACE takes the path as it was written, and would then write into this member's own files.
+void spare_own_tablespaces(const Node& node, const fs::path& restored, Recovery& recovery) {
+  for (const auto& [link, place] : links_of(node.data())) {
+    if (fs::exists(restored / link)) continue;
+    if (!makes_a_tablespace(recovery.archive(), recovery.plan())) return;
+    throw Failed(
+        fmt::format("the tablespace in {} is newer than the backup {}, and a recovery on this host would overwrite it: "
+                    "take a backup. "
+                    "For the time before that, use `create --from-backup --drill` on another host",
+                    place.string(), recovery.plan().backup.label));
+  }
+}
+
+// The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
+json::object recover_beside(const Node& node, Recovery& recovery, const PrivateServer& server,
+                            const fs::path& tablespaces) {
+  recovery.fetch(server.data, tablespaces);
+  spare_own_tablespaces(node, server.data, recovery);
+  // For whoever starts it by hand, with the cluster's configuration that it has in it.
+  must(postgres::append_lines(server.data / "postgresql.auto.conf",
+                              {"archive_mode = off", "max_logical_replication_workers = 0"}));
+  recovery.replay(server, false);
+  json::object reached = where_it_stands(server, recovery.plan());
+  recovery.promote(server);
+  return reached;
+}
+
+void require_fit_for_socket(const fs::path& home) {
+  constexpr std::size_t kLongest = 107 - std::string_view("/.s.PGSQL.5432").size();
+  const auto is_odd = [](unsigned char c) { return c < ' ' || c == ',' || c == '\\'; };
+  if (home.native().size() > kLongest || std::ranges::any_of(home.native(), is_odd))
+    throw Failed(fmt::format(
+        "{} cannot hold a server's socket: name a directory of at most {} bytes, without commas and backslashes",
+        home.string(), kLongest));
+}
+
 json::object restore_beside(const Node& node, const json::object& arguments) {
   const fs::path home = real_path(text_at(arguments, "directory"));
+  require_fit_for_socket(home);
   if (fs::exists(home) && !fs::is_empty(home)) throw Failed(home.string() + " is not empty: name a new directory");
   if ((home / "").string().starts_with((node.data() / "").string()))
     throw Failed(home.string() + " is inside the data directory");
-  const std::uint64_t bytes = choose_backups(node, arguments).front().bytes;
+  Recovery recovery(node, arguments);
   if (const auto made = system::make_private_directory(home); !made)
     throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
-  require_room(home, bytes);
+  require_room(home, recovery.plan().backup.bytes);
   const PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
   json::object reached;
-  const std::string failure =
-      failure_of([&] { reached = restore_to_target(node, server, home / "tablespaces", arguments); });
-  if (!failure.empty()) {
+  if (const std::string failure =
+          failure_of([&] { reached = recover_beside(node, recovery, server, home / "tablespaces"); });
+      !failure.empty()) {
     server.stop("immediate");
-    for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf"})
-      fs::remove_all(home / ours);
+    for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf"}) remove_ours(home / ours);
     throw Failed(failure);
   }
   reached["stop"] = fmt::format("{} stop -D {}", shell_quoted(server.bin_dir / "pg_ctl"), shell_quoted(server.data));
@@ -112,16 +97,18 @@ json::object verify(const Node& node, const json::object& arguments) {
                              node.settings.postgresql.superuser.username};
   const auto clear = [&] {
     server.stop("immediate");
-    fs::remove_all(scratch);
+    remove_ours(scratch);
   };
   clear();
   json::object reached;
   const std::string failure = failure_of([&] {
-    require_room(scratch.parent_path(), choose_backups(node, arguments).front().bytes);
-    reached = restore_to_target(node, server, scratch / "tablespaces", arguments);
+    Recovery recovery(node, arguments);
+    require_room(scratch.parent_path(), recovery.plan().backup.bytes);
+    reached = recover_beside(node, recovery, server, scratch / "tablespaces");
     tell_progress("reading every row");
     run({server.bin_dir / "pg_dumpall", "-h", server.home, "-p", "5432", "-U", server.user, "--no-sync",
-         "--lock-wait-timeout=60s", "-f", "/dev/null"});
+         "--lock-wait-timeout=60s", "-f", "/dev/null"},
+        {.environment = {"PGOPTIONS=" + server.login().at("options")}});
   });
   clear();
   if (!failure.empty()) throw Failed(failure);
@@ -138,55 +125,71 @@ std::string suffix_in(const json::object& arguments) {
   return fmt::format(".before-restore-{}", arguments.at("began").to_number<std::uint64_t>());
 }
 
+// Without a primary nobody knows which member has the newest data.
+bool keeps_its_data(const Node& node, const json::object& arguments) {
+  return text_at(arguments, "primary") == node.settings.name.text || arguments.contains("without_primary");
+}
+
 json::object check_restore(const Node& node, const json::object& arguments) {
-  const Backup backup = choose_backups(node, arguments).front();
-  require_renamable(node.data());
-  if (text_at(arguments, "primary") != node.settings.name.text) return {};
+  Recovery recovery(node, arguments);
+  const Backup& backup = recovery.plan().backup;
+  if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
+    throw Failed("its repository lacks the backup " + backup.label + ": all members must reach the same one");
+  require_no_mount_in_state(node.data());
+  if (!keeps_its_data(node, arguments)) return {};
+  require_movable(node.data());
   std::uint64_t left = backup.bytes;
   for (const auto& [link, place] : links_of(node.data())) {
-    require_renamable(place);
+    if (!fs::exists(place)) continue;
     const std::uint64_t bytes = bytes_in(place);
     require_room(place, bytes);
     if (link != "pg_wal" && fs::space(place).capacity != fs::space(node.data()).capacity) left -= std::min(left, bytes);
   }
-  require_room(node.data(), std::max(left, bytes_in(node.data() / "base")));
-  return {{"backup", backup.label}, {"kept_in", node.data().string() + suffix_in(arguments)}};
+  require_room(node.data(), left);
+  Words kept;
+  for (const fs::path& place : places_aside(node, suffix_in(arguments))) kept.push_back(place);
+  return {{"kept_in", fmt::format("{}", fmt::join(kept, ", "))}};
 }
 
 json::object restore_in_place(const Node& node, const json::object& arguments) {
   const PrivateServer server = server_in_place(node);
-  const std::string suffix = suffix_in(arguments);
+  Recovery recovery(node, arguments);
+  const RecoveryPlan& planned = recovery.plan();
   server.stop();
-  move_aside(node, suffix);
-  return restore_to_target(node, server, {}, arguments);
+  move_aside(node, suffix_in(arguments));
+  restore_own_data(node, recovery.tool(), planned.backup);
+  recovery.replay(server, true);
+  return where_it_stands(server, planned);
 }
 
 json::object undo_restore(const Node& node, const json::object& arguments) {
-  server_in_place(node).stop();
+  server_in_place(node).stop("immediate");
+  give_up_restoring(node);
   move_back(node, suffix_in(arguments));
   return {};
 }
 
-// With the archiver, which sends the new timeline's history and first file before the server has stopped.
-json::object recover_with_archiver(const Node& node, const json::object& arguments) {
+// After a kill the server may be gone, or on its way to the end again. Release 0.2.0 had no plan, and another end.
+void come_to_the_end(const Node& node, Recovery& recovery, const json::object& arguments) {
   const PrivateServer server = server_in_place(node);
-  Recovery recovery = recovery_for(node, arguments);
-  const auto& own = node.settings.postgresql.parameters;
-  recovery.settings["archive_mode"] = "on";
-  if (const auto found = own.find("archive_command"); found != own.end()) recovery.settings.insert(*found);
+  if (arguments.contains("plan") && recovery.is_at_end(server)) return;
   server.stop();
-  if (!fs::exists(node.data() / "recovery.signal") && control_of(server.bin_dir, server.data).was_primary())
-    server.start(recovery.settings);
-  else if (!recover(server, *backup_tool(node), recovery))
-    throw Failed("the recovery has not reached its target again");
+  if (!arguments.contains("plan") && !has_been_promoted(server))
+    restore_own_data(node, recovery.tool(), recovery.plan().backup);
+  recovery.replay(server, true);
+}
+
+json::object measure_end(const Node& node, const json::object& arguments) {
+  Recovery recovery(node, arguments);
+  come_to_the_end(node, recovery, arguments);
   return {};
 }
 
 json::object end_recovery(const Node& node, const json::object& arguments) {
   const PrivateServer server = server_in_place(node);
-  // After a kill it may be gone, or on its way to the target again.
-  if (!is_at_target(server)) recover_with_archiver(node, arguments);
-  promote(server);
+  Recovery recovery(node, arguments);
+  come_to_the_end(node, recovery, arguments);
+  recovery.promote(server);
   // They may have been changed since the target.
   const model::PostgresSettings& postgresql = node.settings.postgresql;
   for (const model::Credentials& user :
@@ -197,38 +200,50 @@ json::object end_recovery(const Node& node, const json::object& arguments) {
       ask(server.login(), fmt::format("ALTER ROLE {} PASSWORD {}", role[0], sql_literal(user.password)));
   }
   server.stop();
+  // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
+  tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));
   return {};
 }
 
 json::object restore_standby(const Node& node, const json::object& arguments) {
   stop_server(node.bin_dir(), node.data());
-  backup_tool(node)->restore({.label = text_at(arguments, "backup")}, node.data(), {});
+  if (arguments.contains("without_primary")) move_aside(node, suffix_in(arguments));
+  restore_own_data(node, *backup_tool(node), {.label = text_at(arguments, "backup")});
+  return {};
+}
+
+// So that a restore which went too far back can be followed by one to any later time.
+json::object archive_kept_wal(const Node& node, const json::object& arguments) {
+  push_waiting_wal(node, *backup_tool(node), node.data() += suffix_in(arguments));
   return {};
 }
 
 }  // namespace
 
-void restore_standby_of(const Node& node, const std::string& conninfo) {
+void restore_standby_of(const Node& node, const std::string& conninfo, bool agent_writes_hba) {
+  if (!agent_writes_hba && !fs::exists(node.data() / "pg_hba.conf"))
+    throw Failed("this member has no pg_hba.conf, and that of the backup may let in whom today's does not");
   Login source = postgres::parse_conninfo(conninfo).value_or(Login());
   source["replication"] = "true";
   const Words identity = ask(source, "IDENTIFY_SYSTEM").at(0);
-  const auto tool = backup_tool(node);
-  Contents contents = tool->contents(identity.at(0), {static_cast<std::uint32_t>(std::stoul(identity.at(1)))});
-  contents.segment_size =
-      static_cast<std::uint64_t>(model::parse_integer(ask_one(source, "SHOW wal_segment_size"), "B").value());
-  const Backup backup = must(backups_for(contents, {})).front();
+  Recovery recovery(node,
+                    {{"system_id", identity.at(0)},
+                     {"timeline", std::stoul(identity.at(1))},
+                     {"segment_size", model::parse_integer(ask_one(source, "SHOW wal_segment_size"), "B").value()}});
+  const Backup backup = backup_for_standby(recovery.archive());
   if (model::bytes_behind(backup.stop, model::parse_lsn(identity.at(2)).value()) >
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))
     throw Failed("more WAL was written since the last backup than a new copy is large");
-  tool->restore(backup, node.data(), {});
+  restore_own_data(node, recovery.tool(), backup);
 }
 
 std::vector<Step> restore_steps() {
   using enum Step::Kind;
-  return {{"verify-backup", kRoutine, verify},        {"restore-beside", kOnFiles, restore_beside},
-          {"check-restore", kOnFiles, check_restore}, {"restore-primary", kOnData, restore_in_place},
-          {"undo-restore", kOnData, undo_restore},    {"recover-with-archiver", kOnData, recover_with_archiver},
-          {"end-recovery", kOnData, end_recovery},    {"restore-standby", kOnData, restore_standby}};
+  return {{"plan-recovery", kRoutine, plan_step},          {"verify-backup", kRoutine, verify},
+          {"restore-beside", kOnFiles, restore_beside},    {"check-restore", kOnFiles, check_restore},
+          {"restore-primary", kOnData, restore_in_place},  {"undo-restore", kOnData, undo_restore},
+          {"recover-with-archiver", kOnData, measure_end}, {"end-recovery", kOnData, end_recovery},
+          {"restore-standby", kOnData, restore_standby},   {"archive-kept-wal", kOfOperation, archive_kept_wal}};
 }
 
 }  // namespace matriarch::operations

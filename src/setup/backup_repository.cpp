@@ -1,6 +1,7 @@
 #include "setup/backup_repository.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -23,6 +24,8 @@ namespace json = boost::json;
 constexpr std::string_view kBackupFileMark =
     "# Written by `matriarch backup setup`. Without this line, Matriarch leaves the file alone.\n";
 
+constexpr std::string_view kRevisionMark = "# Revision ", kFormerMark = "# Former repository: ";
+
 Result<std::string> lines_of_options(const json::object& options) {
   std::string text;
   for (const auto& entry : options) {
@@ -39,7 +42,9 @@ Result<std::string> lines_of_options(const json::object& options) {
 json::object s3_options(std::string_view place, const settings::Environment& environment) {
   const auto variable = [&](const char* name) { return settings::variable(environment, name); };
   const auto slash = place.find('/');
-  const std::string region = variable("AWS_REGION").empty() ? "us-east-1" : variable("AWS_REGION");
+  std::string region = "us-east-1";
+  for (const char* name : {"AWS_DEFAULT_REGION", "AWS_REGION"})
+    region = variable(name).empty() ? region : variable(name);
   json::object options{{"repo1-type", "s3"},
                        {"repo1-s3-bucket", place.substr(0, slash)},
                        {"repo1-path", slash == std::string_view::npos ? "/" : place.substr(slash)},
@@ -49,8 +54,9 @@ json::object s3_options(std::string_view place, const settings::Environment& env
     options["repo1-s3-endpoint"] = url;
     options["repo1-s3-uri-style"] = "path";
   }
-  for (const auto& [option, name] :
-       {std::pair("repo1-s3-key", "AWS_ACCESS_KEY_ID"), {"repo1-s3-key-secret", "AWS_SECRET_ACCESS_KEY"}}) {
+  for (const auto& [option, name] : {std::pair("repo1-s3-key", "AWS_ACCESS_KEY_ID"),
+                                     {"repo1-s3-key-secret", "AWS_SECRET_ACCESS_KEY"},
+                                     {"repo1-s3-token", "AWS_SESSION_TOKEN"}}) {
     if (!variable(name).empty()) options[option] = variable(name);
   }
   return options;
@@ -65,40 +71,56 @@ json::object host_options(std::string_view place) {
           {"repo1-path", slash == place.size() ? "/var/lib/pgbackrest" : place.substr(slash)}};
 }
 
-std::string archive_get(const std::string& stanza) {
-  return fmt::format("pgbackrest --stanza={} archive-get %f \"%p\"", stanza);
+bool names_the_place(std::string_view option) {
+  constexpr std::array kBeginnings{"repo1-type",   "repo1-path", "repo1-host",  "repo1-s3-",
+                                   "repo1-azure-", "repo1-gcs-", "repo1-sftp-", "repo1-storage-"};
+  return std::ranges::any_of(kBeginnings, [&](const char* beginning) { return option.starts_with(beginning); });
+}
+
+Result<void> check_options(const json::object& options, const std::string& place) {
+  if (options.contains("repo1-host") && options.contains("repo1-cipher-pass"))
+    return tl::unexpected(
+        std::string("a repository host encrypts by its own /etc/pgbackrest.conf: put the passphrase there, and add the "
+                    "option repo1-cipher-type=none here"));
+  if (options.contains("repo1-host") && !is_plain_name(model::text_at(options, "repo1-host")))
+    return tl::unexpected(fmt::format("'{}' names no host; a port belongs into ssh's configuration", place));
+  if (place.starts_with("s3://") && !options.contains("repo1-s3-key-secret") && !options.contains("repo1-s3-key-type"))
+    return tl::unexpected(std::string(
+        "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or the option repo1-s3-key-type"));
+  return lines_of_options(options).map([](const auto&) {});
 }
 
 }  // namespace
 
-Result<json::object> repository_options(const std::string& repository, const std::vector<std::string>& more,
-                                        const settings::Environment& environment) {
-  const std::string place = repository.substr(0, repository.find_last_not_of('/') + 1);
+Result<json::object> repository_options(const Repository& repository, const settings::Environment& environment,
+                                        const json::object& former) {
+  const std::string place = repository.place.substr(0, repository.place.find_last_not_of('/') + 1);
   const bool is_s3 = place.starts_with("s3://"), is_host = place.starts_with("ssh://");
   if (!is_s3 && !is_host && !place.starts_with('/'))
-    return tl::unexpected(
-        fmt::format("'{}' is no repository: expected /PATH, s3://BUCKET/PATH, or ssh://USER@HOST/PATH", repository));
+    return tl::unexpected(fmt::format(
+        "'{}' is no repository: expected /PATH, s3://BUCKET/PATH, or ssh://USER@HOST/PATH", repository.place));
   json::object options =
       is_s3 ? s3_options(std::string_view(place).substr(5), environment) : json::object{{"repo1-path", place}};
   if (is_host) options = host_options(std::string_view(place).substr(6));
+  for (const auto& [name, value] : former) {
+    if (!names_the_place(name)) options[name] = value;
+  }
   options.insert({{"repo1-bundle", "y"}, {"compress-type", "lz4"}, {"start-fast", "y"}});
   if (const std::string passphrase = settings::variable(environment, "MATRIARCHCTL_BACKUP_PASSPHRASE");
-      !passphrase.empty())
-    options.insert({{"repo1-cipher-type", "aes-256-cbc"}, {"repo1-cipher-pass", passphrase}});
-  for (const std::string& option : more) {
+      !passphrase.empty()) {
+    options["repo1-cipher-type"] = "aes-256-cbc";
+    options["repo1-cipher-pass"] = passphrase;
+  }
+  for (const std::string& option : repository.more) {
     const auto sign = option.find('=');
     if (sign == std::string::npos) return tl::unexpected(fmt::format("'{}' is not NAME=VALUE", option));
-    options[option.substr(0, sign)] = option.substr(sign + 1);
+    if (sign + 1 == option.size())
+      options.erase(option.substr(0, sign));
+    else
+      options[option.substr(0, sign)] = option.substr(sign + 1);
   }
-  if (is_host && options.contains("repo1-cipher-pass"))
-    return tl::unexpected(
-        std::string("a repository host encrypts by its own /etc/pgbackrest.conf: put the passphrase there"));
-  if (is_host && !is_plain_name(model::text_at(options, "repo1-host")))
-    return tl::unexpected(fmt::format("'{}' names no host; a port belongs into ssh's configuration", repository));
-  if (is_s3 && !options.contains("repo1-s3-key-secret") && !options.contains("repo1-s3-key-type"))
-    return tl::unexpected(std::string(
-        "S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or the option repo1-s3-key-type"));
-  return lines_of_options(options).map([&](const auto&) { return options; });
+  if (model::text_at(options, "repo1-cipher-type") == "none") options.erase("repo1-cipher-pass");
+  return check_options(options, place).map([&] { return options; });
 }
 
 Result<BackupFile> read_backup_file(const settings::Environment& environment) {
@@ -116,6 +138,9 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
   std::istringstream lines(*text);
   for (std::string written; !file.has_stanza && std::getline(lines, written);) {
     const std::string_view line = model::without_outer_blanks(written);
+    if (line.starts_with(kRevisionMark))
+      file.revision = model::parse_integer(line.substr(kRevisionMark.size())).value_or(0);
+    if (line.starts_with(kFormerMark)) file.former_passphrases += written + "\n";
     file.has_stanza = line.starts_with('[') && !line.starts_with("[global");
     if (const auto sign = line.find('='); sign != std::string_view::npos && !line.starts_with('#'))
       file.options[line.substr(0, sign)] = line.substr(sign + 1);
@@ -125,75 +150,72 @@ Result<BackupFile> read_backup_file(const settings::Environment& environment) {
   return file;
 }
 
-// In place: the file is PostgreSQL's user's, its directory root's.
-Result<void> write_backup_file(const settings::Environment& environment, const std::string& stanza,
-                               const json::object& options, const json::object& server) {
+Result<std::string> text_of(const BackupConfiguration& configuration) {
+  if (!is_plain_name(configuration.stanza))
+    return tl::unexpected(
+        fmt::format("'{}' is no name for a stanza: letters, digits, '_', '.' and '-'", configuration.stanza));
+  const auto global = lines_of_options(configuration.options), own = lines_of_options(configuration.server);
+  if (!global || !own) return tl::unexpected((global ? own : global).error());
+  return fmt::format("{}{}{}\n[global]\n{}\n[{}]\n{}", kBackupFileMark, kRevisionMark, configuration.revision, *global,
+                     configuration.stanza, *own);
+}
+
+Result<void> check_backup_file(const settings::Environment& environment, const BackupConfiguration& configuration) {
   const auto file = read_backup_file(environment);
   if (!file) return tl::unexpected(file.error());
   if (file->has_stanza && !file->is_ours)
     return tl::unexpected(file->path +
                           " is the site's own, and stays: use `backup setup --stanza NAME` without a repository");
-  if (file->data_dir != model::text_at(server, "pg1-path") && system::exists(file->data_dir + "/PG_VERSION"))
+  if (file->data_dir != model::text_at(configuration.server, "pg1-path") &&
+      system::exists(file->data_dir + "/PG_VERSION"))
     return tl::unexpected(
         fmt::format("{} serves the data in {}: give this node a file of its own, by PGBACKREST_CONFIG in its service",
                     file->path, file->data_dir));
-  if (!is_plain_name(stanza))
-    return tl::unexpected(fmt::format("'{}' is no name for a stanza: letters, digits, '_', '.' and '-'", stanza));
-  const auto global = lines_of_options(options), own = lines_of_options(server);
-  if (!global || !own) return tl::unexpected((global ? own : global).error());
+  if (::access(file->path.c_str(), W_OK) != 0)
+    return tl::unexpected(fmt::format("{0} must belong to PostgreSQL's user: chown postgres: {0}", file->path));
+  return text_of(configuration).map([](const auto&) {});
+}
+
+// In place: the file is PostgreSQL's user's, its directory root's.
+Result<void> write_backup_file(const settings::Environment& environment, const BackupConfiguration& configuration) {
+  if (auto fit = check_backup_file(environment, configuration); !fit) return fit;
+  const BackupFile file = read_backup_file(environment).value();
+  std::string former = file.former_passphrases, text = text_of(configuration).value();
+  if (const std::string passphrase = model::text_at(file.options, "repo1-cipher-pass");
+      !passphrase.empty() && passphrase != model::text_at(configuration.options, "repo1-cipher-pass"))
+    former +=
+        fmt::format("{}{}{} had the passphrase {}\n", kFormerMark, model::text_at(file.options, "repo1-s3-bucket"),
+                    model::text_at(file.options, "repo1-path"), passphrase);
+  text.insert(kBackupFileMark.size(), former);
+  if (auto given = ::geteuid() == 0 ? give_to_service(file.path) : Result<void>(); !given) return given;
   std::error_code error;
-  std::filesystem::permissions(file->path, std::filesystem::perms::others_all, std::filesystem::perm_options::remove,
-                               error);
-  if (error ||
-      !(std::ofstream(file->path) << fmt::format("{}[global]\n{}\n[{}]\n{}", kBackupFileMark, *global, stanza, *own))
-           .flush() ||
-      !system::sync_path(file->path))
-    return tl::unexpected(file->path + " cannot be written: it must belong to PostgreSQL's user");
-  return {};
-}
-
-Result<std::string> version_in_repository(const std::string& stanza) {
-  constexpr int kOtherError = 99;  // of `info`, which ends well all the same
-  const auto said = output_of({"runuser", "-u", "postgres", "--", "pgbackrest", "--stanza=" + stanza,
-                               "--log-level-console=off", "--output=json", "info"});
-  const auto told = said ? model::read_json(*said) : std::nullopt;
-  if (!told) return tl::unexpected("the repository cannot be read: " + (said ? *said : said.error()));
-  const json::value& info = told->at(0);
-  if (const auto& status = info.at("repo").at(0).at("status"); status.at("code") == kOtherError)
-    return tl::unexpected("the repository cannot be read: " + model::text_at(status.as_object(), "message"));
-  const json::array& backups = info.at("backup").as_array();
-  for (const auto& system : info.at("db").as_array()) {
-    if (!backups.empty() && system.at("id") == backups.back().at("database").at("id"))
-      return model::text_at(system.as_object(), "version");
+  if ((std::filesystem::status(file.path, error).permissions() & std::filesystem::perms::others_all) !=
+      std::filesystem::perms::none)
+    std::filesystem::permissions(file.path, std::filesystem::perms::others_all, std::filesystem::perm_options::remove,
+                                 error);
+  // Over the old text, and cut afterwards: a full disk must not leave an empty file in the place of the passphrase.
+  if (!error && (std::fstream(file.path, std::ios::in | std::ios::out) << text).flush()) {
+    std::filesystem::resize_file(file.path, text.size(), error);
+    if (!error && system::sync_path(file.path)) return {};
   }
-  return std::string();
+  return tl::unexpected(
+      fmt::format("{0} cannot be written. It must belong to PostgreSQL's user: chown postgres: {0}", file.path));
 }
 
-json::object with_backups(const json::object& dynamic, const std::string& stanza, bool has_schedule) {
+json::object with_backups(const json::object& dynamic, const std::string& stanza, const json::object& schedule) {
   const json::object method{{"command", "matriarch standby-from-backup"}, {"stanza", stanza}, {"keep_data", true}};
   const json::object parameters{{"archive_timeout", 60},
                                 {"archive_command", fmt::format("pgbackrest --stanza={} archive-push %p", stanza)}};
-  json::object all{
-      {"postgresql", json::object{{"parameters", parameters},
-                                  {"recovery_conf", json::object{{"restore_command", archive_get(stanza)}}},
-                                  {"create_replica_methods", json::array{"from_backup", "basebackup"}},
-                                  {"from_backup", method}}}};
-  if (has_schedule)
-    all["matriarch"] = json::object{{"backup", json::object{{"every", "1d"}, {"full_every", "7d"}, {"keep", 2}}}};
+  const json::object recovery{{"restore_command", fmt::format("pgbackrest --stanza={} archive-get %f \"%p\"", stanza)}};
+  json::object all{{"postgresql", json::object{{"parameters", parameters},
+                                               {"recovery_conf", recovery},
+                                               {"create_replica_methods", json::array{"from_backup", "basebackup"}},
+                                               {"from_backup", method}}},
+                   {"matriarch", json::object{{"backup", schedule}}}};
   model::merge_patch(all, dynamic, model::NestedNulls::kKeep);
   model::merge_patch(all, {{"postgresql", json::object{{"parameters", json::object{{"archive_mode", "on"}}}}},
                            {"matriarch", json::object{{"backup", json::object{{"stanza", stanza}}}}}});
   return all;
-}
-
-void begin_from_backup(json::object& configuration, const std::string& stanza) {
-  json::object& bootstrap = configuration.at("bootstrap").as_object();
-  bootstrap.erase("initdb");
-  bootstrap["method"] = "from_backup";
-  bootstrap["from_backup"] = json::object{{"command", fmt::format("pgbackrest --stanza={} restore", stanza)},
-                                          {"no_params", true},
-                                          {"recovery_conf", json::object{{"restore_command", archive_get(stanza)},
-                                                                         {"recovery_target_timeline", "latest"}}}};
 }
 
 }  // namespace matriarch::setup

@@ -180,7 +180,7 @@ Result<std::string> sign(const std::string& pem, const Subject& subject, const A
       !add_extension(*certificate, *issuer, NID_key_usage, "critical,digitalSignature") ||
       !add_extension(*certificate, *issuer, NID_ext_key_usage, "serverAuth,clientAuth") ||
       !add_extension(*certificate, *issuer, NID_authority_key_identifier, "keyid:always") ||
-      !add_hosts(*certificate, subject.hosts))
+      (!subject.hosts.empty() && !add_hosts(*certificate, subject.hosts)))
     return failed("no certificate could be made for " + subject.name);
   return finish_certificate(*certificate, *issuer, *ours);
 }

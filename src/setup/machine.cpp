@@ -67,16 +67,6 @@ bool is_for_other_hosts(const ifaddrs& entry) {
          !IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6*>(entry.ifa_addr)->sin6_addr);
 }
 
-Result<void> give_to_service(const std::string& path) {
-  const passwd* user = ::getpwnam(kServiceUser);
-  if (user == nullptr)
-    return tl::unexpected(fmt::format("there is no user {}: install PostgreSQL's server package", kServiceUser));
-  if (::geteuid() == user->pw_uid) return {};
-  if (::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
-    return tl::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
-  return {};
-}
-
 Result<void> run_to_end(const system::SpawnOptions& options) {
   const std::string command = fmt::format("{}", fmt::join(options.argv, " "));
   const auto child = system::spawn(options);
@@ -95,6 +85,16 @@ std::string name_in_kernel() {
 }
 
 }  // namespace
+
+Result<void> give_to_service(const std::string& path) {
+  const passwd* user = ::getpwnam(kServiceUser);
+  if (user == nullptr)
+    return tl::unexpected(fmt::format("there is no user {}: install PostgreSQL's server package", kServiceUser));
+  if (::geteuid() == user->pw_uid) return {};
+  if (::chown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
+    return tl::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
+  return {};
+}
 
 // "postgres (PostgreSQL) 15.6"
 Result<int> major_version_in(const std::string& bin_dir) {

@@ -33,6 +33,9 @@ Result<void> check_data_directory(const std::string& path);
 // REQUIRES: the path is absolute.
 Result<void> prepare_data_directory(const std::string& path);
 
+// From now on it belongs to the service's user.
+Result<void> give_to_service(const std::string& path);
+
 // A file that everybody may read, with the directory it stands in.
 Result<void> write_for_system(const std::string& path, const std::string& content);
 

@@ -36,6 +36,7 @@ std::string backup_overdue(const boost::json::object& ledger, const model::Backu
                            model::WallTime now) {
   const std::string last = text_at(ledger, "last_at");
   if (text_at(ledger, "failed_at") > last) return "the last backup has failed: " + text_at(ledger, "failure");
+  if (const std::string flaw = text_at(ledger, "flaw"); !flaw.empty()) return flaw;
   if (last.empty()) return "there is no backup of this cluster";
   const auto limit = settings.every.count() > 0 ? 2 * settings.every : 2 * settings.full_every;
   return is_older_than(ledger, "last_at", limit, now) ? "the last backup ended " + last : "";
@@ -45,7 +46,7 @@ std::string backup_unverified(const boost::json::object& ledger, const model::Ba
                               model::WallTime now) {
   if (const std::string failure = text_at(ledger, "verify_failure"); !failure.empty())
     return "the last trial restore has failed: " + failure;
-  return settings.verify_every.count() > 0 && is_older_than(ledger, "verified_at", 2 * settings.verify_every, now)
+  return settings.verify_every.count() > 0 && is_unverified_for(ledger, 2 * settings.verify_every, now)
              ? "a trial restore is overdue"
              : "";
 }
@@ -54,6 +55,26 @@ std::string archive_gap(const boost::json::object& ledger, const model::BackupSe
                         model::WallTime /*now*/) {
   const std::string gap = text_at(ledger, "gap");
   return gap.empty() ? "" : "the archive lacks " + gap + ": nothing after that can be restored";
+}
+
+std::string foreign_timeline(const boost::json::object& ledger, const model::BackupSettings& /*settings*/,
+                             model::WallTime /*now*/) {
+  const std::string foreign = text_at(ledger, "foreign");
+  return foreign.empty() ? "" : "another server has archived into this cluster's repository, on timeline " + foreign;
+}
+
+Findings damaged_pages(const Look& look) {
+  Findings findings;
+  for (const auto& [name, member] : look.facts.cluster.members) {
+    const std::string label = text_at(look.facts.cluster.backups.document, "damaged:" + name.text);
+    if (label.empty() || look.dynamic.backup.stanza.empty()) continue;
+    findings.push_back(
+        {.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
+         .next = Steps{{"{matriarch} reinit {cluster} " + name.text,
+                        "if another member has sound data; switch over first if it leads"},
+                       {"{matriarch} backup now --type full --member " + name.text, "reads every page again"}}});
+  }
+  return findings;
 }
 
 }  // namespace
@@ -69,6 +90,18 @@ std::vector<Check> operation_rows() {
        with_store(operation_unfinished)},
       {"archive_gap", Verdict::kRisk, "the archive's files since the last backup", "The present cannot be restored.",
        back_up, of_backups(archive_gap)},
+      {"damaged_pages",
+       Verdict::kRisk,
+       "the checksums of the pages that a backup has read",
+       "A member's data is damaged.",
+       {"{matriarch} backup now --type full --member MEMBER", "after mending that"},
+       with_store(damaged_pages)},
+      {"foreign_timeline",
+       Verdict::kWarn,
+       "the timelines in the repository",
+       "A recovery may follow the wrong one.",
+       {"{matriarch} switchover", "once that server is stopped: the cluster's own timeline is then the newest again"},
+       of_backups(foreign_timeline)},
       {"repository_trouble",
        Verdict::kWarn,
        "the primary's last look at the backups",

@@ -2,6 +2,7 @@
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
 #include "ctl/new_node.hpp"
+#include "ctl/operations/backup_setup.hpp"
 #include "ctl/operations/backups.hpp"
 #include "ctl/output.hpp"
 #include "ctl/table.hpp"
@@ -15,6 +16,10 @@ Members running_members(Context& context) {
   return Members::running(context, context.cluster_name(std::nullopt));
 }
 
+Members present_members(Context& context) {
+  return Members::present(context, context.cluster_name(std::nullopt));
+}
+
 void backup_setup(Context& context, Arguments& arguments, Words words) {
   std::optional<std::string> repository, stanza;
   Words more;
@@ -25,41 +30,49 @@ void backup_setup(Context& context, Arguments& arguments, Words words) {
               "pgBackRest "
               "configuration is used",
               "PLACE")
-      .option("--option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE")
+      .option("--option", more,
+              "Another option for pgBackRest's file; can be repeated. Those of an earlier setup stay, and NAME= takes "
+              "one out",
+              "NAME=VALUE")
       .option("--stanza", stanza, "The cluster's name in pgBackRest (default: its own name)", "NAME")
       .flag("--force", force, "Do not ask before the rolling restart")
       .parse(std::move(words));
   if (!repository && !more.empty()) arguments.fail("--option needs --repo");
-  const auto options =
-      repository ? std::optional(value_of(setup::repository_options(*repository, more, context.environment())))
-                 : std::nullopt;
+  const auto place = repository ? std::optional(setup::Repository{*repository, more}) : std::nullopt;
+  if (place) value_of(setup::repository_options(*place, context.environment()));
   const Members members = running_members(context);
   if (!stanza) stanza = backup_settings(members).stanza;
   if (stanza->empty()) stanza = members.cluster;
   if (!setup::is_plain_name(*stanza))
     arguments.fail(fmt::format("'{}' is no --stanza: letters, digits, '_', '.' and '-'", *stanza));
-  set_up_backups(context, members.cluster, *stanza, options, force);
+  set_up_backups(context, members.cluster, *stanza, place, force);
   members.say(backup_settings(members).every.count() > 0
                   ? "Backups are set up. `show-config` has their schedule, under matriarch.backup"
                   : "Backups are set up. For a schedule, set matriarch.backup.every");
 }
 
 void backup_now(Context& context, Arguments& arguments, Words words) {
-  std::optional<std::string> type;
+  std::optional<std::string> type, member;
   arguments.option("--type", type, "full, diff or incr (default: full if one is due, else diff)", "TYPE")
+      .option("--member", member, "Read this member's files (default: a standby's)", "NAME")
       .parse(std::move(words));
   if (type && type != "full" && type != "diff" && type != "incr")
     arguments.fail_choice("'--type'", *type, "'full', 'diff', 'incr'");
-  const Members members = running_members(context);
-  take_backup(members, type.value_or(checks::type_of_next_backup(survey_backups(members), backup_settings(members),
-                                                                 context.wall_now())));
+  const BackupTurn turn(running_members(context));
+  const Members& members = turn.members;
+  const boost::json::object found = survey_backups(members);
+  // The others build on the newest full one, whether it is sound or not.
+  if (found.at("last_full_at") == "") type = "full";
+  if (type == "incr" && cell_at(found, "flaw") != "") type = "diff";
+  take_backup(turn, type.value_or(checks::type_of_next_backup(found, backup_settings(members), context.wall_now())),
+              member.value_or(""));
 }
 
 void backup_list(Context& context, Arguments& arguments, Words words) {
   bool as_json = false;
   arguments.flag("--json", as_json, "As JSON (schema matriarch.backups/1)").parse(std::move(words));
   if (as_json) context.answer_in_json(arguments.wrong("backup list asks nothing"));
-  const Members members = running_members(context);
+  const Members members = present_members(context);
   const boost::json::object found = survey_backups(members);
   Table table{.columns = {{"Backup"}, {"Type"}, {"Ended"}, {"TL", true}, {"Size", true}, {"Note"}}};
   for (const auto& entry : found.at("backups").as_array()) {
@@ -67,7 +80,9 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
     const std::string gap = one.at("gap") == "" ? "" : "the archive lacks " + cell_at(one, "gap");
     table.rows.push_back({cell_at(one, "label"), cell_at(one, "type"), cell_at(one, "ended"), cell_at(one, "timeline"),
                           checks::bytes_text(one.at("bytes").to_number<std::uint64_t>()),
-                          one.at("usable") == true ? gap : "of a timeline that was given up"});
+                          one.at("usable") == true               ? gap
+                          : !model::text_at(one, "flaw").empty() ? cell_at(one, "flaw")
+                                                                 : "of a timeline that was given up"});
   }
   const std::string from = cell_at(found, "restorable_from");
   context.out() << to_text(table)
@@ -75,6 +90,8 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
                         ? "The present cannot be restored: take a backup\n"
                         : fmt::format("Any time from {} on can be restored; without the primary, up to about {}\n",
                                       from, std::max(cell_at(found, "last_at"), cell_at(found, "archived_at"))));
+  if (const auto* foreign = found.if_contains("foreign_timelines"); foreign != nullptr && !foreign->as_array().empty())
+    context.out() << "Another server has archived here, on the timelines " << boost::json::serialize(*foreign) << "\n";
   auto document = context.begin_document("backups", members.cluster);
   document.insert(found.begin(), found.end());
   if (as_json) context.print_json(document);
@@ -83,7 +100,7 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
 void backup_verify(Context& context, Arguments& arguments, Words words) {
   std::optional<std::string> member;
   arguments.option("--member", member, "On this member's host (default: a standby's)", "NAME").parse(std::move(words));
-  const Members members = running_members(context);
+  const Members members = present_members(context);
   survey_backups(members);
   verify_backup(members, member.value_or(""));
 }
@@ -96,8 +113,11 @@ void backup_due(Context& context, Arguments& arguments, Words words) {
   survey_backups(members);
   const auto ledger = [&] { return context.read(members.cluster)->backups.document; };
   const model::BackupSettings settings = backup_settings(members);
-  if (checks::backup_is_due(ledger(), settings, context.wall_now()))
-    take_backup(members, checks::type_of_next_backup(ledger(), settings, context.wall_now()));
+  const auto is_due = [&] { return checks::backup_is_due(ledger(), settings, context.wall_now()); };
+  if (is_due()) {
+    const BackupTurn turn(members);
+    if (is_due()) take_backup(turn, checks::type_of_next_backup(ledger(), settings, context.wall_now()));
+  }
   if (checks::verification_is_due(ledger(), settings, context.wall_now())) verify_backup(members, "");
   context.print_json(ledger());
 }

@@ -1,13 +1,16 @@
 // create: the first node of a cluster, on this host.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
 
 #include "ctl/commands/commands.hpp"
+#include "ctl/first_repository.hpp"
 #include "ctl/new_node.hpp"
-#include "ctl/operations/backups.hpp"
+#include "ctl/operations/backup_setup.hpp"
+#include "ctl/operations/recovery.hpp"
 #include "ctl/takeover.hpp"
 #include "ctl/vacancy.hpp"
 #include "model/json_text.hpp"
@@ -50,8 +53,10 @@ bool leads(const boost::json::object& status) {
 struct CreateOptions {
   std::string cluster = kDefaultCluster;
   std::optional<std::string> from;
-  std::optional<boost::json::object> repository;
-  bool from_backup = false;
+  std::optional<setup::Repository> repository;
+  std::string stanza;
+  boost::json::object target;
+  bool from_backup = false, is_drill = false;
   NodeOptions node;
   setup::Place place;
 };
@@ -64,12 +69,19 @@ CreateOptions read_options(Context& context, Words words) {
   arguments.rest(names).option("--from", options.from,
                                "Take over the server that runs on this data directory; it is restarted once",
                                "DIRECTORY");
-  std::optional<std::string> repository, backup;
+  std::optional<std::string> repository, backup, stanza;
+  TargetOptions target;
   Words more;
   arguments.option("--backup-repo", repository, "Keep backups there from the start, as `backup setup --repo`", "PLACE")
       .option("--from-backup", backup,
-              "Begin with the newest data that this repository has of the cluster, and go on using it", "PLACE")
+              "Begin with the data that this repository has of the cluster, and go on using it. The newest, or as --to "
+              "says",
+              "PLACE")
+      .flag("--drill", options.is_drill,
+            "With --from-backup: a trial beside the living cluster, which never writes to the repository")
+      .option("--stanza", stanza, "The cluster's name in the repository (default: its own name)", "NAME")
       .option("--backup-option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE");
+  target.add_to(arguments);
   options.node.add_to(arguments);
   arguments.parse(std::move(words));
   if (names.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[1]));
@@ -85,8 +97,13 @@ CreateOptions read_options(Context& context, Words words) {
   if (backup) repository = backup;
   if (repository && (options.from || options.node.no_start))
     arguments.fail("a repository does not go with --from and --no-start: run `backup setup` afterwards");
-  if (!repository && !more.empty()) arguments.fail("--backup-option needs --backup-repo or --from-backup");
-  if (repository) options.repository = value_of(setup::repository_options(*repository, more, context.environment()));
+  if (!repository && (stanza || !more.empty()))
+    arguments.fail("--backup-option and --stanza need --backup-repo or --from-backup");
+  if (!backup && (options.is_drill || target.is_given()))
+    arguments.fail("--drill, --to, --to-name, --timeline and --backup need --from-backup");
+  if (repository) options.repository = {*repository, more};
+  options.stanza = stanza.value_or(options.cluster);
+  options.target = target.read(context.wall_now(), arguments);
   options.place = options.node.place(arguments);
   return options;
 }
@@ -133,35 +150,47 @@ boost::json::array take_over(Context& context, NewNode& node, const Takeover& fo
 }
 
 // With archiving from the first start. The stanza is named once the repository has it.
-void plan_backups(boost::json::object& configuration, const CreateOptions& options) {
+void plan_backups(boost::json::object& configuration, const CreateOptions& options, const setup::Place& place) {
   auto& dynamic = configuration.at("bootstrap").at("dcs").as_object();
-  dynamic["postgresql"] = setup::with_backups(dynamic, options.cluster, false).at("postgresql");
-  if (options.from_backup) setup::begin_from_backup(configuration, options.cluster);
+  if (!options.is_drill) dynamic["postgresql"] = setup::with_backups(dynamic, options.stanza).at("postgresql");
+  if (options.from_backup) begin_from_backup(configuration, place, options.stanza, options.is_drill);
 }
 
-void open_repository(Context& context, const CreateOptions& options, const setup::Place& place) {
-  value_of(setup::write_backup_file(context.environment(), options.cluster, options.repository.value(),
-                                    {{"pg1-path", place.data_dir}}));
-  const std::string version = value_of(setup::version_in_repository(options.cluster));
-  if (!options.from_backup && !version.empty())
-    throw Failure{
-        fmt::format("the repository has backups of another cluster {}: choose another place or name, or --from-backup",
-                    options.cluster)};
-  if (options.from_backup && version.empty())
-    throw Failure{fmt::format("the repository has no backup of a cluster {}", options.cluster)};
-  if (options.from_backup && version != std::to_string(major_version_of(place)))
-    throw Failure{fmt::format("the backup is of PostgreSQL {}: install that, and name it with --bin-dir", version)};
+setup::BackupConfiguration backup_configuration(Context& context, const CreateOptions& options,
+                                                const setup::Place& place) {
+  return {options.stanza,
+          value_of(setup::repository_options(options.repository.value(), context.environment())),
+          {{"pg1-path", place.data_dir}}};
+}
+
+// A dry run by another user than root cannot look as PostgreSQL's user.
+void open_repository(Context& context, const CreateOptions& options, setup::Place& place,
+                     std::optional<FirstRepository>& repository) {
+  const setup::BackupConfiguration configuration = backup_configuration(context, options, place);
+  if (::geteuid() != 0) return;
+  repository.emplace(context, configuration);
+  if (options.from_backup) repository->choose_system(options.target, options.is_drill, place);
+}
+
+void check_repository(Context& context, const CreateOptions& options, const setup::Place& place,
+                      FirstRepository& repository) {
+  if (!options.is_drill)
+    value_of(setup::check_backup_file(context.environment(), backup_configuration(context, options, place)));
+  if (options.from_backup)
+    repository.plan(place);
+  else
+    repository.require_unused(place);
 }
 
 boost::json::array begin(Context& context, NewNode& node, const CreateOptions& options) {
   node.start_service();
-  if (options.repository) {
+  if (options.repository && !options.is_drill) {
     node.follow(leads);
     Members{context, options.cluster}.await(60s, [](const model::Cluster& now) {
       return now.config && now.leader_member() && leads(now.leader_member()->data);
     });
     const std::string failure =
-        failure_in([&] { set_up_backups(context, options.cluster, options.cluster, options.repository, true); });
+        failure_in([&] { set_up_backups(context, options.cluster, options.stanza, options.repository, true); });
     if (!failure.empty())
       throw Failure{failure + "\nThe cluster runs. When that is mended, go on with `backup setup --repo` and `invite`"};
   }
@@ -177,16 +206,19 @@ int run_create(Context& context, Words words) {
   NewNode(context, options.cluster, place).check_host();
   std::optional<Takeover> former;
   if (options.from) former.emplace(context, *options.from).describe(place);
+  std::optional<FirstRepository> repository;
+  if (options.repository) open_repository(context, options, place, repository);
   if (!former) choose_postgresql(place, options.cluster);
   std::optional<Vacancy> vacancy;
-  if (!former) vacancy.emplace(place, true);
+  if (!former) vacancy.emplace(place, true, options.from_backup ? setup::kRecoveredData : "");
   check_store(options.cluster);
   NewNode node(context, options.cluster, place);
   auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()));
   if (options.node.site) configuration["site"] = *options.node.site;
   if (former) configuration = former->configuration(std::move(configuration));
-  if (options.repository) plan_backups(configuration, options);
+  if (options.repository) plan_backups(configuration, options, place);
   value_of(setup::check_options_in(configuration));
+  if (repository) check_repository(context, options, place, *repository);
   if (former) former->tell();
   if (vacancy && options.node.dry_run) vacancy->tell(context);
   if (options.node.dry_run) return node.show(configuration), 0;
@@ -194,9 +226,12 @@ int run_create(Context& context, Words words) {
   fmt::print(context.progress(), "Cluster {}: {} at {}, data in {}\n", options.cluster, place.name, place.address,
              place.data_dir);
   const auto credentials = make_credentials(place);
-  if (options.repository) open_repository(context, options, place);
   if (former) former->make_users(configuration);
   if (vacancy) vacancy->clear(node);
+  if (options.from_backup) repository.value().recover(place, configuration);
+  if (options.repository && !options.is_drill)
+    value_of(setup::write_backup_file(context.environment(), backup_configuration(context, options, place)));
+  repository.reset();
   node.write(configuration, credentials);
   if (former) former->check(node.files().configuration);
   auto document = node.document();

@@ -1,10 +1,9 @@
 // restore: to a point in time, beside the cluster or in its place.
-#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
 #include "ctl/arguments.hpp"
 #include "ctl/operations/downtime.hpp"
-#include "model/timestamp.hpp"
+#include "ctl/operations/recovery.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -13,35 +12,11 @@ namespace json = boost::json;
 using model::text_at;
 
 struct RestoreOptions {
-  std::optional<std::string> to, beside, member;
+  TargetOptions target;
+  std::optional<std::string> beside, member;
   Words without;
   bool force = false, dry_run = false, finish = false, rollback = false;
 };
-
-json::object read_target(const Context& context, const Arguments& arguments, const std::string& text) {
-  if (const auto lsn = model::parse_lsn(text)) return {{"kind", "lsn"}, {"value", model::format_lsn(*lsn)}};
-  if (const auto time = model::parse_timestamp(text)) {
-    if (*time > context.wall_now()) arguments.fail(fmt::format("'{}' is in the future", text));
-    return {{"kind", "time"}, {"value", model::format_timestamp(*time, {}, ' ')}};
-  }
-  if (model::parse_written_time(text))
-    arguments.fail(fmt::format("'{}' has no time zone: write it as in '2030-05-29 14:32:00+02'", text));
-  if (text.empty() || text.size() > 63 || std::isdigit(static_cast<unsigned char>(text.front())) != 0)
-    arguments.fail(
-        fmt::format("'{}' is no time as in '2030-05-29 14:32:00+02', no LSN, and no name of a restore point", text));
-  return {{"kind", "name"}, {"value", text}};
-}
-
-// The target, and what the members need to know of the primary. All its WAL is archived afterwards.
-json::object aim_at(const Members& members, const json::object& target) {
-  json::object aim = members.run_on(members.primary, "flush-archive");
-  if (target.at("kind") == "lsn" &&
-      model::parse_lsn(text_at(target, "value")) > model::parse_lsn(text_at(aim, "position")))
-    throw Failure{
-        fmt::format("{} is in the future: the primary is at {}", text_at(target, "value"), text_at(aim, "position"))};
-  aim.insert(target.begin(), target.end());
-  return aim;
-}
 
 void tell_where_to_look(const Members& members, const std::string& member, const json::object& reached) {
   const std::string commit = text_at(reached, "last_commit");
@@ -50,14 +25,22 @@ void tell_where_to_look(const Members& members, const std::string& member, const
                   commit.empty() ? "" : "; its last commit is of " + commit, member, text_at(reached, "psql")));
 }
 
+std::string chosen_member(const Members& members, const RestoreOptions& options) {
+  std::string member = options.member.value_or(members.context.settings().name.text);
+  if (!members.api_urls.contains(member))
+    throw Failure{fmt::format("{} is no running member: name one of {} with --member",
+                              options.member.value_or("this host"), fmt::join(members.all(), ", "))};
+  return member;
+}
+
 void restore_beside(Context& context, const RestoreOptions& options, const json::object& target) {
-  const Members members = Members::running(context, context.cluster_name(std::nullopt));
-  const std::string member = options.member.value_or(context.settings().name.text);
-  if (!options.member && !members.api_urls.contains(member))
-    throw Failure{"this host has no running member: name one with --member"};
-  json::object aim = aim_at(members, target);
+  const Members members = Members::present(context, context.cluster_name(std::nullopt));
+  const std::string member = chosen_member(members, options);
+  json::object aim = plan_recovery(members, member, target);
   aim["directory"] = std::filesystem::absolute(options.beside.value()).string();
-  members.say(fmt::format("restoring into {} on {}", text_at(aim, "directory"), member));
+  members.say(fmt::format("Restoring {} into {} on {}. Unlogged tables will be empty there.\n{}", target_text(aim),
+                          text_at(aim, "directory"), member, plan_text(aim)));
+  if (options.dry_run) return;
   const json::object reached = members.run_on(member, "restore-beside", aim);
   tell_where_to_look(members, member, reached);
   members.say("When you are done, stop it, and remove the directory:\n  " + text_at(reached, "stop"));
@@ -72,7 +55,8 @@ class Restore {
     operation_.go_on_without(options_.without, options_.rollback);
     if (!operation_.has_begun())
       plan(target);
-    else if (options_.to && aim().at("value") != target.at("value"))
+    else if (options_.target.names_an_end() && aim().at("value") != target.at("value") &&
+             options_.target.to != operation_.text("asked"))
       throw Failure{
           fmt::format("a restore to {} is under way: `restore --rollback` takes it back", text_at(aim(), "value"))};
     if (options_.rollback && operation_.has_reached(forward(), "end-recovery"))
@@ -86,31 +70,56 @@ class Restore {
       throw Aborted{};
     const std::string kept_in = operation_.text("kept_in");
     if (!operation_.run(forward(), "end-recovery", [this] { return back(); })) return 0;
-    members_.say(goes_back ? "The restore was taken back."
-                           : fmt::format("The cluster is restored. The data of before stays in {} on {} until you "
-                                         "remove it, and likewise its WAL and tablespaces if they lie elsewhere.",
-                                         kept_in, members_.primary));
+    members_.say(
+        goes_back ? "The restore was taken back."
+                  : fmt::format("The cluster is restored. The data of before stays until you remove it: {}", kept_in));
     return goes_back && !options_.rollback ? 1 : 0;
   }
 
  private:
   json::object& aim() { return operation_.record.at("aim").as_object(); }
 
+  bool is_without_primary() const { return operation_.record.contains("without_primary"); }
+  // Those whose present data is kept.
+  Words keepers() const { return is_without_primary() ? members_.all() : Words{members_.primary}; }
+
   void plan(const json::object& target) {
-    if (!options_.to || options_.rollback) throw Failure{"no restore is under way"};
-    operation_.gather_everybody();
-    operation_.record["command"] =
-        fmt::format("restore --to '{}'", boost::replace_all_copy(*options_.to, "'", "'\\''"));
-    operation_.record["aim"] = aim_at(members_, target);
-    for (const char* key : {"primary", "began"}) aim()[key] = operation_.record.at(key);
-    const json::object found = members_.run(members_.all(), "check-restore", aim()).at(members_.primary).as_object();
-    operation_.record["kept_in"] = found.at("kept_in");
-    members_.say(fmt::format(
-        "Every database of {} goes back to {}, by the backup {}.\nLost: all that was committed since, and "
-        "the replication slots. Subscribers and standby clusters must begin anew.\n"
-        "The present data is kept in {} on {}. For a single table, --beside is enough.",
-        members_.cluster, (target.at("kind") == "name" ? "the restore point named " : "") + text_at(target, "value"),
-        text_at(found, "backup"), text_at(found, "kept_in"), members_.primary));
+    if (!options_.target.names_an_end() || options_.rollback) throw Failure{"no restore is under way"};
+    const Members present = Members::present(members_.context, members_.cluster);
+    if (options_.member && !present.primary.empty() && options_.member != present.primary)
+      throw Failure{"--member: a cluster that has a primary is restored on its host, " + present.primary};
+    operation_.gather_everybody(present.primary.empty() ? chosen_member(present, options_) : "");
+    operation_.record["command"] = "restore " + options_for(target);
+    operation_.record["asked"] = options_.target.to.value_or("");
+    operation_.record["aim"] = plan_recovery(present, members_.primary, target);
+    for (const char* key : {"primary", "began", "without_primary"}) {
+      if (operation_.record.contains(key)) aim()[key] = operation_.record.at(key);
+    }
+    const json::object found = members_.run(members_.all(), "check-restore", aim());
+    Words kept;
+    for (const std::string& name : keepers())
+      kept.push_back(fmt::format("{} on {}", text_at(found.at(name).as_object(), "kept_in"), name));
+    operation_.record["kept_in"] = fmt::format("{}", fmt::join(kept, "; "));
+    members_.say(
+        fmt::format("Every database of {} goes back to {}.\n{}\n"
+                    "Lost: all that was committed since, also to roles and their passwords; the rows of unlogged "
+                    "tables; the replication slots, so subscribers and standby clusters must begin anew.\n"
+                    "The configuration, pg_hba.conf and your other files stay as they are. The present data is kept in "
+                    "{}.\nFor a single table, --beside is enough.",
+                    members_.cluster, target_text(target), plan_text(aim()), operation_.text("kept_in")));
+  }
+
+  void restore_standbys() {
+    json::object order = aim();
+    order["backup"] = operation_.record.at("reached").at("backup");
+    members_.run(members_.standbys(), "restore-standby", order);
+  }
+
+  void archive_kept_wal() {
+    if (const std::string failure = failure_in([&] { members_.run_on(members_.primary, "archive-kept-wal", aim()); });
+        !failure.empty())
+      members_.say("Warning: the last moments before the restore are only in the kept data, not in the archive: " +
+                   failure);
   }
 
   void let_operator_look() {
@@ -130,7 +139,7 @@ class Restore {
             {"restore", "keep the data of " + primary + " aside, and restore there",
              [this] { operation_.record["reached"] = members_.run_on(members_.primary, "restore-primary", aim()); }},
             {"look", "pause at the target", [this] { let_operator_look(); }},
-            {"archiver", "start it again, with its archiver",
+            {"archiver", "make sure that it stands there",
              [this] { members_.run_on(members_.primary, "recover-with-archiver", aim()); }},
             {"end-recovery", "begin a new timeline; from here on there is no rollback",
              [this] { members_.run_on(members_.primary, "end-recovery", aim()); }},
@@ -138,18 +147,22 @@ class Restore {
              [this] { reset_store(members_, text_at(aim(), "system_id")); }},
             {"start-primary", "start " + primary + " as the primary",
              [this] { release_to_lead(members_, {members_.primary}); }},
-            {"restore-standbys", "restore the standbys",
-             [this] {
-               members_.run(members_.standbys(), "restore-standby",
-                            json::object(operation_.record.at("reached").as_object()));
-             }},
+            {"restore-standbys", "restore the standbys", [this] { restore_standbys(); }},
             {"start-standbys", "start the standbys", [this] { release_to_follow(members_, members_.standbys()); }},
+            {"archive-kept", "archive the last WAL of the data of before", [this] { archive_kept_wal(); }},
             {"backup", "take a backup", [this] { take_first_backup(members_); }}};
   }
 
   Plan back() {
     Plan plan{{"resume", "allow a failover", [this] { allow_failover(operation_); }},
-              {"start", "start all members", [this] { release_to_lead(members_, members_.all()); }}};
+              {"start", "start all members", [this] {
+                 if (is_without_primary())
+                   members_.run(members_.all(), "release");
+                 else
+                   release_to_lead(members_, members_.all());
+               }}};
+    if (members_.api_urls.contains(members_.primary) && operation_.record.contains("checkpoint"))
+      plan.insert(plan.begin(), {"start-primary", "start the primary", [this] { start_primary_in_pause(members_); }});
     if (operation_.has_reached(forward(), "restore"))
       plan.insert(plan.begin(), {"undo", "put the data of before back", [this] {
                                    if (members_.api_urls.contains(members_.primary))
@@ -169,22 +182,23 @@ int run_restore(Context& context, Words words) {
   RestoreOptions options;
   Arguments arguments(context.command("restore"), "",
                       "Bring back the data of an earlier time: in a separate server, or for the whole cluster");
-  arguments.option("--to", options.to, "A time with its zone, an LSN, or the name of a restore point", "TARGET")
+  options.target.add_to(arguments);
+  arguments
       .option("--beside", options.beside,
               "Start a separate, read-only server in this new directory; the cluster is not touched", "DIRECTORY")
-      .option("--member", options.member, "With --beside: on this member's host (default: this one)", "NAME")
+      .option("--member", options.member,
+              "With --beside, or without a primary: on this member's host (default: this one)", "NAME")
       .flag("--finish", options.finish, "Go on from the pause at the target, or make none")
       .flag("--rollback", options.rollback, "Give an unfinished restore up, and serve the data of before")
       .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
       .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask")
       .parse(std::move(words));
-  if (!options.to && !options.finish && !options.rollback) arguments.fail("Missing option '--to'.");
+  if (!options.target.names_an_end() && !options.finish && !options.rollback) arguments.fail("Missing option '--to'.");
   if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
-  if (options.beside && (options.finish || options.rollback || options.dry_run))
-    arguments.fail("--beside does not go with --finish, --rollback and --dry-run");
-  if (options.member && !options.beside) arguments.fail("--member needs --beside");
-  const json::object target = options.to ? read_target(context, arguments, *options.to) : json::object();
+  if (options.beside && (options.finish || options.rollback))
+    arguments.fail("--beside does not go with --finish and --rollback");
+  const json::object target = options.target.read(context.wall_now(), arguments);
   if (options.beside) return restore_beside(context, options, target), 0;
   return Restore(context, options).run(target);
 }

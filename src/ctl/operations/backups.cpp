@@ -2,9 +2,8 @@
 
 #include "checks/backups.hpp"
 #include "checks/facts.hpp"
-#include "ctl/config_write.hpp"
-#include "settings/reader.hpp"
-#include "setup/backup_repository.hpp"
+#include "ctl/operations/recovery.hpp"
+#include "model/quantity.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -12,93 +11,77 @@ namespace {
 namespace json = boost::json;
 using model::text_at;
 
-// Anybody may read the store, and later lines of a tool's error quote its requests.
-void note_backups(const Members& members, const json::object& news) {
-  if (members.context.asks_member()) return;
-  change_ledger(members.context, members.cluster, model::Ledger::Kind::kBackups, [&](json::object& ledger) {
-    for (const auto& entry : news) {
-      const std::string text = text_at(news, entry.key());
-      ledger[entry.key()] = text.substr(0, text.find('\n'));
-    }
-  });
+std::int64_t revision_of(const json::value& file) {
+  return file.as_object().contains("revision") ? file.at("revision").to_number<std::int64_t>() : 0;
 }
 
-void share_repository(const Members& members) {
-  const json::object tools = members.run(members.all(), "describe-backup-tool");
-  Words lacking = members.all(), ours = members.all();
-  std::erase_if(lacking, [&](const auto& name) { return tools.at(name).at("has_stanza") == true; });
-  std::erase_if(ours, [&](const auto& name) { return tools.at(name).at("is_ours") == false; });
-  if (lacking.empty()) return;
-  if (ours.empty())
-    throw Failure{fmt::format("pgBackRest is not configured on {}: write its file there, or run `backup setup --repo`",
-                              fmt::join(lacking, ", "))};
-  members.run(
-      lacking, "configure-backup-tool",
-      {{"stanza", backup_settings(members).stanza}, {"options", members.run_on(ours.front(), "tell-repository")}});
-}
-
-// Commits do not wait for it, if there is a choice. Empty: there is none.
-std::string spare_standby(const Members& members) {
+// Standbys that stream, and first those that no commit waits for; then the primary. Last those that have had damage.
+Words members_by_leisure(const Members& members) {
   const auto view = members.context.read(members.cluster);
-  std::string found;
+  Words names;
   for (const auto& [name, member] : view->members) {
-    const bool streams =
-        members.api_urls.contains(name.text) && text_at(member.data, "replication_state") == "streaming";
-    if (streams && (found.empty() || !view->sync.is_voter(name))) found = name.text;
+    if (name.text == members.primary ||
+        (members.api_urls.contains(name.text) && text_at(member.data, "replication_state") == "streaming"))
+      names.push_back(name.text);
   }
-  return found;
+  std::ranges::stable_sort(names, {}, [&](const std::string& name) {
+    return std::tuple(!text_at(view->backups.document, "damaged:" + name).empty(), name == members.primary,
+                      view->sync.is_voter(model::MemberName(name)));
+  });
+  return names;
 }
 
-// Standbys may still replay from the backup that a restore has used, and the operator may want another target.
-bool may_expire(const Members& members) {
-  return !members.context.read(members.cluster)->operation.document.contains("members");
-}
-
-// Older versions of pgBackRest find only names in a certificate, not addresses.
-void take_from_standby(const Members& members, const std::string& standby, const std::string& type) {
-  json::object lent = members.run_on(standby, "lend-data", {{"to", members.primary}});
-  const auto take = [&] {
-    members.run_on(members.primary, "take-backup-from-standby",
-                   {{"type", type}, {"lent", lent}, {"expires", may_expire(members)}});
-  };
-  std::string failure = failure_in(take);
-  lent["host"] = standby;
-  if (failure.find("unable to find hostname") != std::string::npos) failure = failure_in(take);
-  if (const std::string left = failure_in([&] { members.run_on(standby, "end-lending"); }); !left.empty())
+json::object take_from(const Members& members, const std::string& member, const std::string& type) {
+  const auto view = members.context.read(members.cluster);
+  // Standbys may still replay from the backup that a restore has used, and the operator may want another target.
+  json::object order{{"type", type}, {"expires", !view->operation.document.contains("members")}};
+  json::array& apis = order["members"].emplace_array();
+  for (const auto& entry : view->members) apis.emplace_back(entry.second.api_url);
+  members.say(fmt::format("taking a {} backup from {}", type, member));
+  if (member == members.primary) return members.run_on(member, "take-backup", order);
+  order["lent"] = members.run_on(member, "lend-data", {{"to", members.primary}});
+  json::object taken;
+  const std::string failure =
+      failure_in([&] { taken = members.run_on(members.primary, "take-backup-from-standby", order); });
+  if (const std::string left = failure_in([&] { members.run_on(member, "end-lending"); }); !left.empty())
     members.say("Warning: " + left);
   if (!failure.empty()) throw Failure{failure};
+  return taken;
 }
 
-json::object configuration_with_backups(const Members& members, const model::Cluster& view, const std::string& stanza,
-                                        bool has_schedule) {
-  json::object wanted = setup::with_backups(view.config.value_or(model::ConfigKey()).document, stanza, has_schedule);
-  const std::string command =
-      text_at(settings::mapping_at(settings::mapping_at(wanted, "postgresql"), "parameters"), "archive_command");
-  if (command.find("pgbackrest") == std::string::npos || command.find(stanza) == std::string::npos)
-    throw Failure{
-        "archive_command serves another archive or stanza: take it and restore_command out with `edit-config`, or name "
-        "that --stanza"};
-  if (const std::string wrong = reasons_against(members.context, view, wanted); !wrong.empty()) throw Failure{wrong};
-  return wanted;
+// Returns what has gone wrong with each source; empty as soon as one gives a sound backup.
+std::string take_from_any(const Members& members, const Words& sources, std::string type) {
+  Words failures;
+  bool trusts_standbys = true;
+  for (const std::string& member : sources) {
+    if (!trusts_standbys && member != members.primary) continue;
+    if (!failures.empty()) members.say(fmt::format("{}\ntaking it from {} instead", failures.back(), member));
+    json::object taken;
+    const std::string failure = failure_in([&] { taken = take_from(members, member, type); });
+    const bool is_damaged = taken["has_damaged_pages"] == true;
+    // Only a full one reads every page.
+    if (is_damaged || taken["type"] == "full")
+      note_backups(members, {{"damaged:" + member, is_damaged ? text_at(taken, "label") : ""}});
+    if (const std::string why = text_at(taken, "unexpired"); !why.empty())
+      return fmt::format("the backup {} is good, but older ones have not expired: {}", text_at(taken, "label"), why);
+    if (failure.empty() && !is_damaged) return {};
+    trusts_standbys = failure.empty();  // what fails with one is apt to fail with all
+    failures.push_back(is_damaged ? fmt::format("{0} has pages with wrong checksums, so the backup {1} does not count. "
+                                                "Which: pgbackrest info --stanza={2} --set={1}",
+                                                member, text_at(taken, "label"), backup_settings(members).stanza)
+                                  : failure);
+    // The next must not build on it.
+    if (is_damaged) type = taken.at("type") == "full" ? "full" : "diff";
+  }
+  return failures.back();
 }
 
-void configure_backups(const Members& members, const std::string& stanza, bool has_schedule) {
-  const auto view = members.context.read(members.cluster);
-  write_configuration(members.context, members.cluster, *view,
-                      configuration_with_backups(members, *view, stanza, has_schedule));
-}
-
-// A repository that is refused must not stay in the files of a cluster that has a good one.
-void move_to_repository(const Members& members, const std::string& stanza, const json::object& options) {
-  const json::object before = members.run_on(members.primary, "tell-repository");
-  const std::string failure = failure_in([&] {
-    members.run_on(members.primary, "configure-backup-tool", {{"stanza", stanza}, {"options", options}});
-    members.run_on(members.primary, "enrol-in-repository", {{"stanza", stanza}});
-  });
-  if (!failure.empty() && !before.empty())
-    members.run_on(members.primary, "configure-backup-tool", {{"stanza", stanza}, {"options", before}});
-  if (!failure.empty()) throw Failure{failure};
-  members.run(members.standbys(), "configure-backup-tool", {{"stanza", stanza}, {"options", options}});
+std::string texts_of(const json::object& found, std::string_view key) {
+  Words texts;
+  if (found.contains(key))
+    std::ranges::transform(found.at(key).as_array(), std::back_inserter(texts),
+                           [](const json::value& one) { return json::serialize(one); });
+  return fmt::format("{}", fmt::join(texts, ", "));
 }
 
 }  // namespace
@@ -109,39 +92,44 @@ model::BackupSettings backup_settings(const Members& members) {
       .backup;
 }
 
-void set_up_backups(Context& context, const std::string& cluster, const std::string& stanza,
-                    const std::optional<json::object>& options, bool may_restart) {
-  const Members members = Members::running(context, cluster);
-  configuration_with_backups(members, *context.read(cluster), stanza, false);
-  members.run(members.all(), "describe-backup-tool");
-  json::object primary = members.run_on(members.primary, "describe-primary");
-  const bool needs_restart = primary.at("archive_mode") != "on";
-  if (needs_restart && !may_restart &&
-      !context.prompt().confirm("Archiving needs a restart of every member, with one switchover. Go on?"))
-    throw Aborted{};
-  members.say("preparing the repository");
-  if (options) {
-    move_to_repository(members, stanza, *options);
-  } else {
-    share_repository(members);
-    members.run_on(members.primary, "enrol-in-repository", {{"stanza", stanza}});
+void note_backups(const Members& members, const json::object& news) {
+  if (members.context.asks_member()) return;
+  change_ledger(members.context, members.cluster, model::Ledger::Kind::kBackups, [&](json::object& ledger) {
+    for (const auto& entry : news) {
+      const std::string text = text_at(news, entry.key());
+      ledger[entry.key()] = text.substr(0, text.find('\n'));
+    }
+  });
+}
+
+ToolFiles::ToolFiles(const Members& members)
+    : files(members.run(members.all(), "describe-backup-tool")),
+      revision(model::parse_integer(text_at(members.context.read(members.cluster)->backups.document, "revision"))
+                   .value_or(0)) {
+  for (const auto& entry : files) revision = std::max(revision, revision_of(entry.value()));
+  for (const auto& [name, file] : files) {
+    if (file.at("is_ours") == true && revision_of(file) == revision &&
+        (newest_member.empty() || name == members.primary))
+      newest_member = name;
   }
-  primary["stanza"] = stanza;
-  if (const std::string failure = failure_in([&] { members.run(members.standbys(), "survey-repository", primary); });
-      !failure.empty())
-    throw Failure{failure + "\nAll members must reach the same repository: a path has to be a shared mount"};
-  configure_backups(members, stanza, false);
-  if (needs_restart) {
-    members.await(std::chrono::seconds(15), [](const model::Cluster& now) {
-      return std::ranges::all_of(now.members,
-                                 [](const auto& one) { return one.second.data.contains("pending_restart"); });
-    });
-    run_rolling_restart(context, {cluster, "--force"});
+}
+
+void share_repository(const Members& members) {
+  const ToolFiles tools(members);
+  Words lacking;
+  for (const auto& [name, file] : tools.files) {
+    if (file.at("has_stanza") == false || (file.at("is_ours") == true && revision_of(file) < tools.revision))
+      lacking.emplace_back(name);
   }
-  const Members now = Members::running(context, cluster);
-  now.run_on(now.primary, "flush-archive");
-  if (survey_backups(now).at("last_at") == "") take_backup(now, "full");
-  if (options) configure_backups(now, stanza, true);
+  if (lacking.empty()) return;
+  if (tools.newest_member.empty())
+    throw Failure{fmt::format("pgBackRest has {} on {}: write its file there, or run `backup setup --repo`",
+                              tools.revision > 0 ? "no settings, or those of before the last setup," : "no settings",
+                              fmt::join(lacking, ", "))};
+  members.run(lacking, "configure-backup-tool",
+              {{"stanza", backup_settings(members).stanza},
+               {"options", members.run_on(tools.newest_member, "tell-repository")},
+               {"revision", tools.revision}});
 }
 
 json::object survey_backups(const Members& members) {
@@ -151,47 +139,60 @@ json::object survey_backups(const Members& members) {
   json::object news{{"looked_at", now_in_seconds(members.context)},
                     {"occasion", checks::occasion_for_survey(*members.context.read(members.cluster))}},
       found;
-  const std::string unshared = failure_in([&] { share_repository(members); });
+  std::string doubt = failure_in([&] { share_repository(members); });
   const std::string unread = failure_in([&] {
-    found = members.run_on(members.primary, "survey-repository", members.run_on(members.primary, "describe-primary"));
+    // Any member can read the repository, and one with a primary's word can also tell what is missing at the end.
+    found = members.run_on(members.primary.empty() ? members.all().front() : members.primary, "survey-repository",
+                           known_of_cluster(members));
   });
   if (unread.empty()) {
     for (const auto& [key, value] : checks::summary_of_backups(found.at("backups").as_array()))
       found[key] = news[key] = value;
+    news["foreign"] = texts_of(found, "foreign_timelines");
+    if (const std::string idle = texts_of(found, "idle_repositories"); doubt.empty() && !idle.empty())
+      doubt = fmt::format(
+          "repository {} has no backup: Matriarch takes them into the first, so schedule `pgbackrest --repo=N backup` "
+          "for the others",
+          idle);
   }
-  news["trouble"] = unread.empty() ? unshared : unread;
+  news["trouble"] = unread.empty() ? doubt : unread;
   note_backups(members, news);
   if (!unread.empty()) throw Failure{unread};
-  if (!unshared.empty()) members.say("Warning: " + unshared);
+  if (!doubt.empty()) members.say("Warning: " + doubt);
   return found;
 }
 
-void take_backup(const Members& members, const std::string& type) {
+void take_backup(const BackupTurn& turn, const std::string& type, const std::string& member) {
+  const Members& members = turn.members;
   const bool is_ours = members.run_on(members.primary, "describe-backup-tool").at("is_ours") == true;
-  const std::string standby = is_ours ? spare_standby(members) : "";
-  members.say(fmt::format("taking a {} backup from {}", type, standby.empty() ? members.primary : standby));
-  std::string failure = standby.empty() ? "" : failure_in([&] { take_from_standby(members, standby, type); });
-  if (!failure.empty()) members.say(fmt::format("{}\ntaking it from {} instead", failure, members.primary));
-  if (standby.empty() || !failure.empty())
-    failure = failure_in([&] {
-      members.run_on(members.primary, "take-backup", {{"type", type}, {"expires", may_expire(members)}});
-    });
+  if (!member.empty()) members.run_on(member, "describe-backup-tool");
+  if (!is_ours && !member.empty() && member != members.primary)
+    throw Failure{"--member: with your own configuration of pgBackRest, that says which member is read"};
+  const std::string failure = take_from_any(members,
+                                            !member.empty() ? Words{member}
+                                            : is_ours       ? members_by_leisure(members)
+                                                            : Words{members.primary},
+                                            type);
   note_backups(members, {{"failure", failure}, {"failed_at", failure.empty() ? "" : now_in_seconds(members.context)}});
-  if (!failure.empty()) throw Failure{failure};
-  members.say("the backup has ended at " + text_at(survey_backups(members), "last_at"));
+  json::object found;
+  const std::string unread = failure_in([&] { found = survey_backups(members); });
+  if (!failure.empty() || !unread.empty()) throw Failure{failure.empty() ? unread : failure};
+  if (found.at("gap") != "") throw Failure{"the backup has ended, but the archive lacks " + text_at(found, "gap")};
+  members.say("the backup has ended at " + text_at(found, "last_at"));
 }
 
 void verify_backup(const Members& members, std::string member) {
-  if (member.empty()) member = spare_standby(members);
-  if (member.empty()) member = members.primary;
+  if (member.empty()) member = members.primary.empty() ? members.all().front() : members_by_leisure(members).front();
   members.run_on(member, "describe-backup-tool");
   members.say(fmt::format("restoring the last backup on {}, with all WAL since", member));
   const std::string failure = failure_in([&] {
-    json::object target = members.run_on(members.primary, "flush-archive");
-    target["value"] = text_at(target, "position");
-    target["kind"] = "lsn";
-    members.say(text_at(members.run_on(member, "verify-backup", target), "backup") +
-                " is good: it recovers to the present, and every row was read");
+    const json::object aim = plan_recovery(members, member, {{"kind", ""}, {"value", ""}});
+    members.say(plan_text(aim));
+    // The plan goes by the archive alone, which may have ended early.
+    if (const std::string gap = text_at(survey_backups(members), "gap"); !gap.empty())
+      throw Failure{"the archive lacks " + gap};
+    members.say(text_at(members.run_on(member, "verify-backup", aim), "backup") +
+                " is good: it recovers to the end of the archive, and every row was read");
   });
   note_backups(members, {{"verify_failure", failure}, {"verified_at", now_in_seconds(members.context)}});
   if (!failure.empty()) throw Failure{failure};

@@ -1,20 +1,33 @@
 // Backups of the cluster. Each of these notes its outcome in the store, for `status`, and throws Failure.
 #pragma once
 
-#include "ctl/operations/members.hpp"
+#include "ctl/operations/backup_turn.hpp"
 
 namespace matriarch::ctl {
 
 model::BackupSettings backup_settings(const Members& members);
+// Anybody may read the store, so only the first line of each text goes there: later ones quote a tool's requests.
+void note_backups(const Members& members, const boost::json::object& news);
 
-// Without `options` the members have a configuration already. Ends with a first backup.
-void set_up_backups(Context& context, const std::string& cluster, const std::string& stanza,
-                    const std::optional<boost::json::object>& options, bool may_restart);
-// What the repository has: "backups", "archived_at", and their summary. Members that lack our configuration get the
-// primary's.
+// The members' files for the backup tool.
+struct ToolFiles {
+  explicit ToolFiles(const Members& members);
+
+  boost::json::object files;  // by member, as "describe-backup-tool" tells
+  std::int64_t revision = 0;  // the newest that a member or the store knows of
+  std::string newest_member;  // empty: none has ours of that revision
+};
+// Members that have no file, or an older one of ours, get the newest.
+void share_repository(const Members& members);
+
+// What the repository has: "backups", "archived_at", and their summary. Shares the repository first.
 boost::json::object survey_backups(const Members& members);
-void take_backup(const Members& members, const std::string& type);
-// `member` empty: a standby, if there is one.
+// `member` empty: from a standby, if there is one. One with damaged pages is repeated from the other members.
+void take_backup(const BackupTurn& turn, const std::string& type, const std::string& member = {});
+inline void take_backup(const Members& members, const std::string& type) {
+  take_backup(BackupTurn(members), type);
+}
+// Needs no primary. `member` empty: a standby, if there is one.
 void verify_backup(const Members& members, std::string member);
 
 }  // namespace matriarch::ctl

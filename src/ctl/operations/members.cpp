@@ -32,7 +32,9 @@ struct Errand {
     }
     heard_at = std::chrono::steady_clock::now();
     const auto told = model::read_json(answer->body);
-    if (answer->status == 501) throw Failure{name + " runs Patroni or an earlier Matriarch: upgrade it first"};
+    const bool lacks_step = answer->status == 400 && answer->body.starts_with(R"(expected a known "step")");
+    if (answer->status == 501 || lacks_step)
+      throw Failure{name + " runs Patroni or an earlier Matriarch: upgrade it first"};
     if (answer->status == 202 && ++beginnings > 5)
       throw Failure{"the agent of " + name + " ends again and again: see its log"};
     if (answer->status == 202 || answer->status == 404)
@@ -65,14 +67,21 @@ std::string failure_in(const std::function<void()>& work) {
 }
 
 Members Members::running(Context& context, const std::string& cluster) {
+  Members members = present(context, cluster);
+  if (members.primary.empty()) throw Failure{"this needs a running primary: see `status`"};
+  return members;
+}
+
+Members Members::present(Context& context, const std::string& cluster) {
   const auto view = context.read(cluster);
   const model::Member* leader = view->leader_member();
-  if (leader == nullptr || leader->role != "primary" || !leader->is_running())
-    throw Failure{"this needs a running primary: see `status`"};
-  Members members{context, cluster, leader->name.text};
+  const bool has_primary = leader != nullptr && leader->role == "primary" && leader->is_running();
+  Members members{context, cluster, has_primary ? leader->name.text : ""};
   for (const auto& [name, member] : view->members) {
-    if (member.is_running() && !view->sync.has_deposed(name)) members.api_urls[name.text] = member.api_url;
+    if (!has_primary || (member.is_running() && !view->sync.has_deposed(name)))
+      members.api_urls[name.text] = member.api_url;
   }
+  if (members.api_urls.empty()) throw Failure{"no member of this cluster is there: see `status`"};
   return members;
 }
 

@@ -20,6 +20,9 @@ struct Members {
   // Those whose servers run now. There must be a primary.
   static Members running(Context& context, const std::string& cluster);
 
+  // Those whose servers run now if there is a primary; else all whose agents do, and `primary` is empty.
+  static Members present(Context& context, const std::string& cluster);
+
   Words all() const;
   Words standbys() const;
   // At the same time; the results by name. A step whose agent has ended is begun again.

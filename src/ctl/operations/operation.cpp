@@ -38,9 +38,10 @@ bool Operation::has_reached(const Plan& forward, std::string_view name) const {
   return has_begun() && step_named(forward, text(goes_back() ? "turned_at" : "step")) >= step_named(forward, name);
 }
 
-void Operation::gather_everybody() {
+void Operation::gather_everybody(const std::string& stand_in) {
   members.context.store(members.cluster);  // says so at once if this user cannot write there
-  const Members running = Members::running(members.context, members.cluster);
+  Members running = stand_in.empty() ? Members::running(members.context, members.cluster)
+                                     : Members::present(members.context, members.cluster);
   const Facts facts = gather(members.context, members.cluster, kProbe);
   const model::DynamicSettings dynamic = checks::dynamic_of(facts);
   if (dynamic.pause || !dynamic.maintenance.empty())
@@ -49,7 +50,12 @@ void Operation::gather_everybody() {
     throw Failure{
         fmt::format("{0} is lost, and could return with the data of before: start it, or run `member remove {0}`",
                     facts.lost.front().name)};
+  if (running.primary.empty()) {
+    record["without_primary"] = true;
+    running.primary = stand_in;
+  }
   for (const MemberFacts& member : facts.members) {
+    if (record.contains("without_primary")) break;
     if (!running.api_urls.contains(member.name) || !(facts.leads(member) || member.follows_as_meant()))
       throw Failure{member.name + " does not stream, and every member is needed: see `status`"};
   }

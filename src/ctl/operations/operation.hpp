@@ -37,8 +37,9 @@ class Operation {
   // Whether that step was at least begun.
   bool has_reached(const Plan& forward, std::string_view name) const;
 
-  // For a new one that needs every member, and replaces their data.
-  void gather_everybody();
+  // For a new one that needs every member, and replaces their data. With a `stand_in`, a cluster without a primary will
+  // do: that member then has its part.
+  void gather_everybody(const std::string& stand_in = {});
   // Members that are lost for good. Without the primary there is only the way back.
   void go_on_without(const Words& names, bool is_rollback);
   void show(const Plan& plan) const;

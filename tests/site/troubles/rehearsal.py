@@ -5,7 +5,8 @@ from manual import until
 
 from . import NOT_AT_A_SITE, SERVICE, trouble
 
-NOT_AT_A_SITE.update(dict.fromkeys(("operation_unfinished", "archive_gap", "repository_trouble", "backup_overdue", "backup_unverified"),
+NOT_AT_A_SITE.update(dict.fromkeys(("operation_unfinished", "archive_gap", "repository_trouble", "backup_overdue", "backup_unverified",
+                                    "damaged_pages", "foreign_timeline"),
                                    "this story's backups are its own; tests/cluster/test_backups.py"))
 
 LIBRARY = "/usr/lib/postgresql/15/lib/hstore.so"

@@ -1,0 +1,115 @@
+// What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
+#include "model/timestamp.hpp"
+#include "operations/data_files.hpp"
+#include "operations/places.hpp"
+#include "operations/recovery.hpp"
+#include "operations/steps.hpp"
+#include "postgres/files/config_files.hpp"
+#include "setup/backup_repository.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+void require_tool_for_version(const Node& node, BackupTool& tool) {
+  const Scratch scratch;
+  run({node.bin_dir() / "initdb", "-D", scratch.path() / "data", "--no-sync", "--auth=reject", "--locale=C"});
+  const std::string failure = failure_of([&] { tool.try_on(scratch.path() / "data", scratch.path() / "repository"); });
+  if (!failure.empty())
+    throw Failed(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})",
+                             major_version_in(scratch.path() / "data"), failure.substr(0, failure.find('\n'))));
+}
+
+// The system that the target lies in, if the repository has a backup: "system_id", "version", and its last "members".
+json::object look(const Node& node, const json::object& arguments) {
+  const auto tool = backup_tool(node);
+  const Stanza stanza = tool->stanza();
+  if (stanza.backups.empty() && !node.settings.postgresql.bin_dir.empty()) require_tool_for_version(node, *tool);
+  if (stanza.backups.empty()) return {};
+  const auto time =
+      text_at(arguments, "kind") == "time" ? model::parse_timestamp(text_at(arguments, "value")) : std::nullopt;
+  const std::string label = text_at(arguments, "of_backup");
+  const Backup* chosen = &stanza.backups.front();
+  Words members;
+  for (const Backup& one : stanza.backups) {
+    if (label.empty() ? !time || one.ended <= time : one.label == label) chosen = &one;
+    if (!one.members.empty()) members = one.members;
+  }
+  const auto system = std::ranges::find(stanza.systems, chosen->system_id, &System::id);
+  if (system == stanza.systems.end()) throw Failed("the repository does not tell which system its backups are of");
+  return {{"system_id", system->id},
+          {"version", system->version},
+          {"members", json::value_from(members)},
+          {"upgraded_to", stanza.systems.back().id == system->id ? "" : stanza.systems.back().version}};
+}
+
+// The last file of each timeline.
+json::value ends_of(const Contents& contents) {
+  json::object ends;
+  for (const std::string& file : contents.wal_files) ends[file.substr(0, 8)] = file;
+  return ends;
+}
+
+json::object plan_first(const Node& node, const json::object& arguments) {
+  Recovery recovery(node, arguments);
+  if (const std::string failure = failure_of([&] { recovery.plan(); }); !failure.empty()) {
+    require_tool_for_version(node, recovery.tool());  // then that is the cause
+    throw Failed(failure);
+  }
+  return {{"plan", to_json(recovery.plan())}, {"ends", ends_of(recovery.archive().contents)}};
+}
+
+// Returns the "settings" that the data was written with.
+json::object recover(const Node& node, const json::object& arguments) {
+  const bool is_drill = arguments.at("is_drill") == true;
+  const PrivateServer server{node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
+                             node.settings.postgresql.superuser.username};
+  Recovery recovery(node, arguments);
+  server.stop("immediate");  // of a command that was interrupted
+  if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
+  recovery.fetch(server.data, {});
+  const postgres::ConfigPaths paths{.data_directory = server.data};
+  must(postgres::remove_from_auto_conf(paths, {"archive_mode", "archive_command", "archive_library"}));
+  if (is_drill)
+    must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers", "cron.launch_active_jobs"}));
+  recovery.replay(server, !is_drill);
+  const model::ControlData control = control_of(server.bin_dir, server.data);
+  const std::string failure = failure_of([&] {
+    if (!is_drill && ends_of(recovery.tool().contents(control.system_id.text)) != arguments.at("ends"))
+      throw Failed(
+          "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
+          "--drill");
+    recovery.promote(server);
+  });
+  server.stop();
+  if (!failure.empty()) throw Failed(failure);
+  if (!is_drill && !text_at(arguments, "upgraded_to").empty()) recovery.tool().enrol_stopped(server.data);
+  // The agent would take it for this cluster's own.
+  if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
+    fs::rename(cached, server.data / setup::kFormerConfiguration);
+  return {{"settings", json::value_from(control.settings)}};
+}
+
+json::object adopt(const Node& node, const json::object& /*arguments*/) {
+  const fs::path recovered = node.data() / setup::kRecoveredData;
+  if (!fs::exists(recovered))
+    throw Failed("nothing has been recovered here: run `create --from-backup` on a host without a node");
+  if (control_of(node.bin_dir(), recovered).cluster_state != "shut down")
+    throw Failed("the recovery in " + recovered.string() + " has not ended");
+  fs::permissions(node.data(), fs::status(recovered).permissions());
+  move_entries(recovered, node.data(), [](const fs::path&) { return true; });
+  fs::remove(recovered);
+  return {};
+}
+
+}  // namespace
+
+json::object run_step_of_first_node(std::string_view name, const Node& node, const json::object& arguments) {
+  for (const auto& [its_name, step] :
+       {std::pair("look", &look), {"plan", &plan_first}, {"recover", &recover}, {"adopt", &adopt}}) {
+    if (name == its_name) return step(node, arguments);
+  }
+  throw Failed("there is no such step");
+}
+
+}  // namespace matriarch::operations

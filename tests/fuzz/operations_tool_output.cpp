@@ -1,0 +1,26 @@
+// What pgBackRest and pg_waldump print: any text is read or refused, and only names of WAL files count as archived.
+#include "fuzz/fuzz.hpp"
+#include "operations/archived_wal.hpp"
+#include "operations/pgbackrest_output.hpp"
+#include "postgres/formats/wal_file.hpp"
+
+namespace operations = matriarch::operations;
+using matriarch::fuzz::expect;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const auto text = matriarch::fuzz::text_of(data, size);
+  operations::Contents contents;
+  operations::failure_of([&] { contents.backups = operations::parse_info(text).backups; });
+  operations::failure_of([&] { operations::add_archive(operations::parse_listing(text), "archive", contents); });
+  for (const std::string& file : contents.wal_files) expect(matriarch::postgres::is_wal_file(file));
+  for (const auto timeline : contents.timelines()) expect(timeline <= contents.highest_number());
+  expect(operations::fulls_to_keep(contents.backups, 2, {.days = 7}, {}) >= 2);
+  for (const auto& entry : operations::parse_configured(text)) expect(!entry.second.empty());
+  using Kind = operations::Mark::Kind;
+  for (const Kind kind : {Kind::kCommit, Kind::kRestorePoint, Kind::kNewTablespace}) {
+    bool is_found = false;
+    operations::failure_of([&] { is_found = operations::parse_mark(text, kind).has_value(); });
+    expect(!is_found || operations::parse_mark(text, Kind::kAny));
+  }
+  return 0;
+}

@@ -1,0 +1,75 @@
+#include <gmock/gmock.h>
+
+#include <random>
+
+#include "model/timestamp.hpp"
+#include "operations/archived_wal.hpp"
+#include "operations/pgbackrest_output.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+constexpr std::string_view kInfo =
+    R"([{"backup":[{"annotation":{"matriarch-members":"https://a:8008/patroni https://b"},
+"archive":{"start":"000000010000000000000002"},"database":{"id":1},"error":true,"info":{"size":22992374},"label":"1F",
+"lsn":{"start":"0/2000028","stop":"0/2000100"},"reference":null,"timestamp":{"stop":1798508723},"type":"full"}],
+"db":[{"id":1,"system-id":7724536130673686324,"version":"15"},{"id":2,"system-id":9,"version":"17"}],"repo":[{"status":{"code":0}}]}])";
+constexpr std::string_view kListing =
+    R"({".":{"type":"path"},"00000002.history":{"size":42},"00000003.history":{"size":0},
+"0000000100000000/000000010000000000000002-61.lz4":{"size":7},"0000000100000000/000000010000000000000003-f2.lz4":{"size":0},
+"0000000100000000/000000010000000000000002.00000028.backup":{"size":3},"0000000100000000/000000010000000000000004.partial-6b.lz4":{"size":7},
+"0000000100000000/000000010000000000000005-a6.lz4.pgbackrest.tmp":{"size":7}})";
+constexpr std::string_view kRecord =
+    "rmgr: Transaction len (rec/tot): 34/ 34, tx: 731, lsn: 0/03000148, prev 0/03000100, desc: ";
+
+TEST(ToolOutput, InfoTellsSystemsAndDamage) {
+  const Stanza stanza = parse_info("P00   WARN: an invalid option\n" + std::string(kInfo));
+  EXPECT_EQ(stanza.systems.at(1).directory, "17-2");
+  EXPECT_EQ(stanza.backups.at(0).system_id, "7724536130673686324");
+  EXPECT_EQ(stanza.backups.at(0).flaw(), "it has damaged pages");
+  EXPECT_EQ(stanza.backups.at(0).members.size(), 2U);
+  EXPECT_THAT(
+      failure_of([] { parse_info(R"([{"repo":[{"status":{"code":99,"message":"[CryptoError] unable to load"}}]}])"); }),
+      testing::HasSubstr("passphrase"));
+}
+
+TEST(ToolOutput, OnlyWholeFilesCountAsArchived) {
+  Contents contents;
+  add_archive(parse_listing(kListing), "archive", contents);
+  EXPECT_THAT(contents.wal_files, testing::ElementsAre("000000010000000000000002"));
+  EXPECT_THAT(contents.timelines(), testing::ElementsAre(model::Timeline{1}, model::Timeline{2}));
+  EXPECT_EQ(contents.highest_number(), model::Timeline{3});
+}
+
+TEST(ToolOutput, HelpTellsWhatIsConfiguredInBothForms) {
+  EXPECT_EQ(parse_configured("Text.\n\ncurrent: 10\n\ndeprecated name: x\n").at(1), "10");
+  EXPECT_EQ(parse_configured("current:\n  repo1: 10\n  repo2: 3\n\ndefault:\n  repo1: 7\n").at(1), "10");
+  EXPECT_TRUE(parse_configured("default: count\n").empty());
+}
+
+TEST(ToolOutput, CommitsAndRestorePointsAreFoundInWal) {
+  const auto mark = [](const char* said, Mark::Kind kind) { return parse_mark(std::string(kRecord) + said, kind); };
+  const auto time = model::parse_timestamp("2030-05-29 12:32:00.000456Z");
+  EXPECT_EQ(mark("COMMIT 2030-05-29 12:32:00.000456 UTC; rels: base/5/1", Mark::Kind::kCommit)->time, time);
+  EXPECT_EQ(mark("COMMIT_PREPARED 730: 2030-05-29 12:32:00.000456 UTC", Mark::Kind::kCommit)->time, time);
+  EXPECT_FALSE(mark("ABORT 2030-05-29 12:32:00.000456 UTC", Mark::Kind::kCommit));
+  EXPECT_EQ(mark("RESTORE_POINT before 7", Mark::Kind::kRestorePoint)->name, "before 7");
+  EXPECT_THROW(mark("COMMIT 29.05.2030", Mark::Kind::kCommit), Failed);
+}
+
+// What is not refused names no file that the text lacks.
+TEST(ToolOutput, DamagedTextIsReadOrRefused) {
+  for (unsigned seed = 0; seed < 3000; ++seed) {
+    std::mt19937 random(seed);
+    std::string text(seed % 2 == 0 ? kInfo : kListing);
+    text.replace(random() % text.size(), random() % 4, random() % 3, "\"{}[]:,-0F/."[random() % 12]);
+    Contents contents;
+    failure_of([&] { contents.backups = parse_info(text).backups; });
+    failure_of([&] { add_archive(parse_listing(text), "archive", contents); });
+    for (const std::string& file : contents.wal_files) ASSERT_THAT(text, testing::HasSubstr(file)) << seed;
+    for (const Backup& backup : contents.backups) ASSERT_THAT(text, testing::HasSubstr(backup.label)) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace matriarch::operations
