@@ -1,4 +1,5 @@
 """Backups by pgBackRest, and restores beside the cluster and in its place (docs/backups.md)."""
+import concurrent.futures
 import itertools
 import json
 import time
@@ -47,8 +48,10 @@ def test_a_mistyped_option_leaves_the_backups_working(cluster):
     assert backups(cluster) and not any("compres=" in file.read_text() for file in cluster.work.glob("n?/pgbackrest.conf"))
 
 
-@pytest.mark.parametrize("target, words", [("2020-01-01 10:00", "no time zone"), ("2020-01-01 10:00+02", "before the oldest backup"),
-                                           ("2200-01-01 10:00Z", "in the future"), ("FF/0", "in the future"), ("1.1.2020", "is no time")])
+@pytest.mark.parametrize("target, words", [("Wed Jan  1 10:00:00 UTC 2020", "before the oldest backup"), ("-30d", "before the oldest backup"),
+                                           ("05/06/2020", "is no time"), ("Wed Jan  1 10:00:00 XYZ 2020", "is no time"), ("relaese", "no restore point named"),
+
+                                           ("2200-01-01 10:00Z", "in the future"), ("FF/0", "in the future")])
 def test_a_bad_target_stops_nothing(cluster, target, words):
     started = cluster.leader().status()["postmaster_start_time"]
     assert words in cluster.refuses("restore", "--to", target, "--force")
@@ -59,8 +62,7 @@ def test_a_dropped_table_comes_back_after_a_switchover(cluster):
     rows, moment = drop_table(cluster)
     cluster.do("switchover", "--force")
     cluster.wait_healthy()
-    beside = cluster.nodes[0].directory / "l'été 100%"
-    assert "no restore point named" in cluster.refuses("restore", "--to", "yesterday", "--beside", beside)
+    beside = cluster.nodes[0].directory / "l'été 100% $(x)"
     said = cluster.do("restore", "--to", moment, "--beside", beside)
     cursor = psycopg2.connect(host=beside, user="postgres", options="-c lock_timeout=5s").cursor()
     cursor.execute("SELECT count(*) FROM rows")
@@ -76,10 +78,43 @@ def test_a_dropped_table_comes_back_after_a_switchover(cluster):
     assert len(list(cluster.work.glob("n?/data.before-restore-*/PG_VERSION"))) == 1
 
 
-def test_a_target_that_never_comes_is_taken_back(cluster):
-    rows = cluster.add_row()
-    assert "was taken back" in cluster.refuses("restore", "--to", "no such point", "--force")
+def test_a_recovery_that_meets_damage_is_taken_back(cluster):
+    cluster.write("CREATE UNLOGGED TABLE staging AS SELECT 1 AS one")
+    damaged, _, _ = (cluster.archive_a_row() for _ in range(3))
+    cluster.write("SELECT pg_create_restore_point('3 files later')")
+    rows, whole = cluster.add_row(), damaged.read_bytes()
+    with cluster.before_pgbackrest(f'''[[ "$*" == *"archive-get {damaged.name[:24]} pg_wal"* ]] && {{ $real "$@"; printf XXXXXXXX | dd of=${{!#}} bs=1 seek=64 conv=notrunc; exit; }}'''):
+        said = cluster.refuses("restore", "--to-name", "3 files later", "--force")
+    assert f"{damaged.name[:24]} is damaged" in said and "was taken back" in said and damaged.read_bytes() == whole
     cluster.all_have(rows)
+    assert cluster.leader().query("SELECT one FROM staging") == [(1,)]
+    assert len(list(cluster.work.glob("n?/data.before-restore-*"))) == 1, "only that of the test before"
+
+
+def test_a_recovery_outlasts_an_outage_of_the_repository(cluster):
+    missed, _ = (cluster.archive_a_row() for _ in range(2))
+    rows, moment, count = cluster.add_row(), cluster.now(), cluster.nodes[0].directory / "outages"
+    with cluster.before_pgbackrest(f'''[[ "$*" == *"archive-get {missed.name[:24]} pg_wal"* ]] && echo >> {count} && (($(wc -l < {count}) < 9)) && exit 49'''):
+        assert cluster.rows_beside("--to", moment) == rows
+    assert len(count.read_text()) >= 9
+
+
+def test_a_restore_that_went_too_far_back_is_followed_by_a_later_one(cluster):
+    few, early = cluster.add_row(), cluster.now()
+    more, late = cluster.add_row(), cluster.now()
+    cluster.write("DROP TABLE rows")
+    cluster.do("restore", "--to", early, "--force", "--finish")
+    cluster.all_have(few)
+    assert "had given that timeline up" in cluster.do("restore", "--to", late, "--force", "--finish")
+    cluster.all_have(more)
+
+
+def test_backups_wait_for_each_other(cluster):
+    before = len(backups(cluster))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        said = list(pool.map(lambda _: cluster.do("backup", "now", "--type", "incr"), range(2)))
+    assert not any("instead" in one for one in said) and any("waiting for the backup" in one for one in said)
+    assert [one["type"] for one in backups(cluster)][-2:] == ["incr", "incr"] and len(backups(cluster)) <= before + 2
 
 
 @pytest.mark.long
@@ -111,11 +146,8 @@ def test_a_standby_is_made_anew_from_the_repository(cluster):
 
 
 def test_a_gap_is_named_until_the_schedule_has_taken_a_backup(cluster):
-    for _ in range(3):
-        cluster.add_row()
-        [(last,)] = cluster.leader().query("SELECT pg_walfile_name(pg_switch_wal() - 1)")
-    system.wait_until(lambda: any(cluster.repository.rglob(f"{last}-*.lz4")), 20, "it is archived")
-    sorted(cluster.repository.glob("archive/*/*/*/*.lz4"))[-2].unlink()
+    _, lost, _ = (cluster.archive_a_row() for _ in range(3))
+    lost.write_bytes(b"")
     assert "the archive lacks" in cluster.refuses("backup", "verify")
     assert {"archive_gap", "backup_unverified"} <= causes(cluster)
     before = backups(cluster)[-1]["ended"]
@@ -134,12 +166,63 @@ def test_a_repository_that_fails_is_named(cluster):
     assert {"backup_overdue", "repository_trouble"} <= causes(cluster)
 
 
+def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
+    with DayTwo(build, size=2) as cluster:
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
+        cluster.write("CHECKPOINT")
+        [standby], [(file,)], rows = cluster.replicas(), cluster.leader().query("SELECT pg_relation_filepath('rows')"), cluster.add_row()
+        cluster.all_have(rows)
+        cluster.do("switchover", "--force")
+        cluster.wait_healthy()
+        with open(standby.data / file, "r+b") as table:
+            table.seek(4000)
+            table.write(b"damage")
+        for _ in range(2):
+            assert "wrong checksums" in cluster.refuses("backup", "now", "--type", "full", "--member", standby.name)
+        assert "damaged_pages" in causes(cluster)
+        cluster.do("switchover", "--force")
+        cluster.wait_healthy()
+        cluster.do("backup", "now")
+        assert [(one["type"], one["usable"]) for one in backups(cluster)] == [("full", True), ("full", False), ("full", False), ("full", True)]
+        assert "damaged_pages" in causes(cluster)
+
+
+def test_a_second_setup_keeps_encryption_and_retention(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        options = ("repo1-cipher-type=aes-256-cbc", "repo1-cipher-pass=first", "repo1-retention-full=3")
+        alone.do("backup", "setup", "--repo", alone.repository, "--force", *(word for one in options for word in ("--option", one)))
+        second, third = (system.owned_directory(alone.work / name) for name in ("second", "third"))
+        alone.do("backup", "setup", "--repo", second)
+        assert (second / "backup" / alone.scope / "backup.info").read_bytes().startswith(b"Salted__")
+        alone.configure(**{"matriarch.backup.keep": 1})
+        for _ in range(3):
+            alone.do("backup", "now", "--type", "full")
+        assert len(backups(alone)) == 3
+        assert "not encrypted any more" in alone.do("backup", "setup", "--repo", third, "--option", "repo1-cipher-type=none")
+        assert "second had the passphrase first" in (alone.nodes[0].directory / "pgbackrest.conf").read_text()
+        assert "write 7d" in alone.refuses("edit-config", "--force", "-s", "matriarch.backup.full_every=7")
+        alone.do("edit-config", "--force", "-s", "matriarch.backup.full_every=2w", "-s", "matriarch.backup.verify_every=never")
+
+
+def test_a_foreign_timeline_is_named(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        (alone.archive_a_row().parent.parent / "00000009.history").write_text("1\t0/3000000\tno recovery target specified\n")
+        assert "Another server" in alone.do("backup", "list") and "foreign_timeline" in causes(alone)
+        assert alone.rows_beside("--to", "now") == 1001
+
+
 def test_a_newer_tablespace_is_not_written_to(build):
     with DayTwo(build, size=1) as alone:
         alone.start()
         alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        rows, moment = alone.add_row(), alone.now()
         alone.leader().connect().cursor().execute(f"CREATE TABLESPACE late LOCATION '{system.owned_directory(alone.work / 'late')}'")
         assert "newer than the backup" in alone.refuses("backup", "verify")
+        assert alone.rows_beside("--to", moment) == rows
         alone.do("backup", "now")
         alone.do("backup", "verify")
 

@@ -2,8 +2,11 @@
 import contextlib
 import functools
 import re
+import shutil
 import subprocess
 from pathlib import Path
+
+import psycopg2
 
 from . import system
 from .cluster import Herd
@@ -59,6 +62,32 @@ class DayTwo(Herd):
 
     def now(self):
         return self.leader().query("SELECT clock_timestamp()::text")[0][0]
+
+    def archive_a_row(self):
+        """Returns its file in the repository."""
+        self.add_row()
+        [(name,)] = self.leader().query("SELECT pg_walfile_name(pg_switch_wal() - 1)")
+        return system.wait_until(lambda: next(self.repository.rglob(f"{name}-*.lz4"), None), 20, "it is archived")
+
+    def rows_beside(self, *target):
+        beside = self.nodes[0].directory / "beside"
+        stop = self.do("restore", *target, "--beside", beside).splitlines()[-1]
+        with contextlib.closing(psycopg2.connect(host=beside, port=5432, user="postgres")) as connection:
+            (cursor := connection.cursor()).execute("SELECT count(*) FROM rows")
+            [rows] = cursor.fetchone()
+        subprocess.run([*system.unprivileged(), "sh", "-c", stop], check=True, cwd="/")
+        shutil.rmtree(beside)
+        return rows
+
+    @contextlib.contextmanager
+    def before_pgbackrest(self, line):
+        """That line of shell runs before every call, with its arguments. `$real` is the program."""
+        (file := self.programs / "pgbackrest").write_text(f'#!/bin/bash\nreal=/usr/bin/pgbackrest\n{line}\nexec $real "$@"\n')
+        file.chmod(0o755)
+        try:
+            yield
+        finally:
+            file.unlink()
 
     def all_have(self, rows, version=None):
         self.wait_healthy()
