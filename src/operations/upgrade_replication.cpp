@@ -128,8 +128,7 @@ class Drain {
     }
   }
 
-  // A slot that nobody reads is drained at once or never, for its consumer cannot log in any more. It is moved to the
-  // end, where pg_upgrade wants it.
+  // A slot that nobody reads is drained at once or never, for its consumer cannot log in any more.
   void pass_over_nothing(const std::string& slot, const std::string& database, const std::string& end) {
     Session& session = databases_.at(database);
     if (const std::string why = unread_in(session, slot, kTimeToDrain); !why.empty())
@@ -197,6 +196,21 @@ json::object read_note_of_drain(const Upgrade& upgrade) {
   return json::parse(must(system::read_file(note_of_drain(upgrade), 1U << 30U))).as_object();
 }
 
+// Also where ALTER DATABASE has turned login triggers on.
+Login quiet_login(const PrivateServer& server, const std::string& database) {
+  Login login = server.login();
+  login["dbname"] = database;
+  if (std::stoi(major_version_in(server.data)) >= 17) login["options"] += " -c event_triggers=off";
+  return login;
+}
+
+void while_it_runs(const PrivateServer& server, const Login& settings, const std::function<void()>& work) {
+  server.start(settings);
+  const std::string failure = failure_of(work);
+  server.stop();
+  if (!failure.empty()) throw Failed("logical replication cannot be carried over: " + failure);
+}
+
 }  // namespace
 
 Words obstacles_in_replication(const Node& node) {
@@ -262,22 +276,35 @@ std::string objection_to_drain(const Upgrade& upgrade) {
   return {};
 }
 
+// pg_upgrade takes any abort for a change that the slot lacks, also that of the transaction which held the gate.
+void move_drained_slots_to_the_end(const Upgrade& upgrade) {
+  if (std::stoi(upgrade.from) < 17 || !read_note_of_drain(upgrade).contains("last_xid")) return;
+  const PrivateServer server{upgrade.old_bin, upgrade.node.data(), upgrade.node.run_directory / "upgrade",
+                             text_at(upgrade.old, "username")};
+  Login settings = silence_of(upgrade.from);
+  // What is not archived stays, and no standby is waited for.
+  settings.insert({{"config_file", upgrade.config_file()},
+                   {"archive_mode", "on"},
+                   {"archive_command", ""},
+                   {"synchronized_standby_slots", ""}});
+  while_it_runs(server, settings, [&] {
+    for (const Words& slot :
+         ask(quiet_login(server, "template1"), fmt::format("SELECT slot_name, database FROM {}", kLogicalSlots)))
+      ask(quiet_login(server, slot[1]),
+          fmt::format("SELECT pg_replication_slot_advance({}, pg_current_wal_lsn())", sql_literal(slot[0])));
+  });
+}
+
 void carry_replication_over(const Upgrade& upgrade, const Login& settings) {
   const json::object note = read_note_of_drain(upgrade);
   if (!note.contains("statements")) return;
   const PrivateServer server = new_server_on(upgrade, upgrade.new_data());
-  server.start(settings);
-  const std::string failure = failure_of([&] {
+  while_it_runs(server, settings, [&] {
     for (const auto& [database, statements] : note.at("statements").as_object()) {
-      Login login = server.login();
-      login["dbname"] = database;
-      if (std::stoi(upgrade.to) >= 17) login["options"] += " -c event_triggers=off";
-      Session session(login);
+      Session session(quiet_login(server, database));
       for (const auto& statement : statements.as_array()) session.ask(statement.as_string().c_str());
     }
   });
-  server.stop();
-  if (!failure.empty()) throw Failed("logical replication cannot be carried over: " + failure);
 }
 
 }  // namespace matriarch::operations

@@ -89,6 +89,7 @@ json::object upgrade_primary(const Node& node, const json::object& arguments) {
   fs::remove(node.work() / "untouched");
   must(system::sync_path(node.work()));
   const Login settings = settings_noted_for(upgrade);
+  move_drained_slots_to_the_end(upgrade);
   tell_progress("pg_upgrade");
   run_pg_upgrade(upgrade, settings);
   carry_replication_over(upgrade, settings);
