@@ -58,6 +58,20 @@ TEST_F(Catalogs, OnlyAnUnloggedTableMayBeMissing) {
   EXPECT_TRUE(unpacks(bytes));
 }
 
+TEST_F(Catalogs, SlotsAndFilesOfTheSiteStayOnThePrimary) {
+  packed("");
+  put("new/pg_replslot/capture/state", "a slot");
+  put("new/postgresql.conf", "of initdb");
+  fs::create_directory(root() / "old/a_snapshot");
+  fs::create_hard_link(root() / "old/base/1/16384", root() / "old/a_snapshot/16384");
+  std::ostringstream out;
+  pack_catalogs(root() / "old", root() / "new", out);
+  ASSERT_TRUE(unpacks(out.str()));
+  EXPECT_TRUE(fs::is_empty(root() / "made/pg_replslot"));
+  EXPECT_FALSE(fs::exists(root() / "made/postgresql.conf"));
+  EXPECT_TRUE(fs::equivalent(root() / "made/base/5/16384", root() / "standby/base/1/16384"));
+}
+
 TEST_F(Catalogs, NothingIsWrittenElsewhere) {
   EXPECT_FALSE(unpacks("{\"path\":\"../outside\"}\n{}\n"));
   EXPECT_FALSE(fs::exists(root() / "outside"));
