@@ -12,6 +12,7 @@ from faults import Fault
 from old_cluster import on_each
 
 STEP = re.compile(r"^ *[\d.]+ s +\d+/\d+ ", re.M)
+PROGRESS = re.compile(r" +db\d: ")  # how many such lines come depends on the time
 PATIENCE_S = 240
 
 
@@ -41,8 +42,9 @@ def operation_is_unfinished(cluster):
 
 def type_once(cluster, host, command, fault):
     print(f"{time.strftime('%T')} {host.name}# {command}", flush=True)
-    servers, lines, began = postmasters(cluster), [], time.monotonic()
-    if fault.line == 0:
+    servers, lines, counted, began = postmasters(cluster), [], 0, time.monotonic()
+    if fault.line == 0 and str(fault):
+        print(f"    [{fault}]", flush=True)
         fault.strike(cluster, None)
     with subprocess.Popen(host.shell(command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True) as process:
         deadline = threading.Timer(PATIENCE_S, os.killpg, [process.pid, signal.SIGKILL])
@@ -51,12 +53,15 @@ def type_once(cluster, host, command, fault):
             for line in process.stdout:
                 lines.append(line)
                 print(f"    {line}", end="", flush=True)
-                if len(lines) == fault.line:
+                if PROGRESS.match(line):
+                    continue
+                counted += 1
+                if counted == fault.line:
                     print(f"    [{fault}]", flush=True)
                     fault.strike(cluster, process)
         finally:
             deadline.cancel()
-    said, was_struck = "".join(lines), len(lines) >= fault.line
+    said, was_struck = "".join(lines), counted >= fault.line
     print(f"    [exit status {process.returncode}]", flush=True)
     assert time.monotonic() - began < PATIENCE_S, f"`{command}` does not end within {PATIENCE_S} s"
     if was_struck:

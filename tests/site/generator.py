@@ -163,7 +163,7 @@ class Story:
 
     def restore(self):
         moment, target = self.any_moment()
-        self.hear_judge_at_end(self.type(f"restore {target} --force --finish", self.any_fault(15, needs=moment)), data=moment.data)
+        self.hear_judge_at_end(self.type(f"restore {target} --force --finish", self.any_fault(18, needs=moment)), data=moment.data)
 
     def restore_without_primary(self):
         """No server starts any more. If it is refused, a new host is the way out."""
@@ -187,7 +187,7 @@ class Story:
 
     def restore_and_roll_back(self):
         moment, target = self.any_moment()
-        outcome = self.type(f"restore {target} --force", self.any_fault(8, needs=moment))
+        outcome = self.type(f"restore {target} --force", self.any_fault(10, needs=moment))
         if outcome.has_succeeded:
             outcome = self.type("restore --rollback --force")
         self.hear_judge_at_end(outcome)
@@ -211,10 +211,11 @@ class Story:
         if not may_go_back or self.dice.random() < 0.5:
             moment, target = self.moments[-1]._replace(data=self.before.data), ""
         command = f"create {words} --from-backup {self.cluster.repository} --bin-dir /usr/lib/postgresql/{self.cluster.version}/bin {target}"
-        outcome = self.type(command, self.any_fault(3, needs=moment, may_interrupt=False), spare)
+        outcome = self.type(command, self.any_fault(8, needs=moment, may_interrupt=False), spare)
         takes_writes = spare.ask("SELECT NOT pg_is_in_recovery()", may_fail=True, quiet=True) == "t"
         assert takes_writes == outcome.has_succeeded, f"the new server {'takes' if takes_writes else 'takes no'} writes after: {outcome.last_words}"
         if not outcome.has_succeeded:
+            assert not spare.type("find /etc/matriarch -name '*.yml'", may_fail=True, quiet=True), f"it has failed after it had made a node: {outcome.last_words}"
             return spare.destroy()
         self.hear_judge_of_copy(spare, outcome, moment.data)
         return spare
@@ -239,12 +240,12 @@ class Story:
             until(lambda: self.cluster.archived(segment), 60, f"the repository gets {segment}")
             self.convict(judge.differences_of_repositories(self.before.shared, inventory.of_repositories(self.cluster.site), int(segment[:8], 16)))
 
-    def upgrade(self, option="", lines=22):
+    def upgrade(self, option=""):
         """Types the command. A cluster of the newest version has nothing to do."""
         primary, version = self.cluster.settle(), NEXT_VERSION.get(self.cluster.version, self.cluster.version)
         for database in sql(primary, "SELECT datname FROM pg_database WHERE datallowconn").split():
             sql(primary, FOR_OLDER_MINOR_VERSION, database)
-        outcome = self.type(f"upgrade-major --to {version} --force {option}", self.any_fault(lines))
+        outcome = self.type(f"upgrade-major --to {version} --force {option}", self.any_fault(25))
         if outcome.has_succeeded and version != self.cluster.version:
             self.cluster.version, self.moments = version, []
         return outcome

@@ -45,7 +45,7 @@ class Difference(NamedTuple):
 
     def is_announced(self, plan):
         # A plan names the kept copy of the data directory, and says "likewise" of the others.
-        name = re.sub(r".*(?=\.before-(restore|rollback)-\d+$)", "", os.path.basename(self.name))
+        name = re.sub(r".*(?=before-(restore|rollback)-\d+$)", "", os.path.basename(self.name))
         patterns = [pattern.replace("NAME", rf"{re.escape(name)}(?![\w/-])") for pattern in ALLOWANCES.get((self.kind, self.how), ())]
         return bool(patterns) and any(all(re.search(pattern, sentence, re.I) for pattern in patterns) for sentence in re.split(r"\.\s|\n", plan))
 
