@@ -8,7 +8,7 @@ import threading
 import time
 from dataclasses import dataclass
 
-from faults import Fault
+from faults import Fault, Kill
 from old_cluster import on_each
 
 STEP = re.compile(r"^ *[\d.]+ s +\d+/\d+ ", re.M)
@@ -77,5 +77,6 @@ def type_command(cluster, host, command, fault=Fault()):
     if cluster.running() and not was_unfinished:
         cluster.settle()
     again = type_once(cluster, host, command, Fault())
-    # Going on with a way back that the fault has caused is no late refusal.
-    return Outcome(again.has_succeeded, again.said, first.plan + again.plan, True, again.has_stopped_a_server and not was_unfinished)
+    # Going on with a way back that the fault has caused is no late refusal. A kill causes none.
+    has_stopped = first.has_stopped_a_server or again.has_stopped_a_server if isinstance(fault, Kill) else again.has_stopped_a_server and not was_unfinished
+    return Outcome(again.has_succeeded, again.said, first.plan + again.plan, True, has_stopped)
