@@ -16,6 +16,7 @@
 #include "main/programs.hpp"
 #include "main/reload.hpp"
 #include "runtime/journal.hpp"
+#include "setup/backup_repository.hpp"
 #include "setup/former_server.hpp"
 #include "system/removed.hpp"
 
@@ -94,8 +95,10 @@ int run(const Configuration& configuration, const std::string& socket, bool is_w
   return consensus::run_store(std::move(program));
 }
 
+// What `create --from-backup` has recovered has not been a member's data yet.
 bool is_empty_directory(const std::string& path) {
   std::error_code failed;
+  if (std::filesystem::exists(std::filesystem::path(path) / setup::kRecoveredData, failed)) return true;
   return !std::filesystem::exists(path, failed) || std::filesystem::is_empty(path, failed);
 }
 
