@@ -11,32 +11,8 @@
 namespace matriarch::operations {
 namespace {
 
-// "Database File Layout" in PostgreSQL's manual, 12 to 19; then the files of backups and recoveries, and our own.
-constexpr std::array kServerState{"PG_VERSION",        "base",
-                                  "current_logfiles",  "global",
-                                  "pg_commit_ts",      "pg_dynshmem",
-                                  "pg_logical",        "pg_multixact",
-                                  "pg_notify",         "pg_replslot",
-                                  "pg_serial",         "pg_snapshots",
-                                  "pg_stat",           "pg_stat_tmp",
-                                  "pg_subtrans",       "pg_tblspc",
-                                  "pg_twophase",       "pg_wal",
-                                  "pg_xact",           "postmaster.opts",
-                                  "postmaster.pid",    "backup.manifest",
-                                  "backup_label",      "backup_label.old",
-                                  "backup_manifest",   "promote",
-                                  "recovery.signal",   "standby.signal",
-                                  "tablespace_map",    "tablespace_map.old",
-                                  "matriarch.own_wal", "matriarch.removing"};
-
 bool is_at_or_below(const fs::path& path, const fs::path& top) {
   return (path / "").native().starts_with((top / "").native());
-}
-
-// Links are followed up to its last name.
-fs::path where_it_lies(const fs::path& path) {
-  const fs::path named = path.has_filename() ? path : path.parent_path();
-  return fs::weakly_canonical(named.parent_path()) / named.filename();
 }
 
 // A listing does not say what it yields once the directory changes.
@@ -46,10 +22,6 @@ std::vector<fs::path> entries_of(const fs::path& directory) {
 }
 
 }  // namespace
-
-bool is_server_state(std::string_view name) {
-  return std::ranges::find(kServerState, name) != kServerState.end();
-}
 
 bool is_wal_entry(std::string_view name) {
   constexpr std::size_t kLengthOfName = 24;  // ".partial" and ".00000028.backup" may follow
@@ -62,23 +34,8 @@ bool is_anchored(const fs::path& entry) {
          (fs::is_symlink(entry) || !mounts_below(entry).empty());
 }
 
-std::vector<fs::path> mounts_below(const fs::path& path) {
-  const fs::path top = where_it_lies(path);
-  std::vector<fs::path> below;
-  for (const fs::path& point : system::mount_points("/proc/self/mounts")) {
-    if (is_at_or_below(point, top)) below.push_back(point.parent_path());
-  }
-  return below;
-}
-
 void require_no_mount_in_state(const fs::path& data) {
-  for (const fs::path& mount : mounts_below(data)) {
-    const fs::path top = *mount.lexically_relative(data).begin();
-    if (is_server_state(top.native()) && !(mount == data / top && is_anchored(mount)))
-      throw Failed(mount.string() +
-                   " is a mount point among PostgreSQL's own files: move its content to the data directory's disk, or "
-                   "into a tablespace");
-  }
+  if (const std::string obstacle = postgres::mount_in_the_way(data); !obstacle.empty()) throw Failed(obstacle);
 }
 
 bool share_a_mount(const fs::path& one, const fs::path& other) {

@@ -5,18 +5,18 @@
 #pragma once
 
 #include "operations/node.hpp"
+#include "postgres/files/server_state.hpp"
 
 namespace matriarch::operations {
 
-// Of an entry at the top of a data directory. Configuration files are the site's.
-bool is_server_state(std::string_view name);
+using postgres::is_server_state;
+using postgres::mounts_below;
+
 // Of an entry of pg_wal.
 bool is_wal_entry(std::string_view name);
 // A pg_wal or pg_stat_tmp that is a link or a mount point. It stays where it is, and only its content can change.
 bool is_anchored(const fs::path& entry);
 
-// The mount points at and below that path, bind mounts included. Links are not followed.
-std::vector<fs::path> mounts_below(const fs::path& path);
 // Throws, with the remedy, if a mount is in the way of move_server_state().
 void require_no_mount_in_state(const fs::path& data);
 // Whether rename() works between the two directories.

@@ -11,6 +11,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "postgres/files/server_state.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
@@ -52,7 +53,8 @@ std::vector<fs::path> links_of(const std::string& data_directory) {
   std::error_code error;
   const fs::path wal = fs::path(data_directory) / "pg_wal";
   if (fs::is_symlink(wal, error)) links.push_back(wal);
-  for (fs::directory_iterator entry(fs::path(data_directory) / "pg_tblspc", error), end; !error && entry != end; entry.increment(error)) {
+  for (fs::directory_iterator entry(fs::path(data_directory) / "pg_tblspc", error), end; !error && entry != end;
+       entry.increment(error)) {
     const auto oid = to_number<std::uint32_t>(entry->path().filename().string());
     if (oid && *oid != 0 && entry->is_symlink(error)) links.push_back(entry->path());
   }
@@ -63,7 +65,15 @@ FileResult remove_content(const std::string& directory) {
   std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end; entry.increment(error)) {
     if (entry->path() == directory + kRemovalFile) continue;
-    if (auto removed = system::remove_tree(entry->path().string()); !removed) return tl::unexpected(removed.error().message());
+    // Another disk stays as it is, unless it is there for the WAL.
+    if (!mounts_below(entry->path()).empty()) {
+      if (auto emptied = entry->path().filename() == "pg_wal" ? remove_content(entry->path()) : FileResult(); !emptied)
+        return emptied;
+      continue;
+    }
+    if (entry->path().filename() == "lost+found" && ::access(entry->path().c_str(), R_OK) != 0) continue;
+    if (auto removed = system::remove_tree(entry->path().string()); !removed)
+      return tl::unexpected(removed.error().message());
   }
   if (error) return failed("read", directory, error);
   return remove_file(directory + kRemovalFile);
@@ -85,7 +95,8 @@ DirectoryLook look_at(const std::string& data_directory) {
   std::error_code error;
   if (!fs::exists(data_directory, error) && !error) return look;
   bool has_content = false;
-  for (fs::directory_iterator entry(data_directory, error), end; !error && entry != end && !has_content; entry.increment(error)) {
+  for (fs::directory_iterator entry(data_directory, error), end; !error && entry != end && !has_content;
+       entry.increment(error)) {
     const std::string name = entry->path().filename().string();
     has_content = !name.starts_with('.') && name != "lost+found";
   }
@@ -97,7 +108,8 @@ DirectoryLook look_at(const std::string& data_directory) {
   if (const auto real = fs::canonical(data_directory, error); !error) look.real_path = real.string();
   if (!has_content) return look;
   look.state = model::DataDirectory::kPresent;
-  if (const auto version = system::read_file(data_directory + "/PG_VERSION", 64)) look.major_version = parse_major_version(*version).value_or(0);
+  if (const auto version = system::read_file(data_directory + "/PG_VERSION", 64))
+    look.major_version = parse_major_version(*version).value_or(0);
   look.has_standby_signal = system::exists(data_directory + "/standby.signal");
   look.has_recovery_signal = look.has_standby_signal || system::exists(data_directory + "/recovery.signal");
   look.has_backup_label = system::exists(data_directory + "/backup_label");
@@ -112,7 +124,8 @@ mode_t file_mode_in(const std::string& data_directory) {
 }
 
 bool is_mount_point(const std::string& path) {
-  struct stat self {}, parent {};
+  struct stat self {
+  }, parent{};
   if (::stat(path.c_str(), &self) != 0 || ::stat((path + "/..").c_str(), &parent) != 0) return false;
   return self.st_dev != parent.st_dev;
 }
@@ -126,7 +139,10 @@ FileResult remove_data(const std::string& data_directory) {
   std::error_code error;
   if (fs::is_symlink(path, error)) return remove_file(path);
   if (!fs::exists(path, error)) return {};
-  // What has no control file, or cannot lose it, is removed all the same; only the end of an interrupted removal is then the operator's.
+  if (auto obstacle = mount_in_the_way(fs::weakly_canonical(path, error)); !obstacle.empty())
+    return tl::unexpected(std::move(obstacle));
+  // What has no control file, or cannot lose it, is removed all the same; only the end of an interrupted removal is
+  // then the operator's.
   (void)system::rename_durably(path + kControlFile, path + kRemovalFile);
   for (const auto& link : links_of(path)) {
     const auto target = fs::canonical(link, error);
@@ -134,7 +150,9 @@ FileResult remove_data(const std::string& data_directory) {
     if (!error) (void)system::remove_tree(target.string());
   }
   if (auto removed = fs::is_directory(path, error) ? remove_content(path) : FileResult(); !removed) return removed;
-  if (is_mount_point(path) || ::access(fs::path(path).parent_path().c_str(), W_OK | X_OK) != 0) return {};
+  if (is_mount_point(path) || !mounts_below(path).empty() ||
+      ::access(fs::path(path).parent_path().c_str(), W_OK | X_OK) != 0)
+    return {};
   if (auto removed = system::remove_tree(path); !removed) return tl::unexpected(removed.error().message());
   return {};
 }
@@ -163,7 +181,9 @@ namespace {
 
 constexpr const char* kRewindAttribute = "user.matriarch.rewinding";
 
-std::string rewind_file(const std::string& data_directory) { return without_trailing_slashes(data_directory) + ".rewinding"; }
+std::string rewind_file(const std::string& data_directory) {
+  return without_trailing_slashes(data_directory) + ".rewinding";
+}
 
 // What tells this directory from another one of its name. Without the device: its number may differ after a reboot.
 std::string identity_of(const std::string& data_directory) {
@@ -187,8 +207,10 @@ FileResult mark_rewinding(const std::string& data_directory) {
 }
 
 FileResult unmark_rewinding(const std::string& data_directory) {
-  if (::removexattr(data_directory.c_str(), kRewindAttribute) != 0 && errno != ENODATA && errno != ENOTSUP && errno != ENOENT) {
-    return failed("remove the attribute of an unfinished rewind from", data_directory, std::error_code(errno, std::generic_category()));
+  if (::removexattr(data_directory.c_str(), kRewindAttribute) != 0 && errno != ENODATA && errno != ENOTSUP &&
+      errno != ENOENT) {
+    return failed("remove the attribute of an unfinished rewind from", data_directory,
+                  std::error_code(errno, std::generic_category()));
   }
   return remove_file(rewind_file(data_directory));
 }
@@ -205,7 +227,9 @@ FileResult mark_own_wal(const std::string& data_directory) {
   return {};
 }
 
-FileResult unmark_own_wal(const std::string& data_directory) { return remove_file(data_directory + kOwnWalFile); }
+FileResult unmark_own_wal(const std::string& data_directory) {
+  return remove_file(data_directory + kOwnWalFile);
+}
 
 FileResult make_standby_signal(const std::string& data_directory) {
   if (auto removed = remove_file(data_directory + "/recovery.signal"); !removed) return removed;
@@ -238,8 +262,8 @@ model::HistoryFile read_history_file(const std::string& data_directory, model::T
   const long offset = local.tm_gmtoff / 60;
   return {.timeline = timeline,
           .lines = parse_history_file(*content),
-          .written_at = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}{}{:02}:{:02}", local, info.st_mtim.tv_nsec / 1000, offset < 0 ? '-' : '+',
-                                    std::abs(offset) / 60, std::abs(offset) % 60)};
+          .written_at = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}{}{:02}:{:02}", local, info.st_mtim.tv_nsec / 1000,
+                                    offset < 0 ? '-' : '+', std::abs(offset) / 60, std::abs(offset) % 60)};
 }
 
 FileResult close_to_others(const std::string& data_directory) {
@@ -247,7 +271,8 @@ FileResult close_to_others(const std::string& data_directory) {
   struct stat status {};
   const bool is_open = ::stat(data_directory.c_str(), &status) == 0 && (status.st_mode & kOthersAndWritingGroup) != 0;
   if (!is_open || ::chmod(data_directory.c_str(), 0700) == 0) return {};
-  return tl::unexpected(fmt::format("could not change the mode of {}: {}", data_directory, std::generic_category().message(errno)));
+  return tl::unexpected(
+      fmt::format("could not change the mode of {}: {}", data_directory, std::generic_category().message(errno)));
 }
 
 }  // namespace matriarch::postgres
