@@ -179,19 +179,7 @@ class PgBackRest final : public BackupTool {
     return {timeline, postgres::parse_history_file(read({"--repo=1", "repo-get", file->second}))};
   }
 
-  // Asked for one that is not configured, `info` fails.
-  std::vector<int> idle_repositories() override {
-    std::vector<int> idle;
-    for (int number = 2; number <= 4; ++number) {
-      std::string info;
-      const std::string failure = failure_of([&] {
-        info = read({fmt::format("--repo={}", number), "--output=json", "info"});
-      });
-      if (failure.find("is not valid for 'repo' option") != std::string::npos) break;
-      if (!failure_of([&] { parse_info(info).backups.at(0); }).empty()) idle.push_back(number);
-    }
-    return idle;
-  }
+  std::vector<int> idle_repositories() override { return parse_idle_repositories(read({"--output=json", "info"})); }
 
   void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) override {
     const Words words{"--repo=1", "--pg1-path=" + data.string(), "--no-archive-async", "archive-get", name, to};

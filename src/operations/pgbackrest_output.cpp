@@ -76,6 +76,15 @@ Stanza parse_info(std::string_view text) {
   return stanza;
 }
 
+std::vector<int> parse_idle_repositories(std::string_view text) {
+  std::vector<int> idle;
+  const json::value info = document_in(text).at(0);
+  for (const json::value& one : info.at("repo").as_array()) {
+    if (one.at("key") != 1 && one.at("status").at("code") != 0) idle.push_back(one.at("key").to_number<int>());
+  }
+  return idle;
+}
+
 Listing parse_listing(std::string_view text) {
   Listing listing;
   const json::value document = document_in(text);

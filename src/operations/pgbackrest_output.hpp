@@ -21,6 +21,8 @@ inline constexpr std::string_view kMembersAnnotation = "matriarch-members";
 
 // Of `info --output=json`. Throws Failed, with the remedy, if it tells that the repository cannot be read.
 Stanza parse_info(std::string_view text);
+// Of the same, asked of all repositories: those after the first that have no backup.
+std::vector<int> parse_idle_repositories(std::string_view text);
 // Of `repo-ls --output=json`: the size of each file, and nothing for a directory.
 using Listing = std::map<std::string, std::optional<std::uint64_t>>;
 Listing parse_listing(std::string_view text);
