@@ -159,7 +159,12 @@ class Story:
 
     def reinit(self):
         standby = self.any_standby()
-        self.hear_judge_at_end(self.type(f"reinit main {standby.name} --force --wait", self.any_fault(1, needs=self.moments[-1], may_interrupt=False)))
+        fault = self.any_fault(1, needs=self.moments[-1], may_interrupt=False)
+        outcome = self.type(f"reinit main {standby.name} --force --wait", fault)
+        # The plan says so only of a copy that cannot come from the repository.
+        has_no_backup = isinstance(fault, (faults.RepositoryAway, faults.LostWal)) or not self.before.shared["backup"]
+        is_copied = has_no_backup and "own files in its data directory are replaced" in outcome.plan
+        self.hear_judge_at_end(outcome, f"{standby.name} {judge.COPY_OF_PRIMARY}" if is_copied else "")
 
     def restore(self):
         moment, target = self.any_moment()

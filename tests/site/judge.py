@@ -25,6 +25,7 @@ ALLOWANCES = {
 }
 # What a command asks for by itself, or a fault does, in a plan's words.
 ANOTHER_PRIMARY_OR_A_CRASH = "The rows of unlogged tables are lost."
+COPY_OF_PRIMARY = "gets the primary's files."
 ANOTHER_REPOSITORY = "pgbackrest.conf changes."
 
 
@@ -44,6 +45,8 @@ class Difference(NamedTuple):
         return f"{self.where}: {self.kind} {self.name}: {self.how} ({values})"
 
     def is_announced(self, plan):
+        if self.kind == "file" and f"{self.where} {COPY_OF_PRIMARY}" in plan:
+            return True
         # A plan names the kept copy of the data directory, and says "likewise" of the others.
         name = re.sub(r".*(?=before-(restore|rollback)-\d+$)", "", os.path.basename(self.name))
         patterns = [pattern.replace("NAME", rf"{re.escape(name)}(?![\w/-])") for pattern in ALLOWANCES.get((self.kind, self.how), ())]

@@ -142,6 +142,8 @@ bool reinitialize(Context& context, Tally& tally, const Member& member, bool fro
 int reinitialize_members(Context& context, Tally& tally, const std::string& cluster_name, const Selection& selection, const ReinitOptions& options) {
   const auto cluster = context.read(cluster_name);
   const auto members = select_members(context, *cluster, cluster_name, selection);
+  if (!members.empty() && context.strict())
+    fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's files, and the member's own files in its data directory are replaced.\n");
   if (!members.empty() && !tally.is_dry_run()) confirm_members(context, members, selection);
   std::vector<const Member*> started;
   Copies copies(context);

@@ -177,6 +177,10 @@ class MajorUpgrade {
     on({kept()}, "check-kept-standby");
     members_.say(fmt::format("{} has the data as it was at {}. All that was committed since is lost.\nA rollback {}",
                              kept(), operation_.text("stopped_at"), kLossesOfRollback));
+    members_.say(
+        fmt::format("The data of the new version stays in DATA_DIR.before-rollback-{} on the last primary, and "
+                    "likewise its tablespaces.",
+                    json::serialize(record_.at("began"))));
     confirm("Go back to it?");
     const auto view = members_.context.read(members_.cluster);
     for (const auto& [name, member] : view->members) {
