@@ -1,14 +1,12 @@
 #include "operations/pg_upgrade.hpp"
 
+#include <fstream>
 #include <regex>
 #include <set>
 #include <thread>
 
 #include "operations/catalogs.hpp"
-#include "operations/data_files.hpp"
-#include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
-#include "postgres/formats/waldump.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
@@ -58,26 +56,19 @@ void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Login& 
   if (!failure.empty()) throw Failed(failure + reports_in(data));
 }
 
-// In portions, because only the end of a long output is kept.
+// Up to the last checkpoint of `until`, by way of the file `dump`.
 void for_each_record(const fs::path& bin_dir, const fs::path& wal, model::Lsn from, const model::ControlData& until,
-                     const std::function<void(const std::string& line)>& visit) {
-  constexpr std::size_t kPortion = 500, kRecordHeader = 24;
+                     const fs::path& dump, const std::function<void(const std::string& line)>& visit) {
   // After a switch of files pg_waldump judges the next header even if it was told to end before it.
+  constexpr std::size_t kRecordHeader = 24;
   const model::Lsn end{until.checkpoint_lsn.value + kRecordHeader};
-  for (std::size_t count = kPortion; count == kPortion && from < until.checkpoint_lsn;) {
-    const std::string dump =
-        run({bin_dir / "pg_waldump", "-p", wal, "-t", std::to_string(until.checkpoint_timeline.value), "-s",
-             model::format_lsn(from), "-e", model::format_lsn(end), "-n", std::to_string(kPortion)});
-    count = 0;
-    for (const auto line : postgres::lines_of(dump)) {
-      if (const auto record = postgres::parse_wal_record(line)) {
-        visit(std::string(line));
-        from = record->lsn;
-        ++count;
-      }
-    }
-    if (count == 0) throw Failed("pg_waldump shows no record at " + model::format_lsn(from));
-  }
+  run_into(dump,
+           {bin_dir / "pg_waldump", "-p", wal, "-t", std::to_string(until.checkpoint_timeline.value), "-s",
+            model::format_lsn(from), "-e", model::format_lsn(end)},
+           {});
+  std::ifstream records(dump);
+  if (records.peek() != 'r') throw Failed("pg_waldump shows no record at " + model::format_lsn(from));  // "rmgr: "
+  for (std::string line; std::getline(records, line);) visit(line);
 }
 
 // "DATABASE/FILE", as a record names it after the tablespace.
@@ -196,14 +187,14 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const json::object& stoppe
     in_old.insert(relation_of(old_file));
   }
   for_each_record(upgrade.old_bin, old_data / "pg_wal", model::parse_lsn(text_at(stopped, "checkpoint")).value(),
-                  old_end, [&](const std::string& line) {
+                  old_end, stand_in / "records", [&](const std::string& line) {
                     if (line.starts_with("rmgr: Transaction"))
                       throw Failed("a transaction has written to the old cluster while pg_upgrade ran: " + line);
                     refuse_change_of(in_old, line, upgrade.from);
                   });
   // pg_upgrade empties the new WAL after it has linked the files.
   for_each_record(upgrade.new_bin, new_data / "pg_wal",
-                  start_of_wal_in(new_data / "pg_wal", upgrade.wal_segment_size()), new_end,
+                  start_of_wal_in(new_data / "pg_wal", upgrade.wal_segment_size()), new_end, stand_in / "records",
                   [&](const std::string& line) { refuse_change_of(in_new, line, upgrade.to); });
 }
 

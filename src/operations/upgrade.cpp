@@ -1,11 +1,8 @@
 #include "operations/upgrade.hpp"
 
-#include <unistd.h>
-
 #include <boost/algorithm/string/replace.hpp>
 #include <fstream>
 
-#include "operations/data_files.hpp"
 #include "operations/places.hpp"
 #include "postgres/formats/text.hpp"
 #include "settings/reader.hpp"
@@ -66,12 +63,12 @@ void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
 
 // Only pg_resetwal tells the version of the catalogs without a cluster: it shows what it would make of an empty one.
 std::string Upgrade::name_in_tablespaces(const std::string& version) const {
-  const fs::path empty = node.run_directory / fmt::format("empty-cluster-{}", ::getpid());
+  const Scratch scratch;
+  const fs::path& empty = scratch.path();
   for (const char* directory : {"global", "pg_wal"}) must(system::make_private_directory(empty / directory));
   std::ofstream(empty / "PG_VERSION") << version << '\n';
   std::ofstream(empty / "global/pg_control").flush();
   const Login lines = labelled_lines(run({(version == to ? new_bin : old_bin) / "pg_resetwal", "--dry-run", empty}));
-  remove_ours(empty);
   return fmt::format("PG_{}_{}", version, lines.at("Catalog version number"));
 }
 

@@ -1,13 +1,11 @@
 #include "operations/upgrade_aftercare.hpp"
 
-#include <boost/algorithm/string/replace.hpp>
 #include <set>
 #include <thread>
 
+#include "operations/backup_tool.hpp"
 #include "operations/session.hpp"
 #include "operations/upgrade_files.hpp"
-#include "postgres/formats/archive_command.hpp"
-#include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
 
@@ -34,8 +32,8 @@ std::set<std::string> unarchived_files(const fs::path& wal, model::Lsn checkpoin
   return files;
 }
 
-// Classes 58 and XX of "PostgreSQL Error Codes": a file is missing or unreadable, or its content is wrong. Without a code
-// the session has died of it.
+// Classes 58 and XX of "PostgreSQL Error Codes": a file is missing or unreadable, or its content is wrong. Without a
+// code the session has died of it.
 bool tells_of_damage(const QueryFailed& failure) {
   return failure.sqlstate.empty() || failure.sqlstate.starts_with("XX") || failure.sqlstate.starts_with("58");
 }
@@ -68,29 +66,18 @@ void await_own_server(const Node& node) {
 
 }  // namespace
 
-// pgBackRest compares each file with the control file in pg1-path, so the site's command runs in a stand-in for the old
-// data directory.
 void archive_former_wal(const Upgrade& upgrade, model::Lsn checkpoint) {
   const auto former = former_data_and_wal(upgrade);
   if (!former) return;
-  const auto& [data, wal] = *former;
+  const fs::path &data = former->first, &wal = former->second;
   const auto files = unarchived_files(wal, checkpoint, upgrade.wal_segment_size());
   if (files.empty()) return;
   const fs::path stand_in = upgrade.with_old_control_file(data);
-  fs::remove(stand_in / "pg_wal");
-  fs::create_symlink(wal, stand_in / "pg_wal");
-  std::string command(postgres::trim(run({upgrade.new_bin / "postgres", "-D", upgrade.node.data(), "-C",
-                                          "archive_command", "--config-file=" + upgrade.config_file().string()})));
-  boost::replace_all(command, "pg1-path=" + upgrade.node.settings.postgresql.data_dir,
-                     "pg1-path=" + shell_quoted(stand_in));
-  const Running how{.environment = {"PGBACKREST_PG1_PATH=" + stand_in.string(), "PGBACKREST_ARCHIVE_ASYNC=n"},
-                    .directory = stand_in,
-                    .limit = std::chrono::minutes(10)};
+  const auto tool = backup_tool(upgrade.node);
   for (const std::string& file : files) {
     tell_progress("archiving " + file);
     const fs::path mark = wal / "archive_status" / file;
-    const std::string call = postgres::fill_placeholders(command, {{'p', "pg_wal/" + file}, {'f', file}});
-    if (const std::string failure = failure_of([&] { run({"/bin/sh", "-c", call}, how); }); !failure.empty())
+    if (const std::string failure = failure_of([&] { tool->push_wal(wal / file, stand_in); }); !failure.empty())
       throw Failed(
           fmt::format("the archive does not take the last WAL of PostgreSQL {}. Mend it, or give that WAL up by "
                       "removing the files *.ready in {}: {}",

@@ -109,7 +109,6 @@ void try_extensions(const Upgrade& upgrade, const PrivateServer& trial) {
 // pg_upgrade --check restores nothing: a view on a catalog that has changed would fail only when all is stopped.
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
   const fs::path dump = trial.data.parent_path() / "schema.sql";
-  // pg_dumpall calls pg_dump by a shell, and is content with the paths that pg_upgrade is.
   run({upgrade.new_bin / "pg_dumpall", "--schema-only", "--no-tablespaces", "--no-subscriptions", "--no-role-passwords",
        "--no-sync", "--lock-wait-timeout=60s", "-f", dump},
       {.environment = upgrade.node.environment()});
