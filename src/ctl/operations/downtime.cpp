@@ -12,12 +12,20 @@ namespace {
 namespace json = boost::json;
 using namespace std::chrono_literals;
 
+// Agents write it too: one that takes the lock in a pause erases paused_primary just when the pause is to end.
 void patch_configuration(const Members& members, const json::object& patch) {
-  const auto view = members.context.read(members.cluster);
-  json::object wanted = view->config.value_or(model::ConfigKey()).document;
-  if (!model::merge_patch(wanted, patch)) return;
-  if (wanted["matriarch"] == json::object()) wanted.erase("matriarch");
-  write_configuration(members.context, members.cluster, *view, wanted);
+  constexpr int kAttempts = 5;
+  for (int attempt = 1;; ++attempt) {
+    const auto view = members.context.read(members.cluster);
+    json::object wanted = view->config.value_or(model::ConfigKey()).document;
+    if (!model::merge_patch(wanted, patch)) return;
+    if (wanted["matriarch"] == json::object()) wanted.erase("matriarch");
+    const std::string failure =
+        failure_in([&] { write_configuration(members.context, members.cluster, *view, wanted); });
+    if (failure.empty()) return;
+    if (attempt == kAttempts) throw Failure{failure};
+    members.context.sleep_for(attempt * 20ms);
+  }
 }
 
 bool holds_for_each(const model::Cluster& cluster, const Words& names, bool (*is_so)(const model::Member&)) {
