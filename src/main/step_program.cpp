@@ -5,7 +5,6 @@
 #include "main/logins.hpp"
 #include "main/steps.hpp"
 #include "operations/steps.hpp"
-#include "postgres/clone.hpp"
 #include "postgres/process/libpq_environment.hpp"
 #include "system/file.hpp"
 
@@ -86,9 +85,7 @@ int run_standby_from_backup(const std::vector<std::string>& words) {
   const std::string failure = operations::failure_of([&] {
     if (options["--datadir"].empty() || options["--connstring"].empty())
       throw operations::Failed("this is a replica method, which the agent runs: see docs/backups.md");
-    const operations::Node node = node_of(options);
-    operations::restore_standby_of(node, options["--connstring"],
-                                   node.source.environment.contains(postgres::kAgentWritesHba));
+    operations::restore_standby_of(node_of(options), options["--connstring"]);
   });
   if (!failure.empty()) fmt::print(stderr, "no standby from the backup: {}\n", failure);
   return failure.empty() ? 0 : 1;

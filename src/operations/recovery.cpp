@@ -280,7 +280,7 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
     if (is_anchored(data / "pg_wal")) remove_wal(data / "pg_wal");
   });
   move_server_state(scratch, data);
-  // A new member has no files of its own yet.
+  // A member whose disk was emptied has no files of today.
   if (failure.empty() && !fs::exists(data / "postgresql.auto.conf"))
     move_entries(scratch, data,
                  [&](const fs::path& entry) { return !fs::exists(fs::symlink_status(data / entry.filename())); });

@@ -220,9 +220,9 @@ json::object archive_kept_wal(const Node& node, const json::object& arguments) {
 
 }  // namespace
 
-void restore_standby_of(const Node& node, const std::string& conninfo, bool agent_writes_hba) {
-  if (!agent_writes_hba && !fs::exists(node.data() / "pg_hba.conf"))
-    throw Failed("this member has no pg_hba.conf, and that of the backup may let in whom today's does not");
+void restore_standby_of(const Node& node, const std::string& conninfo) {
+  if (!fs::exists(node.data() / "postgresql.auto.conf"))
+    throw Failed("this member has no configuration files yet, and only the primary has today's");
   Login source = postgres::parse_conninfo(conninfo).value_or(Login());
   source["replication"] = "true";
   const Words identity = ask(source, "IDENTIFY_SYSTEM").at(0);
@@ -230,6 +230,10 @@ void restore_standby_of(const Node& node, const std::string& conninfo, bool agen
                     {{"system_id", identity.at(0)},
                      {"timeline", std::stoul(identity.at(1))},
                      {"segment_size", model::parse_integer(ask_one(source, "SHOW wal_segment_size"), "B").value()}});
+  // A standby that reads the archive turns to the newest timeline there.
+  if (const auto all = recovery.archive().contents.timelines();
+      !all.empty() && *all.rbegin() > recovery.archive().present)
+    throw Failed(fmt::format("it would follow timeline {}, which another server has archived", *all.rbegin()));
   const Backup backup = backup_for_standby(recovery.archive());
   if (model::bytes_behind(backup.stop, model::parse_lsn(identity.at(2)).value()) >
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))

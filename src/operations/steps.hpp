@@ -28,9 +28,8 @@ std::vector<Step> restore_steps();
 std::vector<Step> upgrade_steps();
 std::vector<Step> store_steps();
 
-// The replica method: a delta restore, if the repository leads to where that server is. `agent_writes_hba`: pg_hba.conf
-// will not be the backup's, even if the member has none.
-void restore_standby_of(const Node& node, const std::string& conninfo, bool agent_writes_hba);
+// The replica method: a delta restore, if the repository leads to where that server is.
+void restore_standby_of(const Node& node, const std::string& conninfo);
 // `create` has these run before there is a node: "look", "plan" and "recover". The agent's bootstrap runs "adopt".
 json::object run_step_of_first_node(std::string_view name, const Node& node, const json::object& arguments);
 

@@ -189,11 +189,6 @@ asio::awaitable<Outcome> run_method(Site& site, const model::ReplicaMethod& meth
   request.argv = method_arguments(site, method, source.text);
   if (request.argv.empty()) co_return impossible(fmt::format("the command of replica method {} cannot be split into words", method.name));
   request.environment = source.environment;
-  const model::PostgresSettings& own = site.postgresql();
-  const auto hba_file = own.parameters.find("hba_file");
-  const std::string hba = hba_file == own.parameters.end() ? site.paths().hba() : hba_file->second;
-  const bool lies_elsewhere = hba.starts_with('/') && !hba.starts_with(site.data_directory() + "/") && system::exists(hba);
-  if (lies_elsewhere || (hba == site.paths().hba() && !own.pg_hba.empty())) request.environment.push_back(std::string(kAgentWritesHba) + "=1");
   const auto outcome = co_await run_child(site.files, std::move(request), kNever);
   if (!outcome) co_return failure(fmt::format("replica method {} could not be started: {}", method.name, outcome.error()));
   if (!outcome->success()) co_return failure(fmt::format("replica method {} {}", method.name, outcome->describe()));

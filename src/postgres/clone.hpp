@@ -7,9 +7,6 @@
 
 namespace matriarch::postgres {
 
-// In the environment of a replica method, if the pg_hba.conf that it brings will not count.
-inline constexpr const char* kAgentWritesHba = "MATRIARCH_WRITES_HBA";
-
 // Tries the configured methods, in order, with each source. Data that is there stays until its replacement is complete,
 // wherever it can: a copy is made in a directory beside it and exchanged with it.
 asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<ports::Source> sources, std::function<void(std::string)> progress);
