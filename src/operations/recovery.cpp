@@ -201,6 +201,8 @@ void Recovery::replay(const PrivateServer& server, bool keeps_wal) {
     log.read_on();
     if (log.has_stopped && !is_gone && is_at_end(server)) return;
     failure = Clock::now() > deadline ? "it has not ended within a week" : log.obstacle();
+    if (const std::uint64_t free = must(system::free_space(server.data)); free < room_for_others)
+      failure = fmt::format("it would fill the disk, which has only {} MB left: make room", free >> 20U);
     tell_progress(log.progress());
     if (!failure.empty() || (!is_gone && !log.needs_higher_limits)) continue;
     // The control file has the higher limits by now.

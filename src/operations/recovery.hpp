@@ -30,6 +30,8 @@ class Recovery {
   bool is_at_end(const PrivateServer& server);
   void promote(const PrivateServer& server);
 
+  std::uint64_t room_for_others = 0;  // the replay is given up when its disk has fewer bytes free
+
  private:
   Login settings_for(const PrivateServer& server, bool keeps_wal);
 

@@ -76,6 +76,7 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
   if (const auto made = system::make_private_directory(home); !made)
     throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
   require_room(home, recovery.plan().backup.bytes);
+  recovery.room_for_others = 128U << 20U;
   const PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
   json::object reached;
   if (const std::string failure =
@@ -103,7 +104,9 @@ json::object verify(const Node& node, const json::object& arguments) {
   json::object reached;
   const std::string failure = failure_of([&] {
     Recovery recovery(node, arguments);
-    require_room(scratch.parent_path(), recovery.plan().backup.bytes);
+    // Nobody watches it, and the member's own server writes to the same disk.
+    recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
+    require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
     reached = recover_beside(node, recovery, server, scratch / "tablespaces");
     tell_progress("reading every row");
     run({server.bin_dir / "pg_dumpall", "-h", server.home, "-p", "5432", "-U", server.user, "--no-sync",
