@@ -43,6 +43,22 @@ void spare_own_tablespaces(const Node& node, const fs::path& restored, Recovery&
   }
 }
 
+// A tablespace that the member has dropped since is made again where it was, outside of `home`.
+Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::path& home) {
+  Words directories;
+  const auto own = links_of(node.data());
+  for (const auto& link : links_of(server.data)) {
+    const fs::path& place = link.second;
+    const bool is_own = std::ranges::any_of(own, [&](const auto& one) { return one.second == place; });
+    if (is_own || !fs::exists(place) || place.native().starts_with((home / "").native())) continue;
+    for (const auto& entry : fs::directory_iterator(place)) {
+      if (entry.path().filename().native().starts_with("PG_" + major_version_in(server.data) + "_"))
+        directories.push_back(entry.path());
+    }
+  }
+  return directories;
+}
+
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
 json::object recover_beside(const Node& node, Recovery& recovery, const PrivateServer& server,
                             const fs::path& tablespaces) {
@@ -86,6 +102,7 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
     for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf"}) remove_ours(home / ours);
     throw Failed(failure);
   }
+  reached["elsewhere"] = fmt::format("{}", fmt::join(made_elsewhere(node, server, home), ", "));
   reached["stop"] = fmt::format("{} stop -D {}", shell_quoted(server.bin_dir / "pg_ctl"), shell_quoted(server.data));
   return reached;
 }
@@ -113,6 +130,10 @@ json::object verify(const Node& node, const json::object& arguments) {
          "--lock-wait-timeout=60s", "-f", "/dev/null"},
         {.environment = {"PGOPTIONS=" + server.login().at("options")}});
   });
+  server.stop("immediate");
+  // Not before the replay: then the links are the backup's, and lead to the places of then.
+  for (const std::string& directory : reached.empty() ? Words() : made_elsewhere(node, server, scratch))
+    remove_ours(directory);
   clear();
   if (!failure.empty()) throw Failed(failure);
   return reached;

@@ -43,6 +43,8 @@ void restore_beside(Context& context, const RestoreOptions& options, const json:
   if (options.dry_run) return;
   const json::object reached = members.run_on(member, "restore-beside", aim);
   tell_where_to_look(members, member, reached);
+  if (const std::string elsewhere = text_at(reached, "elsewhere"); !elsewhere.empty())
+    members.say("It has made a dropped tablespace again where that was. Remove this with it: " + elsewhere);
   members.say("When you are done, stop it, and remove the directory:\n  " + text_at(reached, "stop"));
 }
 
