@@ -102,8 +102,13 @@ Result<json::object> repository_options(const Repository& repository, const sett
   json::object options =
       is_s3 ? s3_options(std::string_view(place).substr(5), environment) : json::object{{"repo1-path", place}};
   if (is_host) options = host_options(std::string_view(place).substr(6));
+  const auto is_same = [&](const char* name) { return model::text_at(former, name) == model::text_at(options, name); };
+  const bool is_same_bucket = is_s3 && is_same("repo1-s3-bucket") && is_same("repo1-s3-endpoint");
   for (const auto& [name, value] : former) {
     if (!names_the_place(name)) options[name] = value;
+    // As the key of the bucket's own encryption. Credentials are those of now.
+    else if (is_same_bucket && !name.starts_with("repo1-s3-key") && name != "repo1-s3-token")
+      options.emplace(name, value);
   }
   options.insert({{"repo1-bundle", "y"}, {"compress-type", "lz4"}, {"start-fast", "y"}});
   if (const std::string passphrase = settings::variable(environment, "MATRIARCHCTL_BACKUP_PASSPHRASE");

@@ -50,6 +50,11 @@ json::object options_after(const Members& members, const ToolFiles& tools, const
       tools.newest_member.empty() ? json::object() : members.run_on(tools.newest_member, "tell-repository");
   json::object options = value_of(setup::repository_options(repository, members.context.environment(), former));
   const std::string before = text_at(former, "repo1-cipher-pass"), after = text_at(options, "repo1-cipher-pass");
+  Words dropped;
+  for (const auto& entry : former) {
+    if (!options.contains(entry.key())) dropped.emplace_back(entry.key());
+  }
+  if (!dropped.empty()) members.say(fmt::format("These options are not set any more: {}", fmt::join(dropped, ", ")));
   if (!before.empty())
     members.say(before == after
                     ? "The repository is encrypted with the same passphrase as before."
