@@ -96,6 +96,7 @@ FROM pg_control_system())"))
 
 json::object flush_archive(const Node& node, const json::object& arguments) {
   json::object primary = describe_primary(node, arguments);
+  ask(node.login(), "SELECT txid_current()");  // the command of an earlier release does not ask for one
   backup_tool(node)->flush_archive();
   return primary;
 }
@@ -151,6 +152,12 @@ json::object survey(const Node& member, const json::object& primary) {
   for (const model::Timeline timeline : contents.timelines()) {
     if (timeline > line.timeline) foreign.push_back(timeline.value);
   }
+  // A promotion that has not heard of a foreign timeline in time takes the same number.
+  const auto first = contents.wal_files.lower_bound(fmt::format("{:08X}", line.timeline.value));
+  if (!line.history.empty() && first != contents.wal_files.end() &&
+      *first < postgres::wal_file_name(line.timeline, contents.start_of({line.history.back().lsn.value - 1}),
+                                       contents.segment_size))
+    foreign.insert(foreign.begin(), line.timeline.value);
   return {{"backups", backups},
           {"foreign_timelines", foreign},
           {"idle_repositories", json::value_from(tool->idle_repositories())},

@@ -26,7 +26,7 @@ void tell_share(std::string_view line) {
   const auto end = line.find("%)");
   if (end == std::string_view::npos) return;
   const auto begin = line.rfind(' ', end) + 1;
-  tell_progress(fmt::format("{} % of the files", line.substr(begin, end - begin)));
+  tell_progress(fmt::format("{} % of the files", line.substr(begin, std::min(end, line.find('.', begin)) - begin)));
 }
 
 class PgBackRest final : public BackupTool {

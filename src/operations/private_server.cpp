@@ -28,7 +28,7 @@ Login PrivateServer::login() const {
 }
 
 std::string PrivateServer::psql_command() const {
-  return fmt::format("psql -h {} -p 5432 -U {}", shell_quoted(home), shell_quoted(user));
+  return fmt::format("psql -h {} -p 5432 -U {} -d postgres", shell_quoted(home), shell_quoted(user));
 }
 
 fs::path PrivateServer::configure(Login settings) const {

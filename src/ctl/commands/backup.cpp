@@ -90,8 +90,11 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
                         ? "The present cannot be restored: take a backup\n"
                         : fmt::format("Any time from {} on can be restored; without the primary, up to about {}\n",
                                       from, std::max(cell_at(found, "last_at"), cell_at(found, "archived_at"))));
-  if (const auto* foreign = found.if_contains("foreign_timelines"); foreign != nullptr && !foreign->as_array().empty())
-    context.out() << "Another server has archived here, on the timelines " << boost::json::serialize(*foreign) << "\n";
+  if (const auto* foreign = found.if_contains("foreign_timelines")) {
+    for (const auto& timeline : foreign->as_array())
+      context.out() << fmt::format("Another server has archived here, on timeline {}: stop it, and see `status`\n",
+                                   boost::json::serialize(timeline));
+  }
   auto document = context.begin_document("backups", members.cluster);
   document.insert(found.begin(), found.end());
   if (as_json) context.print_json(document);
