@@ -147,7 +147,7 @@ void FirstRepository::plan(const setup::Place& place) {
                "That is before the cluster went to PostgreSQL {}: nothing of the time after that is recovered.\n",
                later);
   fmt::print(context_.progress(),
-             "Replication slots and the rows of unlogged tables are lost. The configuration, pg_hba and the "
+             "Replication slots and the rows of unlogged tables are lost. The shared configuration, pg_hba and the "
              "cluster's own passwords are new; "
              "the shared configuration of then will be in {}/{}.\n{}\n",
              place.data_dir, setup::kFormerConfiguration,

@@ -246,10 +246,14 @@ class PgBackRest final : public BackupTool {
 
   setup::BackupFile own_file() const { return must(setup::read_backup_file(node_.source.environment)); }
 
+  // Versions differ in where they write that.
   void refuse_unknown_options() const {
-    const std::string said =
-        run({"pgbackrest", "--stanza=" + stanza_, "--log-level-stderr=off", "--log-level-console=warn", "info"},
-            {.environment = own_environment(), .limit = kPatienceWithRepository});
+    std::string errors;
+    const std::string output = run({"pgbackrest", "--stanza=" + stanza_, "info"},
+                                   {.environment = own_environment(),
+                                    .limit = kPatienceWithRepository,
+                                    .on_error_line = [&](std::string_view line) { errors.append(line) += '\n'; }});
+    const std::string said = errors + output;
     if (const auto at = said.find("invalid option"); at != std::string::npos)
       throw Failed("pgBackRest: " + said.substr(at, said.find('\n', at) - at));
   }
