@@ -45,6 +45,9 @@ class BackupTool {
   // `fulls` 0: only what the program's own configuration says of other backups.
   virtual void expire(std::size_t fulls) = 0;
 
+  // From now on it does not count, nor do those that build on the same full backup.
+  virtual void note_failed_trial(const Backup& backup) = 0;
+
   // With a look at the files of each backup.
   virtual Stanza stanza() = 0;
   virtual Contents contents(const std::string& system_id) = 0;

@@ -133,17 +133,24 @@ class PgBackRest final : public BackupTool {
     Words words{"--repo=1", "expire"};
     if (fulls > 0)
       words.insert(words.end(), {"--repo1-retention-full-type=count", fmt::format("--repo1-retention-full={}", fulls)});
-    if (has_repository_host())
-      run(on_repository_host(with_own_options(std::move(words), {"repo1-path"})));
-    else
-      call(std::move(words));
+    change_repository(std::move(words));
+  }
+
+  // Its error does not tell in which backup of the chain the bad file lies. A label begins with that of its full
+  // backup.
+  void note_failed_trial(const Backup& backup) override {
+    change_repository({"--repo=1", "--set=" + backup.label.substr(0, backup.label.find('_')),
+                       fmt::format("--annotation={}=failed", kTrialAnnotation), "annotate"});
   }
 
   Stanza stanza() override {
     Stanza stanza = parse_info(read({"--repo=1", "--output=json", "info"}));
     std::map<std::string, std::string> lacking;
+    std::set<std::string> failed;
     for (Backup& backup : stanza.backups) {
       backup.lacks = lacking[backup.label] = what_lacks(backup.label);
+      if (backup.has_failed_trial) failed.insert(backup.label);
+      backup.has_failed_trial = failed.contains(backup.label.substr(0, backup.label.find('_')));
       for (const std::string& base : backup.needs) {
         if (backup.lacks.empty() && (!lacking.contains(base) || !lacking.at(base).empty()))
           backup.lacks = "base, " + base;
@@ -307,6 +314,13 @@ class PgBackRest final : public BackupTool {
                text_at(options, "repo1-host")};
     for (const std::string& word : command(std::move(words))) line.push_back(shell_quoted(word));
     return line;
+  }
+
+  void change_repository(Words words) const {
+    if (has_repository_host())
+      run(on_repository_host(with_own_options(std::move(words), {"repo1-path"})));
+    else
+      call(std::move(words));
   }
 
   // Through a file: the list of an archive is longer than what run() keeps.

@@ -34,6 +34,7 @@ Backup read_backup(const json::object& entry) {
   if (const auto* needs = entry.if_contains("reference"); needs != nullptr && needs->is_array())
     backup.needs = json::value_to<Words>(*needs);
   if (entry.contains("annotation")) {
+    backup.has_failed_trial = text_at(entry.at("annotation").as_object(), kTrialAnnotation) == "failed";
     const std::string members = text_at(entry.at("annotation").as_object(), kMembersAnnotation);
     for (const auto url : postgres::split(members, ' ')) {
       if (!url.empty()) backup.members.emplace_back(url);

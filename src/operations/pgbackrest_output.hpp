@@ -17,7 +17,7 @@ struct Stanza {
   std::vector<Backup> backups;  // the oldest first
 };
 
-inline constexpr std::string_view kMembersAnnotation = "matriarch-members";
+inline constexpr std::string_view kMembersAnnotation = "matriarch-members", kTrialAnnotation = "matriarch-trial";
 
 // Of `info --output=json`. Throws Failed, with the remedy, if it tells that the repository cannot be read.
 Stanza parse_info(std::string_view text);

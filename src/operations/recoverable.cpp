@@ -8,7 +8,8 @@
 namespace matriarch::operations {
 
 std::string Backup::flaw() const {
-  return !lacks.empty() ? "the repository lacks its " + lacks : has_damaged_pages ? "it has damaged pages" : "";
+  if (!lacks.empty()) return "the repository lacks its " + lacks;
+  return has_damaged_pages ? "it has damaged pages" : has_failed_trial ? "it has failed a trial restore" : "";
 }
 
 std::set<model::Timeline> Contents::timelines() const {

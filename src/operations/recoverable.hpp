@@ -17,7 +17,7 @@ struct Backup {
   std::string system_id = {}, first_file = {};
   std::vector<std::string> needs = {};    // the backups that it builds on
   std::vector<std::string> members = {};  // their APIs, when it was taken
-  bool has_damaged_pages = false;
+  bool has_damaged_pages = false, has_failed_trial = false;
   std::string lacks = {};  // a part of it that the repository has lost
 
   // Why it is not to be relied on; empty: it is sound.

@@ -107,6 +107,15 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
   return reached;
 }
 
+// Not the room here, the network or the archive: the backup's own files are missing or wrong.
+bool blames_the_backup(const std::string& failure) {
+  const auto has = [&](const char* words) { return failure.find(words) != std::string::npos; };
+  if (failure.starts_with("pg_dumpall"))
+    return has("invalid page") || has("could not read block") || has("could not open file");
+  // pgBackRest's codes for a wrong checksum, format, missing file and cipher.
+  return failure.starts_with("pgbackrest") && (has("[026]") || has("[029]") || has("[055]") || has("[095]"));
+}
+
 // Reading every row also checks the pages' checksums.
 json::object verify(const Node& node, const json::object& arguments) {
   const system::Fd lock = node.lock("verification");
@@ -119,8 +128,9 @@ json::object verify(const Node& node, const json::object& arguments) {
   };
   clear();
   json::object reached;
+  Recovery recovery(node, arguments);
+  const Backup backup = recovery.plan().backup;
   const std::string failure = failure_of([&] {
-    Recovery recovery(node, arguments);
     // Nobody watches it, and the member's own server writes to the same disk.
     recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
     require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
@@ -135,8 +145,14 @@ json::object verify(const Node& node, const json::object& arguments) {
   for (const std::string& directory : reached.empty() ? Words() : made_elsewhere(node, server, scratch))
     remove_ours(directory);
   clear();
-  if (!failure.empty()) throw Failed(failure);
-  return reached;
+  if (failure.empty()) return reached;
+  if (!blames_the_backup(failure)) throw Failed(failure);
+  const std::string unnoted = failure_of([&] { recovery.tool().note_failed_trial(backup); });
+  throw Failed(fmt::format(
+      "the backup {} is damaged{}: take a full one.\n{}", backup.label,
+      unnoted.empty() ? ", and counts no more"
+                      : ", and the repository takes no note of that, so remove it with `pgbackrest expire --set`",
+      failure));
 }
 
 // ---- in place ----

@@ -189,6 +189,20 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
         assert "damaged_pages" in causes(cluster)
 
 
+def test_a_backup_that_has_failed_its_trial_displaces_no_sound_one(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        alone.do("backup", "now", "--type", "full")
+        with open(alone.repository / "backup" / alone.scope / backups(alone)[-1]["label"] / "bundle/1", "r+b") as bundle:
+            bundle.seek(100_000)
+            bundle.write(b"damage" * 1000)
+        assert "counts no more" in alone.refuses("backup", "verify")
+        alone.do("backup", "now")
+        assert [(one["type"], one["usable"]) for one in backups(alone)] == [("full", True), ("full", False), ("full", True)]
+        alone.do("backup", "verify")
+
+
 def test_a_second_setup_keeps_encryption_and_retention(build):
     with DayTwo(build, size=1) as alone:
         alone.start()
