@@ -188,8 +188,11 @@ json::object take(const Node& node, const json::object& arguments) {
     if (taken.has_damaged_pages || arguments.at("expires") != true) return;
     const Retention retention = tool->retention();
     const auto now = std::chrono::time_point_cast<model::WallTime::duration>(std::chrono::system_clock::now());
-    if (retention.expires_after_backup)
-      tool->expire(fulls_to_keep(backups, node.settings.dynamic.backup.keep, retention, now));
+    if (!retention.expires_after_backup) return;
+    // One of a timeline that a restore has given up does not lead to the present.
+    const Line line = tool->line(tool->contents(taken.system_id), taken.timeline);
+    const auto serves = [&](const Backup& one) { return one.system_id != taken.system_id || is_on_the_way(line, one); };
+    tool->expire(fulls_to_keep(backups, node.settings.dynamic.backup.keep, retention, now, serves));
   });
   return {{"label", taken.label},
           {"type", taken.type},

@@ -78,8 +78,8 @@ std::string gap_after(const Contents& contents, const Line& line, const Backup& 
                                                                                    : "";
 }
 
-std::size_t fulls_to_keep(const std::vector<Backup>& backups, int keep, const Retention& retention,
-                          model::WallTime now) {
+std::size_t fulls_to_keep(const std::vector<Backup>& backups, int keep, const Retention& retention, model::WallTime now,
+                          const std::function<bool(const Backup&)>& serves) {
   int wanted = std::max(keep, retention.fulls);
   bool lacks_an_old_one = retention.days > 0;
   if (wanted == 0 && !lacks_an_old_one) return 0;
@@ -87,7 +87,7 @@ std::size_t fulls_to_keep(const std::vector<Backup>& backups, int keep, const Re
   for (auto one = backups.rbegin(); one != backups.rend() && (wanted > 0 || lacks_an_old_one); ++one) {
     if (one->type != "full") continue;
     ++kept;
-    if (!one->flaw().empty()) continue;
+    if (!one->flaw().empty() || !serves(*one)) continue;
     --wanted;
     if (one->ended <= now - std::chrono::days(retention.days)) lacks_an_old_one = false;
   }

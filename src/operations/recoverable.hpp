@@ -1,6 +1,7 @@
 // What can be restored from a repository, and what may leave it. Pure.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 
@@ -67,9 +68,10 @@ struct Retention {
   int fulls = 0, days = 0;
   bool expires_after_backup = true;
 };
-// How many of the newest full backups must stay, so that `keep` and the tool's retention are both met by sound ones.
-// 0: neither sets a limit.
-std::size_t fulls_to_keep(const std::vector<Backup>& backups, int keep, const Retention& retention,
-                          model::WallTime now);
+// How many of the newest full backups must stay, so that `keep` and the tool's retention are both met by sound ones
+// that `serve`. 0: neither sets a limit.
+std::size_t fulls_to_keep(
+    const std::vector<Backup>& backups, int keep, const Retention& retention, model::WallTime now,
+    const std::function<bool(const Backup&)>& serves = [](const Backup&) { return true; });
 
 }  // namespace matriarch::operations

@@ -64,6 +64,11 @@ TEST(Retention, DamagedBackupsCountForNothing) {
   EXPECT_EQ(kept_of("FFXFF", 0, {.days = 2}), 4U);
 }
 
+TEST(Retention, ABackupThatARestoreHasGivenUpCountsForNothing) {
+  const auto serves = [](const Backup& one) { return is_on_the_way(third_timeline(), one); };
+  EXPECT_EQ(fulls_to_keep(after_a_restore().backups, 2, {}, {}, serves), 3U);
+}
+
 TEST(Retention, TheLongerOfTheTwoSettingsCounts) {
   EXPECT_EQ(kept_of("FFFFF", 0), 0U);
   EXPECT_EQ(kept_of("FFFFF", 2, {.fulls = 4}), 4U);
