@@ -69,7 +69,11 @@ json::object recover(const Node& node, const json::object& arguments) {
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
   recovery.fetch(server.data, {});
   const postgres::ConfigPaths paths{.data_directory = server.data};
-  must(postgres::remove_from_auto_conf(paths, {"archive_mode", "archive_command", "archive_library"}));
+  // These name things of the lost host, and would win over the new node's own.
+  must(postgres::remove_from_auto_conf(
+      paths, {"archive_mode", "archive_command", "archive_library", "ssl", "ssl_cert_file", "ssl_key_file",
+              "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", "ssl_passphrase_command", "hba_file",
+              "ident_file", "data_directory", "external_pid_file", "log_directory", "unix_socket_directories"}));
   if (is_drill)
     must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers", "cron.launch_active_jobs"}));
   recovery.replay(server, !is_drill);
