@@ -33,7 +33,7 @@ std::string options_of_old_server(const Upgrade& upgrade, const fs::path& hba_fi
 
 // A client's options win over ALTER DATABASE and ALTER ROLE, which the server's do not.
 std::string options_of_sessions(const Upgrade& upgrade) {
-  return fmt::format("PGOPTIONS=-c session_preload_libraries= -c local_preload_libraries={}",
+  return fmt::format("PGOPTIONS=-c role=none -c session_preload_libraries= -c local_preload_libraries={}",
                      std::stoi(upgrade.from) >= 17 ? " -c event_triggers=off" : "");
 }
 
