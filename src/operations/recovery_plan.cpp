@@ -185,7 +185,8 @@ struct Place {
                 std::ranges::any_of(way.backups(), is_later);
   }
 
-  Lsn position() const { return std::max(backup.stop, commits.before.value_or(Mark{}).lsn); }
+  // Behind what the recovery replays.
+  Lsn position() const { return std::max(backup.stop, {commits.before.value_or(Mark{}).lsn.value + 1}); }
   WallTime time() const {
     return commits.before && commits.before->lsn >= backup.stop ? commits.before->time : backup.ended;
   }
