@@ -42,9 +42,8 @@ Result<std::string> lines_of_options(const json::object& options) {
 json::object s3_options(std::string_view place, const settings::Environment& environment) {
   const auto variable = [&](const char* name) { return settings::variable(environment, name); };
   const auto slash = place.find('/');
-  std::string region = "us-east-1";
-  for (const char* name : {"AWS_DEFAULT_REGION", "AWS_REGION"})
-    region = variable(name).empty() ? region : variable(name);
+  std::string region = variable("AWS_REGION").empty() ? variable("AWS_DEFAULT_REGION") : variable("AWS_REGION");
+  if (region.empty()) region = "us-east-1";
   json::object options{{"repo1-type", "s3"},
                        {"repo1-s3-bucket", place.substr(0, slash)},
                        {"repo1-path", slash == std::string_view::npos ? "/" : place.substr(slash)},
