@@ -36,7 +36,7 @@ std::string backup_overdue(const boost::json::object& ledger, const model::Backu
                            model::WallTime now) {
   const std::string last = text_at(ledger, "last_at");
   if (text_at(ledger, "failed_at") > last) return "the last backup has failed: " + text_at(ledger, "failure");
-  if (const std::string flaw = text_at(ledger, "flaw"); !flaw.empty()) return flaw;
+  if (std::string flaw = text_at(ledger, "flaw"); !flaw.empty()) return flaw;
   if (last.empty()) return "there is no backup of this cluster";
   const auto limit = settings.every.count() > 0 ? 2 * settings.every : 2 * settings.full_every;
   return is_older_than(ledger, "last_at", limit, now) ? "the last backup ended " + last : "";

@@ -27,7 +27,7 @@ class Chronicle {
   void name_point(const std::string& name) { write({.name = name}); }
   // Returns the name of the file that is archived by that.
   std::string end_file() {
-    const std::string name = postgres::wal_file_name(line_.timeline, at_, kFile);
+    std::string name = postgres::wal_file_name(line_.timeline, at_, kFile);
     contents.wal_files.insert(name);
     for (const Mark& mark : written_) {
       if (mark.lsn.value / kFile == at_.value / kFile) files_[name].push_back(mark);
