@@ -15,8 +15,11 @@ Findings operation_unfinished(const Look& look) {
                     stopped = text_at(operation, "stopped");
   if (stopped.empty() && !is_older_than(operation, "beat_at", std::chrono::seconds(15), look.facts.at))
     return {{.text = text, .next = Steps{{"wait for the command on " + text_at(operation, "host")}}}};
+  Steps next{{"{matriarch} " + text_at(operation, "command"), "goes on with it"}};
+  if (const std::string back = text_at(operation, "way_back"); !back.empty())
+    next.push_back({"{matriarch} " + back, "takes it back"});
   return {{.text = fmt::format("{}; {}", text, stopped.empty() ? "its command gives no sign of life" : stopped),
-           .next = Steps{{"{matriarch} " + text_at(operation, "command"), "goes on with it"}}}};
+           .next = next}};
 }
 
 // Where Matriarch looks after backups. `trouble` returns the text of a finding, or an empty one.

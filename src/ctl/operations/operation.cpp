@@ -129,6 +129,7 @@ bool Operation::run(const Plan& plan) {
   record.erase("stopped");
   auto step = text("step").empty() ? plan.begin() : step_named(plan, text("step"));
   if (step == plan.end()) throw Failure{"another version of Matriarch has begun this operation: go on with that one"};
+  record.erase("way_back");  // it is offered only while a decision is due
   try {
     for (; step != plan.end(); ++step) {
       record["step"] = step->name;
@@ -141,6 +142,7 @@ bool Operation::run(const Plan& plan) {
   } catch (const Waits& waits) {
     record["stopped"] = waits.why;
     record["command"] = kind_ + " --finish";
+    record["way_back"] = kind_ + " --rollback";
     save();
     return false;
   } catch (const Failure& failure) {
