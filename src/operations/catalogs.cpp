@@ -16,7 +16,7 @@ constexpr std::size_t kLargestFile = 1U << 30U;  // a segment of a table, or of 
 // Below a tablespace, each major version has a directory of its own. A standby's agent copies the slots that it needs.
 bool is_part_of_cluster(const fs::path& relative, int depth, const std::string& version) {
   const fs::path top = *relative.begin();
-  if (top == "pg_tblspc" && depth == 2) return relative.filename().string().starts_with("PG_" + version + "_");
+  if (top == "pg_tblspc" && depth == 2) return is_tablespace_of(version, relative.filename().native());
   return is_server_state(top.native()) && (top != "pg_replslot" || depth == 0);
 }
 

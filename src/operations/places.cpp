@@ -96,7 +96,7 @@ class Aside {
 
   bool is_of_server(const Place& place, const fs::path& entry) const {
     return place.link == "pg_wal" ? is_wal_entry(entry.filename().native())
-                                  : entry.filename().native().starts_with("PG_" + text_at(note_, "version") + "_");
+                                  : is_tablespace_of(text_at(note_, "version"), entry.filename().native());
   }
 
   // All of ours has left, so whatever has one of its names came afterwards.
@@ -211,11 +211,11 @@ void move_back(const Node& node, const std::string& suffix) {
 }
 
 void remove_tablespaces(const fs::path& data, const fs::path& spared) {
-  const std::string prefix = "PG_" + major_version_in(data) + "_";
+  const std::string version = major_version_in(data);
   for (const auto& [link, place] : links_of(data)) {
     if (link == "pg_wal" || !fs::exists(place) || (!spared.empty() && fs::exists(spared / link))) continue;
     for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(place), {})) {
-      if (entry.filename().native().starts_with(prefix)) remove_ours(entry);
+      if (is_tablespace_of(version, entry.filename().native())) remove_ours(entry);
     }
   }
 }

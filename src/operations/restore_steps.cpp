@@ -52,7 +52,7 @@ Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::pa
     const bool is_own = std::ranges::any_of(own, [&](const auto& one) { return one.second == place; });
     if (is_own || !fs::exists(place) || place.native().starts_with((home / "").native())) continue;
     for (const auto& entry : fs::directory_iterator(place)) {
-      if (entry.path().filename().native().starts_with("PG_" + major_version_in(server.data) + "_"))
+      if (is_tablespace_of(major_version_in(server.data), entry.path().filename().native()))
         directories.push_back(entry.path());
     }
   }

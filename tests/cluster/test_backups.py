@@ -242,6 +242,41 @@ def test_a_newer_tablespace_is_not_written_to(build):
         alone.do("backup", "verify")
 
 
+def test_a_standby_is_not_restored_onto_a_foreign_timeline(build):
+    with DayTwo(build, size=2) as cluster:
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
+        standby = cluster.replicas()[0]
+        (cluster.archive_a_row().parent.parent / "00000009.history").write_text("1\t0/3000000\tno recovery target specified\n")
+        cluster.do("reinit", cluster.scope, standby.name, "--force", "--wait")
+        cluster.all_have(cluster.add_row())
+        assert not (standby.directory / f"{cluster.scope}-restore.log").exists()
+
+
+def test_only_postgresqls_own_directory_leaves_a_tablespace(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        place = system.owned_directory(alone.work / "passing")
+        statements = alone.leader().connect().cursor()
+        statements.execute(f"CREATE TABLESPACE passing LOCATION '{place}'")
+        [own] = place.iterdir()
+        (copy := system.owned_directory(place / f"{own.name}.copy") / "file").write_text("somebody's")
+        alone.write("CREATE TABLE brief TABLESPACE passing AS SELECT 1")
+        alone.write("DROP TABLE brief")
+        statements.execute("DROP TABLESPACE passing")
+        alone.do("backup", "verify")
+        assert list(place.iterdir()) == [copy.parent]
+        statements.execute(f"CREATE TABLESPACE passing LOCATION '{place}'")
+        alone.write("ALTER TABLE rows SET TABLESPACE passing; SELECT pg_create_restore_point('then')")
+        alone.do("restore", "--to-name", "then", "--force")
+        assert "restore --rollback" in alone.ctl("status").stdout
+        assert copy.exists()
+        alone.do("restore", "--rollback")
+        alone.all_have(1000)
+        assert sorted(place.iterdir()) == [own, copy.parent] and copy.exists()
+
+
 def test_another_cluster_is_kept_out_of_the_repository(cluster, build):
     with DayTwo(build, size=1) as other:
         other.start()

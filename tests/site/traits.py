@@ -116,12 +116,13 @@ class Tablespace(Trait):
 
 
 class TablespaceInHome(Trait):
-    """Its parent is postgres's."""
+    """Its parent is postgres's. Somebody has once copied its content."""
 
     CHANCE = 0.3
 
     def before_last_backup(self, cluster, primary):
         make_tablespace(cluster, primary, "home", "/var/lib/postgresql/space")
+        cluster.everywhere("cd /var/lib/postgresql/space && for own in PG_*; do cp -a $own $own.copy; done")
 
 
 class TablespaceOnMountPoint(Trait):
