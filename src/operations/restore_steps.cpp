@@ -35,11 +35,12 @@ void spare_own_tablespaces(const Node& node, const fs::path& restored, Recovery&
   for (const auto& [link, place] : links_of(node.data())) {
     if (fs::exists(restored / link)) continue;
     if (!makes_a_tablespace(recovery.archive(), recovery.plan())) return;
-    throw Failed(
-        fmt::format("the tablespace in {} is newer than the backup {}, and a recovery on this host would overwrite it: "
-                    "take a backup. "
-                    "For the time before that, use `create --from-backup --drill` on another host",
-                    place.string(), recovery.plan().backup.label));
+    const bool is_inside = place.native().starts_with((node.data() / "").native());
+    throw Failed(fmt::format(
+        "the tablespace in {} is newer than the backup {}, and a recovery on this host would overwrite it: {}take a "
+        "backup. For the time before that, use `create --from-backup --drill` on another host",
+        place.string(), recovery.plan().backup.label,
+        is_inside ? "move it out of the data directory, where pgBackRest does not bear it, and " : ""));
   }
 }
 
