@@ -61,9 +61,7 @@ Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::pa
 }
 
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
-json::object recover_beside(const Node& node, Recovery& recovery, const PrivateServer& server,
-                            const fs::path& tablespaces) {
-  recovery.fetch(server.data, tablespaces);
+json::object recover_beside(const Node& node, Recovery& recovery, const PrivateServer& server) {
   spare_own_tablespaces(node, server.data, recovery);
   // For whoever starts it by hand, with the cluster's configuration that it has in it.
   must(postgres::append_lines(server.data / "postgresql.auto.conf",
@@ -96,9 +94,11 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
   recovery.room_for_others = 128U << 20U;
   const PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
   json::object reached;
-  if (const std::string failure =
-          failure_of([&] { reached = recover_beside(node, recovery, server, home / "tablespaces"); });
-      !failure.empty()) {
+  const std::string failure = failure_of([&] {
+    recovery.fetch(server.data, home / "tablespaces");
+    reached = recover_beside(node, recovery, server);
+  });
+  if (!failure.empty()) {
     server.stop("immediate");
     for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf"}) remove_ours(home / ours);
     throw Failed(failure);
@@ -108,13 +108,35 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
   return reached;
 }
 
+// pgBackRest's codes for a wrong checksum, format, missing file and cipher.
+bool is_of_bad_file(const std::string& failure) {
+  const auto has = [&](const char* code) { return failure.find(code) != std::string::npos; };
+  return failure.starts_with("pgbackrest") && std::ranges::any_of(std::array{"[026]", "[029]", "[055]", "[095]"}, has);
+}
+
+// Files are also missing while the repository is not mounted, or when the backup expires. So it must fail twice, and
+// be listed before and after the second time.
+void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& tablespaces) {
+  const auto fetch = [&] { recovery.fetch(data, tablespaces); };
+  const std::string& label = recovery.plan().backup.label;
+  const auto require_listed = [&] {
+    if (std::ranges::count(recovery.tool().stanza().backups, label, &Backup::label) == 0)
+      throw Failed("the repository has no backup " + label + " any more: is it mounted, or has that one expired?");
+  };
+  std::string failure = failure_of(fetch);
+  if (is_of_bad_file(failure)) {
+    require_listed();
+    failure = failure_of(fetch);
+    require_listed();
+  }
+  if (!failure.empty()) throw Failed(failure);
+}
+
 // Not the room here, the network or the archive: the backup's own files are missing or wrong.
 bool blames_the_backup(const std::string& failure) {
   const auto has = [&](const char* words) { return failure.find(words) != std::string::npos; };
-  if (failure.starts_with("pg_dumpall"))
-    return has("invalid page") || has("could not read block") || has("could not open file");
-  // pgBackRest's codes for a wrong checksum, format, missing file and cipher.
-  return failure.starts_with("pgbackrest") && (has("[026]") || has("[029]") || has("[055]") || has("[095]"));
+  if (!failure.starts_with("pg_dumpall")) return is_of_bad_file(failure);
+  return has("invalid page") || has("could not read block") || has("could not open file");
 }
 
 // Reading every row also checks the pages' checksums.
@@ -135,7 +157,8 @@ json::object verify(const Node& node, const json::object& arguments) {
     // Nobody watches it, and the member's own server writes to the same disk.
     recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
     require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
-    reached = recover_beside(node, recovery, server, scratch / "tablespaces");
+    fetch_for_trial(recovery, server.data, scratch / "tablespaces");
+    reached = recover_beside(node, recovery, server);
     tell_progress("reading every row");
     run({server.bin_dir / "pg_dumpall", "-h", server.home, "-p", "5432", "-U", server.user, "--no-sync",
          "--lock-wait-timeout=60s", "-f", "/dev/null"},

@@ -2,12 +2,15 @@
 import concurrent.futures
 import itertools
 import json
+import os
+import shutil
 import time
 
 import psycopg2
 import pytest
 from herd import system
 from herd.day_two import DayTwo
+from test_bad_days import needs_mount, small_disk
 
 
 @pytest.fixture(scope="module")
@@ -201,6 +204,40 @@ def test_a_backup_that_has_failed_its_trial_displaces_no_sound_one(build):
         alone.do("backup", "now")
         assert [(one["type"], one["usable"]) for one in backups(alone)] == [("full", True), ("full", False), ("full", True)]
         alone.do("backup", "verify")
+
+
+@pytest.mark.long
+def test_an_outage_during_a_trial_spoils_no_backup(build):
+    with DayTwo(build, size=1) as alone:
+        alone.start()
+        alone.do("backup", "setup", "--repo", alone.repository, "--force")
+        everything, [files] = alone.repository / "backup", alone.repository.glob("backup/*/*F/bundle")
+        outage = f'[[ $* == *--delta* ]] && mkdir {alone.repository}/$name && {{ mv {files} {files}.away; $real "$@"; code=$?; mv {files}.away {files}'
+        with alone.before_pgbackrest(f"name=brief; {outage}; exit $code; }}"):
+            alone.do("backup", "verify")
+        assert (alone.repository / "brief").exists()
+        with alone.before_pgbackrest(f"name=lasting; {outage}; mv {everything} {everything}.away; exit $code; }}"):
+            assert "is it mounted" in alone.refuses("backup", "verify")
+        everything.with_suffix(".away").rename(everything)
+        assert [one["usable"] for one in backups(alone)] == [True]
+
+
+@needs_mount
+def test_a_trial_leaves_the_member_its_room(build):
+    with DayTwo(build, size=1) as alone:
+        node = alone.nodes[0]
+        with small_disk(disk := node.directory / "disk", 900 << 10):
+            node.data = disk / "data"
+            alone.start()
+            alone.do("backup", "setup", "--repo", alone.repository, "--force")
+            alone.write("CREATE TABLE later AS SELECT repeat('x', 1000) FROM generate_series(1, 150000)")
+            alone.archive_a_row()
+            with open(disk / "other", "wb") as other:
+                os.posix_fallocate(other.fileno(), 0, shutil.disk_usage(disk).free - (400 << 20))
+            assert "it would fill the disk" in alone.refuses("backup", "verify")
+            assert not (disk / "data.verify").exists() and alone.add_row() == 1002
+            assert [one["usable"] for one in backups(alone)] == [True]
+            node.kill_everything()
 
 
 def test_a_second_setup_keeps_encryption_and_retention(build):
