@@ -1,5 +1,7 @@
 #include "operations/upgrade_trial.hpp"
 
+#include <fstream>
+
 #include "operations/data_files.hpp"
 #include "operations/pg_upgrade.hpp"
 #include "operations/session.hpp"
@@ -55,6 +57,30 @@ fs::path configuration_without_translated_parameter(const Upgrade& upgrade) {
   return copy;
 }
 
+// A dump creates each extension in its newest version. pg_upgrade keeps the present one, which the site's views may
+// need.
+void keep_versions_of_extensions(const Upgrade& upgrade, const PrivateServer& trial, const fs::path& dump,
+                                 const fs::path& to) {
+  const auto offered = ask(trial.login(), "SELECT name, version FROM pg_available_extension_versions");
+  std::map<std::string, Login> versions;  // by the line that begins a database, and that of the statement
+  for (const std::string& database : upgrade.node.databases()) {
+    Login& of_database = versions[fmt::format("-- Database \"{}\" dump", database)];
+    for (const Words& row : ask(upgrade.node.login(database), R"(
+SELECT extname, extversion, format('CREATE EXTENSION IF NOT EXISTS %I WITH SCHEMA %s;', extname, extnamespace::regnamespace)
+FROM pg_extension)")) {
+      if (std::ranges::count(offered, Words{row[0], row[1]}) > 0) of_database[row[2]] = row[1];
+    }
+  }
+  std::ifstream lines(dump);
+  std::ofstream changed(to);
+  Login here;
+  for (std::string line; std::getline(lines, line); changed << line << '\n') {
+    if (versions.contains(line)) here = versions.at(line);
+    if (here.contains(line)) line.insert(line.size() - 1, " VERSION " + sql_literal(here.at(line)));
+  }
+  if (!changed.flush()) throw Failed("cannot write " + to.string());
+}
+
 // The libraries that ALTER DATABASE and ALTER ROLE ask for are tried one by one.
 void log_in_as_ordinary_user(const Upgrade& upgrade, const PrivateServer& trial) {
   ask(trial.login(), "CREATE ROLE matriarch_trial LOGIN");
@@ -108,10 +134,11 @@ void try_extensions(const Upgrade& upgrade, const PrivateServer& trial) {
 
 // pg_upgrade --check restores nothing: a view on a catalog that has changed would fail only when all is stopped.
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
-  const fs::path dump = trial.data.parent_path() / "schema.sql";
+  const fs::path dump = trial.data.parent_path() / "dump.sql", schema = trial.data.parent_path() / "schema.sql";
   run({upgrade.new_bin / "pg_dumpall", "--schema-only", "--no-tablespaces", "--no-subscriptions", "--no-role-passwords",
        "--no-sync", "--lock-wait-timeout=60s", "-f", dump},
       {.environment = upgrade.node.environment()});
+  keep_versions_of_extensions(upgrade, trial, dump, schema);
   Words reasons;
   const auto note = [&](std::string_view line) {
     const auto error = line.find("ERROR:");
@@ -120,7 +147,8 @@ void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
           fmt::format("the schema does not load: {}; install the newest minor version, or change that object",
                       postgres::trim(line.substr(error + 6))));
   };
-  run({upgrade.new_bin / "psql", "-Xq", "-h", trial.home, "-p", "5432", "-U", trial.user, "-d", "postgres", "-f", dump},
+  run({upgrade.new_bin / "psql", "-Xq", "-h", trial.home, "-p", "5432", "-U", trial.user, "-d", "postgres", "-f",
+       schema},
       {.environment = {"PGOPTIONS=" + trial.login().at("options")}, .on_error_line = note});
   reasons.erase(std::unique(reasons.begin(), reasons.end()), reasons.end());
   refuse_for(reasons);

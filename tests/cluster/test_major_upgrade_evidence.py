@@ -128,6 +128,17 @@ def test_what_a_rehearsal_left_in_a_tablespace_is_not_ours(single):
     assert sorted(place.iterdir()) == [needed, other] and (other / "file").exists()
 
 
+def test_what_pg_upgrade_takes_is_taken(single):
+    node = single.leader()
+    for statement in ("CREATE ROLE owner", "CREATE DATABASE app OWNER owner", "ALTER DATABASE app SET role = owner",
+                      "CREATE EXTENSION pg_stat_statements; CREATE VIEW slow AS SELECT * FROM pg_stat_statements"):
+        alone(node, statement)
+    said = single.do(*upgrade())
+    single.all_have(1000, 17)
+    assert "pg_stat_statements" in said, "the view keeps the extension from its update"
+    assert node.query("SELECT setconfig FROM pg_db_role_setting, pg_views WHERE viewname = 'slow'") == [(["role=owner"],)]
+
+
 def test_damage_stops_it_and_the_old_files_stay(single):
     node = single.leader()
     single.write("CREATE TABLE torn AS SELECT generate_series(1, 1000); CREATE INDEX lost ON rows (number)")

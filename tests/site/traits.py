@@ -256,8 +256,29 @@ class DoomedDatabase(Trait):
             sql(primary, "DROP DATABASE legacy")
 
 
+class MonitoringView(Trait):
+    """Later versions of the extension have other columns."""
+
+    CHANCE, LIBRARIES = 0.3, ("pg_stat_statements",)
+
+    def before_last_backup(self, cluster, primary):
+        sql(primary, "CREATE EXTENSION pg_stat_statements; CREATE VIEW slow AS SELECT * FROM pg_stat_statements", "shop")
+
+
+class AlteredSystem(Trait):
+    """It names a file that only the members' hosts have."""
+
+    CHANCE = 0.3
+
+    def before_last_backup(self, cluster, primary):
+        for host in cluster.hosts:
+            host.type(f"install -D -o postgres {sql(host, 'SHOW ssl_cert_file')} /etc/site/server.crt", quiet=True)
+            sql(host, "ALTER SYSTEM SET ssl_cert_file = '/etc/site/server.crt'; SELECT pg_reload_conf()")
+
+
 # The slow ones, which every old cluster has.
 SHARED = [SeveralTimelines(), ManyBackups()]
 # Subscribed needs pg_hba in the shared configuration, so it stands before RemovedLogins.
 OPTIONAL = [DoomedDatabase, Powa, Cron, LoginTrigger, UnloggedTable, Subscribed, Tablespace, TablespaceInHome, TablespaceOnMountPoint, TablespaceInDataDirectory,
-            MountBelowDataDirectory, MountAtWal, KeyOfRoot, OwnFiles, RemovedLogins, ChecksumsOnSome, RaisedLimits, ForeignConfiguration]
+            MountBelowDataDirectory, MountAtWal, KeyOfRoot, OwnFiles, RemovedLogins, ChecksumsOnSome, RaisedLimits, ForeignConfiguration,
+            MonitoringView, AlteredSystem]
