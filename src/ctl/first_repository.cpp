@@ -161,6 +161,12 @@ void FirstRepository::recover(const setup::Place& place, json::object& configura
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
                               place.data_dir, setup::kRecoveredData)};
   patch_shared_configuration(configuration, raised_parameters(recovered.at("settings").as_object()));
+  // One that is missing here would keep the server from starting, and a drill's workers could reach the living cluster.
+  if (const std::string libraries = text_at(recovered, "libraries"); !libraries.empty())
+    fmt::print(context_.progress(),
+               "Warning: the former servers loaded {}, and the new one does not. If your tables or programs need them: "
+               "install them, set shared_preload_libraries with `edit-config`, and restart.\n",
+               libraries);
 }
 
 void begin_from_backup(json::object& configuration, const setup::Place& place, const std::string& stanza,

@@ -5,6 +5,7 @@
 #include "operations/recovery.hpp"
 #include "operations/steps.hpp"
 #include "postgres/files/config_files.hpp"
+#include "postgres/formats/config_text.hpp"
 #include "setup/backup_repository.hpp"
 #include "system/file.hpp"
 
@@ -59,7 +60,7 @@ json::object plan_first(const Node& node, const json::object& arguments) {
   return {{"plan", to_json(recovery.plan())}, {"ends", ends_of(recovery.archive().contents)}};
 }
 
-// Returns the "settings" that the data was written with.
+// Returns the "settings" that the data was written with, and the "libraries" that its server had loaded.
 json::object recover(const Node& node, const json::object& arguments) {
   const bool is_drill = arguments.at("is_drill") == true;
   const PrivateServer server{node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
@@ -91,7 +92,9 @@ json::object recover(const Node& node, const json::object& arguments) {
   // The agent would take it for this cluster's own.
   if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
     fs::rename(cached, server.data / setup::kFormerConfiguration);
-  return {{"settings", json::value_from(control.settings)}};
+  return {{"settings", json::value_from(control.settings)},
+          {"libraries", postgres::written_parameter(postgres::read_config(server.data / "postgresql.conf"),
+                                                    "shared_preload_libraries")}};
 }
 
 json::object adopt(const Node& node, const json::object& /*arguments*/) {
