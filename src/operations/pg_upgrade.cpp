@@ -156,7 +156,7 @@ void check_with_pg_upgrade(const Upgrade& upgrade, const fs::path& new_data, con
 }
 
 void run_pg_upgrade(const Upgrade& upgrade, const Login& settings) {
-  call_pg_upgrade(upgrade, upgrade.new_data(), settings, {});
+  call_pg_upgrade(upgrade, upgrade.new_data(), settings, std::stoi(upgrade.to) >= 15 ? Words{"--no-sync"} : Words());
 }
 
 std::string counters_of(const fs::path& bin_dir, const fs::path& data) {

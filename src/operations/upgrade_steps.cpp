@@ -93,6 +93,7 @@ json::object upgrade_primary(const Node& node, const json::object& arguments) {
   tell_progress("pg_upgrade");
   run_pg_upgrade(upgrade, settings);
   carry_replication_over(upgrade, settings);
+  sync_file_systems(upgrade.new_data());
   prove_that_nothing_wrote(upgrade, arguments);
   std::ofstream catalogs(node.work() / "catalogs", std::ios::binary);
   pack_catalogs(node.data(), upgrade.new_data(), catalogs);
