@@ -216,7 +216,12 @@ class Maker {
     check_local_postgresql(local_.if_contains("postgresql"), "postgresql", result_.complaints);
     const json::object& local = mapping_at(local_, "postgresql");
     const json::object shared = result_.settings.lock_commands ? dynamic_postgresql_without_commands() : dynamic_postgresql();
-    read_postgresql(merge_postgresql(local, shared), is_node(), result_.settings, result_.complaints);
+    json::object merged = merge_postgresql(local, shared);
+    // A node's recovery_conf replaces the shared one. But a standby out of our backups starts only with the archive.
+    const json::value* command = mapping_at(shared, "recovery_conf").if_contains("restore_command");
+    if (command != nullptr && !result_.settings.dynamic.backup.stanza.empty() && merged["recovery_conf"].is_object())
+      merged["recovery_conf"].get_object().emplace("restore_command", *command);
+    read_postgresql(merged, is_node(), result_.settings, result_.complaints);
     result_.settings.postgresql.parameters = merge_parameters(local, shared);
   }
 
