@@ -175,6 +175,9 @@ class PgBackRest final : public BackupTool {
       throw Failed(fmt::format("the repository has another cluster under the name {}", stanza_));
     std::ranges::copy_if(all.backups, std::back_inserter(contents.backups),
                          [&](const Backup& one) { return one.system_id == system_id && one.stop.known(); });
+    for (const Backup& one : all.backups) {
+      if (one.system_id != system_id) contents.ends_of_other_systems_backups.push_back(one.ended);
+    }
     contents.segment_size = segment_size_of(contents.backups, contents.segment_size);
     return contents;
   }

@@ -225,7 +225,8 @@ class Planner {
 
   RecoveryPlan plan() const {
     const Way way = chosen_way();
-    RecoveryPlan plan = target_.kind == "time"   ? to_time(way, model::parse_timestamp(target_.value).value())
+    RecoveryPlan plan = target_.kind == "time"
+                            ? to_time_of_this_system(way, model::parse_timestamp(target_.value).value())
                         : target_.kind == "lsn"  ? way.up_to(model::parse_lsn(target_.value).value())
                         : target_.kind == "name" ? to_name(way)
                                                  : to_the_end(way);
@@ -313,6 +314,24 @@ class Planner {
     throw Failed(
         fmt::format("the archive has no restore point named '{}'. A time is written as in '2030-05-29 14:32:00+02'",
                     target_.value));
+  }
+
+  // An upgrade begins another system, and its rollback returns to this one as it was before.
+  void refuse_other_system(WallTime after, WallTime time) const {
+    const auto is_between = [&](WallTime ended) { return after < ended && ended <= time; };
+    if (target_.backup.empty() && std::ranges::any_of(archive_.contents.ends_of_other_systems_backups, is_between))
+      throw Failed(fmt::format(
+          "at {} the cluster ran another major version of PostgreSQL. For that data, use `create --from-backup --drill "
+          "--to` on a host that has those programs",
+          target_.value));
+  }
+
+  RecoveryPlan to_time_of_this_system(const Way& way, WallTime time) const {
+    const std::vector<Backup>& own = archive_.contents.backups;
+    if (own.empty() || own.front().ended > time) refuse_other_system(WallTime::min(), time);
+    RecoveryPlan plan = to_time(way, time);
+    refuse_other_system(plan.last_commit.value_or(plan.backup.ended), time);
+    return plan;
   }
 
   // Between the last commit that a restore has kept and the first after it lies the time of what it gave up.

@@ -179,6 +179,20 @@ TEST(RecoveryPlan, ATimeThatARestoreHasGivenUpIsReached) {
   EXPECT_THAT(cluster.plan({"name", "relaese"}), HasSubstr("no restore point named"));
 }
 
+TEST(RecoveryPlan, ATimeOfAnotherMajorVersionIsNotReplaced) {
+  Chronicle cluster;
+  cluster.commit(10);
+  cluster.commit(30);  // after the rollback of an upgrade
+  cluster.commit(40);
+  cluster.end_file();
+  cluster.contents.ends_of_other_systems_backups = {minute(-10), minute(20)};
+  EXPECT_THAT(cluster.plan_for(-20), HasSubstr("before the oldest backup"));
+  EXPECT_THAT(cluster.plan_for(-5), HasSubstr("another major version"));
+  EXPECT_EQ(cluster.plan_for(15), "first 1 10");
+  EXPECT_THAT(cluster.plan_for(25), HasSubstr("another major version"));
+  EXPECT_EQ(cluster.plan_for(35), "first 1 30");
+}
+
 TEST(RecoveryPlan, AForeignTimelineIsNeverFollowedUnasked) {
   Chronicle cluster;
   const model::Lsn early = cluster.commit(10);
