@@ -81,6 +81,10 @@ Members Members::present(Context& context, const std::string& cluster) {
     if (!has_primary || (member.is_running() && !view->sync.has_deposed(name)))
       members.api_urls[name.text] = member.api_url;
   }
+  // Those that an operation holds have no key.
+  if (const json::value* held = view->operation.document.if_contains("members");
+      held != nullptr && view->members.empty())
+    members.api_urls = held->as_object();
   if (members.api_urls.empty()) throw Failure{"no member of this cluster is there: see `status`"};
   return members;
 }
