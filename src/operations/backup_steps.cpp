@@ -164,6 +164,14 @@ json::object survey(const Node& member, const json::object& primary) {
           {"archived_at", text_at(primary, "archived_at")}};
 }
 
+// So that nobody takes the repository over from these "members", although they have taken no backup yet.
+json::object note_members(const Node& node, const json::object& arguments) {
+  const auto tool = backup_tool(node);
+  if (const std::vector<Backup> backups = tool->stanza().backups; !backups.empty())
+    tool->note_members(backups.back(), json::value_to<Words>(arguments.at("members")));
+  return {};
+}
+
 json::object lend(const Node& node, const json::object& arguments) {
   return backup_tool(node)->lend(text_at(arguments, "to"));
 }
@@ -219,6 +227,7 @@ std::vector<Step> backup_steps() {
           {"survey-repository", kRoutine, survey},
           {"take-backup", kRoutine, take_from_primary},
           {"take-backup-from-standby", kOnFiles, take},
+          {"note-members", kOnFiles, note_members},
           {"lend-data", kOnFiles, lend},
           {"end-lending", kRoutine, end_lending},
           {"tell-repository", kOnFiles, tell_repository},

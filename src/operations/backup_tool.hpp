@@ -48,6 +48,9 @@ class BackupTool {
   // From now on it does not count, nor do those that build on the same full backup.
   virtual void note_failed_trial(const Backup& backup) = 0;
 
+  // Who writes to the repository now, as take() notes it.
+  virtual void note_members(const Backup& backup, const Words& members) = 0;
+
   // With a look at the files of each backup.
   virtual Stanza stanza() = 0;
   virtual Contents contents(const std::string& system_id) = 0;

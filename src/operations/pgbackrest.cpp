@@ -29,6 +29,14 @@ void tell_share(std::string_view line) {
   tell_progress(fmt::format("{} % of the files", line.substr(begin, std::min(end, line.find('.', begin)) - begin)));
 }
 
+bool takes_annotations() {
+  return run({"pgbackrest", "help", "backup"}).find("--annotation") != std::string::npos;
+}
+
+std::string annotation_of(const Words& members) {
+  return fmt::format("--annotation={}={}", kMembersAnnotation, fmt::join(members, " "));
+}
+
 class PgBackRest final : public BackupTool {
  public:
   explicit PgBackRest(const Node& node) : node_(node), stanza_(node.settings.dynamic.backup.stanza) {
@@ -104,8 +112,7 @@ class PgBackRest final : public BackupTool {
 
   void take(const BackupOrder& order) override {
     Words words = order.lent.empty() || has_repository_host() ? Words() : options_for_standby(order.lent);
-    if (!order.members.empty() && run({"pgbackrest", "help", "backup"}).find("--annotation") != std::string::npos)
-      words.push_back(fmt::format("--annotation={}={}", kMembersAnnotation, fmt::join(order.members, " ")));
+    if (!order.members.empty() && takes_annotations()) words.push_back(annotation_of(order.members));
     words.insert(words.end(), {"--repo=1", "--no-expire-auto", "--type=" + order.type, "backup"});
     if (has_repository_host())
       run(on_repository_host(with_members(std::move(words), order.lent)), {.on_error_line = tell_share});
@@ -141,6 +148,11 @@ class PgBackRest final : public BackupTool {
   void note_failed_trial(const Backup& backup) override {
     change_repository({"--repo=1", "--set=" + backup.label.substr(0, backup.label.find('_')),
                        fmt::format("--annotation={}=failed", kTrialAnnotation), "annotate"});
+  }
+
+  void note_members(const Backup& backup, const Words& members) override {
+    if (takes_annotations())
+      change_repository({"--repo=1", "--set=" + backup.label, annotation_of(members), "annotate"});
   }
 
   Stanza stanza() override {

@@ -244,6 +244,8 @@ class Story:
             segment = sql(spare, "DELETE FROM orders; SELECT pg_walfile_name(pg_switch_wal() - 1)")
             until(lambda: self.cluster.archived(segment), 60, f"the repository gets {segment}")
             self.convict(judge.differences_of_repositories(self.before.shared, inventory.of_repositories(self.cluster.site), int(segment[:8], 16)))
+            [third] = self.cluster.site.begin("db5")
+            assert "still answers" in self.type(f"create main --from-backup {self.cluster.repository} --dry-run", host=third).said
 
     def upgrade(self, option=""):
         """Types the command. A cluster of the newest version has nothing to do."""

@@ -99,6 +99,8 @@ void set_up_backups(Context& context, const std::string& cluster, const std::str
   members.run_on(members.primary, "flush-archive");
   if (const json::object found = survey_backups(members); found.at("last_at") == "" || found.at("gap") != "")
     take_backup(turn, "full");
+  else
+    note_members(members);
   if (!repository || (!is_first && backup_settings(members).every.count() > 0)) return;
   // A default must not end what somebody has decided to keep.
   json::object schedule{{"every", "1d"}, {"full_every", "7d"}, {"verify_every", "7d"}};

@@ -31,12 +31,17 @@ Words members_by_leisure(const Members& members) {
   return names;
 }
 
+json::array apis_in(const model::Cluster& view) {
+  json::array apis;
+  for (const auto& entry : view.members) apis.emplace_back(entry.second.api_url);
+  return apis;
+}
+
 json::object take_from(const Members& members, const std::string& member, const std::string& type) {
   const auto view = members.context.read(members.cluster);
   // Standbys may still replay from the backup that a restore has used, and the operator may want another target.
   json::object order{{"type", type}, {"expires", !view->operation.document.contains("members")}};
-  json::array& apis = order["members"].emplace_array();
-  for (const auto& entry : view->members) apis.emplace_back(entry.second.api_url);
+  order["members"] = apis_in(*view);
   members.say(fmt::format("taking a {} backup from {}", type, member));
   if (member == members.primary) return members.run_on(member, "take-backup", order);
   order["lent"] = members.run_on(member, "lend-data", {{"to", members.primary}});
@@ -100,6 +105,13 @@ void note_backups(const Members& members, const json::object& news) {
       ledger[entry.key()] = text.substr(0, text.find('\n'));
     }
   });
+}
+
+void note_members(const Members& members) {
+  const json::object own{{"members", apis_in(*members.context.read(members.cluster))}};
+  if (const std::string failure = failure_in([&] { members.run_on(members.primary, "note-members", own); });
+      !failure.empty())
+    members.say("Warning: until the next backup, the repository does not tell who writes to it: " + failure);
 }
 
 ToolFiles::ToolFiles(const Members& members)

@@ -6,6 +6,8 @@
 namespace matriarch::ctl {
 
 model::BackupSettings backup_settings(const Members& members);
+// In the repository, with its last backup: `create --from-backup` refuses while one of them answers.
+void note_members(const Members& members);
 // Anybody may read the store, so only the first line of each text goes there: later ones quote a tool's requests.
 void note_backups(const Members& members, const boost::json::object& news);
 
