@@ -5,12 +5,10 @@
 #include <sys/wait.h>
 
 #include <boost/algorithm/string/replace.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/io_context.hpp>
 #include <csignal>
 #include <thread>
 
-#include "postgres/connection/connection.hpp"
+#include "operations/session.hpp"
 #include "postgres/formats/control_data.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
@@ -21,18 +19,6 @@
 
 namespace matriarch::operations {
 namespace {
-
-template <typename T>
-T finish(boost::asio::io_context& io, boost::asio::awaitable<T> work) {
-  T result;
-  boost::asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& thrown, T value) {
-    if (thrown) std::rethrow_exception(thrown);
-    result = std::move(value);
-  });
-  io.restart();
-  io.run();
-  return result;
-}
 
 // Of a log with levels: the error and its hints first, then the warnings, which often have the cause.
 std::string complaint_in(const std::string& said) {
@@ -74,7 +60,7 @@ std::string run(Words command, const Running& how) {
                                  .working_directory = how.directory,
                                  .on_error_line = how.on_error_line};
   request.environment.emplace_back("LC_ALL=C");
-  auto outcome = finish(io, postgres::run_child(threads, std::move(request), postgres::deadline_in(how.limit)));
+  auto outcome = result_of(io, postgres::run_child(threads, std::move(request), postgres::deadline_in(how.limit)));
   if (!outcome) throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error()));
   if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
   if (outcome->success()) return std::move(outcome->output);
@@ -124,18 +110,7 @@ std::string sql_literal(const std::string& text) {
 }
 
 std::vector<Words> ask(const Login& login, const std::string& sql, model::Milliseconds limit) {
-  boost::asio::io_context io;
-  const auto connection =
-      finish(io, postgres::Connection::open(login, postgres::deadline_in(std::chrono::seconds(10))));
-  if (!connection) throw Failed(connection.error().what);
-  const auto rows = finish(io, (*connection)->query(sql, postgres::deadline_in(limit)));
-  if (!rows) throw Failed(rows.error().what);
-  std::vector<Words> texts;
-  for (const auto& row : *rows) {
-    Words& cells = texts.emplace_back();
-    for (const auto& cell : row) cells.push_back(cell.value_or(""));
-  }
-  return texts;
+  return Session(login).ask(sql, limit);
 }
 
 void tell_progress(const std::string& text) {

@@ -19,11 +19,11 @@ std::string PrivateServer::end_of_log() const {
   return {std::istreambuf_iterator<char>(log), {}};
 }
 
-Login PrivateServer::login() const {
+Login PrivateServer::login(const std::string& database) const {
   return {{"host", home},
           {"port", "5432"},
           {"user", user},
-          {"dbname", "template1"},
+          {"dbname", database},
           {"options", postgres::session_options({.is_superuser = true})}};
 }
 

@@ -10,7 +10,7 @@ struct PrivateServer {
   fs::path home;  // for its socket, configuration and log
   std::string user;
 
-  Login login() const;
+  Login login(const std::string& database = "template1") const;
   std::string psql_command() const;
   // Its settings as a file, whose path is returned.
   fs::path configure(Login settings) const;

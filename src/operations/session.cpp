@@ -1,19 +1,11 @@
 #include "operations/session.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-
 namespace matriarch::operations {
 namespace {
 
 template <typename T>
 T answer_to(boost::asio::io_context& io, boost::asio::awaitable<postgres::QueryResult<T>> work) {
-  postgres::QueryResult<T> answer;
-  boost::asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& thrown, postgres::QueryResult<T> given) {
-    if (thrown) std::rethrow_exception(thrown);
-    answer = std::move(given);
-  });
-  io.restart();
-  io.run();
+  postgres::QueryResult<T> answer = result_of(io, std::move(work));
   if (!answer) throw QueryFailed(answer.error().what, answer.error().sqlstate);
   return std::move(*answer);
 }
@@ -30,6 +22,10 @@ std::vector<Words> Session::ask(const std::string& sql, model::Milliseconds limi
     for (const auto& cell : row) cells.push_back(cell.value_or(""));
   }
   return texts;
+}
+
+void Session::await(boost::asio::awaitable<ports::PostgresResult<void>> work) {
+  if (const auto outcome = result_of(io_, std::move(work)); !outcome) throw Failed(outcome.error().what);
 }
 
 Words column_of(const std::vector<Words>& rows) {

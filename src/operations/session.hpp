@@ -1,12 +1,27 @@
 // A connection that outlasts one statement: for locks, temporary slots, and where the kind of an error matters.
 #pragma once
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
 #include "operations/node.hpp"
+#include "ports/postgres.hpp"
 #include "postgres/connection/connection.hpp"
 
 namespace matriarch::operations {
+
+// Blocks until it has ended.
+template <typename T>
+T result_of(boost::asio::io_context& io, boost::asio::awaitable<T> work) {
+  T result;
+  boost::asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& thrown, T given) {
+    if (thrown) std::rethrow_exception(thrown);
+    result = std::move(given);
+  });
+  io.restart();
+  io.run();
+  return result;
+}
 
 struct QueryFailed : Failed {
   QueryFailed(const std::string& what, std::string state) : Failed(what), sqlstate(std::move(state)) {}
@@ -20,6 +35,9 @@ class Session {
   // NULL is an empty text. Throws QueryFailed.
   std::vector<Words> ask(const std::string& sql, model::Milliseconds limit = std::chrono::minutes(10));
   std::string ask_one(const std::string& sql) { return ask(sql).at(0).at(0); }
+  // For what the agent does on a connection of its own. Throws Failed.
+  postgres::Connection& connection() { return *connection_; }
+  void await(boost::asio::awaitable<ports::PostgresResult<void>> work);
 
  private:
   boost::asio::io_context io_;

@@ -198,8 +198,7 @@ json::object read_note_of_drain(const Upgrade& upgrade) {
 
 // Also where ALTER DATABASE has turned login triggers on.
 Login quiet_login(const PrivateServer& server, const std::string& database) {
-  Login login = server.login();
-  login["dbname"] = database;
+  Login login = server.login(database);
   if (std::stoi(major_version_in(server.data)) >= 17) login["options"] += " -c event_triggers=off";
   return login;
 }

@@ -14,12 +14,6 @@ namespace {
 // The agent writes it for PostgreSQL 12, and its successor for later versions.
 constexpr std::string_view kTranslatedParameter = "wal_keep_segments";
 
-Login login_at(const PrivateServer& trial, const std::string& database) {
-  Login login = trial.login();
-  login["dbname"] = database;
-  return login;
-}
-
 Login collation_versions(const Login& login) {
   std::string sql =
       "SELECT format('the collation %I', collname), pg_collation_actual_version(oid) FROM pg_collation "
@@ -85,7 +79,7 @@ FROM pg_extension)")) {
 void log_in_as_ordinary_user(const Upgrade& upgrade, const PrivateServer& trial) {
   ask(trial.login(), "CREATE ROLE matriarch_trial LOGIN");
   ask(trial.login(), "CREATE DATABASE matriarch_trial TEMPLATE template0");  // the site's may be closed to that role
-  Login ordinary = login_at(trial, "matriarch_trial");
+  Login ordinary = trial.login("matriarch_trial");
   ordinary["user"] = "matriarch_trial";
   ordinary["options"] = "-c application_name=trial";
   Words settings = column_of(ask(upgrade.node.login(), R"(
@@ -176,7 +170,7 @@ Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& tri
 Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
   Words changes;
   for (const std::string& database : upgrade.node.databases()) {
-    const Login later = collation_versions(login_at(trial, database));
+    const Login later = collation_versions(trial.login(database));
     for (const auto& [name, version] : collation_versions(upgrade.node.login(database))) {
       if (later.contains(name) && later.at(name) != version)
         changes.push_back(fmt::format(
