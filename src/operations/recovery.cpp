@@ -250,7 +250,10 @@ void Recovery::promote(const PrivateServer& server) {
       const fs::path file = server.data / "pg_wal" / postgres::history_file_name({number});
       if (!fs::exists(file)) must(system::write_atomically(stand_ins.emplace_back(file), ""));
     }
-    ask(server.login(), "SELECT pg_wal_replay_resume()");
+    // A resumed recovery begins its timeline with a checkpoint, at which a standby that reads the archive dies if a
+    // prepared transaction is open. But only a resume ends the pause of 12.
+    ask(server.login(),
+        major_version_in(server.data) == "12" ? "SELECT pg_wal_replay_resume()" : "SELECT pg_promote(false)");
     for (const auto deadline = Clock::now() + std::chrono::hours(1);
          ask_one(server.login(), "SELECT pg_is_in_recovery()") == "t";) {
       if (Clock::now() > deadline) throw Failed("the recovery does not end: " + last_lines(server.end_of_log(), 4));
