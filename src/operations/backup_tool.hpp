@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "operations/pgbackrest_output.hpp"
+#include "postgres/formats/history_file.hpp"
 
 namespace matriarch::operations {
 
@@ -54,7 +55,11 @@ class BackupTool {
   // With a look at the files of each backup.
   virtual Stanza stanza() = 0;
   virtual Contents contents(const std::string& system_id) = 0;
-  virtual Line line(const Contents& contents, model::Timeline timeline) = 0;
+  // The text of its file. Empty: there is none, as when the timeline began before the archive.
+  virtual std::string history(const Contents& contents, model::Timeline timeline) = 0;
+  Line line(const Contents& contents, model::Timeline timeline) {
+    return {timeline, postgres::parse_history_file(history(contents, timeline))};
+  }
   // The numbers of further repositories, which are configured and have no backup.
   virtual std::vector<int> idle_repositories() = 0;
 

@@ -5,7 +5,6 @@
 
 #include "operations/backup_tool.hpp"
 #include "postgres/files/config_files.hpp"
-#include "postgres/formats/history_file.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
 #include "settings/environment.hpp"
@@ -194,11 +193,9 @@ class PgBackRest final : public BackupTool {
     return contents;
   }
 
-  // A timeline may have begun before there was an archive for its history.
-  Line line(const Contents& contents, model::Timeline timeline) override {
+  std::string history(const Contents& contents, model::Timeline timeline) override {
     const auto file = contents.histories.find(timeline);
-    if (file == contents.histories.end() || file->second.empty()) return {timeline, {}};
-    return {timeline, postgres::parse_history_file(read({"--repo=1", "repo-get", file->second}))};
+    return file == contents.histories.end() || file->second.empty() ? "" : read({"--repo=1", "repo-get", file->second});
   }
 
   std::vector<int> idle_repositories() override { return parse_idle_repositories(read({"--output=json", "info"})); }

@@ -9,6 +9,7 @@
 #include "operations/data_files.hpp"
 #include "operations/places.hpp"
 #include "postgres/files/data_directory.hpp"
+#include "postgres/files/stand_ins.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
@@ -291,6 +292,21 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
                  [&](const fs::path& entry) { return !fs::exists(fs::symlink_status(data / entry.filename())); });
   give_up_restoring(node);
   if (!failure.empty()) throw Failed(failure);
+}
+
+void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, model::Timeline timeline) {
+  const model::Timeline own = control_of(node.bin_dir(), node.data()).checkpoint_timeline;
+  if (timeline <= own) return;
+  const std::string history = tool.history(contents, timeline);
+  if (history.empty())
+    throw Failed(
+        fmt::format("the repository lacks the history of timeline {}: `status` tells if the archiver fails", timeline));
+  must(postgres::keep_history_file(node.data(), timeline, history));
+  for (model::Timeline between{own.value + 1}; between < timeline; ++between.value) {
+    if (const std::string text = tool.history(contents, between); !text.empty())
+      must(postgres::keep_history_file(node.data(), between, text));
+  }
+  must(postgres::make_stand_ins(node.data(), own, timeline));
 }
 
 void give_up_restoring(const Node& node) {

@@ -266,13 +266,18 @@ json::object end_recovery(const Node& node, const json::object& arguments) {
   server.stop();
   // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
   tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));
-  return {};
+  return {{"warning", warning}, {"timeline", control_of(server.bin_dir, server.data).checkpoint_timeline.value}};
 }
 
+// "new_timeline": the one that the restore has begun. Release 0.2.0 has not noted it.
 json::object restore_standby(const Node& node, const json::object& arguments) {
   stop_server(node.bin_dir(), node.data());
   if (arguments.contains("without_primary")) move_aside(node, suffix_in(arguments));
-  restore_own_data(node, *backup_tool(node), {.label = text_at(arguments, "backup")});
+  const auto tool = backup_tool(node);
+  restore_own_data(node, *tool, {.label = text_at(arguments, "backup")});
+  if (const json::value* timeline = arguments.if_contains("new_timeline"))
+    put_on_timeline(node, *tool, tool->contents(text_at(arguments, "system_id")),
+                    {timeline->to_number<std::uint32_t>()});
   return {};
 }
 
@@ -303,6 +308,7 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))
     throw Failed("more WAL was written since the last backup than a new copy is large");
   restore_own_data(node, recovery.tool(), backup);
+  put_on_timeline(node, recovery.tool(), recovery.archive().contents, recovery.archive().present);
 }
 
 std::vector<Step> restore_steps() {
