@@ -83,7 +83,7 @@ _matriarch() {
     rules) options="--markdown --json" ;;
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
-    create) options="--backup-repo --from-backup --drill --stanza --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    create) options="--backup-repo --from-backup --drill --stanza --superuser --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     join) options="--token --replace --witness --port --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     member) options="--cluster --force --dry-run --json" ;;

@@ -146,13 +146,14 @@ void FirstRepository::plan(const setup::Place& place) {
     fmt::print(context_.progress(),
                "That is before the cluster went to PostgreSQL {}: nothing of the time after that is recovered.\n",
                later);
-  fmt::print(context_.progress(),
-             "Replication slots and the rows of unlogged tables are lost. The shared configuration, pg_hba and the "
-             "cluster's own passwords are new; "
-             "the shared configuration of then will be in {}/{}.\n{}\n",
-             place.data_dir, setup::kFormerConfiguration,
-             is_drill ? "This is a drill: it archives nothing, and runs no subscription and no job of pg_cron."
-                      : "The new cluster takes the repository over: the old one must never run again.");
+  fmt::print(
+      context_.progress(),
+      "Replication slots and the rows of unlogged tables are lost. The shared configuration, pg_hba and the "
+      "cluster's own passwords are new; "
+      "the shared configuration of then will be in {}/{}.\n{}\n",
+      place.data_dir, setup::kFormerConfiguration,
+      is_drill ? "This is a drill: it archives nothing, and runs no subscription and no job of pg_cron."
+               : "Its subscriptions are disabled. It takes the repository over: the old cluster must never run again.");
 }
 
 void FirstRepository::recover(const setup::Place& place, json::object& configuration) {
@@ -161,6 +162,8 @@ void FirstRepository::recover(const setup::Place& place, json::object& configura
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
                               place.data_dir, setup::kRecoveredData)};
   patch_shared_configuration(configuration, raised_parameters(recovered.at("settings").as_object()));
+  if (const std::string warning = text_at(recovered, "warning"); !warning.empty())
+    fmt::print(context_.progress(), "Warning: {}.\n", warning);
   // One that is missing here would keep the server from starting, and a drill's workers could reach the living cluster.
   if (const std::string libraries = text_at(recovered, "libraries"); !libraries.empty())
     fmt::print(context_.progress(),
@@ -177,10 +180,8 @@ void begin_from_backup(json::object& configuration, const setup::Place& place, c
   bootstrap["from_backup"] =
       json::object{{"command", "matriarch first-node"}, {"step", "adopt"}, {"bindir", place.bin_dir}};
   if (is_drill)
-    patch_shared_configuration(
-        configuration,
-        {{"archive_mode", "off"}, {"max_logical_replication_workers", 0}, {"cron.launch_active_jobs", "off"}},
-        {{"matriarch", json::object{{"backup", json::object{{"drill_of", stanza}}}}}});
+    patch_shared_configuration(configuration, {{"archive_mode", "off"}, {"max_logical_replication_workers", 0}},
+                               {{"matriarch", json::object{{"backup", json::object{{"drill_of", stanza}}}}}});
 }
 
 }  // namespace matriarch::ctl

@@ -82,7 +82,7 @@ json::object enrol_upgraded(const Node& node, const json::object& /*arguments*/)
 // All that another step needs to know of the primary.
 json::object describe_primary(const Node& node, const json::object& /*arguments*/) {
   return json::parse(ask_one(node.login(), R"(
-SELECT json_build_object('system_id', system_identifier::text, 'position', pg_current_wal_insert_lsn(),
+SELECT json_build_object('system_id', system_identifier::text, 'position', pg_current_wal_insert_lsn(), 'superuser', pg_get_userbyid(10),
   'timeline', ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int,
   'segment_size', pg_size_bytes(current_setting('wal_segment_size')), 'archive_mode', current_setting('archive_mode'),
   'archived_at', (SELECT to_char(last_archived_time AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS+00:00') FROM pg_stat_archiver),

@@ -2,6 +2,7 @@
 #include "model/timestamp.hpp"
 #include "operations/data_files.hpp"
 #include "operations/places.hpp"
+#include "operations/recovered.hpp"
 #include "operations/recovery.hpp"
 #include "operations/steps.hpp"
 #include "postgres/files/config_files.hpp"
@@ -60,31 +61,42 @@ json::object plan_first(const Node& node, const json::object& arguments) {
   return {{"plan", to_json(recovery.plan())}, {"ends", ends_of(recovery.archive().contents)}};
 }
 
-// Returns the "settings" that the data was written with, and the "libraries" that its server had loaded.
+// Returns the "settings" that the data was written with, the "libraries" that its server had loaded, and a "warning".
 json::object recover(const Node& node, const json::object& arguments) {
   const bool is_drill = arguments.at("is_drill") == true;
-  const PrivateServer server{node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
-                             node.settings.postgresql.superuser.username};
+  PrivateServer server{node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
+                       node.settings.postgresql.superuser.username};
   Recovery recovery(node, arguments);
   server.stop("immediate");  // of a command that was interrupted
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
-  recovery.fetch(server.data, {});
+  if (const std::string failure = failure_of([&] { recovery.fetch(server.data, {}); }); !failure.empty()) {
+    const bool is_occupied = failure.find("[040]") != std::string::npos;  // pgBackRest's code
+    throw Failed(is_occupied ? "a tablespace's directory has files, as after an earlier drill: remove them. " + failure
+                             : failure);
+  }
   const postgres::ConfigPaths paths{.data_directory = server.data};
   // These name things of the lost host, and would win over the new node's own.
   must(postgres::remove_from_auto_conf(
       paths, {"archive_mode", "archive_command", "archive_library", "ssl", "ssl_cert_file", "ssl_key_file",
               "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", "ssl_passphrase_command", "hba_file",
               "ident_file", "data_directory", "external_pid_file", "log_directory", "unix_socket_directories"}));
-  if (is_drill)
-    must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers", "cron.launch_active_jobs"}));
-  recovery.replay(server, !is_drill);
-  const model::ControlData control = control_of(server.bin_dir, server.data);
+  if (is_drill) must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers"}));
+  model::ControlData control;
+  std::string warning;
   const std::string failure = failure_of([&] {
+    recovery.replay(server, !is_drill);
+    control = control_of(server.bin_dir, server.data);
+    require_locales(server);
     if (!is_drill && ends_of(recovery.tool().contents(control.system_id.text)) != arguments.at("ends"))
       throw Failed(
           "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
           "--drill");
     recovery.promote(server);
+    make_own_roles(node, server);
+    if (is_drill)
+      deactivate_cron_jobs(server);
+    else
+      warning = disable_subscriptions(server);
   });
   server.stop();
   if (!failure.empty()) throw Failed(failure);
@@ -93,6 +105,7 @@ json::object recover(const Node& node, const json::object& arguments) {
   if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
     fs::rename(cached, server.data / setup::kFormerConfiguration);
   return {{"settings", json::value_from(control.settings)},
+          {"warning", warning},
           {"libraries", postgres::written_parameter(postgres::read_config(server.data / "postgresql.conf"),
                                                     "shared_preload_libraries")}};
 }

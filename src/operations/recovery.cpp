@@ -106,6 +106,10 @@ bool raise_limits(const model::ControlData& control, Login& settings) {
   return settings != before;
 }
 
+bool lacks_role(std::string_view refusal) {
+  return refusal.find("FATAL:  role \"") != std::string_view::npos;
+}
+
 model::Timeline timeline_at(const json::object& aim, const char* key) {
   return {aim.contains(key) ? aim.at(key).to_number<std::uint32_t>() : 0};
 }
@@ -160,7 +164,7 @@ Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
                  {"archive_command", ""},
                  {"default_transaction_read_only", "on"},
                  {"autovacuum", "off"},
-                 {"cron.launch_active_jobs", "off"},
+                 {"cron.database_name", "template1"},  // no job is there
                  {"timescaledb.max_background_workers", "0"}};
   if (planned.last_record.known())
     settings["recovery_target_lsn"] = model::format_lsn(planned.last_record);
@@ -184,7 +188,7 @@ Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
   return settings;
 }
 
-void Recovery::replay(const PrivateServer& server, bool keeps_wal) {
+void Recovery::replay(PrivateServer& server, bool keeps_wal) {
   Login settings = settings_for(server, keeps_wal);
   raise_limits(control_of(server.bin_dir, server.data), settings);
   if (has_been_promoted(server)) return server.start(settings);
@@ -219,18 +223,31 @@ void Recovery::replay(const PrivateServer& server, bool keeps_wal) {
   throw Failed("the recovery has not reached its end: " + failure);
 }
 
+Words Recovery::ask_as_superuser(PrivateServer& server, const std::string& sql) const {
+  try {
+    return ask(server.login(), sql).at(0);
+  } catch (const Failed& failure) {
+    const std::string first = text_at(aim_, "superuser");
+    if (first.empty() || first == server.user || !lacks_role(failure.what())) throw;
+    server.user = first;
+    return ask(server.login(), sql).at(0);
+  }
+}
+
 // A server that could not take connections at the end does not pause there.
-bool Recovery::is_at_end(const PrivateServer& server) {
+bool Recovery::is_at_end(PrivateServer& server) {
   Words stands;
   const std::string silence = failure_of([&] {
-    stands =
-        ask(server.login(),
-            R"(SELECT CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE true END, pg_last_wal_replay_lsn())")
-            .at(0);
+    stands = ask_as_superuser(
+        server,
+        R"(SELECT CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE true END, pg_last_wal_replay_lsn())");
   });
-  for (const char* lasting : {"does not exist", "is not permitted", "not currently accepting"}) {
-    if (silence.find(lasting) != std::string::npos) throw Failed("the recovered server refuses our login: " + silence);
-  }
+  // What passes is worded as in "the database system is starting up".
+  if (silence.find("FATAL:") != std::string::npos && silence.find("the database system is") == std::string::npos)
+    throw Failed(fmt::format(
+        "the recovered server refuses our login{}: {}",
+        lacks_role(silence) && !aim_.contains("timeline") ? "; name a superuser of that data with --superuser" : "",
+        silence));
   const RecoveryPlan& planned = plan();
   const std::string log = server.end_of_log();
   const auto told = log.rfind("recovery stopping");
@@ -243,8 +260,8 @@ bool Recovery::is_at_end(const PrivateServer& server) {
   return true;
 }
 
-void Recovery::promote(const PrivateServer& server) {
-  if (ask_one(server.login(), "SELECT pg_is_in_recovery()") == "t") {
+void Recovery::promote(PrivateServer& server) {
+  if (ask_as_superuser(server, "SELECT pg_is_in_recovery()").at(0) == "t") {
     // PostgreSQL takes the first number for which it finds no history, also where the archive has failed to answer.
     std::vector<fs::path> stand_ins;
     for (auto number = plan().line.timeline.value + 1; number <= plan().highest_number.value; ++number) {

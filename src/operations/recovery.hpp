@@ -13,7 +13,8 @@ namespace matriarch::operations {
 class Recovery {
  public:
   // `aim` has the "system_id"; the target as "kind", "value", "on_timeline" and "of_backup"; if a cluster could be
-  // asked, its "timeline", "segment_size" and "settings"; and, once there is one, the "plan". Everything throws Failed.
+  // asked, its "timeline", "segment_size", "settings" and first "superuser"; and, once there is one, the "plan".
+  // Everything throws Failed.
   Recovery(const Node& node, json::object aim);
 
   // Reads the repository at the first call.
@@ -25,14 +26,16 @@ class Recovery {
   void fetch(const fs::path& data, const fs::path& tablespaces) { tool_->restore(plan().backup, data, tablespaces); }
   // Leaves the server paused at the end. It waits for as long as the recovery moves. With `keeps_wal`, what the server
   // writes after its promotion waits for an archiver. Data that has been promoted is only started.
-  void replay(const PrivateServer& server, bool keeps_wal);
+  void replay(PrivateServer& server, bool keeps_wal);
   // Whether a server runs there, and has come to the end and no further.
-  bool is_at_end(const PrivateServer& server);
-  void promote(const PrivateServer& server);
+  bool is_at_end(PrivateServer& server);
+  void promote(PrivateServer& server);
 
   std::uint64_t room_for_others = 0;  // the replay is given up when its disk has fewer bytes free
 
  private:
+  // Data of before the cluster's own superuser is opened as the first one: that changes `server.user`.
+  Words ask_as_superuser(PrivateServer& server, const std::string& sql) const;
   Login settings_for(const PrivateServer& server, bool keeps_wal);
 
   const Node& node_;

@@ -3,6 +3,7 @@
 #include "model/timestamp.hpp"
 #include "operations/data_files.hpp"
 #include "operations/places.hpp"
+#include "operations/recovered.hpp"
 #include "operations/recovery.hpp"
 #include "operations/steps.hpp"
 #include "postgres/files/config_files.hpp"
@@ -61,7 +62,7 @@ Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::pa
 }
 
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
-json::object recover_beside(const Node& node, Recovery& recovery, const PrivateServer& server) {
+json::object recover_beside(const Node& node, Recovery& recovery, PrivateServer& server) {
   spare_own_tablespaces(node, server.data, recovery);
   // For whoever starts it by hand, with the cluster's configuration that it has in it.
   must(postgres::append_lines(server.data / "postgresql.auto.conf",
@@ -92,7 +93,7 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
     throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
   require_room(home, recovery.plan().backup.bytes);
   recovery.room_for_others = 128U << 20U;
-  const PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
+  PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
   json::object reached;
   const std::string failure = failure_of([&] {
     recovery.fetch(server.data, home / "tablespaces");
@@ -143,8 +144,8 @@ bool blames_the_backup(const std::string& failure) {
 json::object verify(const Node& node, const json::object& arguments) {
   const system::Fd lock = node.lock("verification");
   const fs::path scratch = node.data() += ".verify";
-  const PrivateServer server{node.bin_dir(), scratch / "data", node.run_directory / "verify",
-                             node.settings.postgresql.superuser.username};
+  PrivateServer server{node.bin_dir(), scratch / "data", node.run_directory / "verify",
+                       node.settings.postgresql.superuser.username};
   const auto clear = [&] {
     server.stop("immediate");
     remove_ours(scratch);
@@ -216,7 +217,7 @@ json::object check_restore(const Node& node, const json::object& arguments) {
 }
 
 json::object restore_in_place(const Node& node, const json::object& arguments) {
-  const PrivateServer server = server_in_place(node);
+  PrivateServer server = server_in_place(node);
   Recovery recovery(node, arguments);
   const RecoveryPlan& planned = recovery.plan();
   server.stop();
@@ -235,7 +236,7 @@ json::object undo_restore(const Node& node, const json::object& arguments) {
 
 // After a kill the server may be gone, or on its way to the end again. Release 0.2.0 had no plan, and another end.
 void come_to_the_end(const Node& node, Recovery& recovery, const json::object& arguments) {
-  const PrivateServer server = server_in_place(node);
+  PrivateServer server = server_in_place(node);
   if (arguments.contains("plan") && recovery.is_at_end(server)) return;
   server.stop();
   if (!arguments.contains("plan") && !has_been_promoted(server))
@@ -250,19 +251,12 @@ json::object measure_end(const Node& node, const json::object& arguments) {
 }
 
 json::object end_recovery(const Node& node, const json::object& arguments) {
-  const PrivateServer server = server_in_place(node);
+  PrivateServer server = server_in_place(node);
   Recovery recovery(node, arguments);
   come_to_the_end(node, recovery, arguments);
   recovery.promote(server);
-  // They may have been changed since the target.
-  const model::PostgresSettings& postgresql = node.settings.postgresql;
-  for (const model::Credentials& user :
-       {postgresql.superuser, postgresql.replication, postgresql.rewind.value_or(model::Credentials())}) {
-    if (user.password.empty()) continue;
-    for (const Words& role :
-         ask(server.login(), "SELECT quote_ident(rolname) FROM pg_roles WHERE rolname = " + sql_literal(user.username)))
-      ask(server.login(), fmt::format("ALTER ROLE {} PASSWORD {}", role[0], sql_literal(user.password)));
-  }
+  make_own_roles(node, server);
+  const std::string warning = disable_subscriptions(server);
   server.stop();
   // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
   tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));

@@ -222,6 +222,10 @@ class Story:
         if not outcome.has_succeeded:
             assert not spare.type("find /etc/matriarch -name '*.yml'", may_fail=True, quiet=True), f"it has failed after it had made a node: {outcome.last_words}"
             return spare.destroy()
+        if "--drill" in words and sql(spare, "SELECT to_regclass('cron.job')", "shop"):
+            # The plan says that no job runs. All else of them must be as it was.
+            assert sql(spare, "SELECT bool_or(active) FROM cron.job", "shop") == "f"
+            sql(spare, "SET session_replication_role = replica; UPDATE cron.job SET active = true", "shop")
         self.hear_judge_of_copy(spare, outcome, moment.data)
         return spare
 

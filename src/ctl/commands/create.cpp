@@ -69,7 +69,7 @@ CreateOptions read_options(Context& context, Words words) {
   arguments.rest(names).option("--from", options.from,
                                "Take over the server that runs on this data directory; it is restarted once",
                                "DIRECTORY");
-  std::optional<std::string> repository, backup, stanza;
+  std::optional<std::string> repository, backup, stanza, superuser;
   TargetOptions target;
   Words more;
   arguments.option("--backup-repo", repository, "Keep backups there from the start, as `backup setup --repo`", "PLACE")
@@ -80,6 +80,8 @@ CreateOptions read_options(Context& context, Words words) {
       .flag("--drill", options.is_drill,
             "With --from-backup: a trial beside the living cluster, which never writes to the repository")
       .option("--stanza", stanza, "The cluster's name in the repository (default: its own name)", "NAME")
+      .option("--superuser", superuser, "With --from-backup: a superuser of that data, if it has no role postgres",
+              "ROLE")
       .option("--backup-option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE");
   target.add_to(arguments);
   options.node.add_to(arguments);
@@ -99,11 +101,12 @@ CreateOptions read_options(Context& context, Words words) {
     arguments.fail("a repository does not go with --from and --no-start: run `backup setup` afterwards");
   if (!repository && (stanza || !more.empty()))
     arguments.fail("--backup-option and --stanza need --backup-repo or --from-backup");
-  if (!backup && (options.is_drill || target.is_given()))
-    arguments.fail("--drill, --to, --to-name, --timeline and --backup need --from-backup");
+  if (!backup && (options.is_drill || superuser || target.is_given()))
+    arguments.fail("--drill, --superuser, --to, --to-name, --timeline and --backup need --from-backup");
   if (repository) options.repository = {*repository, more};
   options.stanza = stanza.value_or(options.cluster);
   options.target = target.read(context.wall_now(), arguments);
+  if (superuser) options.target["superuser"] = *superuser;
   options.place = options.node.place(arguments);
   return options;
 }

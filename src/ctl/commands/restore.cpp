@@ -105,7 +105,8 @@ class Restore {
     members_.say(
         fmt::format("Every database of {} goes back to {}.\n{}\n"
                     "Lost: all that was committed since, also to roles and their passwords; the rows of unlogged "
-                    "tables; the replication slots, so subscribers and standby clusters must begin anew.\n"
+                    "tables; the replication slots, so subscribers and standby clusters must begin anew. "
+                    "The cluster's own subscriptions are disabled.\n"
                     "The configuration, pg_hba.conf and your other files stay as they are. The present data is kept in "
                     "{}.\nFor a single table, --beside is enough.",
                     members_.cluster, target_text(target), plan_text(aim()), operation_.text("kept_in")));
@@ -115,6 +116,19 @@ class Restore {
     json::object order = aim();
     order["backup"] = operation_.record.at("reached").at("backup");
     members_.run(members_.standbys(), "restore-standby", order);
+  }
+
+  void end_recovery() {
+    const json::object ended = members_.run_on(members_.primary, "end-recovery", aim());
+    operation_.record["warning"] = ended.at("warning");
+    aim()["new_timeline"] = ended.at("timeline");
+  }
+
+  // Last, where it is read.
+  void back_up() {
+    take_first_backup(members_);
+    if (const std::string warning = operation_.text("warning"); !warning.empty())
+      members_.say("Warning: " + warning + ".");
   }
 
   void archive_kept_wal() {
@@ -143,8 +157,7 @@ class Restore {
             {"look", "pause at the target", [this] { let_operator_look(); }},
             {"archiver", "make sure that it stands there",
              [this] { members_.run_on(members_.primary, "recover-with-archiver", aim()); }},
-            {"end-recovery", "begin a new timeline; from here on there is no rollback",
-             [this] { members_.run_on(members_.primary, "end-recovery", aim()); }},
+            {"end-recovery", "begin a new timeline; from here on there is no rollback", [this] { end_recovery(); }},
             {"reset", "erase the old positions from the store",
              [this] { reset_store(members_, text_at(aim(), "system_id")); }},
             {"start-primary", "start " + primary + " as the primary",
@@ -152,7 +165,7 @@ class Restore {
             {"restore-standbys", "restore the standbys", [this] { restore_standbys(); }},
             {"start-standbys", "start the standbys", [this] { release_to_follow(members_, members_.standbys()); }},
             {"archive-kept", "archive the last WAL of the data of before", [this] { archive_kept_wal(); }},
-            {"backup", "take a backup", [this] { take_first_backup(members_); }}};
+            {"backup", "take a backup", [this] { back_up(); }}};
   }
 
   Plan back() {
