@@ -93,6 +93,11 @@ FileResult yield_to_mount(const fs::path& entry, const std::string& real) {
 // Without global/pg_control a directory is no cluster's.
 FileResult move_up(const std::string& from, const std::string& to) {
   const auto move = [&](const std::string& name) -> FileResult {
+    // On the way to a tablespace inside the data directory, which was copied to its place at once.
+    std::error_code is_free;
+    if (fs::is_directory(fs::symlink_status(to + "/" + name, is_free)) &&
+        fs::is_directory(fs::symlink_status(from + "/" + name, is_free)))
+      return move_up(from + "/" + name, to + "/" + name);
     if (::rename((from + "/" + name).c_str(), (to + "/" + name).c_str()) != 0)
       return failed("rename", from + "/" + name);
     return {};
