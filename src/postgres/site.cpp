@@ -55,7 +55,8 @@ asio::awaitable<void> look_at_directory(Site& site) {
     node.data_directory_error = site.directory.error;
     node.has_recovery_signal = site.directory.has_recovery_signal;
     node.may_have_own_wal = site.directory.may_have_own_wal;
-    node.was_restored = site.directory.major_version >= 150000 && site.directory.has_backup_label;
+    // Before 15, a primary that dies during an exclusive backup leaves that label too.
+    node.was_restored = site.directory.has_backup_label && (site.directory.major_version >= 150000 || site.directory.has_recovery_signal);
   });
 }
 
