@@ -82,7 +82,10 @@ json::object postgresql_section(const Place& place, const Passwords& passwords, 
 json::object bootstrap_section() {
   const json::array access{"local all all peer", "local replication replicator scram-sha-256",
                            "hostssl all all all scram-sha-256", "hostssl replication replicator all scram-sha-256"};
-  const json::object postgresql{{"use_pg_rewind", true}, {"pg_hba", access}};
+  // Before 14 passwords would be stored as md5, which those lines refuse.
+  const json::object postgresql{{"use_pg_rewind", true},
+                                {"pg_hba", access},
+                                {"parameters", json::object{{"password_encryption", "scram-sha-256"}}}};
   return {{"dcs", json::object{{"synchronous_mode", true},
                                {"matriarch", json::object{{"failover", json::object{{"takeover", true}}}}},
                                {"postgresql", postgresql}}},
