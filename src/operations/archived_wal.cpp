@@ -32,6 +32,12 @@ std::string with_system_id(std::string control, std::uint64_t system_id) {
   return {};
 }
 
+// What pg_waldump says where nothing has been written yet, in a new file or a recycled one.
+bool tells_of_the_end(const std::string& failure) {
+  return std::ranges::any_of(std::array{"got 0", "invalid magic number 0000", "unexpected pageaddr"},
+                             [&](const char* words) { return failure.find(words) != std::string::npos; });
+}
+
 class ArchivedWal {
  public:
   ArchivedWal(const Node& node, BackupTool& tool, const Contents& contents)
@@ -39,7 +45,13 @@ class ArchivedWal {
         tool_(tool),
         system_id_(contents.system_id),
         version_(contents.version),
-        segment_size_(contents.segment_size) {}
+        segment_size_(contents.segment_size) {
+    std::map<std::string, std::string> last_files;
+    for (const std::string& file : contents.wal_files) last_files[file.substr(0, 8)] = file;
+    for (const auto& [timeline, file] : last_files) {
+      if (file != *contents.wal_files.rbegin()) last_of_former_timelines_.insert(file);
+    }
+  }
 
   std::vector<Mark> read(const Words& files, Mark::Kind kind) {
     const auto key = std::pair(files, kind);
@@ -49,8 +61,8 @@ class ArchivedWal {
     fetch(files);
     std::vector<Mark> marks;
     // Damage in the second file is not this one's.
-    std::string failure = failure_of([&] { marks = dump(files.front(), files.size(), kind); });
-    if (!failure.empty() && files.size() > 1) failure = failure_of([&] { marks = dump(files.front(), 1, kind); });
+    std::string failure = failure_of([&] { marks = dump(files, kind); });
+    if (!failure.empty() && files.size() > 1) failure = failure_of([&] { marks = dump({files.front()}, kind); });
     const bool is_inside_one_record = failure.find("could not find a valid record after") != std::string::npos;
     if (!failure.empty() && !is_inside_one_record)
       throw Failed(fmt::format("the archive's {} is damaged: {}", files.front(), failure));
@@ -98,8 +110,9 @@ class ArchivedWal {
     fetched_ = files;
   }
 
-  std::vector<Mark> dump(const std::string& file, std::size_t count, Mark::Kind kind) const {
-    const model::Lsn start = postgres::start_of_wal_file(file, segment_size_), next{start.value + segment_size_};
+  std::vector<Mark> dump(const Words& files, Mark::Kind kind) const {
+    const model::Lsn start = postgres::start_of_wal_file(files.front(), segment_size_),
+                     next{start.value + segment_size_};
     Words command{node_.bin_dir() / "pg_waldump",
                   "-p",
                   place(),
@@ -108,12 +121,17 @@ class ArchivedWal {
                   "-s",
                   model::format_lsn(start),
                   "-e",
-                  model::format_lsn({start.value + count * segment_size_})};
+                  model::format_lsn({start.value + files.size() * segment_size_})};
     if (kind != Mark::Kind::kAny)
       command.insert(command.end(), {"-r", kind == Mark::Kind::kCommit         ? "Transaction"
                                            : kind == Mark::Kind::kRestorePoint ? "XLOG"
                                                                                : "Tablespace"});
-    run_into(place() / "records", command, {.environment = {"TZ=UTC"}, .limit = std::chrono::minutes(30)});
+    const std::string failure = failure_of([&] {
+      run_into(place() / "records", command, {.environment = {"TZ=UTC"}, .limit = std::chrono::minutes(30)});
+    });
+    // A promotion leaves it unfinished. If archiving began later, PostgreSQL archives it as it is.
+    const bool is_unfinished = last_of_former_timelines_.contains(files.back()) && tells_of_the_end(failure);
+    if (!failure.empty() && !is_unfinished) throw Failed(failure);
     std::vector<Mark> marks;
     std::ifstream records(place() / "records");
     for (std::string line; std::getline(records, line);) {
@@ -127,6 +145,7 @@ class ArchivedWal {
   std::string system_id_, version_;
   std::uint64_t segment_size_;
   std::optional<Scratch> scratch_;
+  std::set<std::string> last_of_former_timelines_;
   Words fetched_;
   std::map<std::pair<Words, Mark::Kind>, std::vector<Mark>> known_;
 };

@@ -221,6 +221,14 @@ class Planner {
       };
       if (has_own_wal && std::ranges::none_of(all, goes_on)) branches_.push_back(way);
     }
+    // No recovery leads to a former one without a backup, as to that of before there was an archive.
+    const auto is_out_of_reach = [&, newest = branches_.empty() ? model::Timeline{}
+                                                                : branches_.back().timeline()](const Way& way) {
+      return way.timeline() != newest && std::ranges::none_of(archive.contents.backups, [&](const Backup& one) {
+               return is_on_the_way(way.line(), one);
+             });
+    };
+    std::erase_if(branches_, is_out_of_reach);
   }
 
   RecoveryPlan plan() const {

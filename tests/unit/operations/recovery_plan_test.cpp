@@ -208,6 +208,19 @@ TEST(RecoveryPlan, AForeignTimelineIsNeverFollowedUnasked) {
   EXPECT_THAT(cluster.plan({.timeline = {7}}), HasSubstr("no timeline 7"));
 }
 
+TEST(RecoveryPlan, ATimelineOfBeforeTheArchiveIsNoRival) {
+  Chronicle cluster;
+  const model::Lsn fork = cluster.commit(1);
+  cluster.commit(50);
+  cluster.end_file();
+  cluster.contents.backups.clear();
+  cluster.branch(2, fork, "no recovery target specified");
+  cluster.back_up("second", 10);
+  cluster.commit(20);
+  cluster.end_file();
+  EXPECT_EQ(cluster.plan({}, false), "second 2 20");
+}
+
 TEST(RecoveryPlan, AFailoverIsFollowedWithoutAQuestion) {
   Chronicle cluster;
   const model::Lsn confirmed = cluster.commit(10);
