@@ -9,10 +9,21 @@
 namespace matriarch::operations {
 namespace {
 
+void require_decrypted(std::string_view said) {
+  if (said.find("CryptoError") != std::string_view::npos || said.find("FormatError") != std::string_view::npos)
+    throw Failed(
+        "the repository cannot be decrypted: its passphrase (MATRIARCHCTL_BACKUP_PASSPHRASE) is missing or wrong, or "
+        "it is not encrypted at all");
+}
+
 // It complains of its configuration before it knows where its log goes.
 json::value document_in(std::string_view text) {
   while (text.starts_with("P00 ")) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
-  return json::parse(text);
+  boost::system::error_code error;
+  json::value document = json::parse(text, error);
+  if (!error) return document;
+  require_decrypted(text);  // it quotes what it has made of the bytes, and not as JSON
+  throw Failed("pgBackRest has printed no JSON: " + error.message());
 }
 
 Backup read_backup(const json::object& entry) {
@@ -47,10 +58,7 @@ void require_readable(const json::object& status) {
   constexpr int kOtherError = 99;  // with which `info` ends well all the same
   if (status.at("code") != kOtherError) return;
   const std::string said = text_at(status, "message");
-  if (said.find("CryptoError") != std::string::npos || said.find("FormatError") != std::string::npos)
-    throw Failed(
-        "the repository cannot be decrypted: its passphrase (MATRIARCHCTL_BACKUP_PASSPHRASE) is missing or wrong, or "
-        "it is not encrypted at all");
+  require_decrypted(said);
   throw Failed("the repository cannot be read: " + postgres::one_line(said.substr(0, said.find("\nHINT"))));
 }
 

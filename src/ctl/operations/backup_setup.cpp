@@ -55,7 +55,7 @@ json::object options_after(const Members& members, const ToolFiles& tools, const
     if (!options.contains(entry.key())) dropped.emplace_back(entry.key());
   }
   if (!dropped.empty()) members.say(fmt::format("These options are not set any more: {}", fmt::join(dropped, ", ")));
-  if (!before.empty())
+  if (!before.empty() && (before != after || !backup_settings(members).stanza.empty()))
     members.say(before == after
                     ? "The repository is encrypted with the same passphrase as before."
                     : fmt::format("The repository {}. The former passphrase stays in a comment of pgBackRest's file.",
