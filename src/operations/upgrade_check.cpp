@@ -136,8 +136,12 @@ class UpgradeCheck {
     const bool knows_parameters = passes("parameters", [&] { try_parameters(upgrade_, trial_); });
     if (passes("extensions", [&] { try_extensions(upgrade_, trial_); }) && is("primary")) {
       passes("the schema", [&] {
-        try_schema(upgrade_, trial_);
         for (const std::string& stuck : extensions_without_update(upgrade_, trial_)) losses_.emplace_back(stuck);
+        if (const std::string why = why_schema_is_not_tried(upgrade_); !why.empty()) {
+          losses_.emplace_back(why);
+          return;
+        }
+        try_schema(upgrade_, trial_);
         afterwards_ = json::value_from(changed_collations(upgrade_, trial_)).as_array();
       });
     }

@@ -126,6 +126,23 @@ void try_extensions(const Upgrade& upgrade, const PrivateServer& trial) {
   refuse_for(reasons);
 }
 
+std::string why_schema_is_not_tried(const Upgrade& upgrade) {
+  for (const std::string& database : upgrade.node.databases()) {
+    const Words row = ask(upgrade.node.login(database), R"(
+SELECT needed > current_setting('max_locks_per_transaction')::int, needed + 64
+FROM (SELECT count(*) / (current_setting('max_connections')::int + current_setting('max_prepared_transactions')::int)
+  FROM pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384) locks (needed))")
+                          .at(0);
+    if (row[0] == "t")
+      return fmt::format(
+          "the schema was not tried: a dump of {} could use up the server's locks, and fail your clients' statements. "
+          "pg_upgrade may fail for the same reason, and the upgrade then goes back: raise max_locks_per_transaction to "
+          "{}",
+          database, row[1]);
+  }
+  return {};
+}
+
 // pg_upgrade --check restores nothing: a view on a catalog that has changed would fail only when all is stopped.
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
   const fs::path dump = trial.data.parent_path() / "dump.sql", schema = trial.data.parent_path() / "schema.sql";

@@ -9,6 +9,8 @@ namespace matriarch::operations {
 // REQUIRES for these: the trial server runs.
 void try_parameters(const Upgrade& upgrade, const PrivateServer& trial);
 void try_extensions(const Upgrade& upgrade, const PrivateServer& trial);
+// Empty: it can be, without harm to the server that serves.
+std::string why_schema_is_not_tried(const Upgrade& upgrade);
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial);
 // A sentence for each extension that would stay at its old version.
 Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& trial);
