@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "operations/session.hpp"
+#include "postgres/files/data_directory.hpp"
 #include "postgres/formats/control_data.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
@@ -29,6 +30,11 @@ std::string complaint_in(const std::string& said) {
     if (line.starts_with("WARN: ")) warnings.append(line) += '\n';
   }
   return last_lines(errors.empty() ? said : errors + last_lines(warnings, 3), 10);
+}
+
+boost::asio::awaitable<bool> passes(const std::function<void()>* watch, std::string* objection) {
+  *objection = failure_of(*watch);
+  co_return objection->empty();
 }
 
 }  // namespace
@@ -60,8 +66,11 @@ std::string run(Words command, const Running& how) {
                                  .working_directory = how.directory,
                                  .on_error_line = how.on_error_line};
   request.environment.emplace_back("LC_ALL=C");
+  std::string objection;
+  if (how.watch) request.may_go_on = [&](pid_t) { return passes(&how.watch, &objection); };
   auto outcome = result_of(io, postgres::run_child(threads, std::move(request), postgres::deadline_in(how.limit)));
   if (!outcome) throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error()));
+  if (!objection.empty()) throw Failed(objection);
   if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
   if (outcome->success()) return std::move(outcome->output);
   throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status),
@@ -147,8 +156,9 @@ fs::path Node::bin_dir() const {
 }
 
 Login Node::login(const std::string& database) const {
-  return postgres::unhurried_conninfo(settings, postgres::find_postmaster(data(), bin_dir() / "postgres").file,
-                                      database);
+  postgres::PostmasterFile file = postgres::find_postmaster(data(), bin_dir() / "postgres").file;
+  file.major_version = postgres::look_at(data()).major_version;  // some options of a session depend on it
+  return postgres::unhurried_conninfo(settings, file, database);
 }
 
 Words Node::environment() const {
@@ -180,6 +190,19 @@ model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {
   const auto control = postgres::parse_control_data(run({bin_dir / "pg_controldata", data}));
   if (!control) throw Failed("pg_controldata cannot read " + data.string());
   return *control;
+}
+
+Login labelled_lines(const std::string& text) {
+  Login lines;
+  for (const auto line : postgres::lines_of(text)) {
+    if (const auto colon = line.find(':'); colon != std::string_view::npos)
+      lines.emplace(line.substr(0, colon), postgres::trim(line.substr(colon + 1)));
+  }
+  return lines;
+}
+
+Login control_lines(const fs::path& bin_dir, const fs::path& data) {
+  return labelled_lines(run({bin_dir / "pg_controldata", data}));
 }
 
 bool server_runs(const fs::path& bin_dir, const fs::path& data) {

@@ -49,6 +49,7 @@ struct Running {
   std::string directory = "/";
   model::Milliseconds limit = kLongestStep;
   std::function<void(std::string_view)> on_error_line = {};
+  std::function<void()> watch = {};  // run() calls it every second; if it throws, the program is killed
 };
 // Returns its output. Throws Failed, with its last words.
 std::string run(Words command, const Running& how = {});
@@ -108,6 +109,9 @@ struct Node {
 };
 
 model::ControlData control_of(const fs::path& bin_dir, const fs::path& data);
+// All lines of pg_controldata, or of a program that prints like it, by their labels.
+Login control_lines(const fs::path& bin_dir, const fs::path& data);
+Login labelled_lines(const std::string& text);
 bool server_runs(const fs::path& bin_dir, const fs::path& data);
 // If one runs.
 void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode = "fast");

@@ -7,6 +7,7 @@
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/process/child.hpp"
 #include "settings/environment.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/slips.hpp"
@@ -26,6 +27,18 @@ void tell_share(std::string_view line) {
   if (end == std::string_view::npos) return;
   const auto begin = line.rfind(' ', end) + 1;
   tell_progress(fmt::format("{} % of the files", line.substr(begin, std::min(end, line.find('.', begin)) - begin)));
+}
+
+// A restart of the standby's PostgreSQL ends its lending too, and a backup would wait for that for half an hour.
+std::function<void()> watch_over(const std::string& lender) {
+  return [lender, seconds = 0]() mutable {
+    if (++seconds % 5 != 0) return;
+    const std::string failure = failure_of([&] {
+      run({"pgbackrest", "server-ping", "--io-timeout=15", fmt::format("--tls-server-port={}", kLendingPort), lender});
+    });
+    if (!failure.empty())
+      throw Failed(fmt::format("the standby at {} has stopped lending its files: {}", lender, failure));
+  };
 }
 
 bool takes_annotations() {
@@ -86,6 +99,7 @@ class PgBackRest final : public BackupTool {
                   fmt::format("--tls-server-port={}", kLendingPort),
                   fmt::format("--tls-server-auth={}={}", to, stanza_), "--tls-server-ca-file=" + member_tls().cafile,
                   "--tls-server-cert-file=" + own.string(), "--tls-server-key-file=" + own.string()},
+         .environment = postgres::environment_with(environment_for_server()),
          .working_directory = "/",
          .redirections = {{1, log.get()}, {2, log.get()}},
          .new_session = true}));
@@ -116,7 +130,7 @@ class PgBackRest final : public BackupTool {
     if (has_repository_host())
       run(on_repository_host(with_members(std::move(words), order.lent)), {.on_error_line = tell_share});
     else
-      with_server(std::move(words));
+      with_server(std::move(words), order.lent.empty() ? nullptr : watch_over(text_at(order.lent, "host")));
   }
 
   // A repository host has a configuration of its own, and the longer of the two counts.
@@ -257,10 +271,17 @@ class PgBackRest final : public BackupTool {
     run(command(std::move(words)), {.environment = own_environment(), .limit = limit, .on_error_line = tell_share});
   }
 
-  void with_server(Words words) const {
+  // The options keep the site's timeouts from ending a backup.
+  Words environment_for_server() const {
     Words environment = own_environment();
-    environment.push_back("PGPASSWORD=" + node_.settings.postgresql.superuser.password);
-    run(command(std::move(words)), {.environment = environment, .on_error_line = tell_share});
+    environment.insert(environment.end(), {"PGPASSWORD=" + node_.settings.postgresql.superuser.password,
+                                           "PGOPTIONS=" + node_.login()["options"]});
+    return environment;
+  }
+
+  void with_server(Words words, std::function<void()> watch = {}) const {
+    run(command(std::move(words)),
+        {.environment = environment_for_server(), .on_error_line = tell_share, .watch = std::move(watch)});
   }
 
   setup::BackupFile own_file() const { return must(setup::read_backup_file(node_.source.environment)); }

@@ -22,15 +22,6 @@ fs::path programs_after(const fs::path& old_bin, const std::string& from, const 
       .value_or(is_red_hats ? fmt::format("/usr/pgsql-{}/bin", to) : beside.string());
 }
 
-Login labelled_lines(const std::string& text) {
-  Login lines;
-  for (const auto line : postgres::lines_of(text)) {
-    if (const auto colon = line.find(':'); colon != std::string_view::npos)
-      lines.emplace(line.substr(0, colon), postgres::trim(line.substr(colon + 1)));
-  }
-  return lines;
-}
-
 }  // namespace
 
 Upgrade::Upgrade(const Node& of, const json::object& arguments)
@@ -103,10 +94,6 @@ setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
   if (!changed)
     throw Failed("postgresql.bin_dir cannot be changed in " + path + ": write it as a plain line of its own");
   return {{path, *changed}};
-}
-
-Login control_lines(const fs::path& bin_dir, const fs::path& data) {
-  return labelled_lines(run({bin_dir / "pg_controldata", data}));
 }
 
 void refuse_for(const Words& reasons) {

@@ -43,8 +43,6 @@ struct Upgrade {
   setup::FileTexts file_with(const fs::path& bin_dir) const;
 };
 
-// All lines of pg_controldata, by their labels.
-Login control_lines(const fs::path& bin_dir, const fs::path& data);
 // Throws Failed with one line for each, if there are any.
 void refuse_for(const Words& reasons);
 
