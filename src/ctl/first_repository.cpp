@@ -149,7 +149,7 @@ void FirstRepository::plan(const setup::Place& place) {
   fmt::print(
       context_.progress(),
       "Replication slots and the rows of unlogged tables are lost. The shared configuration, pg_hba and the "
-      "cluster's own passwords are new; "
+      "passwords of postgres, replicator and rewinder are new; "
       "the shared configuration of then will be in {}/{}.\n{}\n",
       place.data_dir, setup::kFormerConfiguration,
       is_drill ? "This is a drill: it archives nothing, and runs no subscription and no job of pg_cron."
@@ -162,14 +162,9 @@ void FirstRepository::recover(const setup::Place& place, json::object& configura
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
                               place.data_dir, setup::kRecoveredData)};
   patch_shared_configuration(configuration, raised_parameters(recovered.at("settings").as_object()));
-  if (const std::string warning = text_at(recovered, "warning"); !warning.empty())
+  patch_shared_configuration(configuration, recovered.at("parameters").as_object());
+  for (const std::string& warning : json::value_to<Words>(recovered.at("warnings")))
     fmt::print(context_.progress(), "Warning: {}.\n", warning);
-  // One that is missing here would keep the server from starting, and a drill's workers could reach the living cluster.
-  if (const std::string libraries = text_at(recovered, "libraries"); !libraries.empty())
-    fmt::print(context_.progress(),
-               "Warning: the former servers loaded {}, and the new one does not. If your tables or programs need them: "
-               "install them, set shared_preload_libraries with `edit-config`, and restart.\n",
-               libraries);
 }
 
 void begin_from_backup(json::object& configuration, const setup::Place& place, const std::string& stanza,

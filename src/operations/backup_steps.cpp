@@ -81,16 +81,21 @@ json::object enrol_upgraded(const Node& node, const json::object& /*arguments*/)
 
 // All that another step needs to know of the primary.
 json::object describe_primary(const Node& node, const json::object& /*arguments*/) {
-  return json::parse(ask_one(node.login(), R"(
+  const model::PostgresSettings& own = node.settings.postgresql;
+  const Words roles{sql_literal(own.superuser.username), sql_literal(own.replication.username),
+                    sql_literal(own.rewind.value_or(own.superuser).username)};
+  return json::parse(ask_one(node.login(), fmt::format(R"(
 SELECT json_build_object('system_id', system_identifier::text, 'position', pg_current_wal_insert_lsn(), 'superuser', pg_get_userbyid(10),
+  'expiries', (SELECT json_object_agg(rolname, coalesce(rolvaliduntil, 'infinity')) FROM pg_roles WHERE rolname IN ({})),
   'timeline', ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int,
   'segment_size', pg_size_bytes(current_setting('wal_segment_size')), 'archive_mode', current_setting('archive_mode'),
   'archived_at', (SELECT to_char(last_archived_time AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS+00:00') FROM pg_stat_archiver),
   'archived', (SELECT max(name) FROM (SELECT last_archived_wal FROM pg_stat_archiver UNION SELECT left(name, -5) FROM pg_ls_archive_statusdir()
-    WHERE name LIKE '%.done') done (name) WHERE name ~ ('^' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '[0-9A-F]{16}$')),
+    WHERE name LIKE '%.done') done (name) WHERE name ~ ('^' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '[0-9A-F]{{16}}$')),
   'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('max_connections', 'max_wal_senders', 'wal_level', 'wal_log_hints',
     'max_prepared_transactions', 'max_locks_per_transaction', 'max_worker_processes', 'track_commit_timestamp')))
-FROM pg_control_system())"))
+FROM pg_control_system())",
+                                                       fmt::join(roles, ", "))))
       .as_object();
 }
 
@@ -106,8 +111,7 @@ json::object await_archive(const Node& node, const json::object& /*arguments*/) 
   const Login login = node.login();
   ask(login, "SET synchronous_commit = local; SELECT txid_current()");
   const Words before =
-      ask(login, "SELECT pg_walfile_name(pg_switch_wal() - 1), failed_count, archived_count FROM pg_stat_archiver")
-          .at(0);
+      ask(login, "SELECT pg_walfile_name(pg_switch_wal()), failed_count, archived_count FROM pg_stat_archiver").at(0);
   const std::string look = fmt::format(
       "SELECT NOT EXISTS (SELECT FROM pg_ls_archive_statusdir() WHERE name = '{}.ready'), failed_count >= {} + 3, "
       "archived_count FROM pg_stat_archiver",

@@ -61,11 +61,12 @@ json::object plan_first(const Node& node, const json::object& arguments) {
   return {{"plan", to_json(recovery.plan())}, {"ends", ends_of(recovery.archive().contents)}};
 }
 
-// Returns the "settings" that the data was written with, the "libraries" that its server had loaded, and a "warning".
+// Returns the "settings" that the data was written with, further "parameters" that it needs, and "warnings".
 json::object recover(const Node& node, const json::object& arguments) {
   const bool is_drill = arguments.at("is_drill") == true;
-  PrivateServer server{node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
-                       node.settings.postgresql.superuser.username};
+  PrivateServer server{
+      node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
+      arguments.contains("superuser") ? text_at(arguments, "superuser") : node.settings.postgresql.superuser.username};
   Recovery recovery(node, arguments);
   server.stop("immediate");  // of a command that was interrupted
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
@@ -75,14 +76,21 @@ json::object recover(const Node& node, const json::object& arguments) {
                              : failure);
   }
   const postgres::ConfigPaths paths{.data_directory = server.data};
+  std::string libraries;
+  for (const char* file : {"postgresql.conf", "postgresql.auto.conf"}) {
+    const std::string named =
+        postgres::written_parameter(postgres::read_config(server.data / file), "shared_preload_libraries");
+    if (!named.empty()) libraries = named;
+  }
   // These name things of the lost host, and would win over the new node's own.
   must(postgres::remove_from_auto_conf(
-      paths, {"archive_mode", "archive_command", "archive_library", "ssl", "ssl_cert_file", "ssl_key_file",
-              "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", "ssl_passphrase_command", "hba_file",
-              "ident_file", "data_directory", "external_pid_file", "log_directory", "unix_socket_directories"}));
+      paths,
+      {"archive_mode", "archive_command", "archive_library", "ssl", "ssl_cert_file", "ssl_key_file", "ssl_ca_file",
+       "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", "ssl_passphrase_command", "hba_file", "ident_file",
+       "data_directory", "external_pid_file", "log_directory", "unix_socket_directories", "shared_preload_libraries"}));
   if (is_drill) must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers"}));
   model::ControlData control;
-  std::string warning;
+  Words warnings;
   const std::string failure = failure_of([&] {
     recovery.replay(server, !is_drill);
     control = control_of(server.bin_dir, server.data);
@@ -92,11 +100,12 @@ json::object recover(const Node& node, const json::object& arguments) {
           "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
           "--drill");
     recovery.promote(server);
-    make_own_roles(node, server);
+    make_own_roles(node, server, {});
+    warnings = review_former_logins(server);
     if (is_drill)
       deactivate_cron_jobs(server);
     else
-      warning = disable_subscriptions(server);
+      std::ranges::copy(disable_subscriptions(server), std::back_inserter(warnings));
   });
   server.stop();
   if (!failure.empty()) throw Failed(failure);
@@ -104,10 +113,15 @@ json::object recover(const Node& node, const json::object& arguments) {
   // The agent would take it for this cluster's own.
   if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
     fs::rename(cached, server.data / setup::kFormerConfiguration);
+  // One that is missing here would keep the server from starting, and a drill's workers could reach the living cluster.
+  if (!libraries.empty())
+    warnings.push_back(
+        fmt::format("the former servers loaded {}, and the new one does not. If your tables or programs need them: "
+                    "install them, set shared_preload_libraries with `edit-config`, and restart",
+                    libraries));
   return {{"settings", json::value_from(control.settings)},
-          {"warning", warning},
-          {"libraries", postgres::written_parameter(postgres::read_config(server.data / "postgresql.conf"),
-                                                    "shared_preload_libraries")}};
+          {"parameters", json::value_from(room_for_wal_files_of(server.bin_dir, server.data))},
+          {"warnings", json::value_from(warnings)}};
 }
 
 json::object adopt(const Node& node, const json::object& /*arguments*/) {

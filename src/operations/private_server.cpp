@@ -36,6 +36,7 @@ fs::path PrivateServer::configure(Login settings) const {
   fs::permissions(home, fs::perms::owner_all);
   must(system::write_atomically(home / "pg_hba.conf", "local all all trust\n"));
   settings.insert({{"hba_file", home / "pg_hba.conf"}, {"ident_file", "/dev/null"}});
+  settings.merge(room_for_wal_files_of(bin_dir, data));
   std::string text;
   for (const auto& [name, value] : settings)
     text += fmt::format("{} = {}\n", name, sql_literal(boost::replace_all_copy(value, "\\", "\\\\")));
@@ -86,6 +87,12 @@ void PrivateServer::start(Login settings) const {
     if (found.postmaster && found.file.status == postgres::PostmasterStatus::kReady) return;
   }
   throw Failed("PostgreSQL does not start: " + last_lines(end_of_log(), 6));
+}
+
+Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data) {
+  const std::uint64_t megabytes = std::stoull(control_lines(bin_dir, data).at("Bytes per WAL segment")) >> 20U;
+  if (megabytes <= 16) return {};
+  return {{"min_wal_size", fmt::format("{}MB", 5 * megabytes)}, {"max_wal_size", fmt::format("{}MB", 64 * megabytes)}};
 }
 
 bool has_ended(const system::Fd& child, model::Milliseconds within) {

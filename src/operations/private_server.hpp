@@ -22,6 +22,8 @@ struct PrivateServer {
   void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
 };
 
+// With large WAL files, a server does not start on its defaults. These are the settings that initdb would write.
+Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data);
 // Reaps it then.
 bool has_ended(const system::Fd& child, model::Milliseconds within);
 

@@ -106,6 +106,20 @@ bool raise_limits(const model::ControlData& control, Login& settings) {
   return settings != before;
 }
 
+// Replay of CREATE TABLESPACE takes what it finds there for its own. Had it made the directory, the place would be
+// newer.
+void require_fresh_tablespaces(const PrivateServer& server, const std::map<std::string, fs::path>& former_links,
+                               fs::file_time_type began) {
+  for (const auto& [link, place] : links_of(server.data)) {
+    if (former_links.contains(link) || fs::last_write_time(place) >= began) continue;
+    server.stop("immediate");
+    throw Failed(fmt::format(
+        "{} had files of an earlier drill or attempt, which have mixed with the recovered ones: remove PG_{}_* there, "
+        "and begin again",
+        place.string(), major_version_in(server.data)));
+  }
+}
+
 bool lacks_role(std::string_view refusal) {
   return refusal.find("FATAL:  role \"") != std::string_view::npos;
 }
@@ -193,6 +207,8 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
   raise_limits(control_of(server.bin_dir, server.data), settings);
   if (has_been_promoted(server)) return server.start(settings);
   must(postgres::make_standby_signal(server.data));
+  const auto former_links = links_of(server.data);
+  const auto began = fs::file_time_type::clock::now() - std::chrono::seconds(2);  // a file's time is coarser
   RecoveryLog log(server);
   const auto launch = [&] {
     system::Fd process = server.launch(settings, tool_->wal_source(server.data).environment);
@@ -204,7 +220,7 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
   for (const auto deadline = Clock::now() + kLongestStep; failure.empty();) {
     const bool is_gone = has_ended(process, std::chrono::milliseconds(100));
     log.read_on();
-    if (log.has_stopped && !is_gone && is_at_end(server)) return;
+    if (log.has_stopped && !is_gone && is_at_end(server)) return require_fresh_tablespaces(server, former_links, began);
     failure = Clock::now() > deadline ? "it has not ended within a week" : log.obstacle();
     if (const std::uint64_t free = must(system::free_space(server.data)); free < room_for_others)
       failure = fmt::format("it would fill the disk, which has only {} MB left: make room", free >> 20U);
@@ -279,8 +295,9 @@ void Recovery::promote(PrivateServer& server) {
     }
     for (const fs::path& file : stand_ins) fs::remove(file);
   }
-  // By this commit a later recovery knows when the timeline began.
+  // By this commit a later recovery knows when the timeline began. Standbys need its first file from the archive.
   ask(server.login(), "SELECT txid_current()");
+  ask(server.login(), "SELECT pg_switch_wal()");
 }
 
 // The tool removes whatever its backup lacks, so it works in a directory that has only the server's state.
@@ -311,13 +328,21 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
   if (!failure.empty()) throw Failed(failure);
 }
 
-void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, model::Timeline timeline) {
-  const model::Timeline own = control_of(node.bin_dir(), node.data()).checkpoint_timeline;
+void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,
+                     model::Timeline timeline) {
+  const auto found = std::ranges::find(contents.backups, backup, &Backup::label);
+  if (found == contents.backups.end()) throw Failed("the repository lacks the backup " + backup);
+  const model::Timeline own = found->timeline;
   if (timeline <= own) return;
   const std::string history = tool.history(contents, timeline);
-  if (history.empty())
-    throw Failed(
-        fmt::format("the repository lacks the history of timeline {}: `status` tells if the archiver fails", timeline));
+  const auto parents = postgres::parse_history_file(history);
+  const auto has_branch_on = [&](model::Timeline one) {
+    return contents.wal_files.contains(postgres::wal_file_name(one, parents.back().lsn, contents.segment_size));
+  };
+  // For the file in which it branches off, PostgreSQL would take the former timeline's, and replay all of that.
+  if (parents.empty() || (has_branch_on(parents.back().timeline) && !has_branch_on(timeline)))
+    throw Failed(fmt::format("the repository lacks the beginning of timeline {}: `status` tells if the archiver fails",
+                             timeline));
   must(postgres::keep_history_file(node.data(), timeline, history));
   for (model::Timeline between{own.value + 1}; between < timeline; ++between.value) {
     if (const std::string text = tool.history(contents, between); !text.empty())

@@ -50,7 +50,8 @@ bool has_been_promoted(const PrivateServer& server);
 void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup);
 // Without the history of the cluster's timeline, a restored standby would replay the archive past the place where that
 // has branched off. It asks for none before it has the primary or the archive.
-void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, model::Timeline timeline);
+void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,
+                     model::Timeline timeline);
 // Takes back what a killed restore_own_data() has left, so that the state is in the data directory again.
 void give_up_restoring(const Node& node);
 // Sends what waits for the archiver in that stopped copy of the member's data.

@@ -8,6 +8,7 @@
 #include "operations/steps.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/conninfo.hpp"
+#include "settings/reader.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
@@ -136,11 +137,10 @@ void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& t
 // Not the room here, the network or the archive: the backup's own files are missing or wrong.
 bool blames_the_backup(const std::string& failure) {
   const auto has = [&](const char* words) { return failure.find(words) != std::string::npos; };
-  if (!failure.starts_with("pg_dumpall")) return is_of_bad_file(failure);
+  if (!failure.starts_with(kUnreadable)) return is_of_bad_file(failure);
   return has("invalid page") || has("could not read block") || has("could not open file");
 }
 
-// Reading every row also checks the pages' checksums.
 json::object verify(const Node& node, const json::object& arguments) {
   const system::Fd lock = node.lock("verification");
   const fs::path scratch = node.data() += ".verify";
@@ -160,10 +160,7 @@ json::object verify(const Node& node, const json::object& arguments) {
     require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
     fetch_for_trial(recovery, server.data, scratch / "tablespaces");
     reached = recover_beside(node, recovery, server);
-    tell_progress("reading every row");
-    run({server.bin_dir / "pg_dumpall", "-h", server.home, "-p", "5432", "-U", server.user, "--no-sync",
-         "--lock-wait-timeout=60s", "-f", "/dev/null"},
-        {.environment = {"PGOPTIONS=" + server.login().at("options")}});
+    read_every_row(server);
   });
   server.stop("immediate");
   // Not before the replay: then the links are the backup's, and lead to the places of then.
@@ -255,12 +252,18 @@ json::object end_recovery(const Node& node, const json::object& arguments) {
   Recovery recovery(node, arguments);
   come_to_the_end(node, recovery, arguments);
   recovery.promote(server);
-  make_own_roles(node, server);
-  const std::string warning = disable_subscriptions(server);
+  // There is no way back any more, so the cluster starts whatever fails here.
+  Words warnings;
+  const std::string roleless =
+                        failure_of([&] { make_own_roles(node, server, settings::mapping_at(arguments, "expiries")); }),
+                    subscribed = failure_of([&] { warnings = disable_subscriptions(server); });
+  if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
+  if (!subscribed.empty()) warnings.push_back("a subscription still runs, and skips rows: " + subscribed);
   server.stop();
   // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
   tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));
-  return {{"warning", warning}, {"timeline", control_of(server.bin_dir, server.data).checkpoint_timeline.value}};
+  return {{"warnings", json::value_from(warnings)},
+          {"timeline", control_of(server.bin_dir, server.data).checkpoint_timeline.value}};
 }
 
 // "new_timeline": the one that the restore has begun. Release 0.2.0 has not noted it.
@@ -270,7 +273,7 @@ json::object restore_standby(const Node& node, const json::object& arguments) {
   const auto tool = backup_tool(node);
   restore_own_data(node, *tool, {.label = text_at(arguments, "backup")});
   if (const json::value* timeline = arguments.if_contains("new_timeline"))
-    put_on_timeline(node, *tool, tool->contents(text_at(arguments, "system_id")),
+    put_on_timeline(node, *tool, tool->contents(text_at(arguments, "system_id")), text_at(arguments, "backup"),
                     {timeline->to_number<std::uint32_t>()});
   return {};
 }
@@ -302,7 +305,7 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))
     throw Failed("more WAL was written since the last backup than a new copy is large");
   restore_own_data(node, recovery.tool(), backup);
-  put_on_timeline(node, recovery.tool(), recovery.archive().contents, recovery.archive().present);
+  put_on_timeline(node, recovery.tool(), recovery.archive().contents, backup.label, recovery.archive().present);
 }
 
 std::vector<Step> restore_steps() {

@@ -10,7 +10,7 @@ namespace matriarch::postgres {
 asio::awaitable<Outcome> make_role(Connection& connection, model::Credentials credentials, std::string options, Deadline deadline);
 // What pg_rewind may do without being a superuser.
 asio::awaitable<Outcome> grant_rewind(Connection& connection, std::string role, Deadline deadline);
-// Nothing of what follows on this connection is logged by the server or its extensions.
+// Nothing of what follows on this connection is logged by the server, its extensions or the site's triggers.
 asio::awaitable<Outcome> silence_logging(Connection& connection, Deadline deadline);
 
 

@@ -144,9 +144,10 @@ def test_a_restore_goes_back_after_a_kill(cluster, number):
 def test_a_standby_is_made_anew_from_the_repository(cluster):
     standby, rows = cluster.replicas()[0], cluster.add_row()
     (log := standby.directory / f"{cluster.scope}-restore.log").unlink(missing_ok=True)
+    (own := standby.data / "only_here").write_text("a copy of the primary lacks it")
     cluster.do("reinit", cluster.scope, standby.name, "--force", "--wait")
     cluster.all_have(rows)
-    assert "completed successfully" in log.read_text()
+    assert "completed successfully" in log.read_text() and own.exists()
 
 
 def test_a_gap_is_named_until_the_schedule_has_taken_a_backup(cluster):

@@ -1,12 +1,18 @@
 """After a restore the cluster is whole, and does nothing behind the operator's back (docs/backups.md)."""
 import contextlib
 import time
+from pathlib import Path
 
 import pytest
 from herd import system
-from herd.day_two import DayTwo
+from herd.day_two import DayTwo, fetched
 
 pytestmark = pytest.mark.long
+
+# It fails with the search_path of Matriarch's sessions.
+AUDIT = """CREATE TABLE ddl_log (tag text);
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO ddl_log VALUES (tg_tag); END $$;
+CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit()"""
 
 
 def alone(node, statement, *values):
@@ -15,8 +21,8 @@ def alone(node, statement, *values):
 
 
 @contextlib.contextmanager
-def pair(build, **parameters):
-    with DayTwo(build, size=2, postgresql={"parameters": {"archive_mode": "on"} | parameters}) as cluster:
+def backed_up(build, size=2, **parameters):
+    with DayTwo(build, size=size, newer_pgbackrest=True, postgresql={"parameters": {"archive_mode": "on"} | parameters}) as cluster:
         cluster.start()
         cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
         yield cluster
@@ -31,7 +37,7 @@ def restore(cluster):
 
 
 def test_a_standby_that_cannot_reach_the_primary_replays_nothing_that_was_given_up(build):
-    with pair(build) as cluster:
+    with backed_up(build) as cluster:
         primary, [standby] = cluster.leader(), cluster.replicas()
         mark(cluster)
         for _ in range(3):
@@ -45,8 +51,9 @@ def test_a_standby_that_cannot_reach_the_primary_replays_nothing_that_was_given_
 
 
 def test_the_clusters_own_roles_are_made_if_they_are_younger(build):
-    with pair(build) as cluster:
+    with backed_up(build) as cluster:
         roles = [role for role, in cluster.leader().query("SELECT rolname FROM pg_roles WHERE rolcanlogin AND NOT rolsuper")]
+        cluster.write(AUDIT)
         cluster.write(";".join(f"ALTER ROLE {role} RENAME TO former_{role}" for role in roles))
         mark(cluster)
         cluster.write(";".join(f"ALTER ROLE former_{role} RENAME TO {role}" for role in roles))
@@ -55,7 +62,7 @@ def test_the_clusters_own_roles_are_made_if_they_are_younger(build):
 
 
 def test_a_prepared_transaction_and_a_recovery_conf_of_its_own_stop_no_standby(build):
-    with pair(build, max_prepared_transactions=5) as cluster:
+    with backed_up(build, max_prepared_transactions=5) as cluster:
         [standby] = cluster.replicas()
         standby.extra["postgresql"] = {"recovery_conf": {"recovery_min_apply_delay": "1ms"}}
         type(standby).write_settings(standby)
@@ -69,13 +76,54 @@ def test_a_prepared_transaction_and_a_recovery_conf_of_its_own_stop_no_standby(b
         system.wait_until(lambda: standby.rows_so_far("SELECT count(*) FROM rows") == [(1001,)], 10, "the standby follows")
 
 
+def test_on_13_with_large_wal_files_a_login_that_had_expired_and_a_timeout(build, monkeypatch):
+    monkeypatch.setattr(system, "POSTGRES_BIN", Path(fetched(13)))
+    parameters = {"archive_mode": "on", "statement_timeout": "1s", "password_encryption": "scram-sha-256"}
+    with DayTwo(build, size=2, postgresql={"parameters": parameters}) as cluster:
+        for node in cluster.nodes:
+            node.extra["bootstrap"] = {"initdb": [{"wal-segsize": "64"}, "data-checksums", {"auth-local": "trust"}, {"auth-host": "scram-sha-256"}]}
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
+        [(role,)] = cluster.leader().query("SELECT rolname FROM pg_roles WHERE rolreplication AND NOT rolsuper")
+        cluster.write(f"ALTER ROLE {role} VALID UNTIL '2020-01-01'")
+        mark(cluster)
+        cluster.write(f"ALTER ROLE {role} VALID UNTIL '2200-01-01'; INSERT INTO rows VALUES (0)")
+        assert "Warning" not in restore(cluster)
+        cluster.all_have(1000, 13)
+        assert cluster.leader().query(f"SELECT date_part('year', rolvaliduntil) FROM pg_roles WHERE rolname = '{role}'") == [(2200,)]
+
+
+def test_what_an_earlier_recovery_left_in_a_tablespace_is_not_taken_for_data(build):
+    with backed_up(build, size=1) as cluster:
+        alone(cluster.leader(), f"CREATE TABLESPACE brief LOCATION '{system.owned_directory(cluster.work / 'brief')}'")
+        mark(cluster)
+        alone(cluster.leader(), "DROP TABLESPACE brief")
+        assert cluster.rows_beside("--to-name", "then") == 1000
+        time.sleep(2)
+        assert "files of an earlier drill" in cluster.refuses("restore", "--to-name", "then", "--beside", cluster.leader().directory / "again")
+
+
+def test_a_trial_reads_materialized_views_and_needs_no_lock_for_all(build):
+    with backed_up(build, size=1, max_locks_per_transaction=32, max_connections=25) as cluster:
+        for first in range(0, 6000, 200):
+            cluster.write(";".join(f"CREATE TABLE t{number} ()" for number in range(first, first + 200)))
+        assert "the schema was not tried" in cluster.do("upgrade-major", "--to", 17, "--bin-dir", fetched(17), "--check")
+        cluster.write("CREATE MATERIALIZED VIEW report AS SELECT 1")
+        cluster.do("backup", "verify")
+        alone(cluster.leader(), "CHECKPOINT")
+        (cluster.leader().data / cluster.leader().query("SELECT pg_relation_filepath('report')")[0][0]).unlink()
+        cluster.do("backup", "now", "--type", "full", "--member", cluster.leader().name)
+        assert "public.report of postgres cannot be read" in cluster.refuses("backup", "verify")
+
+
 def test_a_subscription_skips_no_rows_unseen(build):
     logical = {"postgresql": {"parameters": {"wal_level": "logical"}}, "ignore_slots": [{"type": "logical"}]}
-    with pair(build) as cluster, DayTwo(build, size=1, **logical) as publisher:
+    with backed_up(build) as cluster, DayTwo(build, size=1, **logical) as publisher:
         publisher.start()
         publisher.write("CREATE PUBLICATION feed FOR TABLE rows")
         alone(cluster.leader(), "CREATE SUBSCRIPTION feed CONNECTION %s PUBLICATION feed", publisher.leader().dsn())
         cluster.all_have(2000)
+        cluster.write(AUDIT)
         mark(cluster)
         publisher.add_row()
         cluster.all_have(2001)

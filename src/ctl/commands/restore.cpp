@@ -120,14 +120,15 @@ class Restore {
 
   void end_recovery() {
     const json::object ended = members_.run_on(members_.primary, "end-recovery", aim());
-    operation_.record["warning"] = ended.at("warning");
+    operation_.record["warnings"] = ended.at("warnings");
     aim()["new_timeline"] = ended.at("timeline");
   }
 
   // Last, where it is read.
   void back_up() {
     take_first_backup(members_);
-    if (const std::string warning = operation_.text("warning"); !warning.empty())
+    if (!operation_.record.contains("warnings")) return;
+    for (const std::string& warning : json::value_to<Words>(operation_.record.at("warnings")))
       members_.say("Warning: " + warning + ".");
   }
 
