@@ -120,6 +120,7 @@ class Restore {
 
   void end_recovery() {
     const json::object ended = members_.run_on(members_.primary, "end-recovery", aim());
+    if (ended.empty()) return;  // from an agent of release 0.2.0
     operation_.record["warnings"] = ended.at("warnings");
     aim()["new_timeline"] = ended.at("timeline");
   }
