@@ -152,7 +152,7 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
   const auto under_way = std::make_shared<HandOver>(executor_, world_.clock, how);
   if (how.hands_over) {
     stop.on_shutdown_checkpoint = [this, under_way](const ports::ShutdownPositions& positions) {
-      asio::co_spawn(executor_, hand_over_while_archiving(under_way, positions.last), EndsTheAgent{});
+      asio::co_spawn(executor_, hand_over_while_archiving(under_way, positions), EndsTheAgent{});
     };
     stop.another_archives = [this] {
       const auto view = world_.store.view();
@@ -192,21 +192,23 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
 }
 
 // After its last checkpoint the server writes nothing any more, but it lives until everything is archived. Nobody has
-// to wait for that once a successor has all there is.
-asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last) {
+// to wait for that once a successor has all there is. That includes the checkpoint, which comes a whole WAL file after
+// the last position: without it this node would have to be rewound.
+asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOver> under_way,
+                                                          ports::ShutdownPositions end) {
   constexpr Milliseconds kFirstPause{20}, kLongestPause{500};  // a successor that is down stays so for a while
   Alarm pause(executor_, world_.clock);
   bool has_successor = false;
   for (Milliseconds between = kFirstPause; !has_successor && !under_way->has_stopped;
        between = std::min(between * 3 / 2, kLongestPause)) {
-    has_successor = co_await a_successor_has(last);
+    has_successor = co_await a_successor_has(model::Lsn{end.checkpoint.value + 1});
     if (!has_successor) co_await pause.sleep_until(world_.clock.now() + between);
   }
   if (under_way->has_stopped) co_return;
   under_way->gives_back = true;
   serve_no_more();
   under_way->how.writes_no_more();
-  co_await give_lease_back(last);
+  co_await give_lease_back(end.last);
   if (!under_way->has_stopped) under_way->how.handed_over();
   under_way->over.ring();
 }

@@ -66,7 +66,8 @@ class StepDown {
   boost::asio::awaitable<void> write_dirty_buffers();
   boost::asio::awaitable<bool> a_successor_keeps_up();
   boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
-  boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way, model::Lsn last);
+  boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way,
+                                                         ports::ShutdownPositions end);
   boost::asio::awaitable<Successors> ask_successors();
   bool can_take_over(const Successors& successors) const;
   boost::asio::awaitable<bool> a_successor_has(model::Lsn last);
