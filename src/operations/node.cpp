@@ -34,7 +34,8 @@ std::string complaint_in(const std::string& said) {
 
 boost::asio::awaitable<bool> passes(const std::function<void()>* watch, std::string* objection) {
   *objection = failure_of(*watch);
-  co_return objection->empty();
+  const bool has_passed = objection->empty();
+  co_return has_passed;
 }
 
 }  // namespace
