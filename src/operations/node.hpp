@@ -6,11 +6,11 @@
 #include <boost/json.hpp>
 #include <filesystem>
 #include <functional>
-#include <stdexcept>
 
 #include "model/json_text.hpp"
 #include "model/postgres.hpp"
 #include "model/settings.hpp"
+#include "operations/vocabulary.hpp"
 #include "settings/local.hpp"
 #include "system/error.hpp"
 #include "system/fd.hpp"
@@ -20,13 +20,6 @@ namespace matriarch::operations {
 namespace fs = std::filesystem;
 namespace json = boost::json;
 using model::text_at;
-using Words = std::vector<std::string>;
-using Login = std::map<std::string, std::string>;  // libpq's keywords
-
-// Its text is for the operator.
-struct Failed : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
 
 template <typename T, typename Error>
 T must(tl::expected<T, Error> result) {

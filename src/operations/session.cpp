@@ -24,10 +24,6 @@ std::vector<Words> Session::ask(const std::string& sql, model::Milliseconds limi
   return texts;
 }
 
-void Session::await(boost::asio::awaitable<ports::PostgresResult<void>> work) {
-  if (const auto outcome = result_of(io_, std::move(work)); !outcome) throw Failed(outcome.error().what);
-}
-
 Words column_of(const std::vector<Words>& rows) {
   Words values;
   values.reserve(rows.size());

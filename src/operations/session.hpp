@@ -4,8 +4,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "operations/node.hpp"
-#include "ports/postgres.hpp"
+#include "operations/vocabulary.hpp"
 #include "postgres/connection/connection.hpp"
 
 namespace matriarch::operations {
@@ -37,7 +36,10 @@ class Session {
   std::string ask_one(const std::string& sql) { return ask(sql).at(0).at(0); }
   // For what the agent does on a connection of its own. Throws Failed.
   postgres::Connection& connection() { return *connection_; }
-  void await(boost::asio::awaitable<ports::PostgresResult<void>> work);
+  template <typename Outcome>
+  void await(boost::asio::awaitable<Outcome> work) {
+    if (const Outcome outcome = result_of(io_, std::move(work)); !outcome) throw Failed(outcome.error().what);
+  }
 
  private:
   boost::asio::io_context io_;
