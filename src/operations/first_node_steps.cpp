@@ -72,8 +72,11 @@ json::object recover(const Node& node, const json::object& arguments) {
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
   if (const std::string failure = failure_of([&] { recovery.fetch(server.data, {}); }); !failure.empty()) {
     const bool is_occupied = failure.find("[040]") != std::string::npos;  // pgBackRest's code
-    throw Failed(is_occupied ? "a tablespace's directory has files, as after an earlier drill: remove them. " + failure
-                             : failure);
+    const std::string advice = is_occupied
+                                   ? "a tablespace's directory has files, of an earlier drill or of a server "
+                                     "on this host: use another host, or move them away if no server runs on them. "
+                                   : "";
+    throw Failed(advice + failure);
   }
   const postgres::ConfigPaths paths{.data_directory = server.data};
   std::string libraries;

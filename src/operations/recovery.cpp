@@ -114,9 +114,9 @@ void require_fresh_tablespaces(const PrivateServer& server, const std::map<std::
     if (former_links.contains(link) || fs::last_write_time(place) >= began) continue;
     server.stop("immediate");
     throw Failed(fmt::format(
-        "{} had files of an earlier drill or attempt, which have mixed with the recovered ones: remove PG_{}_* there, "
-        "and begin again",
-        place.string(), major_version_in(server.data)));
+        "{} had files of an earlier drill or attempt, which have mixed with the recovered ones: move PostgreSQL's "
+        "directory out of it, and begin again",
+        place.string()));
   }
 }
 
