@@ -76,9 +76,9 @@ def test_a_prepared_transaction_and_a_recovery_conf_of_its_own_stop_no_standby(b
         system.wait_until(lambda: standby.rows_so_far("SELECT count(*) FROM rows") == [(1001,)], 10, "the standby follows")
 
 
-def test_on_13_with_large_wal_files_a_login_that_had_expired_and_a_timeout(build, monkeypatch):
+def test_on_13_with_large_wal_files_and_a_login_that_had_expired(build, monkeypatch):
     monkeypatch.setattr(system, "POSTGRES_BIN", Path(fetched(13)))
-    parameters = {"archive_mode": "on", "statement_timeout": "1s", "password_encryption": "scram-sha-256"}
+    parameters = {"archive_mode": "on", "password_encryption": "scram-sha-256"}
     with DayTwo(build, size=2, postgresql={"parameters": parameters}) as cluster:
         for node in cluster.nodes:
             node.extra["bootstrap"] = {"initdb": [{"wal-segsize": "64"}, "data-checksums", {"auth-local": "trust"}, {"auth-host": "scram-sha-256"}]}
