@@ -212,7 +212,7 @@ void Guardian::find_postgres_by_directory() {
   const auto postmaster = find_postmaster(job_.data_directory);
   if (!postmaster) {
     instance_.assume_ended(ProcessRef{}, now_since_boot());  // backends may have outlived it
-  } else if (carries_mark(static_cast<pid_t>(postmaster->pid), mark(Ward::kPostgres, job_.run_directory))) {
+  } else if (is_ward(static_cast<pid_t>(postmaster->pid), Ward::kPostgres, job_.run_directory)) {
     adopt_if_alive(*postmaster, false);
   } else {
     journal_.say("PostgreSQL runs, process %lld, which no guardian started: left to the agent",
@@ -259,6 +259,8 @@ FenceInput Guardian::look_at_page() {
 
 Input Guardian::gather() {
   Input input{.stop_limit = job_.stop_limit, .agent = agent_.take_view(), .store = store_.take_view()};
+  if (input.agent.ended) acknowledgement_.agent_ended_with = static_cast<std::uint16_t>(input.agent.exit_code);
+  if (input.store.ended) acknowledgement_.store_ended_with = static_cast<std::uint16_t>(input.store.exit_code);
   instance_.look(spared(), state_.fence.phase == FencePhase::kKilling);
   input.strays = input.agent.running ? 0 : count_strays();
   input.stop_asked = std::exchange(stop_asked_, false);
@@ -288,6 +290,7 @@ void Guardian::obey(const Orders& orders) {
   if (supervision.kill_agent) agent_.signal(SIGKILL);
   if (supervision.terminate_store) store_.signal(SIGTERM);
   if (supervision.kill_store) store_.signal(SIGKILL);
+  if (supervision.start_store || supervision.start_agent) page_.acknowledgement().write(acknowledgement_);  // how the last one ended
   if (supervision.start_store) start_program(store_, "store");
   if (supervision.start_agent) start_program(agent_, "agent");
   if (!agent_.running() && !agent_is_due_soon(state_.supervision, now_since_boot())) agent_.keep_listeners({});

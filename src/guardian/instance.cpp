@@ -7,8 +7,6 @@
 #include <array>
 #include <csignal>
 
-#include "guardian/marks.hpp"
-
 namespace matriarch::guardian {
 namespace {
 
@@ -31,7 +29,7 @@ int wait_status(const system::ExitStatus& status) {
 
 }  // namespace
 
-Instance::Instance(std::string data_directory) : data_directory_(std::move(data_directory)), tree_(kMostProcesses) {
+Instance::Instance(std::string data_directory) : data_directory_{std::move(data_directory)}, tree_(kMostProcesses) {
   killed_.reserve(kMostProcesses);
 }
 
@@ -56,7 +54,7 @@ system::SystemResult<void> Instance::adopt(const ProcessRef& postmaster) {
   is_child_ = stat->parent == ::getpid();
   forget_evidence();
   view_.postmaster_alive = true;
-  if (const auto directory = system::process_directory(stat->pid)) data_directory_ = *directory;
+  if (const auto directory = directory_of(stat->pid)) data_directory_ = *directory;
   return {};
 }
 

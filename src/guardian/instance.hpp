@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "guardian/fence.hpp"
+#include "guardian/marks.hpp"
 #include "system/fd.hpp"
 #include "system/process.hpp"
 #include "system/process_tree.hpp"
@@ -58,7 +59,7 @@ class Instance {
   // True once for each postmaster: it has ended and nothing of it is left.
   bool take_end() noexcept;
 
-  void set_data_directory(std::string resolved) { data_directory_ = std::move(resolved); }
+  void set_data_directory(std::string resolved) { data_directory_ = {std::move(resolved)}; }
   void set_known_standby(bool known) noexcept { view_.known_standby = known; }
   void set_foreign(bool foreign) noexcept { view_.foreign = foreign; }
   // "1" written there kills every process of PostgreSQL at once, forks in flight included.
@@ -74,7 +75,7 @@ class Instance {
   void end(int status, Instant now) noexcept;
   void forget_evidence() noexcept;
 
-  std::string data_directory_;
+  DataDirectory data_directory_;
   system::ProcessTree tree_;
   std::vector<ProcessRef> killed_;  // by us: once is enough. Reserved
   PostgresView view_;

@@ -1,8 +1,11 @@
 #include "guardian/marks.hpp"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -62,6 +65,19 @@ std::string_view read_link(pid_t pid, const char* link, LinkBuffer& buffer) {
   return {buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
 
+// From the kernel's cache: the disk may hang.
+std::optional<DirectoryId> id_of(const std::string& path) {
+  struct statx info {};
+  if (::statx(AT_FDCWD, path.c_str(), AT_STATX_DONT_SYNC, STATX_INO, &info) != 0) return std::nullopt;
+  return DirectoryId{.device = makedev(info.stx_dev_major, info.stx_dev_minor), .inode = info.stx_ino};
+}
+
+// A namesake that works has its directory. So where that cannot be told, the process is ours.
+bool means_another_directory(pid_t pid, const std::string& resolved_path) {
+  const auto theirs = id_of(proc_file(pid, "root") + resolved_path), ours = id_of(resolved_path);
+  return theirs && ours && *theirs != *ours;
+}
+
 bool is_titled_backend(pid_t pid) {
   const auto arguments = system::process_arguments(pid);
   return arguments && !arguments->empty() && arguments->front().starts_with("postgres: ");
@@ -115,22 +131,37 @@ bool carries_mark(pid_t pid, std::string_view wanted) {
   return false;
 }
 
-std::vector<system::ProcessStat> find_marked(std::string_view wanted) {
-  return find_processes([wanted](pid_t pid) { return carries_mark(pid, wanted); });
+bool is_ward(pid_t pid, Ward ward, const std::string& run_directory) {
+  return carries_mark(pid, mark(ward, run_directory)) && !means_another_directory(pid, resolved(run_directory));
 }
 
-bool is_postgres_in(pid_t pid, std::string_view data_directory) {
+std::vector<system::ProcessStat> find_wards(Ward ward, const std::string& run_directory) {
+  return find_processes([&](pid_t pid) { return is_ward(pid, ward, run_directory); });
+}
+
+std::optional<DataDirectory> directory_of(pid_t pid) {
+  const auto path = system::process_directory(pid);
+  if (!path) return std::nullopt;
+  return DataDirectory{.path = std::string(without_deleted(*path)), .id = id_of(proc_file(pid, "cwd"))};
+}
+
+bool is_postgres_in(pid_t pid, const DataDirectory& directory) {
   LinkBuffer buffer;
   const auto program = without_deleted(read_link(pid, "exe", buffer));
   const auto name = program.substr(program.rfind('/') + 1);
   if (name != "postgres" && name != "postmaster") return false;
-  return without_deleted(read_link(pid, "cwd", buffer)) == data_directory;
+  const auto theirs = id_of(proc_file(pid, "cwd")), ours = directory.id ? directory.id : id_of(directory.path);
+  if (theirs && theirs == ours) return true;
+  // A directory that was removed, or whose disk has failed, is known by its place.
+  const auto path = read_link(pid, "cwd", buffer);
+  if (without_deleted(path) != directory.path || (theirs && ours && path == directory.path)) return false;
+  return !means_another_directory(pid, directory.path.substr(0, directory.path.rfind('/') + 1));
 }
 
-std::vector<system::ProcessStat> find_orphaned_backends(std::string_view data_directory) {
-  auto found = find_processes([data_directory](pid_t pid) { return is_postgres_in(pid, data_directory); });
-  std::erase_if(found, [data_directory](const system::ProcessStat& stat) {
-    return is_postgres_in(stat.parent, data_directory) || !is_titled_backend(stat.pid);
+std::vector<system::ProcessStat> find_orphaned_backends(const DataDirectory& directory) {
+  auto found = find_processes([&](pid_t pid) { return is_postgres_in(pid, directory); });
+  std::erase_if(found, [&](const system::ProcessStat& stat) {
+    return is_postgres_in(stat.parent, directory) || !is_titled_backend(stat.pid);
   });
   return found;
 }
@@ -140,7 +171,7 @@ std::optional<ProcessRef> find_postmaster(const std::string& data_directory) {
   const auto text = system::read_file(data_directory + "/postmaster.pid", kMaxPidFile);
   if (!text) return std::nullopt;
   const auto pid = parse_pid(std::string_view(*text).substr(0, text->find('\n')));
-  if (!pid || !is_postgres_in(*pid, resolved(data_directory))) return std::nullopt;
+  if (!pid || !is_postgres_in(*pid, {resolved(data_directory)})) return std::nullopt;
   return identify(*pid);
 }
 

@@ -114,7 +114,8 @@ struct Acknowledgement {
   FenceReason reason = FenceReason::kNone;  // of the fence that is going on, else of the last one
   std::uint32_t stopping = 0;               // 1: the guardian was told to end
   std::uint32_t postmaster_is_foreign = 0;  // 1: adopted, and no lease covered it so far
-  std::uint32_t reserved = 0;
+  std::uint16_t agent_ended_with = 0;       // the last time: its exit code, or 128 and the signal
+  std::uint16_t store_ended_with = 0;
   std::uint64_t armed_term = 0;   // the guardian watches the end of this lease; 0: none. What promotion waits for
   std::uint64_t fences = 0;       // finished ones
   std::uint64_t fenced_term = 0;  // of the last fence

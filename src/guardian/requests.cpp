@@ -96,7 +96,7 @@ ControlMessage Guardian::adopt_postgres(const ControlServer::Request& request) {
     return {.kind = MessageKind::kDone, .process = postmaster};
   }
   if (instance_.view().postmaster_alive) return refused(EEXIST, "another PostgreSQL is under guard");
-  const bool is_postgres = is_postgres_in(static_cast<pid_t>(postmaster.pid), resolved(job_.data_directory));
+  const bool is_postgres = is_postgres_in(static_cast<pid_t>(postmaster.pid), {resolved(job_.data_directory)});
   if (!is_postgres) return refused(ESRCH, "that process is no PostgreSQL in " + job_.data_directory);
   if (auto adopted = instance_.adopt(postmaster); !adopted) return refused(adopted.error());
   instance_.set_foreign(true);

@@ -15,10 +15,7 @@ constexpr std::size_t kMostStrays = 1024;  // more are found by the next look
 }  // namespace
 
 Strays::Strays(std::string run_directory)
-    : agent_mark_(mark(Ward::kAgent, run_directory)),
-      store_mark_(mark(Ward::kStore, run_directory)),
-      postgres_mark_(mark(Ward::kPostgres, run_directory)),
-      tree_(kMostStrays) {}
+    : run_directory_(std::move(run_directory)), postgres_mark_(mark(Ward::kPostgres, run_directory_)), tree_(kMostStrays) {}
 
 std::span<const system::ProcessStat> Strays::look(std::span<const pid_t> spare) {
   found_.clear();
@@ -29,8 +26,8 @@ std::span<const system::ProcessStat> Strays::look(std::span<const pid_t> spare) 
     const auto is_spared = [spare](const system::ProcessStat& process) {
       return std::find(spare.begin(), spare.end(), process.pid) != spare.end();
     };
-    for (const std::string& wanted : {agent_mark_, store_mark_}) {
-      for (const system::ProcessStat& process : find_marked(wanted)) {
+    for (const Ward ward : {Ward::kAgent, Ward::kStore}) {
+      for (const system::ProcessStat& process : find_wards(ward, run_directory_)) {
         if (!is_spared(process)) found_.push_back(process);
       }
     }

@@ -23,8 +23,7 @@ class Strays {
   void kill();  // SIGKILL to what look() found
 
  private:
-  std::string agent_mark_;
-  std::string store_mark_;
+  std::string run_directory_;
   std::string postgres_mark_;
   system::ProcessTree tree_;
   std::vector<system::ProcessStat> found_;

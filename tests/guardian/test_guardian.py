@@ -392,6 +392,26 @@ def test_sighup_goes_to_the_agent(node):
     wait_for(lambda: "reload" in node.ask("news"))
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="a mount namespace needs root")
+def test_namesakes_in_a_container_are_left_alone(node):
+    """The same paths and marks, but other directories."""
+    node.started()
+    agent = next(pid for pid in node.tree() if b"\0agent\0" in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes())
+    marks = dict(one.split("=", 1) for one in pathlib.Path(f"/proc/{agent}/environ").read_text().split("\0") if one)
+    subprocess.run(["cp", "-a", node.data, node.directory / "other"], check=True)
+    inside = ["unshare", "-m", "sh", "-c", f'mount --bind {node.directory}/other {node.data} && mount -t tmpfs none {node.run} && exec "$@"', "sh"]
+    namesakes = [subprocess.Popen([*inside, "sleep", "60"], env=marks),
+                 subprocess.Popen(inside + nodes.as_user([f"{nodes.POSTGRES}/postgres", "-D", node.data, "-k", node.data]), stderr=subprocess.DEVNULL)]
+    wait_for(lambda: (node.directory / "other/postmaster.pid").exists())
+    kill(node.guardian.pid)
+    node.guardian.wait()
+    node.started().primary(ttl_ms=5000, writers=0)
+    node.ask("release")
+    node.wait_for_state(fences=1)
+    wait_for(lambda: not alive(node.postmaster))
+    assert not alive(agent) and [one.poll() for one in namesakes] == [None, None]
+
+
 def test_a_second_guardian_is_refused(node):
     node.started()
     first = node.guardian
