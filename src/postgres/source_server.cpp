@@ -15,11 +15,12 @@ asio::awaitable<QueryResult<std::unique_ptr<Connection>>> replication_connection
                                                                                  const ports::Source& leader,
                                                                                  Deadline deadline) {
   auto conninfo = source_conninfo(*site.settings, leader, site.postgresql().replication);
+  if (!conninfo) co_return tl::unexpected(QueryError{.what = "its connection URL cannot be read: " + leader.conn_url});
   (*conninfo)["replication"] = "1";
   (*conninfo)["target_session_attrs"] = "read-write";
   (*conninfo)["connect_timeout"] = "3";
   (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
-  conninfo->erase("dbname");
+  (*conninfo)["dbname"] = "replication";  // what a password file is searched for
   co_return co_await Connection::open(*conninfo, deadline);
 }
 
@@ -98,8 +99,6 @@ asio::awaitable<model::Result<void, std::string>> checkpoint_at(Site& site, cons
 
 asio::awaitable<model::Result<Remote, std::string>> ask_leader(Site& site, const ports::Source& leader,
                                                                model::Timeline local, Deadline deadline) {
-  const auto primary = co_await check_not_in_recovery(site, leader, deadline);
-  if (!primary) co_return tl::unexpected(primary.error());
   const auto connection = co_await replication_connection(site, leader, deadline);
   if (!connection) co_return tl::unexpected(connection.error().what);
   std::string identify = "IDENTIFY_SYSTEM";

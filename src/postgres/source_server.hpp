@@ -19,6 +19,7 @@ struct Remote {
   std::vector<model::HistoryLine> history;
   bool has_history = false;  // asked for only where the comparison with `local` needs it
 };
+// By the replication login alone. A server in recovery is refused.
 asio::awaitable<model::Result<Remote, std::string>> ask_leader(Site& site, const ports::Source& leader,
                                                                model::Timeline local, Deadline deadline);
 
