@@ -269,11 +269,15 @@ struct Keeping {
   std::string trouble;
 };
 
-// The slot of a new copy begins a little ahead, until the leader's next word.
-bool has_let_go(const Archiver& archiver, Lsn archived, const model::PostgresNode& node) {
+// A new copy lacks what the archive had not taken yet when it was made, which under load may be much. That gap closes
+// by itself as long as the archive gets further.
+bool has_let_go(const Site& site, const Archiver& archiver, Lsn archived) {
+  constexpr Milliseconds kStandstill{60'000};
+  const auto& node = site.board.now();
   const std::uint64_t segment = archiver.wal.segment_size;
+  const bool stands_still = left_until(site.archive_reached.second + kStandstill).count() == 0;
   return model::bytes_behind(archived, node.lsn) > archiver.most_kept + segment ||
-         model::bytes_behind(archived, kept_for_archive(node)) > 8 * segment;
+         (stands_still && model::bytes_behind(archived, kept_for_archive(node)) > 8 * segment);
 }
 
 Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::size_t other_slots) {
@@ -291,7 +295,7 @@ Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::s
   const bool is_bounded = !node.is_primary || (archiver.works() && !owed.empty() && owed.front().refusals > kRefusals);
   if (is_bounded && model::bytes_behind(*kept.from, node.lsn) > archiver.most_kept)
     kept.from = Lsn{node.lsn.value - archiver.most_kept};
-  if (!node.is_primary && has_let_go(archiver, archived, node)) {
+  if (!node.is_primary && has_let_go(site, archiver, archived)) {
     kept.trouble = fmt::format(
         "the archive is further behind than the WAL that this standby keeps for it (up to {} MB): a failover would "
         "leave a "
@@ -329,6 +333,8 @@ asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
     co_return as_it_is;
   }
   update_debt(*site, *node, *view, archiver->wal);
+  if (site->archive_reached.first != published_for_archive(*view))
+    site->archive_reached = {published_for_archive(*view), std::chrono::steady_clock::now()};
   const ArchiveDebt& debt = *site->archive_debt;
   model::ArchiveState state{.trouble = trouble_with_debt(debt, *archiver)};
   if (node->is_primary) {

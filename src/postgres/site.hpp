@@ -195,6 +195,7 @@ struct Site : std::enable_shared_from_this<Site> {
   std::shared_ptr<NamesToRead> names_to_read;       // null: synchronous_standby_names has not changed since the server started
   Upkeep of_configuration, of_slots;                // by `configure` and `slots`
   ArchiveGate archive_gate;
+  std::pair<model::Lsn, Deadline> archive_reached;  // as the leader last published it, and since when: by `archive_upkeep`
   std::shared_ptr<ArchiveDebt> archive_debt;        // a new one ends the work on the one before
   std::optional<FreeingReplay> freeing_replay;
   std::shared_ptr<const model::Cluster> cluster;    // as the slots were last compared with; may be null
