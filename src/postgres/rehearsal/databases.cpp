@@ -96,7 +96,7 @@ std::vector<std::string> databases_in_turn(const Databases& databases, const std
 
 Databases with_what_is_known(const Rows& names, const Databases& known) {
   const DatabaseNeeds unseen{
-      .not_seen = ProbeFinding{.says = "has not looked into all databases yet", .kind = ProbeFinding::Kind::kUnknown}};
+      .not_seen = ProbeFinding{.says = "has not looked into all databases yet", .kind = ProbeFinding::Kind::kExcused}};
   Databases databases;
   for (const Row& row : names) {
     const std::string name = row[0].value_or("");
