@@ -14,6 +14,7 @@
 #include "setup/slips.hpp"
 #include "setup/tls_names.hpp"
 #include "store/etcd/commit.hpp"
+#include "store/layout/records.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::main {
@@ -123,7 +124,7 @@ setup::Result<std::shared_ptr<store::etcd::Client>> Admission::client(const mode
 asio::awaitable<std::optional<Answer>> Admission::change_invitations(const model::Settings& settings, Change change) {
   const auto store = client(settings);
   if (!store) co_return rest::text(503, store.error());
-  const std::string key = settings.key_prefix() + "matriarch/invitations";
+  const std::string key = settings.key_prefix() + std::string(store::layout::kInvitations);
   const auto deadline = store::etcd::Clock::now() + kPatienceWithStore;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     store::etcd::Request read{

@@ -59,7 +59,7 @@ asio::awaitable<Outcome<WholeRead::Records>> WholeRead::read_own(Deadline deadli
       const std::string name = key.key.substr(std::min(prefix_.size(), key.key.size()));
       if (layout::is_record(name))
         transaction.success.emplace_back(op_range(range(key.key)));
-      else
+      else if (name != layout::kInvitations)
         strangers.push_back(name);
     }
     const std::size_t count = transaction.success.size();

@@ -36,6 +36,7 @@ inline constexpr std::string_view kTimeline = "matriarch/timeline";  // ours: Pa
 inline constexpr std::string_view kRoster = "matriarch/roster";      // the same
 inline constexpr std::string_view kOperation = "matriarch/operation";
 inline constexpr std::string_view kBackups = "matriarch/backups";
+inline constexpr std::string_view kInvitations = "matriarch/invitations";  // no part of the view
 // All but the members'. What is missing here is not read where others keep much below the same prefix.
 inline constexpr std::array kSingleRecords{kInitialize, kConfig, kLeader, kStatus, kLegacyOptime, kFailover, kHistory, kSync, kFailsafe, kTimeline, kRoster, kOperation, kBackups};
 
