@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 
 #include <boost/asio/co_spawn.hpp>
+#include <deque>
 
 #include "net/connect.hpp"
 
@@ -12,8 +13,10 @@ namespace {
 
 namespace asio = boost::asio;
 
-// TCP retransmits ever more rarely: after so many probes a new connection finds a host sooner that is back.
+// A connection, and an attempt to make one, are given up after so many probes.
 constexpr int kMostUnanswered = 10;
+// A host that is silent for longer gets one attempt at a time.
+constexpr int kMostKnocks = 600;
 
 class Prober : public std::enable_shared_from_this<Prober> {
  public:
@@ -33,6 +36,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
     if (stream_ && ::send(stream_->socket().native_handle(), &kProbeByte, 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1)
       ++unacknowledged_;
     if (!stream_ && !connector_) connect();
+    if (silent_for_ > 0 && silent_for_ <= kMostKnocks) knock();
     timer_.expires_after(interval_);
     timer_.async_wait([weak = weak_from_this()](boost::system::error_code cancelled) {
       const auto self = weak.lock();
@@ -51,8 +55,37 @@ class Prober : public std::enable_shared_from_this<Prober> {
                                   unacknowledged_ < before;
     unanswered_ = was_acknowledged ? 0 : unanswered_ + 1;
     has_lasted_ = has_lasted_ || was_acknowledged;
+    if (was_acknowledged)
+      end_silence();
+    else if (silent_for_ <= kMostKnocks)
+      ++silent_for_;
     if (unanswered_ >= kMostUnanswered) hang_up();
     tell_(was_acknowledged ? ProbeOutcome::kAcknowledged : ProbeOutcome::kUnanswered);
+  }
+
+  // TCP retransmits ever more rarely, which would stretch a silence. A new connection is a packet that leaves now.
+  void knock() {
+    if (!address_) return;
+    if (std::ssize(knocks_) >= kMostUnanswered) knocks_.pop_front();
+    const auto socket = knocks_.emplace_back(std::make_shared<Stream::Socket>(timer_.get_executor()));
+    socket->async_connect(*address_, [weak = weak_from_this(), knock = std::weak_ptr(socket)](auto error) {
+      const auto self = weak.lock();
+      const auto answered = knock.lock();
+      if (!self || !answered || (error && error != asio::error::connection_refused)) return;
+      self->hang_up();
+      if (error) return self->refused();
+      self->connected(std::make_unique<Stream>(std::move(*answered)));
+    });
+  }
+
+  void end_silence() {
+    silent_for_ = 0;
+    knocks_.clear();
+  }
+
+  void refused() {
+    end_silence();
+    tell_(ProbeOutcome::kRefused);
   }
 
   void connect() {
@@ -69,9 +102,12 @@ class Prober : public std::enable_shared_from_this<Prober> {
 
   void connected(NetResult<std::unique_ptr<Stream>> stream) {
     connector_.reset();
-    if (!stream)
-      return tell_(stream.error().failure == NetFailure::kRefused ? ProbeOutcome::kRefused : ProbeOutcome::kUnanswered);
+    if (!stream) return stream.error().failure == NetFailure::kRefused ? refused() : tell_(ProbeOutcome::kUnanswered);
     stream_ = std::move(*stream);
+    end_silence();
+    boost::system::error_code unsettled;  // then it has ended already, which is noticed below
+    stream_->socket().set_option(asio::ip::tcp::no_delay(true), unsettled);
+    if (const auto address = stream_->socket().remote_endpoint(unsettled); !unsettled) address_ = address;
     // The other side never writes: this is the end of the connection. One that ends at once waits for the next probe.
     stream_->socket().async_wait(Stream::Socket::wait_read, [weak = weak_from_this()](boost::system::error_code error) {
       const auto self = weak.lock();
@@ -101,6 +137,9 @@ class Prober : public std::enable_shared_from_this<Prober> {
   int unacknowledged_ = 0;  // bytes
   int unanswered_ = 0;      // probes in a row
   bool has_lasted_ = false;
+  std::optional<Stream::Socket::endpoint_type> address_;  // that has answered last
+  std::deque<std::shared_ptr<Stream::Socket>> knocks_;    // the oldest first
+  int silent_for_ = 0;                                    // probes in a row, over all connections
 };
 
 }  // namespace
