@@ -432,8 +432,18 @@ asio::awaitable<void> Agent::keep_lease_for_stop() {
   }
 }
 
+asio::awaitable<void> Agent::let_rewind_end() {
+  const auto is_under_way = [this] { return tasks_.running() && world_.postgres.node()->is_being_rewound; };
+  if (!is_under_way()) co_return;
+  const Milliseconds limit = model::task_limit(Milliseconds(0));
+  world_.journal.log(Level::kInfo, fmt::format("the stop waits up to {} s for pg_rewind: broken off now, it would cost a new copy of the data", limit.count() / 1000));
+  const Instant deadline = world_.clock.now() + limit;
+  while (is_under_way() && world_.clock.now() < deadline) co_await alarm_.sleep_until(std::min(deadline, world_.clock.now() + loop_wait()));
+}
+
 // A planned end (docs/rules.md, "shutdown"): PostgreSQL first, then the lease; in pause nothing is touched that belongs to the cluster.
 asio::awaitable<void> Agent::shut_down() {
+  co_await let_rewind_end();
   const bool is_paused = settings_->dynamic.pause && !(exit_ && exit_->set_data_aside);
   const bool leave_running = is_paused || (exit_ && !exit_->stop_postgres);
   if (leave_running) {

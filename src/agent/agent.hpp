@@ -38,6 +38,8 @@ class Agent {
   // From the agent's executor.
   // After run(): PostgreSQL was not ours to stop.
   bool leaves_postgres() const { return exit_ && !exit_->stop_postgres; }
+  std::string reason_of_exit() const { return exit_ ? exit_->reason : ""; }
+  bool is_idle() const { return !stopping_ && !exit_ && !tasks_.running(); }
   // It leads, and no task is changing that.
   bool serves() const;
   // Called at each look at a closed store, in place of a decision.
@@ -51,6 +53,7 @@ class Agent {
   boost::asio::awaitable<void> look_for_namesake();
   void recall_scheduled_restart();
   void leave_to_namesake(bool stop_postgres);
+  boost::asio::awaitable<void> let_rewind_end();
   boost::asio::awaitable<void> shut_down();
   boost::asio::awaitable<void> keep_lease_for_stop();
   boost::asio::awaitable<void> beat();

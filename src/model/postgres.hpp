@@ -167,6 +167,7 @@ struct PostgresNode {
   // It was a primary, or went another way than the leader, since it last streamed from one. Kept in the data directory.
   bool may_have_own_wal = false;
   bool was_restored = false;             // server >= 15 and backup_label exists
+  bool is_being_rewound = false;         // pg_rewind changes its files: broken off now, it leaves data that only a new copy mends
   std::optional<ManualWork> manual_work; // a server that runs for it does not count as running
   SyncNames sync_names;
   bool sync_names_pending = false;       // shown as in effect, but commits may not wait for them yet

@@ -62,7 +62,11 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site,
   request.argv.insert(request.argv.end(), restore.begin(), restore.end());
   const model::Options& wanted = site.postgresql().rewind_options;
   request.argv.insert(request.argv.end(), wanted.begin(), wanted.end());
-  request.on_error_line = [has_begun](std::string_view line) { *has_begun = *has_begun || is_point_of_no_return(line); };
+  request.on_error_line = [has_begun, alive = site.weak_from_this()](std::string_view line) {
+    if (!is_point_of_no_return(line)) return;
+    *has_begun = true;
+    if (const auto same = alive.lock()) same->board.change([](model::PostgresNode& node) { node.is_being_rewound = true; });
+  };
   const Found found = co_await look_for_postmaster(site);  // pg_rewind recovers a server that died, by starting it
   request.environment = environment_despite(found);
   request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C"});
@@ -108,6 +112,7 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_under_mark(Site
     const auto unmarked = co_await on_file_thread(site.files, std::move(unmark));
     if (!unmarked) site.warn(unmarked.error());
   }
+  site.board.change([](model::PostgresNode& node) { node.is_being_rewound = false; });
   co_await asio::this_coro::throw_if_cancelled(true);
   if (cancelled) std::rethrow_exception(cancelled);
   co_return outcome;
