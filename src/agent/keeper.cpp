@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "model/lease_times.hpp"
+
 namespace matriarch::agent {
 
 namespace asio = boost::asio;
@@ -370,9 +372,12 @@ void Keeper::note_granted(Milliseconds ttl) {
 Milliseconds Keeper::ttl() const { return state_.ttl_granted.count() > 0 ? std::min(timing_.ttl, state_.ttl_granted) : timing_.ttl; }
 
 // A session without the lease carries the member key alone: it is renewed less often, which spares the store many an entry.
-Milliseconds Keeper::renew_interval() const { return std::max<Milliseconds>(holding() ? ttl() / 4 : ttl() / 2, Milliseconds(50)); }
+Milliseconds Keeper::renew_interval() const {
+  const Milliseconds of_holder = model::between_renewals({.ttl = ttl(), .loop_wait = timing_.loop_wait});
+  return std::max<Milliseconds>(holding() ? of_holder : 2 * of_holder, Milliseconds(50));
+}
 
-Milliseconds Keeper::retry_pause() const { return std::clamp<Milliseconds>(ttl() / 20, Milliseconds(20), Milliseconds(1000)); }
+Milliseconds Keeper::retry_pause() const { return std::clamp<Milliseconds>(model::between_renewals({.ttl = ttl(), .loop_wait = timing_.loop_wait}) / 5, Milliseconds(20), Milliseconds(1000)); }
 
 Milliseconds Keeper::call_timeout() const {
   return std::min(timing_.retry_timeout, std::max<Milliseconds>(ttl() / 4, Milliseconds(200)));

@@ -137,7 +137,7 @@ Milliseconds Observer::poll_deadline() const {
 asio::awaitable<void> Observer::cut_stream(model::Revision sync) {
   const auto cut = co_await world_.postgres.cut_stream();
   if (cut) cut_for_ = sync;
-  else world_.journal.log(ports::Level::kInfo, "the cut of the stream is not proven: " + cut.error().what);
+  else world_.journal.log(ports::Level::kInfo, "replication has not ended for certain yet: " + cut.error().what);
 }
 
 asio::awaitable<void> Observer::run_fence_command(model::LeaderKey key) {

@@ -27,6 +27,7 @@ namespace {
 // A SIGKILL that has not taken effect by then is reported; the watchdog decides.
 constexpr Milliseconds kFenceLimit{5'000};
 constexpr Milliseconds kImmediateStopLimit{2'000};
+constexpr std::size_t kPlannedEndsKept = 16;
 
 }  // namespace
 
@@ -293,6 +294,8 @@ asio::awaitable<void> StepDown::release(std::optional<model::Lsn> last, std::fun
   if (last && view) {
     model::StatusKey status = view->status;
     status.optime = *last;
+    if (is_leaving_ || view->failover) status.planned_ends.insert(world_.postgres.node()->timeline);
+    while (status.planned_ends.size() > kPlannedEndsKept) status.planned_ends.erase(status.planned_ends.begin());
     auto written = co_await world_.store.write_status(status, settings_->name, settings_->dynamic.timing.retry_timeout);
     if (!written)
       world_.journal.log(ports::Level::kWarning,

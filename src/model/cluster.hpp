@@ -74,6 +74,7 @@ struct StatusKey {
   std::map<std::string, Lsn> slots;       // slot name -> position
   std::vector<std::string> retain_slots;  // sorted
   std::string current_site;               // the leader's
+  std::set<Timeline> planned_ends;        // the last timelines that a switchover or a stop of the service has ended
   bool operator==(const StatusKey&) const = default;
 };
 

@@ -35,6 +35,8 @@ struct SyncProgress {
   std::string asked;              // the names that were last asked for
   Moment asked_at;                // when, while they are awaited
   std::map<MemberName, Lsn> silent;  // standbys that neither confirmed nor answered, and the position at which each stopped
+  Moment stalled_at;              // the first look at the server since commits hang
+  std::map<MemberName, Lsn> stalled;  // what the standbys that were behind had flushed then
   Moment silence_at;              // when one was last found to be silent
   Milliseconds patience{0};       // how long commits hang before the next one is
   bool strict_warned = false;
@@ -209,8 +211,11 @@ struct Suspicion {
   Moment since;                   // the first probe that was missed
   bool store_was_told = false;    // of this silence
   std::optional<Revision> sealed_on;  // the version of /sync that this node has tried to seal, until the outcome is known
+  Moment sealed_for;              // the `since` of the silence that the last seal was about
+  int missed_at_seal = 0;         // in this silence; the next seal waits for twice as many
   int false_alarms = 0;           // each doubles the patience
   Moment false_alarm_at;
+  Moment false_alarm_for;         // the `since` of the last silence that was counted as one
   Moment command_run_at;
   bool operator==(const Suspicion&) const = default;
 };

@@ -37,7 +37,7 @@ int changes_too_many(const model::Cluster& cluster, const model::DynamicSettings
   if (most == 0 || !cluster.history) return 0;
   const auto is_recent = [&](const model::HistoryLine& line) {
     const auto at = model::parse_timestamp(line.timestamp);
-    return at && *at > now - settings.failover_window;
+    return at && *at > now - settings.failover_window && !cluster.status.planned_ends.contains(line.timeline);
   };
   return std::max(0, static_cast<int>(std::ranges::count_if(cluster.history->lines, is_recent)) - most + 1);
 }

@@ -16,7 +16,7 @@ bool somebody_is_deposed(const model::SyncKey& record);
 // By its own key.
 bool is_standby_on(const model::Member& member, model::Timeline timeline);
 
-// How many changes of the primary there were lately beyond what is borne, and then some: 0, all is calm.
+// How many unplanned changes of the primary there were lately beyond what is borne, and then some: 0, all is calm.
 int changes_too_many(const model::Cluster& cluster, const model::DynamicSettings& settings, model::WallTime now);
 
 }  // namespace matriarch::succession

@@ -5,6 +5,7 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/modes/maintenance.hpp"
+#include "succession/patience.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -108,9 +109,24 @@ bool has_committed(const Situation& s) {
          cluster(s).sync.leader == me(s);
 }
 
+bool processes_are_gone(const Situation& s, const MemberName& primary) {
+  const auto host = s.seen.hosts.find(primary);
+  const model::Stream& stream = s.memory.standby.stream;
+  return host != s.seen.hosts.end() && host->second.refuses &&
+         s.seen.postgres.replication_state != model::ReplicationState::kStreaming &&
+         (stream.is_up || s.seen.now < stream.since + ttl(s));
+}
+
+// A firewall refuses too, and then the first attempt was a false alarm.
+bool needs_no_patience(const Situation& s, const MemberName& primary) {
+  return processes_are_gone(s, primary) &&
+         succession::false_alarms(s.memory.suspicion, s.seen.dynamic(), s.seen.now) == 0;
+}
+
 model::Moment end_of_grace(const Situation& s) {
   if (!s.seen.store.void_key || !cluster(s).sync.is_sealed()) return std::nullopt;
-  return s.memory.leaderless_since() + s.seen.dynamic().takeover_after / 2;
+  if (needs_no_patience(s, s.seen.store.void_key->name)) return std::nullopt;
+  return s.memory.leaderless_since() + succession::grace(s.seen.dynamic());
 }
 
 Plan stand_back(const Situation& s, std::string says, std::string note) {

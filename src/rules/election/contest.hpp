@@ -27,6 +27,10 @@ bool pause_may_go_on(const Situation& s);
 bool takes_over(const Situation& s);
 // This node has made itself the leader in /sync, and the key is still the old primary's.
 bool has_committed(const Situation& s);
+// Its host refuses the probes, and the stream from it has ended lately: neither agent nor server seems to be there.
+bool processes_are_gone(const Situation& s, const model::MemberName& primary);
+// That is no silence that could pass.
+bool needs_no_patience(const Situation& s, const model::MemberName& primary);
 // Until when the old primary may veto the seal undisturbed.
 model::Moment end_of_grace(const Situation& s);
 

@@ -194,8 +194,10 @@ Plan await_end_of_consent(const Situation& s) {
 bool own_cut_is_missing(const Situation& s) { return contest(s).all.needs_cuts() && !contest(s).me.has_cut && !was_asked_for(s); }
 // The others are asked meanwhile, so that the connections are there for the votes.
 Plan await_own_cut(const Situation& s) {
-  Plan plan = stand_back(s, s.seen.now < end_of_grace(s) ? fmt::format("{} is silent and /sync is sealed: waiting for its veto", former_leader(s))
-                                                         : "cutting the stream: replay must reach the end of its WAL before this node votes");
+  Plan plan =
+      stand_back(s, s.seen.now < end_of_grace(s)
+                        ? fmt::format("{} is silent: a take-over has begun, and it may still object", former_leader(s))
+                        : "ending replication: replay must reach the end of its WAL before this node votes");
   if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }

@@ -19,9 +19,6 @@ using model::MemberName;
 using model::Memory;
 using model::Milliseconds;
 
-constexpr const char* kPromoted = "promoted self to leader by acquiring session lock";
-constexpr const char* kPromotedStandbyLeader = "promoted self to a standby leader by acquiring session lock";
-
 // ---- without a request ---------------------------------------------------------------------------------------------
 
 bool pause_is_in_the_way(const Situation& s) { return pause_may_go_on(s) && !takes_over(s); }
@@ -114,8 +111,9 @@ bool cuts_are_outstanding(const Situation& s) {
 }
 Plan ask_for_cuts(const Situation& s) {
   const auto pause = std::clamp<Instant::duration>(time_without_leader(s) / 32, Milliseconds(5), kAskAgainAfter);
-  Plan plan{.says = "waiting for the other standbys to cut their streams", .wake_at = s.seen.now + pause};
-  if (s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + pause) plan.needs.poll_peers = contest(s).all.asked;
+  Plan plan{.says = "waiting for the other standbys to end their replication", .wake_at = s.seen.now + pause};
+  if (s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + pause)
+    plan.needs.poll_peers = contest(s).all.asked;
   return plan;
 }
 
@@ -158,7 +156,7 @@ Plan await_answers(const Situation& s) {
 }
 
 Plan take_lock(const Situation& s) {
-  Plan plan = acquire(s, in_standby_cluster(s) ? kPromotedStandbyLeader : kPromoted);
+  Plan plan = acquire(s, "asking for the leader lock");
   plan.memory->evidence.won_as_furthest_on.reset();
   if (may_lead_as_furthest(contest(s).me, contest(s).all)) plan.memory->evidence.won_as_furthest_on = cluster(s).sync.revision;
   return plan;

@@ -9,6 +9,7 @@
 #include "rules/following/slots.hpp"
 #include "rules/following/upstream.hpp"
 #include "rules/modes/maintenance.hpp"
+#include "succession/divergence.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -228,7 +229,22 @@ Plan restart_to_stream(const Situation& s) {
 bool standby_leader_has_no_address(const Situation& s) { return in_standby_cluster(s) && !has_lock(s) && !unlocked(s) && !upstream_for(s) && !streams_from_nobody(s); }
 Plan keep_old_upstream(const Situation&) { return {.says = "continue following the old known standby leader"}; }
 
-Plan keep_following(const Situation& s) { return {.keep_lease = holds_lease(s)}; }
+bool cannot_follow(const Situation& s) {
+  return reference(s) && succession::has_diverged(s.memory.comparison, s.seen.postgres, cluster(s));
+}
+Plan name_the_way_out(const Situation& s) {
+  return {
+      .says = fmt::format("this node has diverged from {} and cannot follow: it needs a new copy (matriarch reinit){}",
+                          reference(s)->name(),
+                          s.seen.settings->postgresql.use_pg_rewind || s.memory.comparison.only_a_copy_helps
+                              ? ""
+                              : ", or postgresql.use_pg_rewind"),
+      .keep_lease = holds_lease(s)};
+}
+
+Plan keep_following(const Situation& s) {
+  return {.keep_lease = holds_lease(s)};
+}
 
 }  // namespace
 
@@ -268,7 +284,10 @@ Table following_table() {
               {"abandoned-timeline", clings_to_an_abandoned_timeline, restart_to_stream,
                "This standby has nothing that the leader lacks, but its server waits for a timeline that was abandoned: restart it, once for each leader."},
               {"upstream-lacks-wal", cannot_go_on, copy_anew,
-               "The leader does not have the WAL that comes next here, and remove_data_directory_on_diverged_timelines allows a new copy: make it, one member after the other."},
+               "The leader does not have the WAL that comes next here, and remove_data_directory_on_diverged_timelines "
+               "allows a new copy: make it, one member after the other."},
+              {"diverged-for-good", cannot_follow, name_the_way_out,
+               "This standby diverged, and may neither be rewound nor copied anew by itself: tell the operator."},
               {"keep-following", always, keep_following, "The upstream is right."},
           },
   };

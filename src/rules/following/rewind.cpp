@@ -6,6 +6,7 @@
 #include "rules/engine/tables.hpp"
 #include "rules/following/upstream.hpp"
 #include "rules/modes/maintenance.hpp"
+#include "succession/divergence.hpp"
 
 namespace matriarch::rules {
 
@@ -22,10 +23,8 @@ bool may_replace_diverged_data(const Situation& s) {
   return s.seen.settings->postgresql.remove_data_directory_on_diverged_timelines && (!in_standby_cluster(s) || s.memory.comparison.only_a_copy_helps);
 }
 
-// Unknown control data counts as "possible": pg_rewind itself refuses what it cannot do.
 bool can_be_rewound(const Situation& s) {
-  const auto& control = s.seen.postgres.control;
-  return s.seen.settings->postgresql.use_pg_rewind && (!control || control->wal_log_hints || control->data_checksums);
+  return succession::can_be_rewound(s.seen.settings->postgresql, s.seen.postgres);
 }
 
 std::string identity_of(const Reference& leader) { return fmt::format("{}@{}", leader.name(), leader.timeline); }

@@ -175,8 +175,9 @@ Plan become_standby_cluster(const Situation&) {
 bool leads_standby_cluster(const Situation& s) { return in_standby_cluster(s); }
 Plan lead_standby_cluster(const Situation& s) {
   const bool is_new = s.seen.postgres.role != PostgresRole::kStandbyLeader;
-  return {.says = is_new ? "promoted self to a standby leader because i had the session lock"
-                         : fmt::format("no action. I am ({}), the standby leader with the lock", me(s)),
+  return {.says = is_new && as_leader(s).takeover ? "promoted self to a standby leader by acquiring session lock"
+                  : is_new                        ? "promoted self to a standby leader because i had the session lock"
+                           : fmt::format("no action. I am ({}), the standby leader with the lock", me(s)),
           .is_calm = !is_new,
           .keep_lease = true};
 }

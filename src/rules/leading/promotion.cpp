@@ -26,6 +26,7 @@ using model::SyncKey;
 using model::TaskKind;
 using model::WriteKind;
 
+constexpr const char* kElected = "promoted self to leader by acquiring session lock";
 constexpr const char* kPromoting = "promoted self to leader because I had the session lock";
 // A lease shorter than this is renewed before the signal is sent.
 constexpr Milliseconds kPromoteBudget{200};
@@ -161,9 +162,12 @@ Plan await_next_try(const Situation& s) { return {.says = "the promotion failed,
 Plan promote(const Situation& s) {
   model::SyncNames names = model::parse_sync_names(own_sync_names(s));
   if (sync_requested(s)) names = sync_plan(s).names;
-  return {.actions = {model::StartTask{{.kind = TaskKind::kPromote, .name = "promote", .role = model::PostgresRole::kPrimary,
-                                        .sync_names_before_start = names, .archive = archive_reading(s)}}},
-          .says = kPromoting,
+  return {.actions = {model::StartTask{{.kind = TaskKind::kPromote,
+                                        .name = "promote",
+                                        .role = model::PostgresRole::kPrimary,
+                                        .sync_names_before_start = names,
+                                        .archive = archive_reading(s)}}},
+          .says = as_leader(s).takeover ? kElected : kPromoting,
           .keep_lease = true};
 }
 

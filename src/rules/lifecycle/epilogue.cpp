@@ -125,7 +125,8 @@ void publish_archive_position(const Situation& s, StatusKey& status) {
 
 StatusKey status_now(const Situation& s) {
   const auto& node = s.seen.postgres;
-  StatusKey status{.optime = node.lsn, .current_site = s.seen.settings->site};
+  StatusKey status{
+      .optime = node.lsn, .current_site = s.seen.settings->site, .planned_ends = cluster(s).status.planned_ends};
   const bool all_slots = s.seen.dynamic().member_slots_ttl.count() > 0;
   for (const auto& slot : node.slots) {
     if (all_slots || s.seen.dynamic().slots.contains(slot.name)) status.slots[slot.name] = slot.logical ? slot.confirmed_flush_lsn : slot.restart_lsn;

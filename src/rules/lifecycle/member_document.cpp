@@ -8,6 +8,7 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/schedule.hpp"
 #include "rules/following/slots.hpp"
+#include "succession/divergence.hpp"
 
 namespace matriarch::rules {
 
@@ -104,7 +105,8 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
   if (auto tags = published_tags(s); !tags.empty()) document["tags"] = std::move(tags);
   add_pending_restart(s, document);
   if (positions_are_published(s)) add_positions(s, document);
-  if (is_unready) document.erase("replication_state");  // readers take "streaming" for a member that serves
+  if (is_unready || succession::has_diverged(s.memory.comparison, node, cluster(s)))
+    document.erase("replication_state");  // readers take "streaming" for a member that serves
   if (!s.seen.postgres.disk_trouble.empty()) document["disk_trouble"] = true;
   if (s.memory.scheduled_restart) document["scheduled_restart"] = model::to_json(*s.memory.scheduled_restart);
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;

@@ -128,7 +128,18 @@ Plan note_promotion(const Situation& s) {
           })};
 }
 
-bool promotion_failed(const Situation& s) { return ended(s, {TaskKind::kPromote}) && with(s, TaskResult::kFailed); }
+// A primary that won its key back needs no promotion. A later one has nothing to do with that election.
+bool serves_without_promotion(const Situation& s) {
+  return has_lock(s) && as_leader(s).takeover && holds_lease(s) && s.seen.postgres.is_running &&
+         s.seen.postgres.is_primary && !s.seen.task;
+}
+Plan forget_election(const Situation& s) {
+  return {.memory = remembering(s, [](Memory& memory) { as_leader(memory).takeover.reset(); })};
+}
+
+bool promotion_failed(const Situation& s) {
+  return ended(s, {TaskKind::kPromote}) && with(s, TaskResult::kFailed);
+}
 Plan note_failed_promotion(const Situation& s) {
   return {.memory = remembering(s,
                                 [&](Memory& memory) {
@@ -321,6 +332,8 @@ Table prologue_table() {
        "The leader has just gone: remember since when; answers of peers count only from here."},
       {"request-new", request_is_new, note_request, "An operator has just asked for another leader: no candidate is refused for an answer from before."},
       {"promotion-succeeded", promotion_succeeded, note_promotion, "The promotion ended well: a new timeline begins."},
+      {"election-over", serves_without_promotion, forget_election,
+       "This node serves under the key that it has won: the election is forgotten."},
       {"promotion-failed", promotion_failed, note_failed_promotion,
        "The promotion failed: count it; after several the lease is given to somebody who can."},
       {"bootstrap-step-ended", bootstrap_step_ended, note_bootstrap_step, "A step of the bootstrap ended: remember how."},

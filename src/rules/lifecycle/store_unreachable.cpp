@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "model/lease_times.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/modes/failsafe.hpp"
@@ -20,9 +21,11 @@ using model::TaskKind;
 constexpr const char* kDemoted = "demoted self because DCS is not accessible and I was a leader";
 constexpr const char* kNotAccessible = "DCS is not accessible";
 
-// Time that a fast stop gets before the fence takes over.
-Milliseconds stop_budget(const Situation& s) { return std::clamp<Milliseconds>(ttl(s) / 4, Milliseconds(100), Milliseconds(3'000)); }
-// A store that is away is no reason to reset the machine: PostgreSQL ends before the watchdog bites, which is then disabled.
+Milliseconds stop_budget(const Situation& s) {
+  return model::time_to_stop({.ttl = ttl(s)});
+}
+// A store that is away is no reason to reset the machine: PostgreSQL ends before the watchdog bites, which is then
+// disabled.
 Instant last_moment_to_fence(const Situation& s) {
   const Instant time_to_disarm = s.seen.watchdog_bites_at.value_or(Instant::max()) - stop_budget(s) / 3;
   return std::min(s.seen.lease.valid_until, time_to_disarm) - s.seen.fence_budget;

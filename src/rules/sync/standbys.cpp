@@ -232,8 +232,8 @@ Plan note_caught_up(const Situation& s) {
 
 // ---- a standby that is gone without a word -------------------------------------------------------------------------
 
-// Its machine lost its power, or its network. The server would wait for it until wal_sender_timeout, and the store knows for a ttl only
-// that it was there. Whoever answers is left in: it is slow, not gone.
+// Its machine lost its power, or its network. The server would wait for it until wal_sender_timeout, and the store
+// knows for a ttl only that it was there.
 constexpr Milliseconds kPatienceWithTheMute{400};
 // A network that drops out now and then must not take every standby away each time: each silence within this time doubles the patience.
 constexpr Milliseconds kRelapseWithin{600'000}, kPatienceAfterRelapse{1'000}, kLongestPatience{16'000};
@@ -248,9 +248,58 @@ Names suspects(const Situation& s) {
   }
   return names;
 }
-bool commits_hang(const Situation& s) { return serves(s) && s.seen.postgres.commits_hang_since != Instant{} && !suspects(s).empty(); }
-Instant since_commits_hang(const Situation& s) { return std::max(s.seen.postgres.commits_hang_since, since_lately(s)); }
-Instant patience_ends(const Situation& s) { return s.seen.postgres.commits_hang_since + s.memory.sync.patience; }
+bool commits_hang(const Situation& s) {
+  return serves(s) && s.seen.postgres.commits_hang_since != Instant{} && !suspects(s).empty();
+}
+Instant since_commits_hang(const Situation& s) {
+  return std::max(s.seen.postgres.commits_hang_since, since_lately(s));
+}
+Instant patience_ends(const Situation& s) {
+  return s.seen.postgres.commits_hang_since + s.memory.sync.patience;
+}
+
+// ---- a standby that answers, and receives nothing ------------------------------------------------------------------
+
+// Only its replication has failed, or its disk hangs. A replay that is held up is no such case. Without a substitute
+// commits would be on the primary alone, so they wait as long as for a network that is away.
+constexpr Milliseconds kPatienceWithTheStalled{600}, kPatienceWithoutSubstitute{5'000};
+
+bool hang_is_new(const Situation& s) {
+  return commits_hang(s) && s.memory.sync.stalled_at < s.seen.postgres.commits_hang_since &&
+         s.seen.postgres.observed_at >= s.seen.postgres.commits_hang_since;
+}
+Plan note_hang(const Situation& s) {
+  return {.memory = remembering(s, [&](Memory& memory) {
+            memory.sync.stalled_at = s.seen.postgres.observed_at;
+            memory.sync.stalled.clear();
+            for (const MemberName& name : suspects(s)) memory.sync.stalled[name] = flushed_by(s, name);
+          })};
+}
+
+bool has_substitute(const Situation& s, const MemberName& name) {
+  return std::ranges::any_of(sync_candidates(s), [&](const Standby& other) {
+    return flushed_by(s, other.name) > flushed_by(s, name) && site_fit_of(s, other.name) != SiteFit::kBarred;
+  });
+}
+bool has_stalled(const Situation& s, const MemberName& name) {
+  const auto then = s.memory.sync.stalled.find(name);
+  const Instant since = s.seen.postgres.commits_hang_since;
+  if (s.memory.sync.stalled_at < since || then == s.memory.sync.stalled.end()) return false;
+  if (s.seen.postgres.observed_at < s.memory.sync.stalled_at + kPatienceWithTheMute) return false;  // it takes two looks
+  const bool stands = flushed_by(s, name) == then->second && then->second < s.seen.postgres.lsn;
+  return stands && s.seen.postgres.observed_at >=
+                       since + (has_substitute(s, name) ? kPatienceWithTheStalled : kPatienceWithoutSubstitute);
+}
+Plan measure_progress(const Situation& s) {
+  const Instant first = s.seen.postgres.commits_hang_since + kPatienceWithTheStalled;
+  const Instant due =
+      std::max(first, latest(s.seen.postgres.observed_at, s.memory.asked.positions) + kPatienceWithTheMute);
+  if (s.seen.now < due) return {.wake_at = due};
+  return {.needs = {.fresh_positions = true}, .wake_at = s.seen.now + kPatienceWithTheMute};
+}
+
+// ---- both ----------------------------------------------------------------------------------------------------------
+
 Plan ask_suspects(const Situation& s) {
   if (must_ask(s, suspects(s), since_commits_hang(s))) return {.needs = {.poll_peers = suspects(s)}, .wake_at = s.seen.now + kPatienceWithTheMute};
   const Instant verdict = std::max(s.seen.peers_asked_at + kPatienceWithTheMute, patience_ends(s));
@@ -268,7 +317,7 @@ Names mute_suspects(const Situation& s) {
   Names names;
   if (!commits_hang(s) || s.seen.now < patience_ends(s)) return names;
   for (const MemberName& name : suspects(s)) {
-    if (is_mute(s, name)) names.insert(name);
+    if (is_mute(s, name) || has_stalled(s, name)) names.insert(name);
   }
   return names;
 }
@@ -278,7 +327,9 @@ Plan note_mute(const Situation& s) {
   model::SyncProgress& sync = plan.memory->sync;
   for (const MemberName& name : mute_suspects(s)) {
     sync.silent[name] = confirming_position(s, *sender_of(s, name));
-    plan.notes.push_back(fmt::format("{} neither confirms commits nor answers: they do not wait for it any more", name));
+    plan.notes.push_back(
+        fmt::format("{} {}: they do not wait for it any more", name,
+                    is_mute(s, name) ? "neither confirms commits nor answers" : "answers, but confirms no commits"));
   }
   const bool is_relapse = s.seen.now < sync.silence_at + kRelapseWithin;
   sync.patience = is_relapse ? std::clamp(2 * sync.patience, kPatienceAfterRelapse, kLongestPatience) : Milliseconds(0);
@@ -303,13 +354,24 @@ Plan listen(const Situation& s) {
 
 std::vector<Rule> standby_duties() {
   return {
-      {"commits-hang", commits_hang, ask_suspects, "Commits wait and nobody confirms anything: ask the standbys they wait for whether they are there."},
-      {"standby-is-mute", somebody_is_mute, note_mute, "A standby neither confirms nor answers: it leaves the synchronous set until it is heard of again."},
-      {"silent-standby", somebody_is_silent, listen, "A standby left the set because it was silent: look whether it moves again, or is gone for good."},
-      {"commits-delayed", commits_are_delayed, warn_of_delay, "Strict mode, and nobody is there to confirm commits: say so once."},
-      {"commits-no-longer-delayed", delay_is_over, forget_delay, "Somebody can confirm commits again, or they do not wait any more."},
-      {"sync-names-in-effect", names_changed, note_names, "synchronous_standby_names changed: who has everything must be proven anew (S6)."},
-      {"sync-flush-measured", flush_can_be_measured, measure_flush, "Every WAL sender knows the new names: everything confirmed before lies below this flush position."},
+      {"commits-hang", commits_hang, ask_suspects,
+       "Commits wait and nobody confirms anything: ask the standbys they wait for whether they are there."},
+      {"hang-begins", hang_is_new, note_hang, "Commits have begun to wait: note how far each of those standbys is."},
+      {"measure-progress", commits_hang, measure_progress,
+       "Commits still wait: look whether those standbys have got further."},
+      {"standby-is-mute", somebody_is_mute, note_mute,
+       "A standby confirms nothing, and does not answer or gets no further: it leaves the synchronous set until it is "
+       "heard of again."},
+      {"silent-standby", somebody_is_silent, listen,
+       "A standby left the set because it was silent: look whether it moves again, or is gone for good."},
+      {"commits-delayed", commits_are_delayed, warn_of_delay,
+       "Strict mode, and nobody is there to confirm commits: say so once."},
+      {"commits-no-longer-delayed", delay_is_over, forget_delay,
+       "Somebody can confirm commits again, or they do not wait any more."},
+      {"sync-names-in-effect", names_changed, note_names,
+       "synchronous_standby_names changed: who has everything must be proven anew (S6)."},
+      {"sync-flush-measured", flush_can_be_measured, measure_flush,
+       "Every WAL sender knows the new names: everything confirmed before lies below this flush position."},
       {"sync-flush-awaited", flush_must_wait, await_reload, "Wait until every WAL sender knows the new names."},
       {"standby-caught-up", somebody_caught_up, note_caught_up, "A standby that is waited for has reached that position: it lacks nothing."},
   };

@@ -32,7 +32,7 @@ bool lacks_votes(const Situation& s) {
 }
 Plan await_votes(const Situation& s) {
   return stand_back(s, fmt::format("no take-over: it needs {} of the synchronous standbys, this one among them, "
-                                   "complete and with their streams cut",
+                                   "caught up since their start and no longer replicating",
                                    cluster(s).sync.quorum + 1));
 }
 

@@ -2,6 +2,7 @@
 
 #include "rules/engine/facts.hpp"
 #include "rules/sync/record.hpp"
+#include "succession/patience.hpp"
 #include "succession/proof.hpp"
 
 namespace matriarch::rules {
@@ -42,27 +43,34 @@ Plan give_lease_up(const Situation& s) {
 
 // ---- in doubt ----
 
+// A third of takeover_after for the probes, and the rest for the store: health checks fail when a successor may serve.
 model::Milliseconds interval(const Situation& s) {
   return s.seen.dynamic().takeover_after * 2 / 3;
+}
+model::Milliseconds between_probes(const Situation& s) {
+  return 2 * succession::probe_interval(s.seen.dynamic());
+}
+bool is_silent(const Situation& s, const model::HostState& host) {
+  return host.is_silent() && host.missed >= s.seen.dynamic().takeover_after / 3 / between_probes(s);
 }
 bool offers_takeover(const Situation& s) {
   return cluster(s).sync.offer != 0 && has_lock(s) && s.seen.is_leader() && !paused(s);
 }
 Plan probe_standbys(const Situation& s) {
-  return {.needs = {.probing = {cluster(s).sync.voters, interval(s)}}};
+  return {.needs = {.probing = {cluster(s).sync.voters, between_probes(s)}}};
 }
 
 // Then no commit is confirmed anyway.
 bool standbys_could_take_over(const Situation& s) {
   const auto silent = std::ranges::count_if(
-      s.seen.hosts, [](const auto& host) { return host.second.was_reached && host.second.is_silent(); });
+      s.seen.hosts, [&](const auto& host) { return host.second.was_reached && is_silent(s, host.second); });
   return offers_takeover(s) && succession::could_elect(silent, cluster(s).sync);
 }
 Plan ask_store(const Situation& s) {
   Plan plan{.wake_at = s.seen.now + interval(s), .memory = s.memory};
   model::AsPrimary& primary = plan.memory->primary;
   for (const auto& [name, host] : s.seen.hosts) {
-    if (host.is_silent() && !primary.doubted_at) plan.actions.emplace_back(model::SuspectHost{name});
+    if (is_silent(s, host) && !primary.doubted_at) plan.actions.emplace_back(model::SuspectHost{name});
   }
   const bool is_due = s.seen.now >= primary.doubted_at + interval(s);
   primary.may_be_replaced = is_due && s.seen.store.read_at < primary.doubted_at;

@@ -6,15 +6,13 @@
 #include "rules/modes/failsafe.hpp"
 #include "rules/modes/maintenance.hpp"
 #include "rules/sync/record.hpp"
+#include "succession/patience.hpp"
 
 namespace matriarch::rules {
 namespace {
 
 using model::Memory;
 using model::WriteKind;
-
-constexpr int kProbesToTakeOver = 3;  // in takeover_after
-constexpr int kMostFalseAlarms = 16;
 
 const std::optional<model::LeaderKey>& key(const Situation& s) {
   return s.seen.store.void_key ? s.seen.store.void_key : cluster(s).leader;
@@ -33,21 +31,17 @@ bool watches_leader(const Situation& s) {
   return (is_voter(s) || has_fence_command(s)) && key(s) && !has_lock(s);
 }
 Plan probe_leader(const Situation& s) {
-  return {.needs = {.probing = {{key(s)->name}, s.seen.dynamic().takeover_after / kProbesToTakeOver}}};
+  return {.needs = {.probing = {{key(s)->name}, succession::probe_interval(s.seen.dynamic())}}};
 }
 
 bool streams(const Situation& s) {
   return s.seen.postgres.replication_state == model::ReplicationState::kStreaming;
 }
-bool lost_stream_lately(const Situation& s) {
-  const model::Stream& stream = s.memory.standby.stream;
-  return !streams(s) && (stream.is_up || s.seen.now < stream.since + ttl(s));
-}
 // A host that refuses lives, and perhaps only its agent restarts (docs/invariants.md L7).
 int missed_probes(const Situation& s) {
   const auto host = watches_leader(s) ? s.seen.hosts.find(key(s)->name) : s.seen.hosts.end();
   if (host == s.seen.hosts.end() || !host->second.was_reached) return 0;
-  return host->second.refuses && !lost_stream_lately(s) ? 0 : host->second.missed;
+  return host->second.refuses && !processes_are_gone(s, key(s)->name) ? 0 : host->second.missed;
 }
 
 bool suspicion_changed(const Situation& s) {
@@ -57,6 +51,7 @@ Plan note_suspicion(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
             memory.suspicion.since = missed_probes(s) > 0 ? model::Moment(s.seen.now) : std::nullopt;
             memory.suspicion.store_was_told = false;
+            memory.suspicion.missed_at_seal = 0;
           })};
 }
 
@@ -68,16 +63,25 @@ bool may_fence(const Situation& s) {
 // ---- the seal ----
 
 int false_alarms(const Situation& s) {
-  const model::Suspicion& suspicion = s.memory.suspicion;
-  return s.seen.now < suspicion.false_alarm_at + s.seen.dynamic().failover_window ? suspicion.false_alarms : 0;
+  return succession::false_alarms(s.memory.suspicion, s.seen.dynamic(), s.seen.now);
 }
 
+// A command that switches a host off has no grace, and no veto.
+int probes_borne(const Situation& s) {
+  const model::DynamicSettings& settings = s.seen.dynamic();
+  if (has_fence_command(s)) return static_cast<int>(settings.takeover_after / succession::probe_interval(settings));
+  const int borne = needs_no_patience(s, key(s)->name) ? 1 : succession::probes_borne(settings, false_alarms(s));
+  return std::max(borne, 2 * s.memory.suspicion.missed_at_seal);
+}
 bool patience_is_over(const Situation& s) {
-  return missed_probes(s) >= (has_fence_command(s) ? kProbesToTakeOver : 1 << false_alarms(s));
+  return missed_probes(s) > 0 && missed_probes(s) >= probes_borne(s);
 }
 
+// Early enough for its election to be over when the seal is due.
 bool store_must_be_told(const Situation& s) {
-  return patience_is_over(s) && !s.memory.suspicion.store_was_told && may_fence(s);
+  constexpr int kProbesForAnElection = 3;
+  return missed_probes(s) > 0 && missed_probes(s) + kProbesForAnElection >= probes_borne(s) &&
+         !s.memory.suspicion.store_was_told && may_fence(s);
 }
 Plan tell_store(const Situation& s) {
   return {.actions = {model::SuspectHost{key(s)->name}},
@@ -102,8 +106,12 @@ bool primary_of_pause_is_silent(const Situation& s) {
 Plan seal(const Situation& s) {
   const model::MemberName& leader = cluster(s).sync.leader;
   return {.actions = {record_with_fence(s, leader, true)},
-          .memory = remembering(s, [&](Memory& memory) { memory.suspicion.sealed_on = cluster(s).sync.revision; }),
-          .warnings = {fmt::format("{} does not answer: sealing /sync, to take over unless it objects", leader)}};
+          .memory = remembering(s,
+                                [&](Memory& memory) {
+                                  memory.suspicion.sealed_on = cluster(s).sync.revision;
+                                  memory.suspicion.sealed_for = memory.suspicion.since;
+                                }),
+          .warnings = {fmt::format("{} does not answer: beginning a take-over, unless it objects", leader)}};
 }
 
 bool leader_answers_again(const Situation& s) {
@@ -123,13 +131,16 @@ Plan note_outcome(const Situation& s) {
   model::Suspicion& suspicion = plan.memory->suspicion;
   suspicion.sealed_on.reset();
   if (!succession::is_offered(cluster(s))) return plan;  // a successor's first record has no offer
-  suspicion.false_alarms = std::min(false_alarms(s) + 1, kMostFalseAlarms);
+  suspicion.missed_at_seal = missed_probes(s);
+  if (std::exchange(suspicion.false_alarm_for, suspicion.sealed_for) == suspicion.sealed_for) return plan;
+  const bool outlasts_lease = succession::patience(s.seen.dynamic(), false_alarms(s)) >= ttl(s);
+  suspicion.false_alarms = false_alarms(s) + (outlasts_lease ? 0 : 1);
   suspicion.false_alarm_at = s.seen.now;
-  const auto patience = s.seen.dynamic().takeover_after / kProbesToTakeOver * (1 << suspicion.false_alarms);
+  const auto patience = succession::patience(s.seen.dynamic(), suspicion.false_alarms);
   plan.actions = {
       model::RecordEvent{"takeover_called_off", {{"primary", leader_name(s)}, {"patience_ms", patience.count()}}}};
   plan.notes = {
-      fmt::format("{} is alive: no take-over; the next seal needs {} ms of silence", leader_name(s), patience.count())};
+      fmt::format("{} is alive: no take-over; the next one needs {} ms of silence", leader_name(s), patience.count())};
   return plan;
 }
 
@@ -161,7 +172,8 @@ std::vector<Rule> suspicion_duties() {
       {"suspicion-changed", suspicion_changed, note_suspicion,
        "The primary's host has fallen silent, or answers again."},
       {"seal-gone", seal_is_gone, note_outcome,
-       "This node's seal is gone. If the primary still leads, wait twice as long next time."},
+       "This node's seal is gone. If the primary still leads, this silence was a false alarm: wait twice as long next "
+       "time."},
       {"suspect-host", store_must_be_told, tell_store,
        "A server of the store may be lost with the primary's host: do not wait for it."},
       {"seal", leader_is_silent, seal,

@@ -149,6 +149,11 @@ model::StatusKey read_status(std::string_view value) {
   if (const auto* optime = document.if_contains("optime")) status.optime = lsn_of(*optime);
   if (const auto* slots = document.if_contains("slots")) status.slots = slots_of(*slots);
   if (const auto* names = document.if_contains("retain_slots")) status.retain_slots = names_of(*names);
+  if (const auto* planned = document.if_contains("planned_ends"); planned && planned->is_array()) {
+    for (const json::value& one : planned->get_array()) {
+      if (const auto number = natural(one); number && *number <= UINT32_MAX) status.planned_ends.insert({static_cast<std::uint32_t>(*number)});
+    }
+  }
   return status;
 }
 

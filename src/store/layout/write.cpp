@@ -51,6 +51,10 @@ std::string write_status(const model::StatusKey& status) {
     for (const std::string& name : names) retained.emplace_back(name);
   }
   if (!status.current_site.empty()) document["current_site"] = status.current_site;
+  if (!status.planned_ends.empty()) {
+    json::array& planned = document["planned_ends"].emplace_array();
+    for (const model::Timeline timeline : status.planned_ends) planned.emplace_back(timeline.value);
+  }
   return model::write_json(document);
 }
 

@@ -235,6 +235,21 @@ TEST(Priority, AStandbyThatAnswersIsWaitedFor) {
   EXPECT_THAT(decided(scene), Not(FiredRule("standby-is-mute")));
 }
 
+TEST(Priority, AStandbyThatAnswersIsJudgedByItsProgress) {
+  for (const bool moves : {true, false}) {
+    auto scene = a_synchronous_leader({"n2"}, "n2");
+    auto& senders = scene.seen.postgres.wal_senders;
+    scene.seen.postgres.commits_hang_since = scene.seen.now;
+    scene.seen.postgres.lsn = Lsn{0x5000100};
+    for (auto& sender : senders) sender.flush = sender.application_name == MemberName("n2") ? Lsn{0x5000000} : Lsn{0x5000100};
+    scene.memory = decided(scene).memory;
+    scene.seen.postgres.observed_at = scene.seen.now += 700ms;
+    scene.answers("n2", a_standby_at(scene, Lsn{0x5000000}));
+    if (moves) senders.front().flush = Lsn{0x5000008};
+    EXPECT_EQ(decided(scene).memory.sync.silent.contains(MemberName("n2")), !moves);
+  }
+}
+
 TEST(Priority, WaitsForAWriteThatIsUnderWay) {
   auto scene = a_synchronous_leader({"n2"}, "n2");
   disconnect(scene, "n2");

@@ -54,6 +54,39 @@ TEST(Takeover, ARefusalCountsOnlyWithTheEndOfAStream) {
   EXPECT_FALSE(has_duty(scene, "seal"));
 }
 
+TEST(Takeover, PatienceIsSkippedOnlyWhereAgentAndServerAreGone) {
+  Scene scene = a_standby_of_a_silent_primary();
+  scene.settings.dynamic.takeover_after = 1300ms;
+  auto& host = scene.seen.hosts.begin()->second;
+  host.missed = 10;
+  EXPECT_FALSE(has_duty(scene, "seal")) << "a second is borne";
+  host.missed = 11;
+  EXPECT_TRUE(has_duty(scene, "seal"));
+  host.missed = 1;
+  scene.seen.postgres.replication_state = {};
+  scene.memory.standby.stream = {.since = scene.seen.now - 50ms};
+  EXPECT_FALSE(has_duty(scene, "seal")) << "the host says nothing";
+  host.refuses = true;
+  EXPECT_TRUE(has_duty(scene, "seal"));
+}
+
+TEST(Takeover, OneSilenceIsOneFalseAlarm) {
+  Scene scene = a_standby_of_a_silent_primary();
+  const auto veto = [&] {
+    scene.seen.hosts.begin()->second.missed *= 4;
+    ASSERT_TRUE(has_duty(scene, "seal"));
+    scene.memory = decided(scene).memory;
+    scene.cluster.sync.revision.value += 2;
+    ASSERT_TRUE(has_duty(scene, "seal-gone"));
+    scene.memory = decided(scene).memory;
+  };
+  for (int seal = 0; seal < 3; ++seal) veto();
+  EXPECT_EQ(scene.memory.suspicion.false_alarms, 1);
+  scene.memory.suspicion.since = scene.seen.now + 1ms;
+  veto();
+  EXPECT_EQ(scene.memory.suspicion.false_alarms, 2);
+}
+
 TEST(Takeover, AStandbyThatWasCutOffItselfSwitchesNobodyOff) {
   Scene scene = a_streaming_replica();
   scene.settings.fence_command = "power-off";
