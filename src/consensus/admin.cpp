@@ -17,6 +17,7 @@
 #include "consensus/membership/identity.hpp"
 #include "consensus/raft/directory.hpp"
 #include "consensus/raft/replica.hpp"
+#include "consensus/survivors.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::consensus::admin {
@@ -125,6 +126,7 @@ std::string remarks_of(const json::object& member) {
   if (const auto site = text_of(member, "site"); !site.empty()) add(("site " + site).c_str());
   if (const auto trouble = text_of(member, "trouble"); !trouble.empty()) add(trouble.c_str());
   else if (text_of(member, "alive") == "false") add("does not answer");
+  if (const auto trouble = text_of(member, "disk_trouble"); !trouble.empty()) add(trouble.c_str());
   if (text_of(member, "alive") == "true" && text_of(member, "caught_up") == "false") add("catching up");
   return remarks;
 }
@@ -175,8 +177,16 @@ std::string render_status(const json::value& status) {
                                  text_of(object, "cluster_id"), text_of(object, "term"), text_of(object, "revision"),
                                  text_of(object, "keys"), text_of(object, "bytes"), text_of(object, "leases"));
   text += render_disk(object);
-  if (text_of(object, "has_leader") != "true") {
-    text += "NO LEADER: fewer than half of the voters can talk to each other. Start them; the log of this node's store says what keeps "
+  const auto* rivals = object.if_contains("other_cluster");
+  for (const auto& rival : rivals != nullptr ? rivals->as_array() : json::array()) {
+    text += fmt::format("TWO CLUSTERS: {} at {} belongs to another store of the same name, as after 'store recover'. See 'matriarch status'.\n",
+                        text_of(rival.as_object(), "name"), text_of(rival.as_object(), "address"));
+  }
+  if (const auto* seen = object.if_contains("leader_seen"); seen != nullptr && seen->is_object()) {
+    text += fmt::format("CUT OFF: this node does not reach {1}, which leads the store; {0} does. The cluster goes on without this node: mend the "
+                        "network between it and {1}.\n", text_of(seen->get_object(), "member"), text_of(seen->get_object(), "leader"));
+  } else if (text_of(object, "has_leader") != "true") {
+    text += "NO LEADER: no member that answers here has one; those that do not may have, behind a broken network. Start them; the log of this node's store says what keeps "
             "it from the others (another secret, the network). Only when most of them are lost for good: 'matriarch store recover' on the "
             "one that was in use last.\n";
   }
@@ -303,6 +313,10 @@ Result<void> restore(const Target& target, const std::string& file, const Choose
 Result<void> check_recovery(const MemberSettings& settings) {
   if (auto home = open_for_recovery(settings); !home) return tl::unexpected(home.error());
   return {};
+}
+
+Result<std::string> objection_to_recovery(const MemberSettings& settings) {
+  return open_for_recovery(settings).and_then([&](const membership::Home& home) { return ask_survivors(settings, home); });
 }
 
 Result<void> recover(const MemberSettings& settings) {

@@ -32,7 +32,8 @@ Result<Target> find_listening(const std::vector<Target>& targets);
 
 // The JSON of /matriarch/store/status: cluster_id, node, term, has_leader, revision, members[] (name, address, id, role,
 // leader, witness, alive and, when the asked node leads, caught_up and behind, in entries). "changing": the roles are those
-// of a change that is not agreed on yet. Of a node that is no member yet: obstacle.
+// of a change that is not agreed on yet. leader_seen: this node has no leader, but that member has. other_cluster: nodes of a
+// cluster of the same origin that it has met. Of a node that is no member yet: obstacle.
 Result<boost::json::value> status(const Target& target);
 // The same for people.
 std::string render_status(const boost::json::value& status);
@@ -58,6 +59,8 @@ Result<void> restore(const Target& target, const std::string& file, const Choose
 
 // Whether it could be recovered now: a member's directory that nobody uses. Changes nothing.
 Result<void> check_recovery(const MemberSettings& settings);
+// What the other members say against it (consensus/survivors.hpp); empty: nothing.
+Result<std::string> objection_to_recovery(const MemberSettings& settings);
 // With the store stopped and the quorum lost for good: makes this node the only member of a cluster of its own, with
 // all that its log holds. The other nodes' directories must be removed before they are started again.
 Result<void> recover(const MemberSettings& settings);

@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
+#include <filesystem>
 #include <set>
 
 #include "consensus/membership/entrance.hpp"
@@ -37,6 +38,16 @@ constexpr auto kDiskLook = 1s;
 constexpr auto kHandOverTime = 300ms;
 // A segment of the log, which libraft prepares ahead. Without room for one it stands still, and says nothing.
 constexpr std::uint64_t kFull = 2u << 20;
+
+// From the share on at which the disks of PostgreSQL get their warning, or when a start would be refused.
+std::string trouble_with_disk(const std::string& directory) {
+  std::error_code failed;
+  const auto space = std::filesystem::space(directory, failed);
+  if (failed) return fmt::format("{} cannot be examined: {}", directory, failed.message());
+  const std::uintmax_t used = space.capacity - space.free, percent = used * 100 / std::max<std::uintmax_t>(used + space.available, 1);
+  if (percent < 90 && space.available >= membership::kLeastFreeBytes) return {};
+  return fmt::format("{} is {} % full, {} MiB left", directory, percent, space.available >> 20);
+}
 
 raft::ReplicaSettings replica_settings(const MemberSettings& settings, const membership::Home& home) {
   return {.directory = home.raft_directory(),
@@ -72,7 +83,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   asio::awaitable<void> mind_disk();
   asio::awaitable<bool> is_expelled();
   asio::awaitable<bool> has_gone(std::uint64_t id, Moment deadline);
-  asio::awaitable<bool> is_there(std::uint64_t id, std::string address, std::chrono::milliseconds patience);
+  asio::awaitable<std::optional<Presence>> is_there(std::uint64_t id, std::string address, std::chrono::milliseconds patience);
   machine::Node as_node() const;
   void fail(std::string why, End end = End::kFailure);
 
@@ -92,6 +103,7 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
   std::unique_ptr<membership::Steward> steward;
   std::unique_ptr<membership::Readmission> readmission;
   std::multiset<std::uint64_t> callers;  // whose streams of Raft to this node are open
+  std::string disk_trouble;
   bool takes_part = false;  // in Raft: until then none of its messages pass
 };
 
@@ -234,7 +246,7 @@ asio::awaitable<std::string> Node::Impl::answer(Self caller, std::string bytes) 
 asio::awaitable<Reply> Node::Impl::answer(Self caller, Request request) {
   const auto* report = std::get_if<membership::Report>(&request);
   if (report != nullptr || std::holds_alternative<membership::Inquire>(request)) {
-    Reply reply;
+    Reply reply{.reason = disk_trouble};
     reply.condition = condition(caller);
     if (report != nullptr) reply.outcome = membership::encode(steward ? steward->hear(caller, *report) : membership::LogEnd());
     if (readmission && readmission->has_gone_back()) {
@@ -336,7 +348,8 @@ asio::awaitable<void> Node::Impl::mind_disk() {
                        settings.data_dir, *room >> 10, membership::kLeastFreeBytes >> 20));
       co_return;
     }
-    if (room && *room < membership::kLeastFreeBytes) {
+    disk_trouble = trouble_with_disk(settings.data_dir);
+    if (!disk_trouble.empty()) {
       complaints.say("disk", fmt::format("the disk of the consensus directory {} has little room left: make some, the store "
                                          "ends at less than {} MiB",
                                          settings.data_dir, kFull >> 20));
@@ -492,21 +505,21 @@ asio::awaitable<Reply> Node::invite(std::string address, Moment deadline) {
   co_return std::move(*reply);
 }
 
-asio::awaitable<std::set<std::uint64_t>> Node::reachable_members(std::chrono::milliseconds patience) {
+asio::awaitable<std::map<std::uint64_t, Presence>> Node::reachable_members(std::chrono::milliseconds patience) {
   auto impl = impl_;
   struct Round {
-    std::set<std::uint64_t> answered;
+    std::map<std::uint64_t, Presence> answered;
     std::size_t open = 0;
   };
   auto round = std::make_shared<Round>();
   auto over = std::make_shared<Pending<bool>>(impl->executor);
-  round->answered.insert(id());
+  round->answered[id()].disk_trouble = impl->disk_trouble;
   for (const auto& member : impl->replica->members()) {
     if (member.id == id() || !impl->calls) continue;
     ++round->open;
     asio::co_spawn(impl->executor, impl->is_there(member.id, member.address, patience),
-                   [round, over, id = member.id](const std::exception_ptr& failed, bool there) {
-                     if (!failed && there) round->answered.insert(id);
+                   [round, over, id = member.id](const std::exception_ptr& failed, std::optional<Presence> there) {
+                     if (!failed && there) round->answered[id] = std::move(*there);
                      if (--round->open == 0) over->finish(true);
                    });
   }
@@ -514,12 +527,16 @@ asio::awaitable<std::set<std::uint64_t>> Node::reachable_members(std::chrono::mi
   co_return round->answered;
 }
 
-asio::awaitable<bool> Node::Impl::is_there(std::uint64_t id, std::string address, std::chrono::milliseconds patience) {
+asio::awaitable<std::optional<Presence>> Node::Impl::is_there(std::uint64_t id, std::string address, std::chrono::milliseconds patience) {
   auto inquiry = membership::encode(Request(membership::Inquire()));
   const auto answered = co_await calls->call(std::move(address), id, std::move(inquiry), patience);
   const auto reply = answered ? membership::decode_reply(*answered) : std::nullopt;
-  co_return reply && reply->verdict == Reply::Verdict::kDone;
+  if (!reply || reply->verdict != Reply::Verdict::kDone || !reply->condition) co_return std::nullopt;
+  Presence presence{.leader_address = reply->condition->leader_address, .disk_trouble = reply->reason};
+  co_return presence;
 }
+
+std::vector<Self> Node::rivals() const { return impl_->link ? impl_->link->rivals() : std::vector<Self>(); }
 
 const machine::Machine& Node::machine() const { return impl_->replica->machine(); }
 

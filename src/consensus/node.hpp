@@ -5,7 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <functional>
 #include <memory>
-#include <set>
+#include <map>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -24,6 +24,12 @@ struct MemberReport {
   std::vector<std::string> client_urls = {};
   bool is_witness = false;
   bool is_leader = false;
+};
+
+// What a member answers when it is asked whether it is there.
+struct Presence {
+  std::string leader_address;  // empty: it knows of none
+  std::string disk_trouble;    // of its consensus directory
 };
 
 class Node {
@@ -69,8 +75,9 @@ class Node {
   raft::DiskTimes::Summary disk_times() const;  // of the consensus directory
   std::vector<MemberReport> members() const;
   std::vector<membership::Seen> seen() const;
-  // Asks every other member whether it is there: the ids of those that answer within the time, and the own.
-  boost::asio::awaitable<std::set<std::uint64_t>> reachable_members(std::chrono::milliseconds patience);
+  // Asks every other member whether it is there: by id, those that answer within the time, and this one.
+  boost::asio::awaitable<std::map<std::uint64_t, Presence>> reachable_members(std::chrono::milliseconds patience);
+  std::vector<raft::Self> rivals() const;  // raft::Link::rivals
   std::uint64_t id() const;
   std::uint64_t cluster_id() const;
   const MemberSettings& settings() const;

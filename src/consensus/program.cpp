@@ -91,6 +91,7 @@ struct Program {
   }
   void fail(const std::string& why, int code = 1) {
     settings.log(LogLevel::kError, why);
+    settings.ends(why);
     stop(code);
   }
 
@@ -144,6 +145,7 @@ asio::awaitable<void> Program::run() {
   }
   settings.log(LogLevel::kInfo, fmt::format("store node {} (id {:x}) of cluster {:x} is running", settings.member.name,
                                             node->id(), node->cluster_id()));
+  settings.ends("");
 }
 
 // WatchdogSec= of a witness, which has no guardian to do this. Four times an interval, so that one may be lost.
@@ -190,11 +192,13 @@ int run(const StoreProgramSettings& settings) {
 
 int run_store(StoreProgramSettings settings) {
   if (!settings.log) settings.log = [](LogLevel, const std::string&) {};
+  if (!settings.ends) settings.ends = [](const std::string&) {};
   system::ignore_sigpipe();
   ::signal(SIGABRT, say_last_words);
   be_small();
   if (auto sound = check_client_port(settings); !sound) {
     settings.log(LogLevel::kError, sound.error());
+    settings.ends(sound.error());
     return kCannotStart;
   }
   if (settings.realtime_priority > 0) {

@@ -1,6 +1,7 @@
 // The store as a program: 'matriarch store' and 'matriarch witness' are this, with their settings.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -22,6 +23,8 @@ struct StoreProgramSettings {
   std::optional<server::ClientUser> client_user;
 
   Log log;  // called on the program's thread
+  // Told why the program ends; and, with an empty text, that it has come up.
+  std::function<void(const std::string& why)> ends = {};
   // Best effort: real-time priority for the thread (0 = do not ask).
   int realtime_priority = 0;
 };

@@ -82,7 +82,7 @@ bool comes_free(const Port& port) {
 
 // Of an earlier run of this node. A PostgreSQL may have been started by anybody: it is to be taken over.
 bool lives_on(Ward ward, const model::Settings& settings, const std::string& run_directory) {
-  return !guardian::find_marked(guardian::mark(ward, run_directory)).empty() ||
+  return !guardian::find_wards(ward, run_directory).empty() ||
          (ward == Ward::kPostgres && guardian::find_postmaster(settings.postgresql.data_dir));
 }
 

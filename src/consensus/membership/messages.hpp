@@ -83,7 +83,7 @@ struct Reply {
     kTryLater,    // not possible at the moment; certainly not done
   };
   Verdict verdict = Verdict::kDone;
-  std::string reason = {};
+  std::string reason = {};                     // with kDone, of Inquire: that its disk is nearly full
   std::string leader_address = {};
   std::string outcome = {};                    // machine::encode(Outcome), of forwarded commands and reads; encode(LogEnd), of Report
   std::optional<Condition> condition = {};     // of Inquire

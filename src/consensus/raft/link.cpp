@@ -32,6 +32,8 @@ namespace {
 constexpr std::size_t kMaxHello = 4096;
 constexpr auto kGreetingTimeout = 3s;  // for TLS and hello of a caller
 constexpr std::size_t kMaxGreetings = 64;  // under way: whoever can reach the port may begin one
+constexpr std::size_t kMaxRivals = 16;
+constexpr auto kRivalRemembered = 15s;  // one that misses this node calls it several times a second
 // Unacknowledged data means a dead peer or network: libraft must learn of it and connect anew.
 constexpr std::chrono::milliseconds kUserTimeout = 2s;
 
@@ -139,6 +141,7 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     if (!hello) co_return;
     const auto me = self->who_am_i();
     const auto reason = reason_to_refuse(*hello, me);
+    self->note_meeting(hello->caller);
     Welcome welcome{.accepted = !reason, .reason = reason.value_or(""), .callee = me};
     const bool told = co_await write_frame(*stream, encode(welcome));
     if (reason) {
@@ -229,6 +232,7 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     }
     const auto welcome = decode_welcome(*frame);
     if (!welcome) co_return tl::unexpected(fmt::format("the node at {} does not speak this protocol", address));
+    self->note_meeting(welcome->callee);
     if (!welcome->accepted) {
       self->complaints.say(about(purpose, address), fmt::format("the node at {} refused this one: {}", address, welcome->reason));
       co_return tl::unexpected(fmt::format("the node at {} refused this one: {}", address, welcome->reason));
@@ -239,6 +243,13 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     }
     self->complaints.settled(about(purpose, address));
     co_return Dialled{.stream = std::move(stream), .peer = welcome->callee};
+  }
+
+  void note_meeting(const Self& other) {
+    const auto own = who_am_i().cluster_id;
+    const auto now = std::chrono::steady_clock::now();
+    std::erase_if(rivals, [&](const Rival& one) { return one.node.address == other.address || now > one.until; });
+    if (own != 0 && other.cluster_id != 0 && other.cluster_id != own && rivals.size() < kMaxRivals) rivals.push_back({other, now + kRivalRemembered});
   }
 
   // Where names led to last time: a name service that is gone must not keep members apart.
@@ -256,6 +267,11 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
   std::map<std::string, std::shared_ptr<net::AddressBook>> books;
   std::vector<std::shared_ptr<tcp::acceptor>> acceptors;
   std::deque<SecureStream> greetings;  // the oldest first
+  struct Rival {
+    Self node;
+    std::chrono::steady_clock::time_point until;
+  };
+  std::vector<Rival> rivals;
   bool closed = false;
 };
 
@@ -278,6 +294,14 @@ tl::expected<void, std::string> Link::listen(const HostPort& address, Accepted a
     impl_->accept(impl_->acceptors.back());
   }
   return {};
+}
+
+std::vector<Self> Link::rivals() const {
+  std::vector<Self> nodes;
+  for (const auto& rival : impl_->rivals) {
+    if (std::chrono::steady_clock::now() <= rival.until) nodes.push_back(rival.node);
+  }
+  return nodes;
 }
 
 asio::awaitable<tl::expected<Link::Dialled, std::string>> Link::dial(std::string address, Purpose purpose,

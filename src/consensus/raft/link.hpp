@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <tl/expected.hpp>
+#include <vector>
 
 #include "consensus/address.hpp"
 #include "consensus/complaints.hpp"
@@ -46,6 +47,9 @@ class Link {
   boost::asio::awaitable<tl::expected<Dialled, std::string>> dial(std::string address, Purpose purpose,
                                                                  std::uint64_t wanted_id,
                                                                  std::chrono::milliseconds timeout);
+
+  // Nodes of another cluster that have called or were called lately. They have proven the same scope and secret.
+  std::vector<Self> rivals() const;
 
  private:
   struct Impl;

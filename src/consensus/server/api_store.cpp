@@ -1,8 +1,9 @@
 // What operators ask of a store: who is in the cluster, take one out, move leadership, keys to a file and back.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
 #include <optional>
-#include <set>
 
 #include "consensus/membership/sites.hpp"
 #include "consensus/server/api.hpp"
@@ -57,14 +58,26 @@ json::object status_of_newcomer(const consensus::Node& node) {
           {"members", json::array()}};
 }
 
+// A node that is cut off sees no leader, though the others have one. A member without a vote would never notice its loss.
+json::value leader_seen_by_another(const consensus::Node& node, const std::map<std::uint64_t, Presence>& answers) {
+  const auto members = node.members();
+  for (const auto& report : members) {
+    const auto answer = answers.find(report.member.id);
+    if (answer == answers.end() || report.member.role != raft::Role::kVoter || answer->second.leader_address.empty()) continue;
+    const auto* leader = find_member(members, answer->second.leader_address);
+    if (leader != nullptr && leader->member.id == node.id()) continue;
+    return {{"member", report.name}, {"leader", leader != nullptr ? leader->name : answer->second.leader_address}};
+  }
+  return nullptr;
+}
+
 }  // namespace
 
-// With "look": true a node that does not lead asks the others whether they are there, which takes a moment.
+// With "look": true it asks the others whether they are there, which takes a moment.
 Api::Handled Api::store_status(Call& call) {
   if (!node_.is_member()) co_return ok(status_of_newcomer(node_));
-  std::optional<std::set<std::uint64_t>> reachable;
-  const bool leads = node_.status().state == raft::State::kLeader;
-  if (!leads && call.fields().flag("look")) reachable = co_await node_.reachable_members(kLookTime);
+  std::optional<std::map<std::uint64_t, Presence>> reachable;
+  if (call.fields().flag("look")) reachable = co_await node_.reachable_members(kLookTime);
   const auto status = node_.status();
   const auto seen = status.state == raft::State::kLeader ? node_.seen() : std::vector<membership::Seen>();
   json::array members;
@@ -77,6 +90,7 @@ Api::Handled Api::store_status(Call& call) {
                         {"witness", report.is_witness}};
     if (const auto site = membership::site_of(node_.machine(), report.member.id); !site.empty()) member["site"] = site;
     if (reachable) member["alive"] = reachable->contains(report.member.id);
+    if (reachable && reachable->contains(report.member.id) && !reachable->at(report.member.id).disk_trouble.empty()) member["disk_trouble"] = reachable->at(report.member.id).disk_trouble;
     for (const auto& one : seen) {
       if (one.member.id != report.member.id) continue;
       member["alive"] = one.is_alive;
@@ -108,6 +122,9 @@ Api::Handled Api::store_status(Call& call) {
     const auto in_ms = [](auto time) { return std::chrono::duration<double, std::milli>(time).count(); };
     body["fsync_ms"] = {{"writes", disk.writes}, {"median", in_ms(disk.median)}, {"p99", in_ms(disk.p99)}, {"longest", in_ms(disk.longest)}};
   }
+  if (reachable && status.leader_id == 0) body["leader_seen"] = leader_seen_by_another(node_, *reachable);
+  json::array& rivals = body["other_cluster"].emplace_array();
+  for (const auto& rival : node_.rivals()) rivals.push_back({{"name", rival.name}, {"address", rival.address}});
   if (const auto obstacle = node_.obstacle(); !obstacle.empty()) body["obstacle"] = obstacle;
   co_return ok(body);
 }

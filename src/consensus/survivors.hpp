@@ -1,0 +1,15 @@
+// Before a stopped member makes a cluster of its own: is the majority really gone? Only the others can tell.
+#pragma once
+
+#include <string>
+
+#include "consensus/membership/identity.hpp"
+#include "consensus/settings.hpp"
+
+namespace matriarch::consensus {
+
+// Asks every member of its log, and every peer of its settings. The sentence says what speaks against it; empty:
+// nothing that answers. Blocks for two seconds at most.
+tl::expected<std::string, std::string> ask_survivors(const MemberSettings& settings, const membership::Home& home);
+
+}  // namespace matriarch::consensus
