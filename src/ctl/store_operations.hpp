@@ -23,7 +23,9 @@ struct StoreOperations {
   std::function<StoreAnswer<void>(const std::string& file)> check_snapshot;
   std::function<StoreAnswer<void>(const std::string& file, bool all_keys)> restore;
   std::function<StoreAnswer<void>()> check_recovery;  // could it be done now?
+  std::function<StoreAnswer<std::string>()> objection_to_recovery;  // of the other members; empty: none
   std::function<StoreAnswer<void>()> recover;
+  std::function<std::string()> why_ended;  // the store or the agent of this node; empty: it has left no reason
 };
 
 // The embedded store of the settings. The functions talk to it when they are called, not before.

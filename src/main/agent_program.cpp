@@ -22,6 +22,7 @@
 #include "guardian/marks.hpp"
 #include "main/admission.hpp"
 #include "main/configuration.hpp"
+#include "main/endings.hpp"
 #include "main/guarded_launcher.hpp"
 #include "main/inquiries.hpp"
 #include "main/kubernetes_access.hpp"
@@ -58,6 +59,7 @@
 #include "settings/what_changed.hpp"
 #include "setup/node_card.hpp"
 #include "store/kubernetes/signpost.hpp"
+#include "store/layout/public_view.hpp"
 #include "store/registrar.hpp"
 #include "store/write_check.hpp"
 #include "system/inherited_listeners.hpp"
@@ -127,6 +129,8 @@ class AgentProgram {
     if (auto failed = connect_guardian()) return fail(*failed);
     if (auto failed = connect_store()) return fail(*failed);
     if (auto failed = open_api()) return fail(*failed);
+    endings_.emplace(run_directory_, journal_);
+    board_.on_publish([this] { endings_->follow_store(); });
     show_card();
     open_signpost();
     return run_loops();
@@ -137,6 +141,7 @@ class AgentProgram {
  private:
   int fail(const std::string& why) {
     journal_.log(Level::kFatal, why);
+    leave_reason(run_directory_, "agent", why);
     return kCannotWork;
   }
 
@@ -188,6 +193,7 @@ class AgentProgram {
                       .own_store = [this] { return ask_own_store(run_directory_); },
                       .rehearsed = [this] { return asio::co_spawn(main_, rehearsal_->report(), asio::use_awaitable); },
                       .write_refusal = [this] { return asio::co_spawn(main_, write_check_->refusal(), asio::use_awaitable); },
+                      .store_ended = [this] { return reason_of_end(run_directory_, "store"); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
@@ -195,6 +201,7 @@ class AgentProgram {
                       .process = process_,
                       .members = [this] { return inquiries_.members(); },
                       .doctor = [this] { return inquiries_.doctor(); },
+                      .cluster = [this] { return asio::co_spawn(main_, show_cluster(), asio::use_awaitable); },
                       .logins = [this](net::HttpRequest request) { return asio::co_spawn(main_, logins_.answer(std::move(request)), asio::use_awaitable); },
                       .steps = [this](net::HttpRequest request) { return asio::co_spawn(main_, steps_->answer(std::move(request)), asio::use_awaitable); },
                       .admission = {.invite = [this] { return admission_.invite(); },
@@ -241,6 +248,15 @@ class AgentProgram {
     auto refreshed = co_await postgres_->refresh(limit);
     if (!refreshed) co_return std::nullopt;
     co_return *postgres_->node();
+  }
+
+  // From the store and not from a decision: a member that is held makes none.
+  asio::awaitable<rest::Answer> show_cluster() {
+    const auto view = store_->records().view();
+    if (!view || !store_->records().connected()) co_return rest::no_store();
+    boost::json::object told = store::layout::public_view(*view);
+    told["scope"] = settings_->scope;
+    co_return rest::document(200, told);
   }
 
   agent::MakeSettings settings_maker() {
@@ -320,6 +336,7 @@ class AgentProgram {
       const auto& restart = snapshot->decision.memory.scheduled_restart;
       restart_file_.keep(restart ? boost::json::value(model::to_json(*restart)) : nullptr);
       sync_file_.keep(agent::LastSync::note_of(snapshot->seen));
+      if (is_to_begin_anew_) asio::post(main_, [this] { begin_anew_if_idle(); });
     });
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
       if (thrown) {
@@ -335,6 +352,7 @@ class AgentProgram {
     asio::co_spawn(main_, agent_->run(), [this](std::exception_ptr thrown, int code) {
       if (thrown) journal_.log(Level::kFatal, "the agent ended with an exception");
       exit_code_ = thrown ? 1 : code;
+      if (!thrown && code != 0) leave_reason(run_directory_, "agent", agent_->reason_of_exit());
       agent_ended_ = true;
       say_goodbye(!thrown);
     });
@@ -383,9 +401,19 @@ class AgentProgram {
       main_.run();
     } catch (const std::exception& error) {
       journal_.log(Level::kFatal, std::string("the agent ends: ") + error.what());
+      leave_reason(run_directory_, "agent", error.what());
       journal_.finish(std::chrono::milliseconds(100));
       std::_Exit(1);
     }
+  }
+
+  // For an upgrade of the package. The guardian starts the next agent at once, which resumes the lease; but it ends what this one has left running.
+  void begin_anew_if_idle() {
+    if ((agent_ && !agent_->is_idle()) || !steps_->is_idle()) return;
+    journal_.log(Level::kInfo, "the agent begins anew, as asked; PostgreSQL goes on");
+    history_.finish();
+    journal_.finish(std::chrono::milliseconds(50));
+    std::_Exit(0);
   }
 
   // A planned end takes the guardian along; a crash does not, and the guardian starts another agent.
@@ -407,10 +435,14 @@ class AgentProgram {
 
   asio::awaitable<void> receive_signals() {
     asio::signal_set signals(main_, SIGTERM, SIGINT, SIGHUP);
+    signals.add(SIGUSR2);
     while (true) {
       auto [failed, number] = co_await signals.async_wait(asio::as_tuple(asio::use_awaitable));
       if (failed) co_return;
-      if (!agent_) {
+      if (number == SIGUSR2) {
+        is_to_begin_anew_ = true;
+        begin_anew_if_idle();
+      } else if (!agent_) {
         if (number != SIGHUP) say_goodbye(true);
       } else if (number == SIGHUP) {
         agent_->request_reload();
@@ -457,6 +489,8 @@ class AgentProgram {
   runtime::KeptListeners kept_listeners_{api_loop_.executor(), run_directory_, journal_};
   std::unique_ptr<rest::Api> api_;
   std::shared_ptr<store::kubernetes::Signpost> signpost_;
+  std::optional<Endings> endings_;
+  bool is_to_begin_anew_ = false;
   std::atomic<bool> keeper_ended_{false};
   bool agent_ended_ = false;
   int exit_code_ = 1;

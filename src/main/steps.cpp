@@ -163,6 +163,11 @@ asio::awaitable<rest::Answer> Steps::read_catalogs(std::int64_t offset) {
   co_return co_await postgres::on_file_thread(files(), std::move(read));
 }
 
+bool Steps::is_idle() const {
+  return schedule_rests_until_ != postgres::kNever &&
+         std::ranges::all_of(runs_, [](const auto& one) { return one.second->ended.count() > 0; });
+}
+
 void Steps::follow(const ports::Snapshot& snapshot) {
   const model::Observation& seen = snapshot.seen;
   if (!seen.is_leader() || !seen.postgres.is_primary || !seen.store.cluster ||

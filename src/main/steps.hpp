@@ -23,6 +23,8 @@ class Steps {
 
   // As it was when this agent began. The agent ends when that changes, and the guardian starts the next.
   bool is_held() const { return is_held_; }
+  // No step runs, and no backup of the schedule.
+  bool is_idle() const;
   // Lets a step have the server of a held member started. Both outlive this.
   void may_start(ports::Postgres& postgres, ports::Guardian& guardian);
   // POST /matriarch/steps and below. REQUIRES: access was granted.

@@ -6,6 +6,8 @@
 
 #include "consensus/admin.hpp"
 #include "main/configuration.hpp"
+#include "main/endings.hpp"
+#include "main/member_settings.hpp"
 #include "main/store_access.hpp"
 #include "store/layout/restore.hpp"
 
@@ -36,20 +38,20 @@ tl::expected<admin::Target, std::string> find_store(const model::Settings& setti
   return admin::find_listening(targets);
 }
 
+std::string why_ended(const model::Settings& settings) {
+  for (const auto& directory : run_directories(settings)) {
+    for (const std::string process : {"store", "agent"}) {
+      if (const std::string reason = reason_of_end(directory, process); !reason.empty()) return "the " + process + " of this node has ended: " + reason;
+    }
+  }
+  return {};
+}
+
 template <typename T, typename Ask>
 StoreAnswer<T> with_store(const std::shared_ptr<const model::Settings>& settings, const Ask& ask) {
   const auto target = find_store(*settings);
   if (!target) return tl::unexpected(target.error());
   return ask(*target);
-}
-
-consensus::MemberSettings member_of(const model::Settings& settings) {
-  const auto& embedded = std::get<model::EmbeddedStoreSettings>(settings.store);
-  consensus::MemberSettings member;
-  member.data_dir = embedded.data_dir;
-  member.name = settings.name.text;
-  member.raft_advertise = consensus::to_string({.host = embedded.advertise.host, .port = embedded.advertise.port});
-  return member;
 }
 
 }  // namespace
@@ -78,8 +80,10 @@ ctl::StoreOperations store_operations(const model::Settings& settings) {
     const auto choose = all_keys ? admin::ChooseKeys() : store::layout::keys_after_restore;
     return with_store<void>(kept, [&](const auto& target) { return admin::restore(target, file, choose); });
   };
-  store.check_recovery = [kept] { return admin::check_recovery(member_of(*kept)); };
-  store.recover = [kept] { return admin::recover(member_of(*kept)); };
+  store.check_recovery = [kept] { return admin::check_recovery(member_settings(*kept)); };
+  store.objection_to_recovery = [kept] { return admin::objection_to_recovery(member_settings(*kept)); };
+  store.why_ended = [kept] { return why_ended(*kept); };
+  store.recover = [kept] { return admin::recover(member_settings(*kept)); };
   return store;
 }
 

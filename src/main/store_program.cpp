@@ -11,8 +11,9 @@
 #include "consensus/program.hpp"
 #include "guardian/last_resort.hpp"
 #include "main/configuration.hpp"
+#include "main/endings.hpp"
 #include "main/last_words.hpp"
-#include "main/peers_file.hpp"
+#include "main/member_settings.hpp"
 #include "main/programs.hpp"
 #include "main/reload.hpp"
 #include "runtime/journal.hpp"
@@ -37,26 +38,9 @@ ports::Level to_level(consensus::LogLevel level) {
   return ports::Level::kInfo;
 }
 
-consensus::HostPort to_address(const model::HostPort& address) { return {.host = address.host, .port = address.port}; }
-std::string to_text(const model::HostPort& address) { return consensus::to_string(to_address(address)); }
-
 consensus::StoreProgramSettings store_settings(const model::Settings& settings, const model::EmbeddedStoreSettings& embedded, const std::string& socket) {
   consensus::StoreProgramSettings program;
-  auto& member = program.member;
-  member.data_dir = embedded.data_dir;
-  member.name = settings.name.text;
-  member.scope = settings.scope;
-  member.site = settings.site;
-  member.raft_listen = to_address(embedded.listen);
-  member.raft_advertise = to_text(embedded.advertise);
-  for (const auto& peer : embedded.peers) member.peers.push_back(to_text(peer));
-  for (const auto& peer : peers_in(embedded.peers_file)) member.peers.push_back(peer);
-  member.security = {.secret = embedded.secret, .certfile = embedded.tls.certfile, .keyfile = embedded.tls.keyfile,
-                     .keyfile_password = embedded.tls.keyfile_password, .cafile = embedded.tls.cafile};
-  member.allow_two_voters = embedded.two_voters_without_witness;
-  member.leader_key = settings.key_prefix() + "leader";
-  member.election_timeout = embedded.election_timeout;
-  member.heartbeat = embedded.heartbeat;
+  auto& member = program.member = member_settings(settings);
   if (embedded.client_listen.port != 0) {
     program.client_listen = to_address(embedded.client_listen);
     program.client_port_if_free = embedded.client_port_if_free;
@@ -78,7 +62,7 @@ void tell_of_shared_disk(const std::string& consensus, const std::string& data, 
   journal.log(ports::Level::kInfo, fmt::format("store: {} is on the same device as pg_wal: what PostgreSQL writes there holds up changes of the cluster, but no lease", consensus));
 }
 
-int run(const Configuration& configuration, const std::string& socket, bool is_witness, bool may_form_alone) {
+int run(const Configuration& configuration, const std::string& run_directory, bool is_witness, bool may_form_alone) {
   const auto settings = configuration.with_embedded_store();
   const auto* embedded = settings ? std::get_if<model::EmbeddedStoreSettings>(&settings->store) : nullptr;
   if (!embedded) {
@@ -88,10 +72,11 @@ int run(const Configuration& configuration, const std::string& socket, bool is_w
   runtime::Journal journal(settings->log, "matriarch-store.log");
   const LogReloader reloader(configuration, journal);
   if (!is_witness) tell_of_shared_disk(embedded->data_dir, settings->postgresql.data_dir, journal);
-  auto program = store_settings(*settings, *embedded, socket);
+  auto program = store_settings(*settings, *embedded, store_socket(run_directory));
   program.member.is_witness = is_witness;
   program.member.form_alone = may_form_alone;
   program.log = [&journal](consensus::LogLevel level, std::string text) { journal.log(to_level(level), "store: " + text); };
+  program.ends = [&](const std::string& why) { why.empty() ? outdate_reason(run_directory, "store") : leave_reason(run_directory, "store", why); };
   return consensus::run_store(std::move(program));
 }
 
@@ -127,7 +112,7 @@ int run_store(const std::string& file, const std::string& run_directory, bool fo
   watch_guardian(std::make_shared<const guardian::LastResort>(std::move(*last_resort)), store_socket(run_directory));
   const bool is_next_store = configuration->next() && configuration->next()->uses_embedded_store();
   const bool may_form_alone = forms_alone || is_next_store || has_permit(*configuration->settings()) || is_empty_directory(data);
-  return run(*configuration, store_socket(run_directory), false, may_form_alone);
+  return run(*configuration, run_directory, false, may_form_alone);
 }
 
 int run_witness(const std::string& file) {
@@ -143,7 +128,7 @@ int run_witness(const std::string& file) {
     return kCannotWork;
   }
   ::signal(SIGCHLD, SIG_IGN);  // as process 1 of a container it inherits others' children, and it has none of its own
-  return system::exit_code_of_service(run(*configuration, store_socket(*directory), true, false));
+  return system::exit_code_of_service(run(*configuration, *directory, true, false));
 }
 
 }  // namespace matriarch::main

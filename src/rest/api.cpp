@@ -260,6 +260,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kDashboard) co_return co_await part_of_dashboard(std::move(target));
     if (routed.route == Route::kMembers && !world_.members) co_return not_supported(request.method);
     if (routed.route == Route::kMembers) co_return co_await world_.members();
+    if (routed.route == Route::kPublicView && !world_.cluster) co_return not_supported(request.method);
+    if (routed.route == Route::kPublicView) co_return co_await world_.cluster();
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
     if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers));
@@ -277,7 +279,8 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     boost::json::object rehearsed;
     if (asks_agent && world_.rehearsed) rehearsed = co_await world_.rehearsed();
     if (routed.route == Route::kStatus) rehearsed.emplace("probes", boost::json::object()).first->value().as_object()["history_not_kept"] = history_probe(world_.history);
-    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(rehearsed));
+    std::string store_ended = routed.route == Route::kStatus && world_.store_ended ? world_.store_ended() : "";
+    co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(store_ended), std::move(rehearsed));
   }
 
   // PostgreSQL has gone on since the last agent. Until this one has seen that, its answer would end the sessions at a load balancer.

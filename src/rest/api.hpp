@@ -43,10 +43,11 @@ struct World {
   std::function<boost::asio::awaitable<OwnStore>()> own_store = {};              // asked for /readiness, with the embedded store
   std::function<boost::asio::awaitable<boost::json::object>()> rehearsed = {};   // further keys of /matriarch/status
   std::function<boost::asio::awaitable<std::string>()> write_refusal = {};       // of the store, asked for /matriarch/status
+  std::function<std::string()> store_ended = {};                                 // why the embedded store does not run; the same
   RefuseConfig refuse_config = {};  // empty: any document may be stored
   History history = {};
   std::string process = {};  // names this run of the program
-  std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {};  // of these routes; empty: not supported
+  std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {}, cluster = {};  // of these routes; empty: not supported
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logins = {};  // pg_hba and passwords of this node
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> steps = {};   // its part in long operations
   Admission admission = {};

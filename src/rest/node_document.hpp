@@ -10,7 +10,4 @@ namespace matriarch::rest {
 
 boost::json::object node_document(const Reading& reading, const NodeStatus& status);
 
-// The tags as published now, with what a node adds while it withdraws from synchronous duty.
-boost::json::object published_tags(const Reading& reading);
-
 }  // namespace matriarch::rest

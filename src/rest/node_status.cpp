@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "succession/divergence.hpp"
+
 namespace matriarch::rest {
 namespace {
 
@@ -36,7 +38,7 @@ std::string_view role_of(const PostgresNode& node, const NodeStatus& status) {
 std::string_view replication_state_of(const PostgresNode& node, const NodeStatus& status) {
   if (!status.has_positions || node.is_primary) return {};
   switch (node.replication_state) {
-    case model::ReplicationState::kStreaming: return "streaming";
+    case model::ReplicationState::kStreaming: return status.has_diverged ? "" : "streaming";
     case model::ReplicationState::kInArchiveRecovery: return "in archive recovery";
     case model::ReplicationState::kNone: return {};
   }
@@ -105,8 +107,10 @@ NodeStatus status_of(const Reading& reading) {
   status.has_positions = query_answered(node) && !status.shutting_down;
   status.state = state_of_standby(reading, state_of(node, query_answered(node)));
   status.role = role_of(node, status);
+  const auto* known = reading.last_known_cluster();
+  status.has_diverged = known && succession::has_diverged(reading.snapshot->decision.memory.comparison, node, *known);
   add_positions(node, status);
-  status.gets_nothing = status.has_positions && gets_nothing(node, reading.now);
+  status.gets_nothing = status.has_positions && (gets_nothing(node, reading.now) || (status.has_diverged && node.state == PostgresState::kRunning));
   add_sync_duty(reading, status);
   status.leader_lsn = std::max(cluster ? cluster->status.optime : model::Lsn{}, node.latest_end);
   return status;

@@ -15,6 +15,7 @@ struct NodeStatus {
   bool has_positions = false;          // the status query answered: positions, version and rows may be shown
   bool is_primary = false;             // out of recovery, by that query
   std::string_view replication_state;  // "streaming", "in archive recovery", or empty
+  bool has_diverged = false;           // from the leader: whatever its receiver says, it does not stream
   bool gets_nothing = false;           // a standby with an upstream that neither streams nor gets further otherwise
   model::Lsn location, received, replayed;
   model::Timeline timeline;

@@ -3,6 +3,7 @@
 #include "model/timestamp.hpp"
 #include "model/version.hpp"
 #include "rest/certificates.hpp"
+#include "rest/member_state.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -52,41 +53,20 @@ json::object decision_row(const Reading& reading, const model::Decision& decisio
   return row;
 }
 
-json::object lease_object(const Reading& reading, const NodeStatus& status) {
-  json::object lease{{"held", status.holds_lease}, {"outcome", to_text(reading.lease.outcome)}, {"term", reading.lease.term},
-                     {"armed", reading.lease.armed}};
-  lease["margin_seconds"] = status.holds_lease ? json::value(seconds(reading.lease.valid_until - reading.now)) : json::value(nullptr);
+json::object lease_object(const Reading& reading) {
+  json::object lease{{"outcome", to_text(reading.lease.outcome)}, {"term", reading.lease.term}, {"armed", reading.lease.armed}};
   lease["longest_renewal_seconds"] = seconds(reading.lease.longest_renewal);
   lease["ttl_seconds"] = seconds(reading.lease.ttl_granted);
   return lease;
 }
 
-json::object store_object(const Reading& reading, const NodeStatus& status) {
-  json::object store{{"ok", status.store_available}, {"kind", model::to_text(reading.settings->store_kind())}};
+json::object store_object(const Reading& reading) {
+  json::object store{{"kind", model::to_text(reading.settings->store_kind())}};
   const bool ever = reading.lease.last_contact != model::Instant{};
   store["last_contact_age_seconds"] = ever ? json::value(seconds(reading.now - reading.lease.last_contact)) : json::value(nullptr);
   const auto* cluster = reading.last_known_cluster();
-  store["leader"] = cluster && cluster->leader ? name_or_null(cluster->leader->name) : json::value(nullptr);
   store["revision"] = cluster ? json::value(cluster->revision.value) : json::value(nullptr);
-  if (!reading.write_refusal.empty()) store["write_refusal"] = reading.write_refusal;
   return store;
-}
-
-// A wrong password, say: the reason of many a standby that does not stream.
-json::value why_it_cannot_compare(const Reading& reading) {
-  const bool is_due = reading.snapshot && reading.snapshot->decision.memory.comparison.state == model::RewindState::kCheck;
-  const auto* report = is_due && reading.snapshot->seen.divergence ? &*reading.snapshot->seen.divergence : nullptr;
-  if (!report || report->verdict != model::DivergenceReport::Verdict::kUnknown) return nullptr;
-  return json::value(report->says);
-}
-
-json::array logical_slot_rows(const model::PostgresNode& node) {
-  json::array rows;
-  for (const auto& slot : node.slots) {
-    if (!slot.logical) continue;
-    rows.push_back(json::object{{"name", slot.name}, {"database", slot.database}, {"plugin", slot.plugin}, {"active", slot.active}, {"failover", slot.failover}});
-  }
-  return rows;
 }
 
 json::object postgres_object(const Reading& reading, const NodeStatus& status) {
@@ -102,18 +82,6 @@ json::object postgres_object(const Reading& reading, const NodeStatus& status) {
   postgres["upstream"] = node.upstream ? name_or_null(node.upstream->name) : json::value(nullptr);
   postgres["positions_age_seconds"] = status.has_positions ? json::value(seconds(reading.now - node.observed_at)) : json::value(nullptr);
   postgres["synchronous_standby_names"] = node.sync_names.text;
-  postgres["synchronous_standby_names_overridden"] = node.sync_names_overridden;
-  postgres["logical_slots"] = logical_slot_rows(node);
-  postgres["synchronous_commit"] = node.synchronous_commit;
-  postgres["cannot_compare"] = why_it_cannot_compare(reading);
-  postgres["complaint"] = node.complaint.empty() ? json::value(nullptr) : json::value(node.complaint);
-  postgres["may_have_own_wal"] = node.may_have_own_wal;
-  postgres["upstream_lacks_wal"] = node.upstream_lacks_wal;
-  postgres["needs_copy"] = reading.snapshot && reading.snapshot->decision.memory.comparison.only_a_copy_helps && reading.snapshot->decision.memory.comparison.state == model::RewindState::kNeeded;
-  postgres["disk_trouble"] = node.disk_trouble.empty() ? json::value(nullptr) : json::value(node.disk_trouble);
-  if (!node.archive.trouble.empty()) postgres["archive_trouble"] = node.archive.trouble;
-  postgres["disk_used_percent"] = node.disk_used;
-  postgres["takes_no_connections_for_seconds"] = node.unanswered > 0 ? json::value(seconds(reading.now - node.unanswered_since)) : json::value(nullptr);
   return postgres;
 }
 
@@ -180,9 +148,10 @@ json::object status_document(const Reading& reading, const NodeStatus& status) {
   json::object document{{"schema", "matriarch.node/1"}, {"version", model::kVersion}, {"name", reading.settings->name.text},
                         {"scope", reading.settings->scope}, {"at", model::format_timestamp(reading.wall_now)}};
   document["verdict"] = verdict_object(reading);
-  document["lease"] = lease_object(reading, status);
-  document["store"] = store_object(reading, status);
+  document["lease"] = lease_object(reading);
+  document["store"] = store_object(reading);
   document["postgres"] = postgres_object(reading, status);
+  model::write_into_status(state_of_member(reading, status), document);
   document["task"] = task_object(reading);
   document["paused"] = status.paused;
   document["failsafe_active"] = status.failsafe_active;

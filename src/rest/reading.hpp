@@ -21,6 +21,7 @@ struct Reading {
   model::WallTime wall_now{};
   ports::LogQueue log_queue;
   std::string write_refusal = {};                       // of the store; asked only for /matriarch/status
+  std::string store_ended = {};                         // why the embedded store does not run; the same
   boost::json::object rehearsed = {};                   // the same: further keys of that document
 
   // The cluster as last read from the store, or null when that read is not current: the store is unreachable, or empty.

@@ -83,10 +83,11 @@ void Reads::warn_of_unreadable_limit(const Target& target) {
 }
 
 asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCounters& counters, OwnStore store, std::string write_refusal,
-                                      boost::json::object rehearsed) {
+                                      std::string store_ended, boost::json::object rehearsed) {
   warn_of_unreadable_limit(target);
   Reading reading = co_await reading_for(route, target);
   reading.write_refusal = std::move(write_refusal);
+  reading.store_ended = std::move(store_ended);
   reading.rehearsed = std::move(rehearsed);
   switch (route) {
     case Route::kHealth: co_return get_health(reading, target, true);

@@ -44,6 +44,7 @@ Route own_route(std::string_view path) {
   if (path == "/matriarch/events") return Route::kEvents;
   if (path == "/matriarch/status") return Route::kStatus;
   if (path == "/matriarch/members") return Route::kMembers;
+  if (path == "/matriarch/cluster") return Route::kPublicView;
   if (path == "/matriarch/process") return Route::kProcess;
   if (path == "/matriarch/report") return Route::kReport;
   if (path == "/matriarch/what-if") return Route::kWhatIf;

@@ -16,7 +16,7 @@ enum class Route {
   kReinitialize, kReload, kSigterm, kMpp,
   kDecisions, kEvents, kStatus, kProcess, kReport, kWhatIf,  // below /matriarch/
   kDashboard,
-  kMembers, kDoctor,
+  kMembers, kDoctor, kPublicView,
   kCommand, kInvite, kAdmit,   // POST below /matriarch/; who comes with a token needs no login
   kGetRecords, kPostRecords,   // below /matriarch/history/
   kLookAtLogins, kChangeLogins,  // POST too: both are for admins

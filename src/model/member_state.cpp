@@ -1,0 +1,211 @@
+#include "model/member_state.hpp"
+
+#include <algorithm>
+#include <variant>
+
+#include "model/json_text.hpp"
+
+namespace matriarch::model {
+namespace {
+
+namespace json = boost::json;
+
+using LogicalSlots = std::vector<PhysicalOrLogicalSlot>;
+template <typename... Types>
+using FieldOfState = std::variant<Types MemberState::*...>;
+
+enum class Written { kAlways, kIfSet };
+
+// One row serves the writer and the reader, so that no field is lost between them.
+struct StateField {
+  std::string_view section, key;
+  FieldOfState<bool, std::int64_t, std::string, std::optional<bool>, std::optional<std::int64_t>, std::optional<double>,
+               std::optional<LogicalSlots>>
+      field;
+  Written when = Written::kIfSet;
+};
+
+constexpr std::string_view kInPatroni = "matriarch";  // the other sections are in /matriarch/status
+
+const StateField kStateFields[] = {
+    {"postgres", "disk_trouble", &MemberState::disk_trouble, Written::kAlways},
+    {kInPatroni, "disk_trouble", &MemberState::disk_trouble},
+    {kInPatroni, "replay_delayed", &MemberState::replay_delayed},
+    {kInPatroni, "replay_blockers", &MemberState::replay_blockers},
+    {kInPatroni, "complete", &MemberState::is_complete},
+    {kInPatroni, "cut_for", &MemberState::cut_for},
+    {kInPatroni, "offers_takeover", &MemberState::offers_takeover},
+    {kInPatroni, "probes_arrive", &MemberState::probes_arrive},
+    {kInPatroni, "false_alarms", &MemberState::false_alarms},
+    {kInPatroni, "unread_wal", &MemberState::may_have_unread_wal},
+    {kInPatroni, "connecting", &MemberState::is_connecting},
+    {"postgres", "synchronous_standby_names_overridden", &MemberState::sync_names_overridden, Written::kAlways},
+    {"postgres", "logical_slots", &MemberState::logical_slots},
+    {"postgres", "synchronous_commit", &MemberState::synchronous_commit, Written::kAlways},
+    {"postgres", "cannot_compare", &MemberState::cannot_compare, Written::kAlways},
+    {"postgres", "complaint", &MemberState::complaint, Written::kAlways},
+    {"postgres", "may_have_own_wal", &MemberState::may_have_own_wal, Written::kAlways},
+    {"postgres", "upstream_lacks_wal", &MemberState::lacks_wal, Written::kAlways},
+    {"postgres", "diverged", &MemberState::has_diverged, Written::kAlways},
+    {"postgres", "needs_copy", &MemberState::needs_copy, Written::kAlways},
+    {"postgres", "archive_trouble", &MemberState::archive_trouble},
+    {"postgres", "disk_used_percent", &MemberState::disk_used, Written::kAlways},
+    {"postgres", "takes_no_connections_for_seconds", &MemberState::takes_no_connections_for, Written::kAlways},
+    {"postgres", "commits_wait_for_seconds", &MemberState::commits_wait_for, Written::kAlways},
+    {"store", "ok", &MemberState::reaches_store, Written::kAlways},
+    {"store", "leader", &MemberState::leader, Written::kAlways},
+    {"store", "write_refusal", &MemberState::write_refusal},
+    {"store", "ended", &MemberState::store_ended},
+    {"lease", "held", &MemberState::holds_lease, Written::kAlways},
+    {"lease", "margin_seconds", &MemberState::lease_margin, Written::kAlways},
+};
+
+// ---- values --------------------------------------------------------------------------------------------------------
+
+template <typename T>
+json::value written_form(const T& value) {
+  return json::value(value);
+}
+json::value written_form(const std::string& text) {
+  return text.empty() ? json::value() : json::value(text);
+}
+json::value written_form(const LogicalSlots& slots) {
+  json::array rows;
+  for (const auto& slot : slots) {
+    rows.push_back(json::object{{"name", slot.name},
+                                {"database", slot.database},
+                                {"plugin", slot.plugin},
+                                {"active", slot.active},
+                                {"failover", slot.failover}});
+  }
+  return rows;
+}
+template <typename T>
+json::value written_form(const std::optional<T>& value) {
+  return value ? written_form(*value) : json::value();
+}
+
+// False, and `into` stays as it is, for a value of another kind.
+template <typename T>
+bool read_value(const json::value& value, T& into) {
+  const auto read = json::try_value_to<T>(value);
+  if (read) into = *read;
+  return read.has_value();
+}
+bool read_value(const json::value& value, LogicalSlots& into) {
+  if (!value.is_array()) return false;
+  for (const auto& row : value.get_array()) {
+    const auto* slot = row.if_object();
+    if (slot == nullptr) continue;
+    const auto is_set = [&](const char* key) { return slot->contains(key) && slot->at(key) == true; };
+    into.push_back({.name = text_at(*slot, "name"),
+                    .logical = true,
+                    .database = text_at(*slot, "database"),
+                    .plugin = text_at(*slot, "plugin"),
+                    .active = is_set("active"),
+                    .failover = is_set("failover")});
+  }
+  return true;
+}
+template <typename T>
+bool read_value(const json::value& value, std::optional<T>& into) {
+  T read{};
+  if (!read_value(value, read)) return false;
+  into = std::move(read);
+  return true;
+}
+template <typename T>
+bool read_at(const json::object& object, std::string_view key, T& into) {
+  const auto* value = object.if_contains(key);
+  return value != nullptr && read_value(*value, into);
+}
+
+const json::object& object_in(const json::object& document, std::string_view key) {
+  static const json::object kNone;
+  const auto* value = document.if_contains(key);
+  return value != nullptr && value->is_object() ? value->get_object() : kNone;
+}
+
+// ---- documents -----------------------------------------------------------------------------------------------------
+
+void write_fields(const MemberState& state, bool is_patroni, json::object& document) {
+  static const MemberState kUnset;
+  for (const StateField& row : kStateFields) {
+    if ((row.section == kInPatroni) != is_patroni) continue;
+    json::value& section = document[row.section];
+    if (!section.is_object()) section.emplace_object();
+    const auto write = [&](auto field) {
+      if (row.when == Written::kAlways || state.*field != kUnset.*field)
+        section.get_object()[row.key] = written_form(state.*field);
+    };
+    std::visit(write, row.field);
+  }
+}
+
+void read_positions(const json::object& patroni, MemberState& state) {
+  const json::object& wal = object_in(patroni, object_in(patroni, "wal").empty() ? "xlog" : "wal");
+  if (wal.empty()) return;
+  read_at(wal, "location", state.location.value);
+  const bool has_received = read_at(wal, "received_location", state.received.value);
+  const bool has_replayed = read_at(wal, "replayed_location", state.replayed.value);
+  read_at(wal, "paused", state.replay_paused);
+  state.in_recovery = !state.location.known() && state.role != "primary" && state.role != "master";
+  state.has_positions = !state.in_recovery || has_received || has_replayed;
+}
+
+ReplayHold hold_of(const MemberState& state) {
+  if (!state.replay_blockers.empty()) return ReplayHold::kSessions;
+  if (state.replay_paused) return ReplayHold::kPause;
+  return state.replay_delayed ? ReplayHold::kDelay : ReplayHold::kNothing;
+}
+
+}  // namespace
+
+void write_into_patroni(const MemberState& state, json::object& document) {
+  write_fields(state, true, document);
+}
+
+void write_into_status(const MemberState& state, json::object& document) {
+  write_fields(state, false, document);
+}
+
+MemberState read_member_state(const json::object& patroni, const json::object& status) {
+  std::uint32_t timeline = 0;  // also where it is not known
+  read_at(patroni, "timeline", timeline);
+  MemberState state{.timeline = timeline != 0 ? std::optional(timeline) : std::nullopt};
+  read_at(patroni, "state", state.state);
+  read_at(patroni, "role", state.role);
+  read_positions(patroni, state);
+  read_at(patroni, "replication_state", state.replication_state);
+  read_at(patroni, "database_system_identifier", state.system_id);
+  read_at(patroni, "server_version", state.server_version);
+  read_at(patroni, "watchdog_failed", state.watchdog_failed);
+  read_at(patroni, "pending_restart", state.pending_restart);
+  read_at(patroni, "failsafe_mode_is_active", state.failsafe);
+  state.tags.custom = object_in(patroni, "tags");
+  for (const StateField& row : kStateFields) {
+    const json::object& section = object_in(row.section == kInPatroni ? patroni : status, row.section);
+    std::visit([&](auto field) { read_at(section, row.key, state.*field); }, row.field);
+  }
+  return state;
+}
+
+PeerStatus peer_status_of(const MemberState& state) {
+  if (!state.has_positions) return {.error = "PostgreSQL does not serve there"};
+  PeerStatus status{.reachable = true,
+                    .in_recovery = state.in_recovery,
+                    .lsn = state.in_recovery ? std::max(state.received, state.replayed) : Lsn{},
+                    .timeline = {state.timeline.value_or(0)},
+                    .tags = state.tags,
+                    .watchdog_failed = state.watchdog_failed,
+                    .disk_trouble = state.disk_trouble,
+                    .written = state.location,
+                    .is_complete = state.is_complete,
+                    .may_have_unread_wal = state.may_have_unread_wal};
+  if (state.in_recovery && state.replayed.known())
+    status.replay = Replay{.position = state.replayed, .hold = hold_of(state), .sessions = state.replay_blockers};
+  if (state.cut_for) status.cut_for = Revision{*state.cut_for};
+  return status;
+}
+
+}  // namespace matriarch::model

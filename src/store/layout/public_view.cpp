@@ -1,0 +1,70 @@
+#include "store/layout/public_view.hpp"
+
+#include "model/json_text.hpp"
+#include "model/secrets.hpp"
+#include "store/layout/read.hpp"
+#include "store/layout/roster.hpp"
+#include "store/layout/write.hpp"
+
+namespace matriarch::store::layout {
+namespace {
+
+namespace json = boost::json;
+
+std::int64_t number_in(const json::object& record, std::string_view key) {
+  const auto* value = record.if_contains(key);
+  return value != nullptr && value->is_int64() ? value->get_int64() : 0;
+}
+
+std::string masked_text(const json::object& document) {
+  return model::write_json(model::without_secrets_in(document));
+}
+
+}  // namespace
+
+json::object public_view(const model::Cluster& cluster) {
+  std::map<std::int64_t, std::int64_t> numbers{{0, 0}};
+  const auto numbered = [&](std::int64_t session) {
+    return numbers.try_emplace(session, std::ssize(numbers)).first->second;
+  };
+  json::object records;
+  const auto put = [&](std::string_view name, const std::string& value, model::Revision revision,
+                       std::int64_t session = 0) {
+    records[name] = {{"value", value}, {"revision", revision.value}, {"session", numbered(session)}};
+  };
+  // What a move takes along; then what no move does, or what is judged by its version.
+  for (const auto& [name, value] : lasting_records(cluster)) put(name, value, cluster.revision);
+  if (cluster.initialize)
+    put(kInitialize, *cluster.initialize, cluster.initialize_revision, cluster.initialize_session);
+  if (const auto& leader = cluster.leader) put(kLeader, leader->name.text, leader->revision, leader->session);
+  for (const auto& [name, member] : cluster.members)
+    put(member_record(name), masked_text(member.data), member.revision, member.session);
+  const model::SyncKey& sync = cluster.sync;
+  put(kSync, write_sync(sync.leader, sync.voters, sync.quorum, numbered(sync.offer), sync.fenced), sync.revision);
+  put(kRoster, masked_text(roster_document(cluster.roster)), cluster.roster.revision);
+  put(kOperation, masked_text(cluster.operation.document), cluster.operation.revision);
+  put(kBackups, masked_text(cluster.backups.document), cluster.backups.revision);
+  const auto date = [&](std::string_view name, model::Revision revision) {
+    if (auto* record = records.if_contains(name)) record->at("revision") = revision.value;
+  };
+  date(kStatus, cluster.status_revision);
+  date(kFailover, cluster.failover_revision);
+  if (cluster.config) date(kConfig, cluster.config->revision);
+  return {{"records", std::move(records)}, {"revision", cluster.revision.value}};
+}
+
+std::optional<model::Cluster> read_public_view(const json::object& document) {
+  const auto* told = document.if_contains("records");
+  if (told == nullptr || !told->is_object()) return std::nullopt;
+  Records records;
+  for (const auto& entry : told->get_object()) {
+    const auto* record = entry.value().if_object();
+    if (record == nullptr) continue;
+    records[entry.key()] = {.value = model::text_at(*record, "value"),
+                            .mod_revision = number_in(*record, "revision"),
+                            .session = number_in(*record, "session")};
+  }
+  return read_cluster(records, {number_in(document, "revision")});
+}
+
+}  // namespace matriarch::store::layout
