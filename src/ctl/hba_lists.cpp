@@ -33,11 +33,14 @@ std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& mem
   const auto own = hba_part<json::object>(hba_part<json::object>(told, "lists"), key);
   if (own.empty()) return shared_hba_list(hba, key);
   const std::string closed = model::text_at(told, "obstacle");
-  return HbaList{.owner = member,
-                 .key = key,
-                 .file = model::text_at(own, "file"),
-                 .obstacle = closed.empty() ? model::text_at(own, "obstacle") : closed,
-                 .lines = hba_part<HbaLines>(own, "lines")};
+  HbaList list{.owner = member,
+               .key = key,
+               .file = model::text_at(own, "file"),
+               .obstacle = closed.empty() ? model::text_at(own, "obstacle") : closed,
+               .lines = hba_part<HbaLines>(own, "lines")};
+  const auto places = hba_part<std::vector<std::vector<std::size_t>>>(own, "found");
+  for (std::size_t i = 0; i < std::min(places.size(), hba.sought.size()); ++i) list.found[hba.sought[i]] = places[i];
+  return list;
 }
 
 // As postgres/configure.cpp chooses.
@@ -123,6 +126,10 @@ std::vector<HbaList> hba_lists(const ClusterHba& hba) {
     }
   }
   return lists;
+}
+
+std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member) {
+  return hba_list_of(hba, member, kHbaFile);
 }
 
 void replace_list(ClusterHba& hba, const HbaList& list) {

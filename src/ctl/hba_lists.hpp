@@ -14,6 +14,7 @@ inline constexpr const char* kHbaFile = "pg_hba.conf";
 struct ClusterHba {
   boost::json::object shared;                          // the dynamic configuration
   std::map<std::string, boost::json::object> members;  // what they told (main/logins.cpp)
+  HbaLines sought = {};                                // the lines that they were asked to find
 };
 
 struct HbaList {
@@ -23,12 +24,16 @@ struct HbaList {
   std::string obstacle;  // why that is not ours to write
   HbaLines lines;
   std::set<std::string> used_by;
-  std::string place() const;  // for people
+  std::map<std::string, std::vector<std::size_t>> found;  // where its owner, who sees the secrets, has the sought lines
+  std::string place() const;                              // for people
 };
 
 // The shared lists first, used or not; then those of members that are in use.
 std::vector<HbaList> hba_lists(const ClusterHba& hba);
 void replace_list(ClusterHba& hba, const HbaList& list);
+
+// The file that this member has written for its server.
+std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member);
 
 struct LockOut {
   bool is_certain = false;

@@ -16,8 +16,9 @@ std::map<std::string, HbaLines> shared_hba_lines(const boost::json::object& docu
 
 }  // namespace
 
-ClusterHba gather_hba(Context& context, const model::Cluster& cluster, std::map<std::string, std::string>& silent) {
-  auto logins = ask_about_logins(context, cluster, "hba");
+ClusterHba gather_hba(Context& context, const model::Cluster& cluster, std::map<std::string, std::string>& silent,
+                      const HbaLines& sought) {
+  auto logins = ask_about_logins(context, cluster, "hba", sought);
   silent = std::move(logins.silent);
   for (const auto& [name, why] : silent)
     fmt::print(context.streams().err,
@@ -25,7 +26,8 @@ ClusterHba gather_hba(Context& context, const model::Cluster& cluster, std::map<
                "rewind get in ({})\n",
                name, why);
   return {.shared = cluster.config ? cluster.config->document : boost::json::object(),
-          .members = std::move(logins.told)};
+          .members = std::move(logins.told),
+          .sought = sought};
 }
 
 boost::json::array tell_lock_outs(Context& context, const std::vector<LockOut>& found) {

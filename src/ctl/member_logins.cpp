@@ -19,8 +19,11 @@ std::vector<std::string> members_away(const model::Cluster& cluster) {
 
 }  // namespace
 
-MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, std::string_view about) {
-  const std::string body = model::write_json(boost::json::object{{"about", about}});
+MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, std::string_view about,
+                              const std::vector<std::string>& lines) {
+  boost::json::object asked{{"about", about}};
+  if (!lines.empty()) asked["lines"] = boost::json::value_from(lines);
+  const std::string body = model::write_json(asked);
   std::vector<Call> calls;
   calls.reserve(cluster.members.size());
   for (const auto& [name, member] : cluster.members)

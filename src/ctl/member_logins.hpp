@@ -16,7 +16,8 @@ struct MemberLogins {
   std::map<std::string, std::string> silent;  // why; also of members whose key has expired
   bool has_other_programs = false;            // among these: Patroni, or an earlier Matriarch
 };
-// `about`: "hba" or "passwords".
-MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, std::string_view about);
+// `about`: "hba" or "passwords". `lines`: of pg_hba, for each member to find among its own.
+MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, std::string_view about,
+                              const std::vector<std::string>& lines = {});
 
 }  // namespace matriarch::ctl

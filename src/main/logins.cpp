@@ -129,7 +129,7 @@ asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
   if (!turn) co_return rest::text(503, "this node is busy with another change of its logins");
   const std::string path = rest::parse_target(request.target).path, about = model::text_at(*body, "about");
   if (path == "/matriarch/logins") {
-    if (about == "hba") co_return co_await look_at_hba();
+    if (about == "hba") co_return co_await look_at_hba(*body);
     if (about == "passwords") co_return co_await look_at_passwords();
     co_return rest::text(400, R"("about" is "hba" or "passwords")");
   }
@@ -144,12 +144,13 @@ asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
   co_return co_await change_files(std::move(edit), std::move(done));
 }
 
-asio::awaitable<Answer> Logins::look_at_hba() {
+asio::awaitable<Answer> Logins::look_at_hba(json::object asked) {
   const auto settings = configuration_.settings();
   const auto snapshot = board_.latest();
   if (!snapshot->seen.store.cluster) co_return rest::no_store();
-  auto read = [source = configuration_.source(), settings] {
-    return std::pair(setup::own_hba_lists(source, settings->postgresql), name_of_service_user());
+  const auto lines = json::try_value_to<std::vector<std::string>>(asked["lines"]);
+  auto read = [source = configuration_.source(), settings, sought = lines ? *lines : std::vector<std::string>()] {
+    return std::pair(setup::own_hba_lists(source, settings->postgresql, sought), name_of_service_user());
   };
   const auto own = co_await postgres::on_file_thread(files(), std::move(read));
   if (!own.first) co_return rest::text(503, own.first.error());
@@ -165,6 +166,8 @@ asio::awaitable<Answer> Logins::look_at_hba() {
   found["version"] = snapshot->seen.postgres.server_version;
   if (stored) {
     found["takes_tls"] = stored->takes_tls;
+    json::array& refused = found["refused"].emplace_array();
+    for (const auto& why : stored->refused_hba) refused.emplace_back(model::without_secrets(why));
     json::array& md5_users = found["md5_users"].emplace_array();
     for (const auto& [name, verifier] : stored->verifiers) {
       if (verifier.starts_with("md5")) md5_users.emplace_back(name);

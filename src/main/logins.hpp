@@ -25,7 +25,7 @@ class Logins {
   boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request);
 
  private:
-  boost::asio::awaitable<rest::Answer> look_at_hba();
+  boost::asio::awaitable<rest::Answer> look_at_hba(boost::json::object asked);
   boost::asio::awaitable<rest::Answer> look_at_passwords();
   boost::asio::awaitable<rest::Answer> change_passwords(boost::json::object body);
   boost::asio::awaitable<rest::Answer> change_files(std::function<setup::Result<setup::FileTexts>()> edit,

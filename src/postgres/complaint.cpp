@@ -130,8 +130,8 @@ asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
       "f.sourceline, 'postgresql.conf') || ': ' || f.error FROM pg_catalog.pg_file_settings f "
       "WHERE f.error IS NOT NULL AND NOT EXISTS (SELECT FROM pg_catalog.pg_settings s WHERE s.context = 'postmaster' "
       "AND (pg_catalog.lower(s.name) = pg_catalog.lower(f.name) OR f.error LIKE '%\"' || s.name || '\"%')) "
-      "UNION ALL SELECT 'pg_hba.conf line ' || line_number || ': ' || error FROM pg_catalog.pg_hba_file_rules "
-      "WHERE error IS NOT NULL AND type IS NULL LIMIT 1";
+      "UNION ALL SELECT 'pg_hba.conf line ' || line_number || ': ' || COALESCE(error, 'see the log of PostgreSQL') "
+      "FROM pg_catalog.pg_hba_file_rules WHERE type IS NULL LIMIT 1";
   const auto rows = co_await site.session.query(std::move(sql), deadline);
   if (!rows) co_return site.warn("could not ask whether the server takes its files: " + rows.error().what);
   std::string cause = rows->empty() ? "" : rows->front().front().value_or("");

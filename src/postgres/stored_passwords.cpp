@@ -23,6 +23,8 @@ asio::awaitable<model::Result<StoredPasswords, std::string>> stored_passwords(
       "SELECT 'user', rolname::text, rolpassword FROM pg_catalog.pg_authid WHERE rolname IN ($1, $2, $3) "
       "UNION ALL SELECT 'stream', usename, application_name FROM pg_catalog.pg_stat_replication "
       "WHERE state IN ('catchup', 'streaming') AND application_name NOT LIKE 'Matriarch %' "
+      "UNION ALL SELECT 'hba', '', COALESCE(error, 'its log has the reason') FROM pg_catalog.pg_hba_file_rules "
+      "WHERE type IS NULL "
       "UNION ALL SELECT 'ssl', '', pg_catalog.current_setting('ssl')";
   std::vector<std::string> names;
   names.push_back(own.superuser.username);
@@ -34,6 +36,7 @@ asio::awaitable<model::Result<StoredPasswords, std::string>> stored_passwords(
   for (const Row& row : *rows) {
     if (row[0] == "user") stored.verifiers.emplace(row[1].value_or(""), row[2].value_or(""));
     if (row[0] == "stream") stored.streams.emplace(row[1].value_or(""), row[2].value_or(""));
+    if (row[0] == "hba") stored.refused_hba.push_back(row[2].value_or(""));
     if (row[0] == "ssl") stored.takes_tls = row[2] == "on";
   }
   co_return stored;

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "model/settings.hpp"
 #include "postgres/process/waiting.hpp"
@@ -15,6 +16,7 @@ struct StoredPasswords {
   std::map<std::string, std::string> verifiers;     // by user; empty: it has no password
   std::multimap<std::string, std::string> streams;  // user -> application_name of who receives WAL from here
   bool takes_tls = false;
+  std::vector<std::string> refused_hba;  // why the server would not take each such line of its pg_hba.conf as it is now
 };
 asio::awaitable<model::Result<StoredPasswords, std::string>> stored_passwords(
     std::shared_ptr<const model::Settings> settings, Deadline deadline);

@@ -28,12 +28,25 @@ std::vector<std::string> hba_lines_in(const std::string& text) {
   return lines;
 }
 
-json::object hba_list(const std::string& file, const json::value& lines, const Result<std::string>& own) {
-  json::array masked;
-  for (const auto& line : lines.is_array() ? lines.get_array() : json::array())
-    masked.emplace_back(
-        model::without_secrets(line.is_string() ? std::string(line.get_string()) : json::serialize(line)));
-  return {{"file", file}, {"lines", masked}, {"obstacle", own ? "" : own.error()}};
+// Blanks and a comment do not count.
+std::vector<std::string> hba_words_in(const std::string& line) {
+  std::vector<std::string> words;
+  std::istringstream stream(line);
+  for (std::string word; stream >> word && !word.starts_with('#');) words.push_back(word);
+  return words;
+}
+
+json::object hba_list(const std::string& file, const json::value& lines, const Result<std::string>& own,
+                      const std::vector<std::string>& sought) {
+  json::array masked, found(sought.size(), json::array());
+  for (const auto& line : lines.is_array() ? lines.get_array() : json::array()) {
+    const std::string text = line.is_string() ? std::string(line.get_string()) : json::serialize(line);
+    for (std::size_t i = 0; i < sought.size(); ++i) {
+      if (hba_words_in(text) == hba_words_in(sought[i])) found[i].get_array().emplace_back(masked.size());
+    }
+    masked.emplace_back(model::without_secrets(text));
+  }
+  return {{"file", file}, {"lines", masked}, {"found", found}, {"obstacle", own ? "" : own.error()}};
 }
 
 std::optional<std::string> with_line_changed(const std::string& text, std::size_t at,
@@ -54,20 +67,21 @@ bool has_hba_file_elsewhere(const model::PostgresSettings& settings) {
   return hba_path(settings) != settings.config_dir + "/pg_hba.conf";
 }
 
-Result<json::object> own_hba_lists(const settings::LocalSource& source, const model::PostgresSettings& settings) {
+Result<json::object> own_hba_lists(const settings::LocalSource& source, const model::PostgresSettings& settings,
+                                   const std::vector<std::string>& sought) {
   const auto loaded = settings::load(source);
   if (!loaded.usable()) return tl::unexpected(source.path + " has a mistake: `matriarch --validate-config` names it");
   json::object lists;
   const std::string path = hba_path(settings);
   // Why it cannot be read is told by its obstacle.
   lists["pg_hba.conf"] = hba_list(path, json::value_from(hba_lines_in(system::read_file(path, 1 << 20).value_or(""))),
-                                  read_own_file(path));
+                                  read_own_file(path), sought);
   const auto* section = loaded.raw.if_contains("postgresql");
   for (const std::string key : {"pg_hba", "pg_hba_primary", "pg_hba_replica", "pg_hba_standby_leader"}) {
     const auto* lines = section != nullptr && section->is_object() ? section->get_object().if_contains(key) : nullptr;
     if (lines == nullptr) continue;
     const std::string file = home_of(source, loaded, "postgresql." + key);
-    lists[key] = hba_list(file, *lines, read_own_configuration(source, file));
+    lists[key] = hba_list(file, *lines, read_own_configuration(source, file), sought);
   }
   return lists;
 }

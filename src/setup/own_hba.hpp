@@ -9,8 +9,10 @@
 namespace matriarch::setup {
 
 // {"file", "lines", "obstacle"} under "pg_hba.conf", and under each of pg_hba, pg_hba_primary, ... that the node's own
-// configuration has. Secrets are masked. An obstacle says why the file is not ours to write.
-Result<boost::json::object> own_hba_lists(const settings::LocalSource& source, const model::PostgresSettings& settings);
+// configuration has. Secrets are masked. An obstacle says why the file is not ours to write. "found" has, for each
+// of `sought`, the places of the lines that equal it, secrets included.
+Result<boost::json::object> own_hba_lists(const settings::LocalSource& source, const model::PostgresSettings& settings,
+                                          const std::vector<std::string>& sought = {});
 
 // The parameter hba_file names a file that the agent never writes, whatever lists there are.
 bool has_hba_file_elsewhere(const model::PostgresSettings& settings);

@@ -117,6 +117,29 @@ def test_a_line_is_refused_if_postgresql_would_refuse_it(herd):
     assert {line for line in lines if herd.ctl("hba", "add", line, "--dry-run").returncode != 0} == refused
 
 
+def test_what_only_postgresql_can_judge_is_taken_back(herd):
+    own, line = herd.nodes[1], "host shop @nobody 10.0.0.0/24 md5"
+    assert "was taken back" in run(herd, "edit-config", "--force", "-s", f"postgresql.pg_hba={json.dumps([line, *LINES])}", code=1)
+    see(own, lambda: all(hba_of(node) == LINES for node in herd.nodes))
+    reload(own, "postgresql", pg_hba=LINES)
+    assert "was taken out again" in run(herd, "hba", "add", line, "--force", code=1)
+    see(own, lambda: all(hba_of(node) == LINES for node in herd.nodes))
+    reload(own, "postgresql", pg_hba=None)
+
+
+def test_lines_that_differ_only_in_a_secret_are_told_apart(herd):
+    own, line = herd.nodes[1], "host shop all 10.0.0.0/24 ldap ldapserver=127.0.0.1 ldapbasedn=a ldapbinddn=b ldapbindpasswd={}".format
+    reload(own, "postgresql", pg_hba=LINES)
+    for secret in ("spring", "summer", "autumn"):
+        run(herd, "hba", "add", line(secret), "--force")
+    assert "several lines" in run(herd, "hba", "remove", line("***"), "--force", code=1)
+    run(herd, "hba", "remove", "5", "--force")
+    run(herd, "hba", "remove", line("autumn"), "--force")
+    see(own, lambda: all(hba_of(node) == [*LINES, line("spring")] for node in herd.nodes))
+    run(herd, "hba", "remove", line("spring"), "--force")
+    reload(own, "postgresql", pg_hba=None)
+
+
 def test_lines_are_changed_wherever_they_live(herd):
     _, own, unmanaged = herd.nodes
     reload(own, "postgresql", pg_hba=LINES)

@@ -8,6 +8,7 @@
 #include "ctl/config_write.hpp"
 #include "ctl/editor.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/hba_trial.hpp"
 #include "ctl/input.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/unified_diff.hpp"
@@ -92,7 +93,7 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
     return 0;
   }
   if (!options.force && !context.prompt().confirm("Apply these changes?")) return 0;
-  write_configuration(context, cluster_name, *cluster, wanted);
+  write_tried_configuration(context, cluster_name, *cluster, wanted);
   context.out() << "Configuration changed\n";
   return 0;
 }

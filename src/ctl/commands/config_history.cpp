@@ -8,6 +8,7 @@
 #include "ctl/config_change.hpp"
 #include "ctl/config_versions.hpp"
 #include "ctl/config_write.hpp"
+#include "ctl/hba_trial.hpp"
 #include "ctl/output.hpp"
 #include "ctl/unified_diff.hpp"
 #include "model/json_text.hpp"
@@ -162,7 +163,7 @@ int roll_back(Context& context, Tally& tally, const std::string& cluster_name, c
   review_change(context, tally, cluster_name, sources.cluster, wanted);
   if (tally.only_says("PUT", "config")) return 0;
   if (!force && !context.prompt().confirm("Apply these changes?")) throw Failure{"Aborted rollback"};
-  write_configuration(context, cluster_name, sources.cluster, wanted);
+  write_tried_configuration(context, cluster_name, sources.cluster, wanted);
   context.out() << "Configuration changed\n";
   return 0;
 }

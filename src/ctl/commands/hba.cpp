@@ -3,9 +3,11 @@
 #include <fmt/ostream.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/config_write.hpp"
+#include "ctl/hba_trial.hpp"
 #include "ctl/hba_warning.hpp"
 #include "ctl/member_logins.hpp"
 #include "ctl/output.hpp"
@@ -68,37 +70,70 @@ int list_hba(Context& context, const std::string& cluster_name, bool as_json) {
   return lists.empty() ? 1 : 0;
 }
 
-// Blanks and comments do not count. Members mask the secrets in their own lines.
-std::optional<std::size_t> find_hba_line(const HbaList& list, const std::string& line) {
-  const auto wanted = parse_hba({list.owner.empty() ? line : model::without_secrets(line)});
+bool has_secret(const std::string& line) {
+  return model::without_secrets(line) != line;
+}
+bool is_masked(const std::string& line) {
+  return !has_secret(line) && has_secret(boost::replace_all_copy(line, "***", "x"));
+}
+
+std::vector<HbaField> fields_of(const std::string& line, bool masks) {
+  const auto rules = parse_hba({masks ? model::without_secrets(line) : line});
+  return rules.size() == 1 ? rules.front().fields : std::vector<HbaField>();
+}
+
+// Blanks and comments do not count. A member masks the secrets in its own lines, so only it can tell these apart.
+std::vector<std::size_t> find_hba_lines(const HbaList& list, const std::string& line) {
+  const bool compares_masked = !list.owner.empty() || is_masked(line);
+  const auto wanted = fields_of(line, compares_masked);
+  std::vector<std::size_t> places;
   for (const auto& rule : parse_hba(list.lines)) {
-    if (wanted.size() == 1 && rule.fields == wanted.front().fields) return rule.at;
+    if (!wanted.empty() && fields_of(rule.text, compares_masked) == wanted) places.push_back(rule.at);
   }
-  return std::nullopt;
+  if (places.size() > 1 && is_masked(line))
+    throw Failure{fmt::format(
+        "{} has several lines that look like that: give the number from `hba list`, or the line with its secret",
+        list.place())};
+  if (places.empty() || list.owner.empty() || !has_secret(line)) return places;
+  if (!list.found.contains(line))
+    throw Failure{fmt::format("{} has a line like that, and its Matriarch is too old to compare secrets: edit the file",
+                              list.place())};
+  return list.found.at(line);
 }
 
 // By its text, or its number in `hba list`, which must mean the same line in all lists that are in use.
-std::string hba_line_meant(const std::vector<HbaList>& lists, const std::string& word) {
-  if (!is_line_number(word)) return word;
+struct HbaLineMeant {
+  std::string text;
+  std::map<std::string, std::size_t> numbered = {};  // by the place of the list
+  std::vector<std::size_t> in(const HbaList& list) const {
+    return numbered.contains(list.place()) ? std::vector{numbered.at(list.place())} : find_hba_lines(list, text);
+  }
+};
+
+HbaLineMeant hba_line_meant(const std::vector<HbaList>& lists, const std::string& word) {
+  if (!is_line_number(word)) return {word};
   const bool some_are_used = std::ranges::any_of(lists, [](const auto& list) { return !list.used_by.empty(); });
   const std::size_t number = word.size() < 9 ? std::stoul(word) : 0;
-  HbaRule meant;
+  HbaLineMeant meant;
   for (const auto& list : lists) {
     if (some_are_used && list.used_by.empty()) continue;
     const auto rules = parse_hba(list.lines);
     if (number == 0 || number > rules.size()) throw Failure{fmt::format("{} has no line {}", list.place(), word)};
-    if (!meant.fields.empty() && meant.fields != rules[number - 1].fields)
+    const HbaRule& rule = rules[number - 1];
+    if (!meant.text.empty() && fields_of(meant.text, true) != fields_of(rule.text, true))
       throw Failure{fmt::format("line {} is not the same everywhere: give its text, from `hba list`", word)};
-    meant = rules[number - 1];
+    if (meant.text.empty()) meant.text = rule.text;
+    meant.numbered[list.place()] = rule.at;
   }
-  return meant.text;
+  return meant;
 }
 
-std::size_t place_of_new_line(const HbaList& list, const HbaOrder& order) {
-  if (!order.before) return order.first ? 0 : list.lines.size();
-  const auto at = find_hba_line(list, *order.before);
-  if (!at && !list.used_by.empty()) throw Failure{fmt::format("{} has no line '{}'", list.place(), *order.before)};
-  return at.value_or(list.lines.size());
+std::size_t place_of_new_line(const HbaList& list, const HbaOrder& order, const std::optional<HbaLineMeant>& before) {
+  if (!before) return order.first ? 0 : list.lines.size();
+  const auto places = before->in(list);
+  if (places.empty() && !list.used_by.empty())
+    throw Failure{fmt::format("{} has no line '{}'", list.place(), model::without_secrets(before->text))};
+  return places.empty() ? list.lines.size() : places.front();
 }
 
 void warn_if_shadowed(Context& context, const HbaChange& change, const std::string& line) {
@@ -116,16 +151,17 @@ void warn_if_shadowed(Context& context, const HbaChange& change, const std::stri
 std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaOrder order) {
   const auto lists = hba_lists(hba);
   if (lists.empty()) throw Failure{"there are no shared lines, and no member tells where its own are"};
-  order.line = hba_line_meant(lists, order.line);
-  if (order.before) order.before = hba_line_meant(lists, *order.before);
+  const HbaLineMeant meant = hba_line_meant(lists, order.line);
+  const auto before = order.before ? std::optional(hba_line_meant(lists, *order.before)) : std::nullopt;
+  order.line = meant.text;
   std::vector<HbaChange> changes;
   for (HbaList list : lists) {
-    const auto found = find_hba_line(list, order.line);
-    if (found.has_value() == order.adds()) continue;
-    if (order.adds() && list.owner.empty() && model::without_secrets(order.line) != order.line)
+    const auto found = meant.in(list);
+    if (found.empty() != order.adds()) continue;
+    if (order.adds() && list.owner.empty() && has_secret(order.line))
       fmt::print(context.streams().err,
                  "Warning: this line has a secret, and GET /config shows the shared lines to everybody\n");
-    const HbaChange change{.list = list, .at = found ? *found : place_of_new_line(list, order)};
+    const HbaChange change{.list = list, .at = found.empty() ? place_of_new_line(list, order, before) : found.front()};
     const auto place = list.lines.begin() + static_cast<std::ptrdiff_t>(change.at);
     const bool overrides = !list.owner.empty() && lists.front().owner.empty();
     fmt::print(context.out(), "# {}{}\n{} {}\n", list.place(), overrides ? ": overrides the shared lines" : "",
@@ -139,7 +175,7 @@ std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaOr
       if (place->ends_with('\\') || parse_hba({*place}).size() != 1)
         throw Failure{"that line is written together with others: edit " + list.place()};
       list.lines.erase(place);
-      if (find_hba_line(list, order.line))
+      if (found.size() > 1)
         fmt::print(context.streams().err, "Warning: the line stands there again further down, and that one stays\n");
     }
     replace_list(hba, list);
@@ -180,10 +216,26 @@ void write_own_hba(Tally& tally, const model::Cluster& cluster, const HbaChange&
                     change.list.place(), describe(*sent))};
 }
 
+void take_hba_back(Context& context, Tally& tally, const std::string& cluster_name, const model::Cluster& cluster,
+                   const json::object& written, const std::vector<HbaChange>& changes, const std::string& line) {
+  take_configuration_back(context, cluster_name, cluster, written);
+  for (HbaChange change : changes) {
+    if (change.list.owner.empty()) continue;
+    change.list.lines.insert(change.list.lines.begin() + static_cast<std::ptrdiff_t>(change.at),
+                             model::without_secrets(line));
+    write_own_hba(tally, cluster, change, {.step = "remove"});
+  }
+  tally.details["changed"] = false;
+}
+
 int change_hba(Context& context, Tally& tally, const std::string& cluster_name, const HbaOrder& order) {
   const auto cluster = context.read(cluster_name);
   std::map<std::string, std::string> silent;
-  const ClusterHba before = gather_hba(context, *cluster, silent);
+  HbaLines sought;
+  for (const std::string& line : {order.line, order.before.value_or("")}) {
+    if (has_secret(line)) sought.push_back(line);
+  }
+  const ClusterHba before = gather_hba(context, *cluster, silent, sought);
   ClusterHba after = before;
   const auto changes = plan_hba_changes(context, after, order);
   const auto found = lock_outs(before, after);
@@ -205,9 +257,16 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
   if (!changes.empty() && !order.force && !tally.is_dry_run() && !context.prompt().confirm("Apply these changes?"))
     throw Failure{"nothing was changed"};
   tally.details["changed"] = !changes.empty();
+  const HbaTrial trial(context, *cluster,
+                       order.adds() && !changes.empty() && !tally.is_dry_run() ? HbaLines{order.line} : HbaLines());
   write_shared_hba(context, tally, cluster_name, *cluster, after.shared);
   for (const auto& change : changes) {
     if (!change.list.owner.empty()) write_own_hba(tally, *cluster, change, order);
+  }
+  if (const std::string refusals = trial.refusals(cluster_name); !refusals.empty()) {
+    fmt::print(context.streams().err, "{}\n", refusals);
+    take_hba_back(context, tally, cluster_name, *cluster, after.shared, changes, order.line);
+    throw Failure{"the line was taken out again"};
   }
   if (changes.empty())
     context.out() << "Not changed: the line is there already\n";
@@ -221,6 +280,7 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
 
 void check_new_hba_line(const Arguments& arguments, const std::string& line) {
   if (const auto why = settings::why_not_text(line)) arguments.fail("Invalid value for 'LINE': it " + *why);
+  if (is_masked(line)) arguments.fail("Invalid value for 'LINE': *** only stands for a secret; give the secret itself");
   const auto rules = parse_hba({line});
   if (rules.size() != 1 || line.find_first_of("\r\n") != std::string::npos || line.ends_with('\\'))
     arguments.fail("Invalid value for 'LINE': give one line of pg_hba.conf");
