@@ -5,10 +5,14 @@ restapi:
 # Read once, when the cluster is made. Afterwards: matriarch edit-config
 bootstrap:
   dcs:
+    ttl: 12  # bears five seconds without the network or the store
+    loop_wait: 1
+    retry_timeout: 3
     synchronous_mode: true
     matriarch:
       failover:
-        takeover: true  # a silent primary is replaced at once, not after the ttl
+        takeover: true  # a silent primary is replaced without a wait for the ttl
+        takeover_after: 1300ms  # bears a second of silence of its host
     postgresql:
       use_pg_rewind: true
       pg_hba:

@@ -31,7 +31,8 @@ bootstrap:
     synchronous_mode: true
     matriarch:
       failover:
-        takeover: true  # a silent primary is replaced at once, not after the ttl
+        takeover: true  # a silent primary is replaced without a wait for the ttl
+        takeover_after: 1300ms  # bears a second of silence of its host
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

@@ -27,15 +27,16 @@ embedded:
 # Read once, when the cluster is made. Afterwards: matriarch edit-config
 bootstrap:
   dcs:
-    # Seconds. A node that vanishes is replaced about `ttl` after its last sign of life.
-    ttl: 2
+    # Seconds. The primary bears five without the network or the store.
+    ttl: 12
     loop_wait: 1
-    retry_timeout: 0.5
+    retry_timeout: 3
     # true: a failover never loses a confirmed commit. false: it may lose up to maximum_lag_on_failover bytes.
     synchronous_mode: true
     matriarch:
       failover:
-        takeover: true  # a silent primary is replaced at once, not after the ttl
+        takeover: true  # a silent primary is replaced without a wait for the ttl
+        takeover_after: 1300ms  # bears a second of silence of its host
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

@@ -79,15 +79,20 @@ json::object postgresql_section(const Place& place, const Passwords& passwords, 
           {"parameters", parameters}};
 }
 
-json::object bootstrap_section() {
+json::object bootstrap_section(Pace pace) {
   const json::array access{"local all all peer", "local replication replicator scram-sha-256",
                            "hostssl all all all scram-sha-256", "hostssl replication replicator all scram-sha-256"};
   // Before 14 passwords would be stored as md5, which those lines refuse.
   const json::object postgresql{{"use_pg_rewind", true},
                                 {"pg_hba", access},
                                 {"parameters", json::object{{"password_encryption", "scram-sha-256"}}}};
-  return {{"dcs", json::object{{"synchronous_mode", true},
-                               {"matriarch", json::object{{"failover", json::object{{"takeover", true}}}}},
+  const bool is_fast = pace == Pace::kFast;
+  const json::object failover{{"takeover", true}, {"takeover_after", is_fast ? "300ms" : "1300ms"}};
+  return {{"dcs", json::object{{"ttl", is_fast ? 4 : 12},
+                               {"loop_wait", 1},
+                               {"retry_timeout", is_fast ? 1 : 3},
+                               {"synchronous_mode", true},
+                               {"matriarch", json::object{{"failover", failover}}},
                                {"postgresql", postgresql}}},
           {"initdb",
            json::array{json::object{{"encoding", "UTF8"}}, json::object{{"locale", "C.UTF-8"}}, "data-checksums"}}};
@@ -139,7 +144,7 @@ Files::Files(const std::string& cluster, const std::string& above)
       authority_key(directory + "/authority.key"),
       peers(directory + "/peers") {}
 
-json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords) {
+json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords, Pace pace) {
   const Files files(cluster);
   json::object api{{"listen", everywhere(place, kApiPort)},
                    {"connect_address", with_port(place.address, kApiPort)},
@@ -150,7 +155,7 @@ json::object first_node(const std::string& cluster, const Place& place, const Pa
           {"restapi", std::move(api)},
           {"embedded", embedded_section(cluster, place, files)},
           {"matriarch", json::object{{"authority_keyfile", files.authority_key}}},
-          {"bootstrap", bootstrap_section()},
+          {"bootstrap", bootstrap_section(pace)},
           {"postgresql", postgresql_section(place, passwords, files)},
           {"watchdog", json::object{{"mode", "automatic"}, {"safety_margin", -1}}}};
 }

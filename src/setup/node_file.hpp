@@ -33,8 +33,12 @@ struct Files {
   std::string certificate, key, authority, authority_key, peers;
 };
 
+// How soon a silent primary is replaced (docs/takeover.md).
+enum class Pace { kCalm, kFast };
+
 // Synchronous, and everything that crosses the network is encrypted and verified.
-boost::json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords);
+boost::json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords,
+                               Pace pace = Pace::kCalm);
 
 // The same cluster, another node. `peers`: members of the embedded store that it can join by. An empty `data_dir` or
 // `bin_dir` is as on the node whose configuration `own` is.

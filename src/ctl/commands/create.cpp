@@ -57,6 +57,7 @@ struct CreateOptions {
   std::string stanza;
   boost::json::object target;
   bool from_backup = false, is_drill = false;
+  setup::Pace pace = setup::Pace::kCalm;
   NodeOptions node;
   setup::Place place;
 };
@@ -69,7 +70,7 @@ CreateOptions read_options(Context& context, Words words) {
   arguments.rest(names).option("--from", options.from,
                                "Take over the server that runs on this data directory; it is restarted once",
                                "DIRECTORY");
-  std::optional<std::string> repository, backup, stanza, superuser;
+  std::optional<std::string> repository, backup, stanza, superuser, pace;
   TargetOptions target;
   Words more;
   arguments.option("--backup-repo", repository, "Keep backups there from the start, as `backup setup --repo`", "PLACE")
@@ -83,6 +84,9 @@ CreateOptions read_options(Context& context, Words words) {
       .option("--superuser", superuser, "With --from-backup: a superuser of that data, if it has no role postgres",
               "ROLE")
       .option("--backup-option", more, "Another option for pgBackRest's file; can be repeated", "NAME=VALUE");
+  arguments.option("--failover", pace,
+                   "calm (default): a host may be silent for a second. fast: for bare metal, where none pauses",
+                   "[calm|fast]");
   target.add_to(arguments);
   options.node.add_to(arguments);
   arguments.parse(std::move(words));
@@ -94,6 +98,8 @@ CreateOptions read_options(Context& context, Words words) {
     arguments.fail(
         "--from does not go with --port, --data-dir and --no-start: the server keeps its port and data, and "
         "is not left off");
+  if (pace && pace != "calm" && pace != "fast") arguments.fail_choice("'--failover'", *pace, "'calm', 'fast'");
+  if (pace == "fast") options.pace = setup::Pace::kFast;
   if (repository && backup) arguments.fail("--from-backup does not go with --backup-repo");
   options.from_backup = backup.has_value();
   if (backup) repository = backup;
@@ -132,7 +138,7 @@ boost::json::array invite_others(Context& context, NewNode& node) {
   fmt::print(context.out(), "\nOn each other host, within an hour; each line lets one in:\n");
   for (const auto& command : commands) fmt::print(context.out(), "  {}\n", command.get_string().c_str());
   fmt::print(context.out(),
-             "\nMore of them: {0} invite. A third voter without data: add --witness.\nTo connect on this host: "
+             "\nMore of them: {0} invite. A third host that only votes: add --witness.\nTo connect on this host: "
              "runuser -u postgres -- psql{1}\n",
              context.program(), node.place().port == 5432 ? "" : fmt::format(" -p {}", node.place().port));
   return commands;
@@ -216,7 +222,7 @@ int run_create(Context& context, Words words) {
   if (!former) vacancy.emplace(place, true, options.from_backup ? setup::kRecoveredData : "");
   check_store(options.cluster);
   NewNode node(context, options.cluster, place);
-  auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()));
+  auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()), options.pace);
   if (options.node.site) configuration["site"] = *options.node.site;
   if (former) configuration = former->configuration(std::move(configuration));
   if (options.repository) plan_backups(configuration, options, place);

@@ -97,7 +97,7 @@ class Scene:
         try:
             yield
         finally:
-            self.primary.type("matriarch edit-config --force -s ttl=null")
+            self.primary.type("matriarch edit-config --force -s ttl=12")
 
     def write_key(self, key, value):
         """Past every check, as etcdctl would. None deletes it."""

@@ -19,7 +19,7 @@ def write_configuration(scene, **values):
 def unreadable_ttl(scene):
     write_configuration(scene, ttl="soon")
     found = yield
-    scene.follow(found["configuration_refused"], "--force -s ttl=null")
+    scene.follow(found["configuration_refused"], "--force -s ttl=12")
 
 
 @trouble("configuration_doubtful")
