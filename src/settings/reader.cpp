@@ -132,7 +132,9 @@ std::int64_t Reader::number_from(std::string_view key, std::int64_t fallback, st
   const json::value* value = find(key);
   const auto parsed = value == nullptr ? std::nullopt : parse_int(*value, unit);
   if (parsed && *parsed >= least) return std::min(*parsed, enough);
-  if (value != nullptr) wrong(key, parsed ? "is out of range" : "is not an integer", fmt::format("expected a whole number of at least {}", least));
+  const std::string_view units = unit.empty() ? "" : unit == "s" ? ", of seconds or with a unit: s, min, h, d" : ", of megabytes or with a unit: MB, GB, TB";
+  const char* what = parsed ? "is out of range" : unit.empty() ? "is not an integer" : unit == "s" ? "is not a time" : "is not a size";
+  if (value != nullptr) wrong(key, what, fmt::format("expected a whole number of at least {}{}", least, units));
   return fallback;
 }
 
