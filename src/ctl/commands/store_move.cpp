@@ -263,7 +263,13 @@ class StoreMove {
       return settings::read_timing(document, settings::limits_of(kind_of(section), model::Neighbours::kMatriarch));
     };
     const auto now = in(from()), then = in(to());
-    if (!now || !then || then->timing.ttl >= now->timing.ttl) return;
+    if (!now || !then) return;
+    if (then->timing.ttl > now->timing.ttl)
+      members_.say(
+          fmt::format("    ttl: {} s in place of {} s in that store, unless `edit-config -s ttl=` says otherwise",
+                      json::serialize(settings::in_seconds(then->timing.ttl)),
+                      json::serialize(settings::in_seconds(now->timing.ttl))));
+    if (then->timing.ttl >= now->timing.ttl) return;
     document["ttl"] = settings::in_seconds(now->timing.ttl);
     members_.say(fmt::format("    ttl: {} goes into the dynamic configuration, so that the lease stays as long",
                              json::serialize(document.at("ttl"))));
