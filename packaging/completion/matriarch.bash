@@ -63,7 +63,7 @@ _matriarch() {
     version) options="--json" ;;
     query) options="--role --member --command --file --username --password --dbname --format --delimiter --json --watch -W" ;;
     switchover) options="--leader --primary --candidate --site --scheduled --force --dry-run --json" ;;
-    failover) options="--candidate --site --force --dry-run --json" ;;
+    failover) options="--candidate --site --risk-two-primaries --force --dry-run --json" ;;
     restart) options="--role --any --scheduled --pg-version --pending --timeout --force --dry-run --json" ;;
     reload) options="--role --force --dry-run --json" ;;
     reinit) options="--force --from-leader --wait --timeout --dry-run --json" ;;
@@ -83,7 +83,7 @@ _matriarch() {
     rules) options="--markdown --json" ;;
     generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
-    create) options="--backup-repo --from-backup --drill --stanza --superuser --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    create) options="--failover --backup-repo --from-backup --drill --stanza --superuser --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     join) options="--token --replace --witness --port --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     member) options="--cluster --force --dry-run --json" ;;
@@ -106,7 +106,8 @@ _matriarch() {
         move) options="--to --set --finish --rollback --without --dry-run --force" ;;
         status|add) options="--json" ;;
         restore) options="--all-keys --force --json" ;;
-        remove|snapshot|recover|force-new-cluster) options="--force --json" ;;
+        remove|snapshot) options="--force --json" ;;
+        recover|force-new-cluster) options="--risk-two-primaries --force --json" ;;
       esac ;;
   esac
   COMPREPLY=($(compgen -W "$options --help" -- "$word"))

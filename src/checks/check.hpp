@@ -41,6 +41,7 @@ struct Finding {
   std::string text;                // follows the member's name
   std::optional<Steps> next = {};  // in place of the row's
   Kind kind = Kind::kFailed;
+  std::vector<std::string> about = {};  // of one about the cluster: the members whose trouble would explain it
 };
 using Findings = std::vector<Finding>;
 using Find = std::function<Findings(const Look&)>;

@@ -39,6 +39,9 @@ Printed by `matriarch checks`. The verdict of `status` and `doctor` is the sever
 A check that could not be made is shown as unknown. Members that run Patroni or an earlier Matriarch cannot make some checks.
 That is shown too, but leaves the verdict as it is, so that scripts keep working during a migration.
 
+A finding that only follows from another stands below it, after "so", and only the steps for the cause are given. In JSON it names
+its cause in `follows`.
+
 ## Checks of `status`
 
 The dashboard, the metric `matriarch_check` and the generated alert rules use these.

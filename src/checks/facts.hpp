@@ -10,6 +10,7 @@
 
 #include "checks/lost_members.hpp"
 #include "checks/store_members.hpp"
+#include "model/member_state.hpp"
 #include "model/member_view.hpp"
 #include "model/postgres.hpp"
 #include "settings/dynamic.hpp"
@@ -17,40 +18,19 @@
 namespace matriarch::checks {
 
 // A member's answer to GET /patroni, and to /matriarch/status when it is a Matriarch.
-struct Answered {
+struct Answered : model::MemberState {
   bool there = false;
   std::string error;  // why not
-  std::string state, role, version;
-  bool is_matriarch = false, in_recovery = true, has_positions = false, watchdog_failed = false,
-       pending_restart = false, failsafe = false;
-  bool replay_paused = false;
-  std::string cannot_compare;  // why
-  std::string complaint;       // of a server that does not run, or receives no WAL
-  bool lacks_wal = false;      // its upstream has removed what it needs
-  bool needs_copy = false;     // pg_rewind cannot repair it
-  std::string disk_trouble;
-  std::string archive_trouble;
-  std::string write_refusal;           // why the store takes no writes of this member
-  bool sync_names_overridden = false;  // by ALTER SYSTEM
-  std::optional<std::vector<model::PhysicalOrLogicalSlot>> logical_slots;  // nothing: it does not tell
-  std::uint64_t disk_used = 0;                                             // percent
-  std::optional<double> takes_no_connections_for;                          // seconds
-  model::Lsn location, received, replayed;
-  std::optional<std::uint32_t> timeline;
-  std::string replication_state, system_id;
-  std::int64_t server_version = 0;
-  std::string replay_blockers;
-  bool replay_delayed = false;  // by recovery_min_apply_delay
-  bool may_have_own_wal = false;
-  bool reaches_store = true;
-  std::optional<bool> is_complete;
-  bool may_have_unread_wal = false;
+  std::string version;
+  bool is_matriarch = false;
   model::Milliseconds decision_age{0};
   std::string own_error;       // why a Matriarch's own status is missing
   boost::json::object probes;  // README.md
   boost::json::object document, own;
   model::Lsn position() const { return std::max(received, replayed); }  // of a standby
   bool streams() const { return replication_state == "streaming"; }
+  // Its agent is in touch with a store, in which somebody leads.
+  bool knows_a_leader() const { return there && reaches_store && !leader.empty(); }
   bool has_no_free_connection() const;
   bool keeps_agent_out() const;  // for another reason
   bool runs_as_primary() const { return there && has_positions && !in_recovery && state == "running"; }
@@ -91,8 +71,13 @@ struct Facts {
   model::Cluster cluster;
   std::vector<MemberFacts> members;  // sorted by name
   std::vector<LostMember> lost;      // not among them
+  std::vector<MemberFacts> strays;   // those of the lost that answer all the same; only `name` and `live` are known
+  bool lacks_records = false;        // it was read through Patroni or an earlier version, which show no backups
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
+  std::vector<const MemberFacts*> members_and_strays() const;
+  // Where the store does not answer here: why it works all the same, by the word of another. Empty: nobody says so.
+  std::string life_elsewhere() const;
   const MemberFacts* leader() const;                 // holder of the leader key
   const MemberFacts* refused_writer() const;         // one whose writes the store refuses
   const boost::json::object& configuration() const;  // the dynamic one

@@ -3,25 +3,20 @@
 #include <fmt/format.h>
 
 #include "checks/words.hpp"
+#include "model/json_text.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
 
 using model::SynchronousMode;
 
-const boost::json::value* find_parameter(const boost::json::object& document, std::string_view name) {
-  const auto* postgresql = document.if_contains("postgresql");
-  const auto* parameters =
-      postgresql && postgresql->is_object() ? postgresql->get_object().if_contains("parameters") : nullptr;
-  return parameters && parameters->is_object() ? parameters->get_object().if_contains(name) : nullptr;
-}
-
 // As the primary has it, wherever it was set; else as the shared configuration says.
-const boost::json::value* synchronous_commit_of(const Facts& facts) {
-  const auto* postgres = facts.leader() != nullptr ? facts.leader()->live.own.if_contains("postgres") : nullptr;
-  const auto* live =
-      postgres != nullptr && postgres->is_object() ? postgres->get_object().if_contains("synchronous_commit") : nullptr;
-  return live != nullptr ? live : find_parameter(facts.configuration(), "synchronous_commit");
+std::string synchronous_commit_of(const Facts& facts) {
+  if (const MemberFacts* leader = facts.leader(); leader != nullptr && !leader->live.synchronous_commit.empty())
+    return leader->live.synchronous_commit;
+  return model::text_at(settings::mapping_at(settings::mapping_at(facts.configuration(), "postgresql"), "parameters"),
+                        "synchronous_commit");
 }
 
 }  // namespace
@@ -36,10 +31,9 @@ std::string guarantee_of(const Facts& facts, const model::DynamicSettings& dynam
         "asynchronous: a failover may lose what the new primary has not received, at most {}",
         bytes_text(static_cast<std::uint64_t>(std::max<std::int64_t>(dynamic.maximum_lag_on_failover, 0))));
   }
-  const auto* commit = synchronous_commit_of(facts);
-  if (commit && (*commit == "local" || *commit == "off")) {
-    return fmt::format("synchronous_commit is {}: commits wait for no standby, and a failover may lose them",
-                       commit->get_string().c_str());
+  const std::string commit = synchronous_commit_of(facts);
+  if (commit == "local" || commit == "off") {
+    return fmt::format("synchronous_commit is {}: commits wait for no standby, and a failover may lose them", commit);
   }
   if (voters.empty())
     return "synchronous replication is on, but no standby confirms commits now: a failover may lose commits";

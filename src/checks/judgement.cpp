@@ -6,6 +6,7 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "checks/guarantee.hpp"
+#include "checks/times.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::checks {
@@ -19,21 +20,14 @@ void note_unknown(const Check& check, const Finding& finding, std::vector<Unknow
 }
 
 Cause cause_of(const Check& check, const Finding& finding, std::string_view program, const Facts& facts) {
-  Cause cause{
-      .weight = check.severity, .code = std::string(check.name), .member = finding.member, .text = finding.text};
+  Cause cause{.weight = check.severity,
+              .code = std::string(check.name),
+              .member = finding.member,
+              .text = with_plain_times(finding.text),
+              .about = finding.about};
   for (const Step& step : finding.next.value_or(Steps{check.next}))
     cause.next.push_back(step_text(step, program, facts.cluster_name, finding.member));
   return cause;
-}
-
-std::vector<std::string> steps_of(const std::vector<Cause>& causes) {
-  std::vector<std::string> steps;
-  for (const Cause& cause : causes) {
-    for (const std::string& step : cause.next) {
-      if (std::ranges::find(steps, step) == steps.end()) steps.push_back(step);
-    }
-  }
-  return steps;
 }
 
 // What a restore or upgrade has stopped on purpose must not be mended by a failover or a new copy.
@@ -86,6 +80,7 @@ Judgement judge_by(const Facts& facts, std::string_view program, const std::func
     judgement.causes.push_back({.code = "unknown", .text = "some checks could not be made"});
   std::ranges::stable_sort(judgement.causes, {}, &Cause::weight);
   leave_to_operation(facts.cluster, judgement.causes);
+  trace_causes(judgement.causes);
   judgement.next = steps_of(judgement.causes);
   judgement.verdict = judgement.causes.empty() ? Verdict::kOk : judgement.causes.front().weight;
   const bool somebody_answers =

@@ -5,15 +5,10 @@
 #include <string_view>
 #include <vector>
 
+#include "checks/causes.hpp"
 #include "checks/rows/rows.hpp"
 
 namespace matriarch::checks {
-
-struct Cause {
-  Verdict weight = Verdict::kWarn;
-  std::string code, member, text;
-  std::vector<std::string> next;
-};
 
 // One reason why checks could not be made.
 struct Unknown {
@@ -33,7 +28,7 @@ struct Judgement {
   std::vector<Result> results;  // of every row
   std::vector<Candidate> candidates;
   std::string guarantee;           // what synchronous replication promises now, in words
-  std::vector<std::string> next;   // of all causes, each once
+  std::vector<std::string> next;   // of those that follow from no other, each once
   bool failover_is_ready = false;  // by itself, if the primary's host were lost now
 };
 

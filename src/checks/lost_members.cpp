@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "checks/times.hpp"
 #include "model/member_view.hpp"
-#include "model/timestamp.hpp"
 
 namespace matriarch::checks {
 
@@ -26,7 +26,7 @@ std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::o
 
 std::string last_seen_text(const LostMember& member) {
   if (!member.last_seen) return "last seen at an unknown time";
-  return fmt::format("last seen {:.19} UTC", model::format_timestamp(*member.last_seen, std::chrono::minutes{0}, ' '));
+  return "last seen " + time_text(*member.last_seen);
 }
 
 model::Result<std::string, std::string> member_to_replace(const model::Cluster& cluster, const StoreMembers& store,

@@ -4,7 +4,6 @@
 
 #include "rules/house.hpp"
 #include "settings/dynamic.hpp"
-#include "settings/reader.hpp"
 #include "succession/fence.hpp"
 #include "succession/proof.hpp"
 #include "succession/sites.hpp"
@@ -28,10 +27,10 @@ model::Cluster remaining(const Facts& facts, const std::set<std::string>& down) 
 }
 
 model::PeerStatus answer_of(const MemberFacts& member, model::Instant at) {
-  const auto& live = member.live;
-  return {.reachable = live.there && live.has_positions, .in_recovery = live.in_recovery, .lsn = live.in_recovery ? std::max(live.received, live.replayed) : model::Lsn{},
-          .timeline = {live.timeline.value_or(0)}, .tags = member.stored.tags, .watchdog_failed = live.watchdog_failed, .disk_trouble = live.disk_trouble, .asked_at = at,
-          .is_complete = live.is_complete, .may_have_unread_wal = live.may_have_unread_wal};
+  model::PeerStatus answer = model::peer_status_of(member.live);
+  answer.tags = member.stored.tags;
+  answer.asked_at = at;
+  return answer;
 }
 
 model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
@@ -159,8 +158,9 @@ Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
   if (outlook.lost_leader.empty() || successor == outlook.members.end()) return outlook;
   outlook.is_taken_over = succession::is_offered(facts.cluster) && !successor->awaits_absent && succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0;
   // An asynchronous standby sends probes only for that.
-  outlook.runs_fence_command = !dynamic.synchronous() && succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0 &&
-                               settings::mapping_at(facts.find(successor->name)->live.document, "matriarch").contains("probes_arrive");
+  outlook.runs_fence_command = !dynamic.synchronous() &&
+                               succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0 &&
+                               facts.find(successor->name)->live.probes_arrive.has_value();
   outlook.loss_bytes = facts.bytes_behind(*facts.find(successor->name));
   return outlook;
 }

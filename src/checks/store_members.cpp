@@ -30,10 +30,21 @@ void read_member(const json::object& member, StoreMembers& members) {
                          .votes = votes,
                          .is_witness = flag_of(member, "witness", false),
                          .is_alive = flag_of(member, "alive", true),
-                         .site = model::text_at(member, "site")});
+                         .site = model::text_at(member, "site"),
+                         .disk_trouble = model::text_at(member, "disk_trouble")});
   if (members.all.back().is_alive) return;
   (votes ? members.silent_voters : members.silent_others)
       .push_back(name.empty() ? address : fmt::format("{} ({})", name, address));
+}
+
+void read_others(const json::object& status, StoreMembers& members) {
+  if (const auto* seen = status.if_contains("leader_seen"); seen != nullptr && seen->is_object())
+    members.leader_elsewhere = fmt::format("{} reaches its leader, {}", model::text_at(seen->get_object(), "member"),
+                                           model::text_at(seen->get_object(), "leader"));
+  const auto* others = status.if_contains("other_cluster");
+  for (const auto& other : others != nullptr && others->is_array() ? others->get_array() : json::array()) {
+    if (other.is_object()) members.other_cluster.push_back(model::text_at(other.get_object(), "name"));
+  }
 }
 
 // A store that has just joined learns of the others one after the other, and of itself last.
@@ -62,6 +73,7 @@ StoreMembers read_store_status(const json::value& status) {
   members.answered = true;
   members.has_leader = flag_of(*object, "has_leader", false);
   members.error = model::text_at(*object, "obstacle");
+  read_others(*object, members);
   const auto* times = object->if_contains("fsync_ms");
   const auto* slow = times && times->is_object() ? times->get_object().if_contains("p99") : nullptr;
   if (slow && slow->is_number()) members.slow_write_ms = slow->to_number<double>();
@@ -77,13 +89,15 @@ std::string describe(const StoreMembers& members) {
   if (!members.answered) return members.error.empty() ? "the store of this node does not answer" : members.error;
   if (!members.error.empty())
     return fmt::format("the store of this node is no member of a cluster yet: {}", members.error);
-  const std::string silent =
-      members.silent_voters.empty()
-          ? std::string()
-          : fmt::format("{} of {} voters of the store {} not answer: {}", members.silent_voters.size(), members.voters,
-                        members.silent_voters.size() == 1 ? "does" : "do", fmt::join(members.silent_voters, ", "));
-  if (members.has_leader) return silent.empty() ? "the embedded store has a majority" : silent;
-  return silent.empty() ? "the embedded store has no leader" : "the embedded store has no majority: " + silent;
+  if (!members.leader_elsewhere.empty())
+    return "this node is cut off from the embedded store: " + members.leader_elsewhere;
+  if (members.silent_voters.empty())
+    return members.has_leader ? "the embedded store has a majority" : "the embedded store has no leader";
+  return fmt::format(
+      "{}: {} of its {} voting members {} not answer: {}",
+      members.has_leader ? "the embedded store works" : "this node reaches no majority of the embedded store",
+      members.silent_voters.size(), members.voters, members.silent_voters.size() == 1 ? "does" : "do",
+      fmt::join(members.silent_voters, ", "));
 }
 
 }  // namespace matriarch::checks

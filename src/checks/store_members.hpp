@@ -11,6 +11,7 @@ struct StoreMember {
   std::string name, id, address;
   bool votes = false, is_witness = false, is_alive = true;
   std::string site = {};
+  std::string disk_trouble = {};  // of its consensus directory
 };
 
 struct StoreMembers {
@@ -23,14 +24,16 @@ struct StoreMembers {
   double slow_write_ms = 0;  // one of a hundred writes to this node's consensus directory takes at least so long
   std::vector<std::string> without_vote;  // names of standbys and spares
   std::vector<StoreMember> all;
+  std::string leader_elsewhere = {};            // without a leader here, who has one: "db3 reaches its leader, db1"
+  std::vector<std::string> other_cluster = {};  // those that call here from another store of the same name
   const StoreMember* find(const std::string& name_id_or_address) const;
 };
 
 // Of the document of `store status`.
 StoreMembers read_store_status(const boost::json::value& status);
 
-// "the embedded store has no majority: 2 of 3 voters of the store do not answer: pg-b (...), pg-c (...)"; for an
-// operator.
+// "this node reaches no majority of the embedded store: 2 of its 3 voting members do not answer: pg-b (...), pg-c
+// (...)"; for an operator.
 std::string describe(const StoreMembers& members);
 
 }  // namespace matriarch::checks

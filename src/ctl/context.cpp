@@ -17,6 +17,7 @@
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
 #include "settings/reader.hpp"
+#include "store/layout/public_view.hpp"
 #include "store/layout/read.hpp"
 
 namespace matriarch::ctl {
@@ -166,6 +167,11 @@ std::optional<StoreMembers> Context::store_members() const {
   return status ? read_store_status(*status) : StoreMembers{.error = status.error()};
 }
 
+std::string Context::why_node_ended() const {
+  const auto why_ended = settings_.uses_embedded_store() && world_.open_embedded ? world_.open_embedded(settings_).why_ended : nullptr;
+  return why_ended ? why_ended() : "";
+}
+
 std::string Context::scope_told_by_member() {
   const auto answer = call({.api_url = api_url_, .endpoint = "cluster", .timeout = store_timeout()});
   std::string scope = model::text_at(document_in<boost::json::object>(answer), "scope");
@@ -178,19 +184,30 @@ std::string Context::scope_told_by_member() {
 }
 
 ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::ask_member(const std::string& cluster) {
+  const auto check_scope = [&](const boost::json::object& document) {
+    const std::string scope = model::text_at(document, "scope");
+    if (!cluster.empty() && scope != cluster) throw Failure{fmt::format("{} is a member of \"{}\", not of \"{}\"", api_url_, scope, cluster)};
+  };
+  const auto no_answer = [](const CallResult& answer) {
+    return tl::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; does the service of that node run?")});
+  };
+  const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout()});
+  if (!whole) return no_answer(whole);
+  const auto told = document_in<boost::json::object>(whole);
+  auto view = store::layout::read_public_view(told);
+  sees_only_part_ = !view;
+  if (view) return check_scope(told), std::make_shared<const model::Cluster>(std::move(*view));
   std::vector<Call> calls;
   for (const char* endpoint : {"patroni", "cluster", "config", "history"}) calls.push_back({.api_url = api_url_, .endpoint = endpoint, .timeout = store_timeout()});
   const auto answers = call_all(std::move(calls));
   for (const auto& answer : answers) {
-    if (!answer) return tl::unexpected(ports::StoreError{.what = answer.error().what + "; does the service of that node run?"});
-    if (answer->status != 200) return tl::unexpected(ports::StoreError{.what = describe(answer)});
+    if (!answer || answer->status != 200) return no_answer(answer);
   }
   const ApiDocuments documents{.patroni = document_in<boost::json::object>(answers[0]),
                                .cluster = document_in<boost::json::object>(answers[1]),
                                .config = document_in<boost::json::object>(answers[2]),
                                .history = document_in<boost::json::array>(answers[3])};
-  const std::string scope = model::text_at(documents.cluster, "scope");
-  if (!cluster.empty() && scope != cluster) throw Failure{fmt::format("{} is a member of \"{}\", not of \"{}\"", api_url_, scope, cluster)};
+  check_scope(documents.cluster);
   return std::make_shared<const model::Cluster>(store::layout::read_cluster(records_of(documents), model::Revision{1}));
 }
 
@@ -215,7 +232,7 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::try_read(cons
     return tl::unexpected(ports::StoreError{ports::StoreFailure::kConflict, next_settings_ ? "the cluster is between two stores: the members' logs say what they wait for"
                                                                                           : "the cluster has moved to another store: use a member's configuration"});
   }
-  if (!view) view.error().what = said_plainly(settings_, std::move(view.error().what));
+  if (!view) view.error().what = said_plainly(settings_, std::move(view.error().what), why_node_ended());
   return view;
 }
 
@@ -266,7 +283,7 @@ void Context::sleep_for(model::Milliseconds duration) {
 }
 
 std::string describe(const CallResult& result) {
-  if (!result) return result.error().what;
+  if (!result) return without_request(result.error().what);
   return fmt::format("status code={}, ({})", result->status, model::on_one_line(result->body));
 }
 

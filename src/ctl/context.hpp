@@ -69,6 +69,8 @@ class Context {
   std::string store_kind() const;
   // A member's API stands for the store.
   bool asks_member() const { return !api_url_.empty(); }
+  // That member runs Patroni or an earlier version, and the last read lacks what only the store has.
+  bool sees_only_part() const { return sees_only_part_; }
   const std::string& api_url() const { return api_url_; }
   // "/service/orders/".
   std::string key_prefix(const std::string& cluster) const;
@@ -106,6 +108,7 @@ class Context {
 
  private:
   std::string scope_told_by_member();
+  std::string why_node_ended() const;
   std::shared_ptr<const model::Cluster> follow_move(bool is_closed);
   ports::StoreResult<std::shared_ptr<const model::Cluster>> ask_member(const std::string& cluster);
 
@@ -117,6 +120,7 @@ class Context {
   bool strict_ = true;
   bool answers_in_json_ = false;
   bool allows_unknown_cluster_ = false;
+  bool sees_only_part_ = false;
   std::ostream nowhere_{nullptr};
   model::Settings settings_;
   std::optional<model::Settings> next_settings_;

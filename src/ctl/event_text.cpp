@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "checks/times.hpp"
 #include "ctl/output.hpp"
 #include "model/authorship.hpp"
 #include "model/timestamp.hpp"
@@ -23,8 +24,8 @@ struct EventRow {
 constexpr EventRow kEventRows[] = {
     {"promoted", "info",
      "became primary[ in place of {replaces}][: {cause}][ (election {election_ms} ms, promotion {promotion_ms} ms)]"
-     "[; fence_command before that: {fence_ms} ms][; seal before that: {seal_ms} ms]"
-     "[; the election: grace {grace_ms} ms, cut {cut_ms} ms, votes {votes_ms} ms, store {store_ms} ms]"},
+     "[; fence_command before that: {fence_ms} ms][; silence before that: {seal_ms} ms]"
+     "[; the election: last call {grace_ms} ms, fencing {cut_ms} ms, comparing {votes_ms} ms, store {store_ms} ms]"},
     {"takeover_called_off", "warning",
      "called a take-over off, as {primary} is alive; the next needs {patience_ms} ms of silence"},
     {"fence_command_failed", "error", "could not fence {primary}: {reason}"},
@@ -42,6 +43,7 @@ constexpr EventRow kEventRows[] = {
     {"member_back", "info", "sees {name} again"},
     {"agent_started", "info", "started its agent, version {version}", ShownIn::kEventsOnly},
     {"agent_stopping", "info", "ends its agent: {reason}", ShownIn::kEventsOnly},
+    {"process_ended", "error", "started its {process} again, which had ended: {reason}"},
     {"postgres_died", "error", "found that PostgreSQL had ended unexpectedly"},
     {"postgres_said", "error", "found in PostgreSQL's log: {reason}"},
     {"start_failed", "error", "could not start PostgreSQL: {reason}"},
@@ -93,7 +95,7 @@ std::string take_detail(std::string_view name, boost::json::object& details) {
   } else if (value != nullptr && value->is_array()) {
     std::ranges::transform(value->get_array(), std::back_inserter(parts), cell_text);
   } else {
-    parts.push_back(cell_at(details, name));
+    parts.push_back(checks::with_plain_times(cell_at(details, name)));
   }
   details.stable_erase(name);
   return fmt::format("{}", fmt::join(parts, name == "*" ? " " : "; "));
@@ -174,14 +176,15 @@ void find_cause(const std::vector<MemberEvent>& events, MemberEvent& change) {
     return;
   }
   change.severity = "warning";
-  if (const std::string cause = why_it_left(events, change, former); !cause.empty()) {
+  // A former primary that is cut off misses the store, and says so; but the standbys have not waited for that.
+  const bool was_fenced = because == "take-over" || because == "fence_command";
+  if (const std::string cause = why_it_left(events, change, former); !cause.empty() && !was_fenced) {
     change.details["cause"] = fmt::format("{} gave up the lead because {}", former, cause);
   } else if (former.empty() || former == change.member) {
     change.details["cause"] = "the cluster had no primary";
   } else {
     change.details["cause"] =
-        fmt::format("the host of {} went silent{}", former,
-                    because == "take-over" || because == "fence_command" ? ", and it was fenced" : "");
+        fmt::format("the host of {} went silent{}", former, was_fenced ? ", and it was fenced" : "");
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include "ctl/output.hpp"
 #include "model/json_text.hpp"
+#include "settings/reader.hpp"
 #include "store/layout/roster.hpp"
 #include "store/layout/standing.hpp"
 
@@ -17,20 +18,36 @@ json::object object_of(const CallResult& answer) {
   return document && document->is_object() ? document->get_object() : json::object{};
 }
 
+Answered answer_in(const CallResult& patroni, const CallResult& own) {
+  Answered live = read_answer(object_of(patroni), object_of(own));
+  if (!patroni) live.error = describe(patroni);
+  else if (!live.there) live.error = "the answer is not a status document";
+  else if (live.is_matriarch && live.own.empty()) live.own_error = own ? "the answer is not a status document" : describe(own);
+  return live;
+}
+
+// The lost ones too: that this store misses them does not mean that they are gone. Their address may be another's by now.
 void ask_members(Context& context, Facts& facts, model::Milliseconds timeout) {
+  constexpr model::Milliseconds kForTheLost{700};
   std::vector<Call> calls;
-  for (const auto& member : facts.members) {
-    calls.push_back({.api_url = member.stored.api_url, .endpoint = "patroni", .timeout = timeout});
-    calls.push_back({.api_url = member.stored.api_url, .endpoint = "matriarch/status", .timeout = timeout});
+  const auto ask = [&](const std::string& api_url, model::Milliseconds limit) {
+    for (const char* endpoint : {"patroni", "matriarch/status"}) calls.push_back({.api_url = api_url, .endpoint = endpoint, .timeout = limit});
+  };
+  for (const auto& member : facts.members) ask(member.stored.api_url, timeout);
+  std::vector<std::string> lost;
+  for (const auto& [name, entry] : facts.cluster.roster.entries) {
+    if (entry.is_removed() || entry.api_url.empty() || facts.cluster.members.contains(name)) continue;
+    lost.push_back(name.text);
+    ask(entry.api_url, std::min(timeout, kForTheLost));
   }
   const auto answers = context.call_all(std::move(calls));
-  for (std::size_t i = 0; i < facts.members.size(); ++i) {
-    auto& live = facts.members[i].live;
-    const auto patroni = object_of(answers[2 * i]);
-    live = read_answer(patroni, object_of(answers[2 * i + 1]));
-    if (!answers[2 * i]) live.error = answers[2 * i].error().what;
-    else if (!live.there) live.error = "the answer is not a status document";
-    else if (live.is_matriarch && live.own.empty()) live.own_error = answers[2 * i + 1] ? "the answer is not a status document" : answers[2 * i + 1].error().what;
+  auto next = answers.begin();
+  const auto next_answer = [&] { return next += 2, answer_in(next[-2], next[-1]); };
+  for (auto& member : facts.members) member.live = next_answer();
+  for (const auto& name : lost) {
+    Answered live = next_answer();
+    const auto& who = settings::mapping_at(live.document, "patroni");
+    if (model::text_at(who, "name") == name && model::text_at(who, "scope") == facts.cluster_name) facts.strays.push_back({.name = name, .live = std::move(live)});
   }
 }
 
@@ -59,9 +76,11 @@ void ask_for_membership(Context& context, Facts& facts, const std::vector<std::s
   for (const auto& url : api_urls) {
     const auto told = object_of(context.call({.api_url = url, .endpoint = "matriarch/members", .timeout = timeout}));
     if (!told.contains("roster")) continue;
-    facts.cluster.roster = store::layout::roster_in(told.at("roster"));
-    if (told.contains("standing")) store::layout::add_standing(facts.cluster, told.at("standing"));
-    for (auto& member : facts.members) member.stored = facts.cluster.members.at(member.stored.name);
+    if (facts.lacks_records) {
+      facts.cluster.roster = store::layout::roster_in(told.at("roster"));
+      if (told.contains("standing")) store::layout::add_standing(facts.cluster, told.at("standing"));
+      for (auto& member : facts.members) member.stored = facts.cluster.members.at(member.stored.name);
+    }
     if (told.contains("store")) facts.store_members = read_store_status(told.at("store"));
     if (!facts.store_members || facts.store_members->has_leader) return;
   }
@@ -80,6 +99,7 @@ model::Cluster only_this_node(const model::Settings& settings) {
 }
 
 void gather_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout) {
+  facts.lacks_records = context.sees_only_part();
   if (context.asks_member()) ask_for_membership(context, facts, api_urls, timeout);
   else facts.store_members = context.store_members();
   if (facts.store_answered()) facts.lost = checks::lost_members(facts.cluster, facts.store_members);

@@ -4,6 +4,10 @@
 #include <fmt/format.h>
 
 #include "checks/backups.hpp"
+#include "checks/outlook.hpp"
+#include "checks/reach.hpp"
+#include "checks/takeover_time.hpp"
+#include "checks/times.hpp"
 #include "checks/words.hpp"
 #include "ctl/output.hpp"
 #include "ctl/text_width.hpp"
@@ -34,11 +38,24 @@ std::optional<model::WallTime> leader_since(const Facts& facts) {
   return model::parse_timestamp(last.timestamp);
 }
 
+std::string age_text(model::WallTime since, model::WallTime now) {
+  return duration_text(std::max(std::chrono::duration_cast<std::chrono::seconds>(now - since), std::chrono::seconds{0}));
+}
+
 std::string since_text(const Facts& facts) {
   const auto since = leader_since(facts);
-  if (!since) return {};
-  const auto age = std::chrono::duration_cast<std::chrono::seconds>(facts.at - *since);
-  return fmt::format(" since {} UTC ({})", model::format_timestamp(*since, std::chrono::minutes{0}, ' ').substr(0, 16), duration_text(std::max(age, std::chrono::seconds{0})));
+  return since ? fmt::format(" since {} ({})", checks::time_text(*since), age_text(*since, facts.at)) : "";
+}
+
+// Of the last hour. Only Matriarch notes whether a change was planned, and a restore has a reason of its own.
+std::string change_line(const Facts& facts) {
+  const auto since = leader_since(facts);
+  if (!since || *since < facts.at - std::chrono::hours(1)) return {};
+  const auto& last = facts.cluster.history->lines.back();
+  const bool is_known = !facts.lacks_records && facts.cluster.operation.document.empty() && last.reason == "no recovery target specified" &&
+                        std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.stored.data.contains("matriarch_version"); });
+  const char* how = facts.cluster.status.planned_ends.contains(last.timeline) ? "a planned change" : is_known ? "a failover" : "a change";
+  return fmt::format("{} {} ago made {} the primary; `events` tells why", how, age_text(*since, facts.at), last.new_leader);
 }
 
 std::string head_line(const Facts& facts, const Judgement& judgement) {
@@ -62,19 +79,16 @@ const json::object* section(const MemberFacts& member, std::string_view key) {
   return value && value->is_object() ? &value->get_object() : nullptr;
 }
 
-std::optional<double> lease_margin(const MemberFacts& member) {
-  const auto* lease = section(member, "lease");
-  const auto* margin = lease ? lease->if_contains("margin_seconds") : nullptr;
-  return margin && margin->is_double() ? std::optional(margin->get_double()) : std::nullopt;
-}
-
 // Silence is no proof: the leader may serve those who can reach it.
 std::string not_known_from_here(const Facts& facts) {
   for (const auto& member : facts.members) {
     if (member.live.runs_as_primary()) return fmt::format("not known from here: {} runs as a primary, for as long as its lease lasts", member.name);
   }
-  const bool store_is_there = facts.store_members && facts.store_members->answered && !facts.store_members->has_leader;
-  if (!facts.store_answered()) return fmt::format("not known from here: {}", store_is_there ? "the store has no majority" : "the store does not answer");
+  if (!facts.store_answered()) {
+    const bool has_heard_all = facts.members.size() > 1 && std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
+    if (has_heard_all && facts.life_elsewhere().empty()) return "not possible: no member runs as a primary";
+    return fmt::format("not known from here: {}", facts.life_elsewhere().empty() ? "the store does not answer" : "this host is cut off");
+  }
   return fmt::format("not known from here: {} holds the leader key and does not answer", facts.cluster.leader->name);
 }
 
@@ -84,7 +98,12 @@ std::string writes_line(const Facts& facts) {
   if (leader && !leader->live.there) return not_known_from_here(facts);
   if (leader && leader->live.has_no_free_connection()) return fmt::format("possible on {}, for the sessions that it has", leader->name);
   if (!leader || !leader->live.runs_as_primary()) return model::modes_of(facts.cluster).standby_cluster ? "none: a standby cluster" : "not possible";
-  const auto margin = lease_margin(*leader);
+  if (const auto seconds = checks::seconds_commits_wait(facts)) return fmt::format("commits on {} have waited for {:.0f} s", leader->name, *seconds);
+  if (const auto dynamic = dynamic_of(facts); dynamic.synchronous() && dynamic.synchronous_mode_strict && !checks::somebody_can_confirm(facts, *leader, {})) {
+    return fmt::format("commits on {} wait for a standby", leader->name);
+  }
+  if (!checks::standbys_shut_out(facts).empty()) return fmt::format("possible on {} only for those who reach it, which its standbys do not", leader->name);
+  const auto margin = leader->live.lease_margin;
   return fmt::format("possible on {}{}", leader->name, margin ? fmt::format(" (lease valid for {:.1f} s more)", *margin) : "");
 }
 
@@ -95,7 +114,8 @@ std::string failover_line(const Facts& facts, const Judgement& judgement) {
     if (!candidate.eligible()) continue;
     ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name, candidate.loss_bytes ? fmt::format(" ({} behind)", checks::bytes_text(*candidate.loss_bytes)) : "");
   }
-  if (!ready.empty() && facts.cluster.leader && facts.cluster.sync.offer != 0) ready += "; take-over is on";
+  const std::string when = checks::takeover_time(facts, dynamic_of(facts));
+  if (!ready.empty() && facts.cluster.leader && !when.empty()) ready += (when.starts_with("after") ? "; take-over is on, " : "; ") + when;
   return ready.empty() ? "nobody is ready to take over" : ready;
 }
 
@@ -119,8 +139,8 @@ std::string blocked_line(const Candidate& candidate) {
 
 std::string planned_at(const std::string& schedule, const Facts& facts) {
   const auto at = model::parse_timestamp(schedule);
-  if (!at || *at <= facts.at) return schedule;
-  return fmt::format("{} (in {})", schedule, duration_text(std::chrono::duration_cast<std::chrono::seconds>(*at - facts.at)));
+  if (!at || *at <= facts.at) return checks::with_plain_times(schedule);
+  return fmt::format("{} (in {})", checks::time_text(*at), duration_text(std::chrono::duration_cast<std::chrono::seconds>(*at - facts.at)));
 }
 
 std::vector<std::string> planned_lines(const Facts& facts) {
@@ -150,6 +170,7 @@ std::string role_text(const Facts& facts, const MemberFacts& member) {
 
 std::string state_text(const MemberFacts& member) {
   if (!member.live.there) return "missing";
+  if (member.live.needs_copy) return "diverged";
   return member.live.replication_state.empty() ? member.live.state : member.live.replication_state;
 }
 
@@ -233,7 +254,7 @@ json::object member_json(const Facts& facts, const MemberFacts& member, const Ju
   row["agent"] = !live.there ? json::value(nullptr) : json::value(live.is_matriarch ? "matriarch" : "patroni");
   row["agent_version"] = or_null(live.version);
   row["matriarch_version"] = or_null(model::text_at(member.stored.data, "matriarch_version"));
-  const auto margin = lease_margin(member);
+  const auto margin = live.lease_margin;
   row["lease_margin_seconds"] = margin ? json::value(*margin) : json::value(nullptr);
   return row;
 }
@@ -257,10 +278,14 @@ std::string duration_text(std::chrono::seconds duration) {
   return fmt::format("{} s", duration.count());
 }
 
-std::string verdict_text(const Facts& facts, const Judgement& judgement) {
+std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service) {
   std::string text = head_line(facts, judgement);
+  if (tells_of_service) text += labelled("writes", {writes_line(facts)});
+  if (const std::string line = change_line(facts); tells_of_service && !line.empty()) text += labelled("changed", {line});
   std::vector<std::string> because;
-  for (const auto& cause : judgement.causes) because.push_back(cause.member.empty() ? cause.text : fmt::format("{} {}", cause.member, cause.text));
+  for (const auto* cause : checks::in_reading_order(judgement.causes)) {
+    because.push_back(fmt::format("{}{}{}{}", cause->follows ? "  so " : "", cause->member, cause->member.empty() ? "" : " ", cause->text));
+  }
   text += labelled("because", because);
   std::vector<std::string> next;
   for (std::size_t i = 0; i < judgement.next.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.next[i]));
@@ -268,8 +293,7 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement) {
 }
 
 std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events) {
-  std::string text = verdict_text(facts, judgement);
-  text += labelled("writes", {writes_line(facts)});
+  std::string text = verdict_text(facts, judgement, true);
   if (facts.store_answered()) {
     text += labelled("commits", {judgement.guarantee});
     if (facts.members.size() + facts.lost.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
@@ -279,7 +303,7 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
     }
     text += labelled("blocked", blocked);
   }
-  if (const auto line = checks::backups_line(facts.cluster.backups.document); !line.empty()) text += labelled("backups", {line});
+  if (const auto line = checks::backups_line(facts.cluster.backups.document); !line.empty()) text += labelled("backups", {checks::with_plain_times(line)});
   text += labelled("planned", planned_lines(facts));
   if (!facts.members.empty() || !facts.lost.empty()) text += member_rows(facts, judgement);
   std::vector<std::string> last;
@@ -291,7 +315,10 @@ void add_verdict(const Judgement& judgement, json::object& document) {
   document["verdict"] = word_for(judgement.verdict);
   json::array because, unknown, results;
   for (const auto& cause : judgement.causes) {
-    because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}, {"severity", word_for(cause.weight)}, {"next", json::value_from(cause.next)}});
+    because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}, {"severity", word_for(cause.weight)}, {"next", json::value_from(cause.next)}, {"follows", nullptr}});
+    if (!cause.follows) continue;
+    const auto& first = judgement.causes[*cause.follows];
+    because.back().at("follows") = {{"code", first.code}, {"member", or_null(first.member)}, {"index", *cause.follows}};
   }
   for (const auto& one : judgement.unknowns) unknown.push_back({{"member", or_null(one.member)}, {"text", one.text}, {"checks", json::value_from(one.checks)}});
   for (const auto& [check, state] : judgement.results) {
@@ -318,6 +345,9 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["scheduled_switchover"] = scheduled ? json::value(model::format_timestamp(*facts.cluster.failover->scheduled_at)) : json::value(nullptr);
   document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff ? "off" : modes.synchronous == model::SynchronousMode::kOn ? "on" : "quorum";
   document["backups"] = or_null(checks::backups_line(facts.cluster.backups.document));
+  document["writes"] = writes_line(facts);
+  document["changed"] = or_null(change_line(facts));
+  document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
   document["guarantee"] = judgement.guarantee;
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};
   if (facts.store_members) {

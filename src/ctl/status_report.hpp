@@ -17,8 +17,9 @@ struct RecentEvent {
   std::string at, member, kind, text;
 };
 
-// Its first part: the verdict, its causes, the next steps, and what is not known.
-std::string verdict_text(const Facts& facts, const Judgement& judgement);
+// Its first part: the verdict, its causes, the next steps, and what is not known. `tells_of_service`: before the causes, whether writes
+// work and whether the primary has just changed.
+std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service = false);
 void add_verdict(const Judgement& judgement, boost::json::object& document);
 
 std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events);

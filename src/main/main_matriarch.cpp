@@ -48,7 +48,7 @@ int usage(std::FILE* stream, int code) {
   print_service_help(stream, "matriarch");
   std::fprintf(stream,
                "  matriarch run [FILE]           the same as matriarch FILE\n"
-               "  matriarch witness [FILE]       run a voter of the embedded store without PostgreSQL\n");
+               "  matriarch witness [FILE]       run a voting member of the embedded store without PostgreSQL\n");
   std::fprintf(stream, "\n  matriarch --version\n  matriarch --help\n");
   return code;
 }

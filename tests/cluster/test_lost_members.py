@@ -46,7 +46,7 @@ def assert_it_is_shown(herd, gone, since):
         assert f"{gone.name}  is lost, last seen 2" in herd.ctl(*way, "why", gone.name).stdout
         if isinstance(herd, GuardedEmbedded):
             assert not status(herd, *way)["failover"]["possible"]
-            assert "if one more voter is lost" in herd.ctl(*way, "status").stdout
+            assert "if one more voting member is lost" in herd.ctl(*way, "status").stdout
     assert gone.name not in herd.ctl("list").stdout
     assert herd.ctl("wait", "--for", "streaming=all", "--timeout", "1s").returncode == 4
 

@@ -116,6 +116,18 @@ def test_snapshot_and_restore(herd):
     assert herd.value_of(leader, "/service/x/config") == "before"
 
 
+def test_no_recovery_beside_a_living_majority_and_two_stores_notice_each_other(herd):
+    leader, (alone, _) = leader_and_others(herd)
+    system.send([alone.process.pid], signal.SIGTERM)
+    assert alone.process.wait(20) == 0
+    refused = herd.command(alone, "recover", "--force")
+    assert refused.returncode == 1 and "has a working store" in refused.stderr
+    assert herd.command(alone, "recover", "--force", "--risk-two-primaries").returncode == 0
+    alone.start()
+    for store in (leader, alone):
+        system.wait_until(lambda: "TWO CLUSTERS" in herd.command(store, "status").stdout, 20, f"{store.name} notices the other store")
+
+
 def test_a_lost_quorum_is_recovered_by_hand(herd):
     survivor, lost = leader_and_others(herd)
     herd.put(survivor, "/service/x/config", "kept")

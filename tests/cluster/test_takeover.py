@@ -53,7 +53,7 @@ def test_a_killed_primary_is_replaced_and_returns_as_a_standby(build):
         herd.bring_back(primary)
         assert herd.wait_ready() is successor and not client.lost(successor)
         for said in (herd.ctl("events").stdout, herd.ctl("why", "-n", "0").stdout):
-            assert "and it was fenced" in said and all(f"{phase} " in said for phase in ("seal", "grace", "cut", "votes", "store", "promotion"))
+            assert "and it was fenced" in said and all(f"{phase} " in said for phase in ("silence", "last call", "fencing", "comparing", "store", "promotion"))
 
 
 @needs_root
@@ -123,7 +123,7 @@ def test_a_primary_that_reaches_the_store_vetoes(build):
         standby = herd.candidate()
         receiver = standby.query("SELECT pid FROM pg_stat_wal_receiver")
         route(primary, "add", "ipproto", "tcp", "sport", primary.rest_port, "to", standby.host, "blackhole")
-        wait_for_line(standby, "the next seal needs 4000 ms of silence")
+        wait_for_line(standby, "the next one needs 2800 ms of silence")
         assert client.wait_for_acks(20) is primary and standby.query("SELECT pid FROM pg_stat_wal_receiver") == receiver
 
 
@@ -134,7 +134,7 @@ def test_an_agent_that_hangs_or_dies_is_no_reason(build):
         assert client.wait_for_acks(300) is primary
         system.send(agent, signal.SIGKILL)
         assert client.wait_for_acks(300) is primary and herd.wait_ready() is primary
-        assert not any("sealing /sync" in node.log.read_text() for node in herd.nodes)
+        assert not any("beginning a take-over" in node.log.read_text() for node in herd.nodes)
 
 
 def test_the_primary_of_a_pause_is_fenced_after_resume(build):

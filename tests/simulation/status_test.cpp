@@ -1,19 +1,27 @@
 // Whenever `status` says OK and ready, the loss of the primary's host leads to a new primary, with nobody's help.
 #include <gtest/gtest.h>
 
+#include <cmath>
 #include <cstdlib>
 
 #include "checks/judgement.hpp"
+#include "model/json_text.hpp"
+#include "rest/member_state.hpp"
 #include "rest/node_document.hpp"
 #include "rest/own_documents.hpp"
 #include "simulation/faults.hpp"
 #include "simulation/healing.hpp"
 #include "simulation/performance.hpp"
+#include "store/layout/public_view.hpp"
 
 namespace matriarch::simulation {
 namespace {
 
-// By the documents of the real API.
+boost::json::object over_the_wire(const boost::json::object& document) {
+  return model::read_json(model::write_json(document)).value_or(nullptr).as_object();
+}
+
+// By the documents of the real API, which must lose nothing of the member's state.
 checks::Answered answer_of(Scene& scene, const SimNode& node, const SimNode& asker) {
   const auto snapshot = node.snapshot();
   if (!snapshot || !node.answers_peers() || !scene.network.both_ways(asker.id(), node.id()))
@@ -29,12 +37,20 @@ checks::Answered answer_of(Scene& scene, const SimNode& node, const SimNode& ask
                               .now = snapshot->seen.now,
                               .wall_now = snapshot->seen.wall_now};
   const rest::NodeStatus status = rest::status_of(reading);
-  return checks::read_answer(rest::node_document(reading, status), rest::status_document(reading, status));
+  const auto patroni = over_the_wire(rest::node_document(reading, status)),
+             own = over_the_wire(rest::status_document(reading, status));
+  model::MemberState told = rest::state_of_member(reading, status), heard = model::read_member_state(patroni, own);
+  for (auto* state : {&told, &heard}) {  // the last digit of a double is not kept
+    for (auto* seconds : {&state->lease_margin, &state->commits_wait_for, &state->takes_no_connections_for}) {
+      if (*seconds) **seconds = std::round(**seconds * 997);
+    }
+  }
+  EXPECT_TRUE(told == heard) << patroni << own;
+  return checks::read_answer(patroni, own);
 }
 
-checks::Judgement status_on(Scene& scene, const SimNode& asker) {
-  checks::Facts facts{
-      .cluster_name = "sim", .at = asker.wall_time(), .store_kind = "embedded", .cluster = *scene.raft.cluster()};
+checks::Judgement status_on(Scene& scene, const SimNode& asker, const model::Cluster& cluster) {
+  checks::Facts facts{.cluster_name = "sim", .at = asker.wall_time(), .store_kind = "embedded", .cluster = cluster};
   if (!scene.raft.is_in_touch(asker.id())) facts.store_error = "no majority";
   auto& store = facts.store_members.emplace(
       checks::StoreMembers{.answered = true, .has_leader = true, .voters = scene.raft.voters()});
@@ -76,11 +92,34 @@ class Trial {
       SimNode* primary = scene_.leader();
       // A store that went back, together with the loss of a host, is beyond the faults that are answered.
       if (primary != nullptr && !scene_.raft.somebody_has_gone_back() && scene_.instance_of(*primary).may_write() &&
-          is_believed(status_on(scene_, *primary)))
+          is_believed(status_on(scene_, *primary, *scene_.raft.cluster())))
         return primary;
       pass(Milliseconds(100));
     }
     return nullptr;
+  }
+
+  // While faults strike. Returns how many looks have found something wrong.
+  int compare_store_and_api() {
+    const auto findings_by = [&](const model::Cluster& cluster) {
+      const checks::Judgement said = status_on(scene_, *scene_.nodes.front(), cluster);
+      std::string text = fmt::format("{} {} {}", to_text(said.verdict), said.failover_is_ready, said.guarantee);
+      for (const auto& cause : said.causes) text += fmt::format("\n{} {} {}", cause.code, cause.member, cause.text);
+      return text;
+    };
+    performance_.begin();
+    std::vector<Fault> faults = all_faults();
+    int troubled = 0;
+    for (int look = 0; look < 40; ++look) {
+      if (look >= 10 && look % 5 == 0) dice_.one_of(faults).strike(scene_, dice_);
+      pass(dice_.between(Milliseconds(50), Milliseconds(1'500)));
+      const auto by_api =
+          store::layout::read_public_view(over_the_wire(store::layout::public_view(*scene_.raft.cluster())));
+      const std::string by_store = findings_by(*scene_.raft.cluster());
+      EXPECT_EQ(findings_by(by_api.value_or(model::Cluster())), by_store);
+      troubled += by_store.starts_with("OK") ? 0 : 1;
+    }
+    return troubled;
   }
 
   // What no look can foresee, such as a failing pre_promote, ends within that time.
@@ -134,6 +173,15 @@ TEST(Status, OkAndReadyMeansThatThePrimaryIsReplaced) {
   }
   fmt::print("status said OK and ready with {} of {} seeds\n", tried, seeds);
   EXPECT_GE(tried, seeds / 3);
+}
+
+TEST(Status, IsTheSameByTheStoreAndByTheApi) {
+  int troubled = 0;
+  for (std::uint64_t seed = 1; seed <= number_in("MATRIARCH_SEEDS", 100) && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    troubled += Trial(seed).compare_store_and_api();
+  }
+  EXPECT_GE(troubled, 100);
 }
 
 TEST(Status, OneThatAlwaysSaidSoWouldBeFoundOut) {

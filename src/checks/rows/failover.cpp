@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "checks/outlook.hpp"
+#include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
-#include "model/timestamp.hpp"
+#include "checks/takeover_time.hpp"
+#include "checks/times.hpp"
 #include "settings/reader.hpp"
 #include "succession/fence.hpp"
 
@@ -16,6 +18,20 @@ bool commits_are_synchronous(const Look& look) {
   return look.dynamic.synchronous() && !look.dynamic.standby_cluster;
 }
 
+// Those on whom a failover depends.
+std::vector<std::string> needed_for_failover(const Look& look) {
+  std::vector<std::string> names;
+  for (const LostMember& member : look.facts.lost) names.push_back(member.name);
+  for (const MemberFacts& member : look.facts.members) {
+    if (!look.facts.leads(member) && !member.stored.tags.nofailover()) names.push_back(member.name);
+  }
+  for (const StoreMember& member :
+       look.facts.store_members ? look.facts.store_members->all : std::vector<StoreMember>()) {
+    if (member.votes && !member.is_alive) names.push_back(member.name);
+  }
+  return names;
+}
+
 Findings no_candidate(const Look& look) {
   const Facts& facts = look.facts;
   if (std::ranges::any_of(look.candidates, &Candidate::leads_after_wait) &&
@@ -24,8 +40,9 @@ Findings no_candidate(const Look& look) {
     return {
         {.text = "nobody could take over without a wait of up to 15 s", .next = facts.cluster.leader ? next : Steps{}}};
   }
+  if (std::ranges::any_of(look.candidates, &Candidate::eligible)) return {};
   if (facts.members.size() + facts.lost.size() > 1)
-    return finding_if(std::ranges::none_of(look.candidates, &Candidate::eligible), "nobody could take over now");
+    return {{.text = "nobody could take over now", .about = needed_for_failover(look)}};
   // Patroni and earlier versions keep no roster: there only its slot tells of a member that has gone.
   const auto is_of_another = [&](const std::string& slot) {
     return slot != model::slot_name_of(facts.leader()->stored.name);
@@ -49,6 +66,13 @@ Findings commits_blocked(const Look& look) {
                     "commits wait: the mode is strict, and no standby is seen that could confirm them");
 }
 
+Findings commits_wait(const Look& look) {
+  const auto seconds = seconds_commits_wait(look.facts);
+  return finding_if(
+      seconds.has_value(),
+      fmt::format("commits have waited for {:.0f} s: the synchronous standby confirms nothing", seconds.value_or(0)));
+}
+
 Findings no_sync_standby(const Look& look) {
   return finding_if(commits_are_synchronous(look) && look.facts.cluster.sync.voters.empty(),
                     "synchronous replication is on, but there is no synchronous standby");
@@ -62,25 +86,25 @@ std::string never_synchronous(const Look& look, const MemberFacts& member) {
 // A pause, and a primary without a synchronous standby, have rows of their own.
 Findings no_takeover(const Look& look) {
   const Facts& facts = look.facts;
-  const auto because = [](const std::string& why) {
-    return "a lost primary would be replaced only after the ttl: " + why;
-  };
   Findings findings;
   for (const MemberFacts& member : facts.members) {
-    const auto* arrive = settings::mapping_at(member.live.document, "matriarch").if_contains("probes_arrive");
-    if (arrive != nullptr && *arrive == false && !facts.leads(member))
+    if (member.live.probes_arrive == false && !facts.leads(member))
       findings.push_back({member.name, "cannot watch the primary for a take-over: it has never reached its REST port"});
   }
   if (!look.dynamic.takeover || !commits_are_synchronous(look)) return findings;
-  if (const std::string why = succession::why_no_offer(facts.cluster, look.dynamic); !why.empty())
-    findings.push_back({.text = because(why)});
-  if (look.dynamic.takeover_after >= look.dynamic.timing.ttl)
+  const auto delayed = [&](std::optional<Steps> next) {
     findings.push_back(
-        {.text = because("takeover_after is no shorter"), .next = Steps{{"lower matriarch.failover.takeover_after"}}});
-  if (succession::changes_too_many(facts.cluster, look.dynamic, facts.at) > 0)
-    findings.push_back(
-        {.text = because("the primary has changed too often lately"),
-         .next = Steps{{"wait for matriarch.failover.window to pass", "or raise matriarch.failover.backoff_after"}}});
+        {.text = "a lost primary would be replaced " + takeover_time(facts, look.dynamic), .next = std::move(next)});
+  };
+  const Step wait{"wait for matriarch.failover.window to pass"};
+  if (!succession::why_no_offer(facts.cluster, look.dynamic).empty())
+    delayed(std::nullopt);
+  else if (look.dynamic.takeover_after >= look.dynamic.timing.ttl)
+    delayed(Steps{{"lower matriarch.failover.takeover_after"}});
+  else if (succession::changes_too_many(facts.cluster, look.dynamic, facts.at) > 0)
+    delayed(Steps{{wait.action, "or raise matriarch.failover.backoff_after"}});
+  else if (present_patience(facts, look.dynamic) >= look.dynamic.timing.ttl)
+    delayed(Steps{{wait.action, "`events` shows the false alarms"}});
   return findings;
 }
 
@@ -115,7 +139,7 @@ Findings members_in_maintenance(const Look& look) {
 Findings switchover_due(const Look& look) {
   const auto& request = look.facts.cluster.failover;
   if (!request || !request->scheduled_at || *request->scheduled_at >= look.facts.at + std::chrono::hours{1}) return {};
-  return {{request->leader.text, "a switchover is scheduled at " + model::format_timestamp(*request->scheduled_at)}};
+  return {{request->leader.text, "a switchover is scheduled at " + time_text(*request->scheduled_at)}};
 }
 
 }  // namespace
@@ -129,6 +153,13 @@ std::vector<Check> failover_rows() {
        {"bring a standby back",
         "or accept the risk: {matriarch} edit-config {cluster} -s synchronous_mode_strict=false"},
        with_store(commits_blocked)},
+      {"commits_wait",
+       Verdict::kRisk,
+       "what the synchronous standbys confirm",
+       "Commits have waited for 2 s or more.",
+       {"look at the disk of the synchronous standby, and at its network to the primary",
+        "another standby takes its place by itself, if one streams"},
+       with_store(commits_wait)},
       {"sync_overridden",
        Verdict::kRisk,
        "synchronous_standby_names",

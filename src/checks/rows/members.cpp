@@ -16,7 +16,7 @@ std::string after_the_next_loss(const Look& look) {
   if (const auto& store = facts.store_members; store && !store->silent_voters.empty()) {
     const std::size_t living = store->voters - store->silent_voters.size();
     if (living <= store->voters / 2 + 1)
-      return "if one more voter is lost, the store has no majority and nobody can take over";
+      return "if one more voting member is lost, the store has no majority and nobody can take over";
   }
   const auto ready = std::ranges::count_if(look.candidates, &Candidate::eligible);
   if (ready == 0) return fmt::format("if {} is lost too, nobody takes over", facts.leader()->name);
@@ -38,6 +38,13 @@ Steps steps_for_lost_member(const Facts& facts) {
 Findings members_are_lost(const Look& look) {
   Findings findings;
   for (const LostMember& member : look.facts.lost) {
+    if (std::ranges::count(look.facts.strays, member.name, &MemberFacts::name) > 0) {
+      findings.push_back({.member = member.name,
+                          .text = fmt::format("runs, but is not in touch with this store, {}; {}",
+                                              last_seen_text(member), after_the_next_loss(look)),
+                          .next = Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}});
+      continue;
+    }
     findings.push_back({.member = member.name,
                         .text = fmt::format("is lost, {}; {}", last_seen_text(member), after_the_next_loss(look)),
                         .next = steps_for_lost_member(look.facts)});

@@ -8,6 +8,11 @@ namespace {
 
 using model::text_at;
 
+Findings not_shown() {
+  return {{.text = "the member that was asked does not show them: ask as root or postgres",
+           .kind = Finding::Kind::kExcused}};
+}
+
 Findings operation_unfinished(const Look& look) {
   const boost::json::object& operation = look.facts.cluster.operation.document;
   if (operation.empty()) return {};
@@ -24,7 +29,8 @@ Findings operation_unfinished(const Look& look) {
 
 // Where Matriarch looks after backups. `trouble` returns the text of a finding, or an empty one.
 Find of_backups(std::string (*trouble)(const boost::json::object&, const model::BackupSettings&, model::WallTime)) {
-  return with_store([trouble](const Look& look) {
+  return with_store([trouble](const Look& look) -> Findings {
+    if (look.facts.lacks_records && !look.dynamic.backup.stanza.empty()) return not_shown();
     const std::string text = trouble(look.facts.cluster.backups.document, look.dynamic.backup, look.facts.at);
     return finding_if(!look.dynamic.backup.stanza.empty() && !text.empty(), text);
   });
@@ -67,6 +73,7 @@ std::string foreign_timeline(const boost::json::object& ledger, const model::Bac
 }
 
 Findings damaged_pages(const Look& look) {
+  if (look.facts.lacks_records && !look.dynamic.backup.stanza.empty()) return not_shown();
   Findings findings;
   for (const auto& [name, member] : look.facts.cluster.members) {
     const std::string label = text_at(look.facts.cluster.backups.document, "damaged:" + name.text);

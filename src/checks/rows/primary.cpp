@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
 #include "checks/rows/steps.hpp"
 #include "checks/words.hpp"
@@ -12,8 +13,8 @@ namespace {
 
 Findings two_primaries(const Look& look) {
   std::map<std::string, std::vector<std::string>> by_system;
-  for (const MemberFacts& member : look.facts.members) {
-    if (member.live.runs_as_primary()) by_system[member.live.system_id].push_back(member.name);
+  for (const MemberFacts* member : look.facts.members_and_strays()) {
+    if (member->live.runs_as_primary()) by_system[member->live.system_id].push_back(member->name);
   }
   Findings findings;
   for (const auto& [system, names] : by_system) {
@@ -39,6 +40,8 @@ Steps steps_without_primary(const Look& look) {
                    Step{"{matriarch} resume {cluster}", "the standbys then fence and replace a silent primary"});
     return steps;
   }
+  if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty())
+    return {{"do not fail over: " + rival}, kWhyNoLeader};
   const auto best =
       std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });
   if (best == look.candidates.end()) return {kWhyNoLeader};
@@ -58,7 +61,13 @@ Findings outage(const Look& look, std::string text) {
 }
 
 Findings no_leader_key(const Look& look) {
-  return look.facts.cluster.leader ? Findings{} : outage(look, "nobody holds the leader key");
+  const model::Cluster& cluster = look.facts.cluster;
+  if (cluster.leader) return {};
+  Findings findings = outage(look, "nobody holds the leader key");
+  findings.front().about = {cluster.sync.leader.text};
+  if (cluster.history && !cluster.history->lines.empty())
+    findings.front().about.push_back(cluster.history->lines.back().new_leader);
+  return findings;
 }
 
 Findings leader_without_member(const Look& look) {
@@ -74,7 +83,8 @@ Findings no_primary_answers(const Facts& facts) {
   };
   const bool somebody_answers =
       std::ranges::any_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
-  if (facts.members.size() < 2 || !somebody_answers || std::ranges::any_of(facts.members, may_lead))
+  if (facts.members.size() < 2 || !somebody_answers || !facts.life_elsewhere().empty() ||
+      std::ranges::any_of(facts.members, may_lead))
     return {{.text = "the store does not answer", .kind = Finding::Kind::kExcused}};
   return {{.text = "no member that answers is a primary", .next = Steps{}}};
 }
@@ -111,6 +121,15 @@ Findings leader_in_recovery(const Look& look) {
   return findings;
 }
 
+// One standby that does not get through may be to blame itself.
+Findings primary_port_closed(const Look& look) {
+  const auto names = standbys_shut_out(look.facts);
+  if (names.empty()) return {};
+  return {{look.facts.leader()->name,
+           fmt::format("runs, but no standby ({}) can connect to its PostgreSQL: clients may not either",
+                       fmt::join(names, ", "))}};
+}
+
 }  // namespace
 
 std::vector<Check> primary_rows() {
@@ -134,6 +153,12 @@ std::vector<Check> primary_rows() {
        "The leader is not promoted yet.",
        {"{matriarch} why {member}", "it is being promoted; this tells what it waits for"},
        with_store(leader_in_recovery)},
+      {"primary_port_closed",
+       Verdict::kRisk,
+       "the standbys' connections to the primary",
+       "None gets through to the primary's port.",
+       {"on {member}: open PostgreSQL's port in the firewall, and look at postgresql.listen and connect_address"},
+       with_store(primary_port_closed)},
   };
 }
 

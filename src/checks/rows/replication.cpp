@@ -25,7 +25,7 @@ std::string does_not_stream(const Look& look, const MemberFacts& member) {
   const Answered& live = member.live;
   if (is_running_standby(look, member) && live.replay_delayed && !wal_is_kept_for(look, member))
     return "streams again only after its delay, and no slot or archive is known to keep its WAL";
-  if (!is_running_standby(look, member) || member.follows_as_meant()) return {};
+  if (!is_running_standby(look, member) || member.follows_as_meant() || live.needs_copy) return {};
   std::string text = live.replication_state.empty() ? "has no source of WAL" : "is " + live.replication_state;
   if (!live.cannot_compare.empty() && live.complaint.find("pg_hba") == std::string::npos)
     text += " (it cannot compare itself with the leader: " + live.cannot_compare + ")";
@@ -36,6 +36,13 @@ std::optional<Steps> steps_to_stream(const Look&, const MemberFacts& member) {
     return steps_for_a_new_copy(member);
   return Steps{{"{matriarch} edit-config {cluster}",
                 "or the nodes' files and reload: postgresql.pg_hba needs a line for replication"}};
+}
+
+// While a rewind or a copy is due, it mends itself.
+std::string has_diverged(const Look&, const MemberFacts& member) {
+  return member.live.needs_copy
+             ? "cannot follow: it has WAL that the leader lacks, and no rewind takes that back" + complaint_of(member)
+             : "";
 }
 
 std::string site_is_cut_off(const Look& look, const MemberFacts& member) {
@@ -112,6 +119,13 @@ std::vector<Check> replication_rows() {
        "This site does not stream from the first one.",
        {"mend the reason above at the first site, or standby_cluster with {matriarch} edit-config {cluster}"},
        with_store(of_each_member(site_is_cut_off))},
+      {"diverged",
+       Verdict::kWarn,
+       "each standby's comparison with the leader",
+       "A former primary went another way, and cannot follow.",
+       {"{matriarch} reinit {cluster} {member}",
+        "it deletes that data; with postgresql.use_pg_rewind a rewind usually spares the copy"},
+       of_each_agent(has_diverged)},
       {"not_streaming", Verdict::kWarn, "each standby's stream", "A standby that ought to stream does not.", kAskWhy,
        with_steps(of_each_member(does_not_stream), steps_to_stream)},
       {"not_compared", Verdict::kWarn, "each standby's comparison with the leader",

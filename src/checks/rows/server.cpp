@@ -95,7 +95,7 @@ std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member)
 }
 
 std::string disk_nearly_full(const Look&, const MemberFacts& member) {
-  constexpr std::uint64_t kPercent = 90;
+  constexpr int kPercent = 90;
   return !has_disk_trouble(member) && member.live.disk_used >= kPercent
              ? fmt::format("has a disk that is {} % full", member.live.disk_used)
              : "";

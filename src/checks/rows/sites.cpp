@@ -4,6 +4,7 @@
 #include "checks/outlook.hpp"
 #include "checks/rows/rows.hpp"
 #include "checks/sites.hpp"
+#include "model/letter_case.hpp"
 #include "succession/sites.hpp"
 
 namespace matriarch::checks {
@@ -14,6 +15,18 @@ Findings site_is_missing(const Look& look) {
   const bool are_used = sites.size() > 1 || look.dynamic.synchronous_cross_site != model::CrossSite::kAny;
   if (!are_used || !sites.contains("")) return {};
   return {{.text = fmt::format("no site is set on {}", fmt::join(sites.at(""), ", "))}};
+}
+
+Findings sites_look_alike(const Look& look) {
+  std::map<std::string, std::vector<std::string>> spellings;
+  for (const auto& [site, members] : sites_of(look.facts))
+    spellings[model::lower(site)].push_back(fmt::format("\"{}\" ({})", site, fmt::join(members, ", ")));
+  Findings findings;
+  for (const auto& [site, names] : spellings) {
+    if (names.size() > 1)
+      findings.push_back({.text = fmt::format("{} count as different sites", fmt::join(names, " and "))});
+  }
+  return findings;
 }
 
 Findings synchronous_in_other_site(const Look& look) {
@@ -50,6 +63,12 @@ std::vector<Check> site_rows() {
        "Sites are used, but a member or witness names none.",
        {"set `site` in the node's file, and restart its service"},
        with_store(site_is_missing)},
+      {"site_misspelt",
+       Verdict::kWarn,
+       "each member's site",
+       "The names of two sites differ only in case.",
+       {"spell `site` the same in the nodes' files, and restart their services"},
+       with_store(sites_look_alike)},
       {"sync_in_other_site",
        Verdict::kWarn,
        "the sites of the synchronous standbys",

@@ -16,7 +16,11 @@ Findings store_unreachable(const Look& look) {
   Finding finding{.text =
                       fmt::format("{} {}: {}", facts.store_kind == "embedded" ? "the embedded store" : facts.store_kind,
                                   facts.store_refuses ? "refuses" : "does not answer", facts.store_error)};
-  if (facts.store_refuses) {
+  if (const std::string life = facts.life_elsewhere(); !life.empty() && !facts.store_refuses) {
+    finding.text = fmt::format("this host is cut off from the store, which works: {}", life);
+    finding.next = Steps{{"ask on another host: {matriarch} status"},
+                         {"mend the way from this host to the store", "the cluster goes on without it"}};
+  } else if (facts.store_refuses) {
     finding.next =
         Steps{{fmt::format("mend the login or token for {} in the configuration, or its rights", facts.store_kind),
                "docs/stores.md says which are needed"}};
@@ -27,6 +31,15 @@ Findings store_unreachable(const Look& look) {
                           "without it the primary stops when its lease ends, unless failsafe_mode is on"}};
   }
   return {finding};
+}
+
+Findings store_has_ended(const Look& look) {
+  Findings findings;
+  for (const MemberFacts* member : look.facts.members_and_strays()) {
+    if (!member->live.store_ended.empty())
+      findings.push_back({member->name, "cannot run its store: " + member->live.store_ended});
+  }
+  return findings;
 }
 
 std::string cannot_write_to_store(const Look& look, const MemberFacts& member) {
@@ -57,16 +70,39 @@ Find of_embedded_store(Findings (*find)(const Look&, const StoreMembers&)) {
 }
 
 Findings voter_is_silent(const Look&, const StoreMembers& members) {
-  if (members.silent_voters.empty()) return {};
-  return {{.text = describe(members),
-           .next = Steps{{fmt::format("on {}: systemctl status 'matriarch*'", members.silent_voters.front())},
-                         kStoreStatus}}};
+  Findings findings;
+  for (const std::string& silent : members.silent_voters) {
+    const std::string name = silent.substr(0, silent.rfind(" ("));
+    findings.push_back({.text = fmt::format("the store has {} of its {} votes: {} does not answer",
+                                            members.voters - members.silent_voters.size(), members.voters, silent),
+                        .next = Steps{{fmt::format("on {}: systemctl status 'matriarch*'", name)}, kStoreStatus},
+                        .about = {name}});
+  }
+  // Who is cut off cannot count.
+  return members.leader_elsewhere.empty() ? findings : Findings{};
+}
+
+Findings two_clusters(const Look&, const StoreMembers& members) {
+  return finding_if(
+      !members.other_cluster.empty(),
+      fmt::format("there is a second store of this cluster, on {}, as after `store recover`: each may have a primary",
+                  fmt::join(members.other_cluster, ", ")));
+}
+
+Findings store_disk_fills(const Look&, const StoreMembers& members) {
+  Findings findings;
+  for (const StoreMember& member : members.all) {
+    if (!member.disk_trouble.empty())
+      findings.push_back({member.name, "has little room for its store: " + member.disk_trouble});
+  }
+  return findings;
 }
 
 Findings too_few_voters(const Look& look, const StoreMembers& members) {
-  return finding_if(members.voters > 0 && members.voters < 3 && look.facts.members.size() > 1,
-                    "the store has no third voter: if the wrong node is lost, nobody can take over. One more host "
-                    "makes it whole, with or without data");
+  return finding_if(
+      members.voters > 0 && members.voters < 3 && look.facts.members.size() > 1,
+      "the store has no third voting member: if the wrong node is lost, nobody can take over. One more host "
+      "makes it whole, with or without data");
 }
 
 Findings store_disk_is_slow(const Look&, const StoreMembers& members) {
@@ -80,7 +116,8 @@ Findings store_disk_is_slow(const Look&, const StoreMembers& members) {
 Findings store_member_is_silent(const Look&, const StoreMembers& members) {
   Findings findings;
   for (const auto& name : members.silent_others)
-    findings.push_back({.text = fmt::format("the store's member {} does not answer", name)});
+    findings.push_back({.text = fmt::format("the store's member {} does not answer", name),
+                        .about = {name.substr(0, name.rfind(" ("))}});
   return findings;
 }
 
@@ -88,6 +125,19 @@ Findings store_member_is_silent(const Look&, const StoreMembers& members) {
 
 std::vector<Check> store_rows() {
   return {
+      {"two_clusters",
+       Verdict::kRisk,
+       "who calls the embedded store",
+       "The cluster has split in two, by a recovery of its store.",
+       {"keep clients away from one of the two, and stop its services",
+        "docs/stores.md, \"The majority is lost for good\", says how they join the other"},
+       of_embedded_store(two_clusters)},
+      {"store_ended",
+       Verdict::kRisk,
+       "why each member's embedded store has ended",
+       "A member's store cannot run.",
+       {"on {member}: mend the reason above", "the store starts again by itself"},
+       among_members(store_has_ended)},
       {"store_unreachable",
        Verdict::kRisk,
        "a read of the store",
@@ -101,8 +151,8 @@ std::vector<Check> store_rows() {
        {"give the store space, or the members their right to write",
         "docs/stores.md, \"A store that takes no writes\""},
        with_store(of_each_agent(cannot_write_to_store))},
-      {"store_voter_silent", Verdict::kRisk, "the embedded store's voters", "A voter does not answer.", kStoreStatus,
-       of_embedded_store(voter_is_silent)},
+      {"store_voter_silent", Verdict::kRisk, "the embedded store's voting members", "One does not answer.",
+       kStoreStatus, of_embedded_store(voter_is_silent)},
       {"member_without_store",
        Verdict::kRisk,
        "each member's connection to the store",
@@ -117,12 +167,18 @@ std::vector<Check> store_rows() {
        of_each_member(in_failsafe)},
       {"store_few_voters",
        Verdict::kWarn,
-       "the embedded store's voters",
-       "The store has no third voter.",
+       "the embedded store's voting members",
+       "There is no third.",
        {"{matriarch} invite",
         "and on a third host what it prints, for a witness with --witness; with files of your own, start it with "
         "embedded.peers"},
        of_embedded_store(too_few_voters)},
+      {"store_disk_nearly_full",
+       Verdict::kWarn,
+       "free space for each consensus directory",
+       "The disk of a member's or witness's store is 90 % full.",
+       {"on {member}: make room on that disk", "when it is full, the store ends there"},
+       of_embedded_store(store_disk_fills)},
       {"store_disk_slow",
        Verdict::kWarn,
        "the embedded store's last writes",

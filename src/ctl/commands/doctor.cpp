@@ -4,8 +4,10 @@
 #include <algorithm>
 
 #include "checks/sites.hpp"
+#include "checks/takeover_time.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
+#include "ctl/output.hpp"
 #include "ctl/screen.hpp"
 #include "ctl/status_report.hpp"
 #include "model/json_text.hpp"
@@ -61,7 +63,8 @@ Judgement examine_members(Context& context, Facts& facts) {
 
 // Afterwards the facts are those of this host alone. Its embedded store runs no more than the node does.
 Judgement examine_this_host(Context& context, Facts& facts, const std::string& file) {
-  MemberFacts own{.name = context.settings().name.text, .live = {.there = true, .is_matriarch = true}};
+  MemberFacts own{.name = context.settings().name.text};
+  own.live.there = own.live.is_matriarch = true;
   own.examination = {.measured = context.local_servers().examine(file, facts.cluster), .error = ""};
   if (const auto* dynamic = own.examination.measured.if_contains("timing"); dynamic != nullptr && !facts.cluster.config)
     facts.cluster.config = model::ConfigKey{.document = dynamic->as_object(), .valid = true};
@@ -90,9 +93,14 @@ std::string passed_text(const Judgement& judgement) {
   return subjects.empty() ? "" : fmt::format("  passed   {}\n", fmt::join(subjects, "\n           "));
 }
 
+std::string silence_borne_by(const Facts& facts) {
+  return facts.cluster.config ? checks::silence_borne(dynamic_of(facts)) : "";
+}
+
 boost::json::object doctor_json(const Context& context, const Facts& facts, const Judgement& judgement) {
   auto document = context.begin_document("doctor", facts.cluster_name);
   add_verdict(judgement, document);
+  document["bears"] = or_null(silence_borne_by(facts));
   auto& members = document["members"].emplace_array();
   for (const MemberFacts& member : facts.members)
     members.push_back({{"name", member.name}, {"measured", member.examination.measured}});
@@ -137,6 +145,8 @@ int run_doctor(Context& context, Words words) {
   for (const auto& loss : checks::losses_of_sites(facts)) {
     if (loss.remedy.empty()) report += fmt::format("  site     {}\n", loss.says);
   }
+  if (const std::string borne = silence_borne_by(facts); !borne.empty())
+    report += fmt::format("  bears    {}; docs/takeover.md says how to change that\n", borne);
   report += passed_text(judgement);
   if (is_before_start)
     report.replace(0, report.find('\n'),

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/times.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/durations.hpp"
@@ -36,7 +37,7 @@ int run_events(Context& context, Words words) {
       if (since_text && at && *at < begin) continue;
       if (audit && !is_audit(event)) continue;
       if (as_json) context.print_json(event_json(event));
-      else fmt::print(context.out(), "{}  {:<10} {:<20} {:<7}  {}\n", event.at, event.member, event.kind, event.severity, event.text);
+      else fmt::print(context.out(), "{}  {:<10} {:<20} {:<7}  {}\n", checks::with_plain_times(event.at, checks::Precision::kMilliseconds), event.member, event.kind, event.severity, event.text);
     }
     context.out().flush();
     if (!follow) return 0;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/reach.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
@@ -27,7 +28,7 @@ using model::Cluster;
 struct Handover {
   std::string action;  // "switchover", "failover"
   std::optional<std::string> leader, candidate, site, scheduled;
-  bool force = false, make_synchronous = false;
+  bool force = false, make_synchronous = false, risks_two_primaries = false;
   bool is_switchover() const { return action == "switchover"; }
   std::string title() const { return is_switchover() ? "Switchover" : "Failover"; }
 };
@@ -88,6 +89,13 @@ void confirm_asynchronous(Context& context, const Cluster& cluster, const Handov
   const bool guarded = model::modes_of(cluster).synchronous != model::SynchronousMode::kOff && cluster.sync.active();
   if (!guarded || cluster.sync.is_leader_or_voter(model::MemberName(*order.candidate))) return;
   if (!context.prompt().confirm(fmt::format("Are you sure you want to failover to the asynchronous node {}?", *order.candidate))) throw Failure{"Aborting failover"};
+}
+
+// A store without a leader may be only one half of the cluster.
+void refuse_second_primary(Context& context, const Cluster& cluster, const std::string& cluster_name, const Handover& order) {
+  if (cluster.leader || order.risks_two_primaries) return;
+  const std::string rival = checks::sign_of_another_primary(gather(context, cluster_name, kProbe), order.candidate.value_or(""));
+  if (!rival.empty()) throw Failure{fmt::format("No failover: {}. Stop that first, or insist with --risk-two-primaries", rival)};
 }
 
 // The leader does it, for as long as the request stands: this command has nothing to undo.
@@ -206,6 +214,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   if (tally.is_dry_run()) order.force = true;  // nothing is asked
   choose_leader(context, *cluster, cluster_name, order);
   choose_candidate(context, *cluster, cluster_name, order);
+  refuse_second_primary(context, *cluster, cluster_name, order);
   confirm_asynchronous(context, *cluster, order);
   ask_for_synchronous(context, *cluster, order);
   const auto time = choose_time(context, *cluster, order);
@@ -255,7 +264,8 @@ int run_failover(Context& context, Words words) {
   Handover order{.action = "failover"};
   Tally tally(context, order.action);
   Arguments arguments(context.command(order.action), "[CLUSTER_NAME]", "Failover to a replica");
-  arguments.option("--candidate", order.candidate, "The name of the candidate").option("--site", order.site, "Take the candidate from this site");
+  arguments.option("--candidate", order.candidate, "The name of the candidate").option("--site", order.site, "Take the candidate from this site")
+      .flag("--risk-two-primaries", order.risks_two_primaries, "Go on although another member may be a primary");
   return run_handover(context, tally, arguments, std::move(words), order);
 }
 

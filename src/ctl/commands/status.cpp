@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <set>
 
+#include "checks/times.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/durations.hpp"
@@ -12,7 +13,6 @@
 #include "ctl/status_report.hpp"
 #include "ctl/watch.hpp"
 #include "model/quantity.hpp"
-#include "model/timestamp.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -26,19 +26,13 @@ std::vector<MemberEvent> latest_events(Context& context, const Facts& facts, std
   return EventStory().read_on(context, {.cluster = facts.cluster, .store_error = {}, .directory = {}}, count + kEventsBeyond);
 }
 
-// In UTC. With its date, unless that is today's.
-std::string short_time(const std::string& at, model::WallTime now) {
-  const std::string whole = model::format_timestamp(model::parse_timestamp(at).value_or(model::WallTime()), {}, ' ').substr(0, 19);
-  return model::format_timestamp(now).starts_with(whole.substr(0, 10)) ? whole.substr(11) : whole;
-}
-
-std::vector<RecentEvent> last_events(const std::vector<MemberEvent>& events, std::size_t count, model::WallTime now) {
+std::vector<RecentEvent> last_events(const std::vector<MemberEvent>& events, std::size_t count) {
   std::set<std::string> told;
   std::vector<RecentEvent> recent;
   // What was asked is in `events`; here counts what happened, and once.
   for (auto event = events.rbegin(); event != events.rend() && recent.size() < count; ++event) {
     const bool is_repeated = !told.insert(event->member + " " + (event->kind == "start_failed" ? event->kind : event->text)).second;
-    if (is_notable(*event) && !is_repeated) recent.push_back({short_time(event->at, now), event->member, event->severity, event->text});
+    if (is_notable(*event) && !is_repeated) recent.push_back({checks::with_plain_times(event->at), event->member, event->severity, event->text});
   }
   std::reverse(recent.begin(), recent.end());
   return recent;
@@ -85,7 +79,7 @@ int run_status(Context& context, Words words) {
       worst = std::max(worst, exit_code(judgement.verdict));
       if (quiet) continue;
       const auto events = shown > 0 ? latest_events(context, facts, shown) : std::vector<MemberEvent>();
-      if (*wanted == Format::kPretty) print_report(context.out(), status_text(facts, judgement, last_events(events, shown, facts.at)), judgement.verdict, screen);
+      if (*wanted == Format::kPretty) print_report(context.out(), status_text(facts, judgement, last_events(events, shown)), judgement.verdict, screen);
       else if (*wanted == Format::kJson) context.print_json(document_of(facts, judgement, events, shown));
       else context.out() << block_yaml(document_of(facts, judgement, events, shown)) << "\n\n";
     }

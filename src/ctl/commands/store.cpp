@@ -70,7 +70,7 @@ bool is_sound(const boost::json::value& status) {
 
 int run_store_status(Context& context, const StoreStep& step, Words words) {
   bool as_json = false;
-  Arguments arguments(step_name(context, step), "", "Members of the store, who leads, who does not answer. Exit code 1 without a leader, or when a voter is missing or behind");
+  Arguments arguments(step_name(context, step), "", "Members of the store, who leads, who does not answer. Exit code 1 without a leader, or when a voting member is missing or behind");
   arguments.flag("--json", as_json, "As JSON");
   parse_step(arguments, step, std::move(words));
   const auto store = context.embedded_store();
@@ -162,16 +162,20 @@ int run_store_restore(Context& context, const StoreStep& step, Words words) {
 }
 
 int run_store_recover(Context& context, const StoreStep& step, Words words) {
-  bool force = false;
+  bool force = false, risks_two_primaries = false;
   Tally tally(context, action_of(step));
   Arguments arguments(step_name(context, step), "",
                       "When a majority of the members is gone for good: make this node the only member of a cluster of its own, with what its\n"
                       "  log holds. The node's service must be stopped. The others join anew, after their consensus directories were removed.");
-  tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation");
+  tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation")
+      .flag("--risk-two-primaries", risks_two_primaries, "Go on although a member that answers knows a living majority");
   parse_step(arguments, step, std::move(words));
   return tally.carry_out(arguments, context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     answer_of(store.check_recovery());
+    if (const auto objection = risks_two_primaries ? "" : answer_of(store.objection_to_recovery()); !objection.empty()) {
+      throw Failure{fmt::format("the majority is not lost: {}.\nNothing was changed. A recovery would make a second cluster, with a primary of its own; to insist: --risk-two-primaries", objection)};
+    }
     const auto& embedded = std::get<model::EmbeddedStoreSettings>(context.settings().store);
     ask_first(context, force,
               fmt::format("This makes {} the only member of a new cluster, with the keys that its own log in {} holds.\n"

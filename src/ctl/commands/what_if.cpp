@@ -4,6 +4,7 @@
 #include <fmt/ostream.h>
 
 #include "checks/outlook.hpp"
+#include "checks/takeover_time.hpp"
 #include "checks/words.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
@@ -53,7 +54,7 @@ std::set<std::string> members_meant(const Facts& facts, const std::set<std::stri
   return down;
 }
 
-std::string writes_text(const Outlook& outlook) {
+std::string writes_text(const Facts& facts, const Outlook& outlook) {
   const auto ttl_seconds = std::chrono::ceil<std::chrono::seconds>(outlook.ttl).count();
   if (!outlook.store_has_majority) {
     return fmt::format("the store loses its majority: no writes after {} s at most, until it has it again (with failsafe_mode: until a member does not agree)", ttl_seconds);
@@ -62,7 +63,8 @@ std::string writes_text(const Outlook& outlook) {
   if (outlook.lost_leader.empty()) return "writes go on; if a synchronous standby is among them, they wait until another one has taken its place";
   const bool somebody = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads; });
   if (!somebody) return "no writes until one of them is back, or an operator decides (why-no-leader)";
-  if (outlook.is_taken_over) return fmt::format("no writes until the standbys have fenced {} (matriarch.failover.takeover_after), and for the time of a promotion", outlook.lost_leader);
+  const std::string when = checks::takeover_time(facts, dynamic_of(facts));
+  if (outlook.is_taken_over || when.starts_with("only")) return fmt::format("no writes until a standby has taken over from {}, {}; and for the time of a promotion", outlook.lost_leader, when);
   if (outlook.runs_fence_command) return fmt::format("no writes until fence_command has switched {} off, or for {} s at most if it fails, and for the time of a promotion", outlook.lost_leader, ttl_seconds);
   const bool at_once = std::any_of(outlook.members.begin(), outlook.members.end(), [](const Expectation& member) { return member.leads && !member.awaits_absent; });
   return fmt::format("no writes for {} s at most, until the lease of {} has run out, {}and for the time of a promotion", ttl_seconds, outlook.lost_leader,
@@ -89,7 +91,7 @@ int run_what_if(Context& context, Words words) {
   if (!facts.store_answered()) throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
   const auto down = members_meant(facts, named);
   const Outlook outlook = without_members(facts, down);
-  const std::string writes = writes_text(outlook), lost = loss_text(outlook);
+  const std::string writes = writes_text(facts, outlook), lost = loss_text(outlook);
   if (as_json) {
     json::object document = context.begin_document("what-if", cluster_name);
     document["down"] = json::array(down.begin(), down.end());

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/takeover_time.hpp"
+#include "checks/times.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/facts.hpp"
@@ -21,6 +23,7 @@ namespace {
 namespace json = boost::json;
 using namespace std::chrono_literals;
 
+std::string exact_time(const std::string& at) { return checks::with_plain_times(at, checks::Precision::kMilliseconds); }
 
 std::string age_text(const std::string& since, model::WallTime now) {
   const auto at = model::parse_timestamp(since);
@@ -59,7 +62,7 @@ std::string why_text(const std::string& name, const json::object& decisions, con
   bool first = true;
   for (const auto& row : recent->get_array()) {
     if (!row.is_object()) continue;
-    text += fmt::format("  {:<8} {}  {:<28} {}\n", first ? "before" : "", cell_at(row.get_object(), "at").substr(0, 23), cell_at(row.get_object(), "rule"), model::on_one_line(cell_at(row.get_object(), "says")));
+    text += fmt::format("  {:<8} {}  {:<28} {}\n", first ? "before" : "", exact_time(cell_at(row.get_object(), "at")), cell_at(row.get_object(), "rule"), model::on_one_line(cell_at(row.get_object(), "says")));
     first = false;
   }
   return text;
@@ -74,7 +77,7 @@ std::string promotion_text(Context& context, const model::Member& leader) {
   put_into_words(events);
   const auto last = std::find_if(events.rbegin(), events.rend(), [](const auto& event) { return event.kind == "promoted" || event.kind == "stepping_down"; });
   if (last == events.rend() || last->kind != "promoted") return {};
-  return fmt::format("  leads    {}  {}\n", last->at.substr(0, 23), model::on_one_line(last->text));
+  return fmt::format("  leads    {}  {}\n", exact_time(last->at), model::on_one_line(last->text));
 }
 
 json::object object_in(const CallResult& answer) {
@@ -84,7 +87,7 @@ json::object object_in(const CallResult& answer) {
 
 std::string patroni_text(const std::string& name, const CallResult& answer) {
   const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  if (!document || !document->is_object()) return fmt::format("{}  does not answer: {}\n", name, answer ? "not a status document" : answer.error().what);
+  if (!document || !document->is_object()) return fmt::format("{}  does not answer: {}\n", name, answer ? "not a status document" : describe(answer));
   return fmt::format("{}  is a Patroni node, which does not record its decisions: {}, role {}\n", name, cell_at(document->get_object(), "state"), cell_at(document->get_object(), "role"));
 }
 
@@ -143,10 +146,12 @@ int run_why(Context& context, Words words) {
   }
   const auto answers = context.call_all(std::move(calls));
   json::array rows;
+  Facts facts{.at = context.wall_now(), .store_kind = context.asks_member() ? "embedded" : std::string(model::to_text(context.settings().store_kind())), .cluster = *cluster};
   for (std::size_t i = 0; i < members.size(); ++i) {
     const auto decisions = object_in(answers[3 * i]), own = object_in(answers[3 * i + 1]);
     rows.push_back({{"member", members[i]->name.text}, {"decisions", decisions}, {"status", own}});
     if (as_json) continue;
+    facts.members.push_back({.stored = *members[i], .live = read_answer(object_in(answers[3 * i + 2]), own)});
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
     if (is_ours && cluster->leader && cluster->leader->name == members[i]->name) context.out() << promotion_text(context, *members[i]);
@@ -155,6 +160,9 @@ int run_why(Context& context, Words words) {
     rows.push_back({{"member", member.name}, {"decisions", json::object()}, {"status", json::object()}, {"lost", true},
                     {"last_seen", or_null(member.last_seen ? model::format_timestamp(*member.last_seen) : "")}});
     if (!as_json) fmt::print(context.out(), "{}  is lost, {}\n", model::on_one_line(member.name), last_seen_text(member));
+  }
+  if (const auto when = checks::takeover_time(facts, dynamic_of(facts)); !as_json && names.empty() && cluster->leader && !context.sees_only_part() && !when.empty()) {
+    fmt::print(context.out(), "A lost primary would be replaced {}\n", when);
   }
   if (as_json) context.print_json(rows);
   const bool anybody = std::any_of(answers.begin(), answers.end(), [](const CallResult& answer) { return answer.has_value(); });

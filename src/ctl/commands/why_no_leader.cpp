@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/reach.hpp"
 #include "checks/words.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
@@ -19,7 +20,9 @@ namespace json = boost::json;
 int without_store(Context& context, const Facts& facts) {
   const bool store_is_there = facts.store_members && facts.store_members->answered;
   const bool anybody = std::any_of(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) { return member.live.there; });
-  const std::string why = fmt::format("{} does not answer: {}; without it nobody may lead", facts.store_kind, facts.store_error);
+  const std::string life = facts.life_elsewhere();
+  const std::string why = life.empty() ? fmt::format("{} does not answer: {}; without it nobody may lead", facts.store_kind, facts.store_error)
+                                       : fmt::format("This host is cut off from the store, which works: {}. Ask on another host", life);
   if (!store_is_there && !anybody) throw Failure{why, 3};
   fmt::print(context.out(), "{}\n{}", why, store_advice(facts.store_members, context.invocation()));
   for (const auto& member : facts.members) {
@@ -63,6 +66,8 @@ int run_why_no_leader(Context& context, Words words) {
   }
   if (!facts.store_answered()) return without_store(context, facts);
   fmt::print(context.out(), "{}", who_leads(facts));
+  const std::string rival = facts.cluster.leader ? "" : checks::sign_of_another_primary(facts, {});
+  if (!rival.empty()) fmt::print(context.out(), "Do not fail over: {}.\n", rival);
   for (const auto& candidate : judgement.candidates) {
     fmt::print(context.out(), "{}  {}\n", candidate.name, candidate.eligible() ? "could lead" : "cannot lead");
     for (const auto& gate : candidate.gates) fmt::print(context.out(), "  {}  {:<11} {}\n", gate.ok ? "ok" : "no", gate.name, gate.says);
@@ -73,6 +78,7 @@ int run_why_no_leader(Context& context, Words words) {
       fmt::print(context.out(), "  to be mended first: {}\n", member->live.complaint);
       continue;
     }
+    if (!rival.empty()) continue;
     fmt::print(context.out(), "  to make it lead: {} failover {} --candidate {}{}\n", context.invocation(), cluster_name, candidate.name,
                candidate.loss_bytes ? fmt::format("   (may lose up to {}{})", checks::bytes_text(*candidate.loss_bytes), holder_leads(facts) ? "" : ", and what only members that are away have")
                                     : "   (what it may lose is not known)");

@@ -3,7 +3,10 @@ import {draw, el, moment} from "./dom.js";
 
 const kPhases = ["election", "promotion"], kPhasesOfTakeover = ["seal", "grace", "cut", "votes", "store", "promotion"];
 
-const phasesOf = (event) => (event.details.because === "take-over" ? kPhasesOfTakeover : kPhases).map((name) => [name, event.details[`${name}_ms`]]).filter(([, length]) => length >= 0);
+// What operators read for the fields of the event.
+const kPhaseNames = {seal: "silence", grace: "last call", cut: "fencing", votes: "comparing"};
+
+const phasesOf = (event) => (event.details.because === "take-over" ? kPhasesOfTakeover : kPhases).map((name) => [kPhaseNames[name] ?? name, event.details[`${name}_ms`]]).filter(([, length]) => length >= 0);
 const lengthOf = (event) => phasesOf(event).reduce((sum, [, length]) => sum + length, 0);
 
 // All bars share one scale, so that failovers can be compared.

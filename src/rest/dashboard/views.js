@@ -11,6 +11,7 @@ export function showHead(report) {
   const state = report.verdict === "down" ? "leads but does not serve" : "is the primary";
   const text = report.leader ? `${kVerdicts[report.verdict] ?? report.verdict}, ${report.leader} ${state}` : report.store.ok ? "Nobody leads" : `${kVerdicts[report.verdict]}, the leader is not known`;
   if (verdict.textContent !== text) verdict.textContent = text;
+  byId("service").textContent = [`Writes: ${report.writes.replace(/ \(lease.*/, "")}.`, report.changed && `Lately: ${report.changed.split(";")[0]}.`].filter(Boolean).join(" ");
   byId("seen").replaceChildren("as of ", moment(report.generated_at));
   byId("guarantee").textContent = !report.store.ok ? "Without the store, members may be missing here." : isServing(report) ? report.guarantee : "";
   byId("backups").textContent = report.backups ? `Backups: ${report.backups}` : "";
@@ -25,12 +26,17 @@ function nextStep(step, i) {
 
 const sentence = ({member, text}) => member ? `${member} ${text}` : text;
 
+// Each first cause, then what follows from it; the worst group first.
+const inReadingOrder = (causes) => [...new Set(causes.map((cause, i) => cause.follows?.index ?? i))]
+  .flatMap((first) => [causes[first], ...causes.filter((cause) => cause.follows?.index === first)]);
+
 export function showTrouble(report) {
   byId("trouble").hidden = report.because.length + report.unknown.length === 0;
   byId("trouble").className = report.verdict;
   byId("trouble-title").textContent = report.because.length ? "What is wrong" : "What is not known";
   byId("next-title").hidden = report.next.length === 0;
-  draw("because", report.because, (causes) => causes.map((cause) => el("li", {}, el("span", {class: `badge ${cause.severity}`}, kVerdicts[cause.severity]), sentence(cause))));
+  draw("because", report.because, (causes) => inReadingOrder(causes).map((cause) => el("li", {class: cause.follows ? "follows" : ""},
+    el("span", {class: `badge ${cause.severity}`}, kVerdicts[cause.severity]), (cause.follows ? "so " : "") + sentence(cause))));
   draw("unknown", report.unknown, (all) => all.map((one, i) => el("li", {}, el("span", {class: "badge"}, "Unknown"), el("details", {},
     el("summary", {id: `unknown-${i}`}, `${one.checks.length === 1 ? "1 check" : `${one.checks.length} checks`}: ${sentence(one)}`), one.checks.join(", ")))));
   draw("next", report.next, (steps) => steps.map(nextStep));

@@ -1,5 +1,7 @@
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -28,6 +30,30 @@ TEST(Checks, TheManualsPageIsPrintedFromTheTable) {
   std::stringstream page;
   page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/checks.md").rdbuf();
   EXPECT_TRUE(page.str() == checks_as_markdown()) << "run: matriarch checks > docs/checks.md";
+}
+
+TEST(Checks, ConsequencesNameChecksAndFormNoCircle) {
+  std::set<std::string_view> traced;
+  for (const Check& check : all_checks()) traced.insert(check.name);
+  for (const Consequence& row : consequences()) EXPECT_EQ(traced.erase(row.check), 1U) << row.check;
+  const auto are_traced = [&](const auto& names) {
+    return std::ranges::all_of(names, [&](auto name) { return traced.contains(name); });
+  };
+  for (std::size_t round = 0; round < consequences().size(); ++round) {
+    for (const Consequence& row : consequences()) {
+      if (are_traced(row.of_same_member) && are_traced(row.of_anybody)) traced.insert(row.check);
+    }
+  }
+  for (const Consequence& row : consequences()) EXPECT_TRUE(traced.contains(row.check)) << row.check;
+}
+
+TEST(Checks, SpeakNoPrivateWords) {
+  for (const Check& check : all_checks()) {
+    const std::string text =
+        fmt::format(" {} {} {} {} ", check.looks_at, check.says, check.next.action, check.next.remark);
+    for (const char* word : {" seal", " grace", " cut ", " voter"})
+      EXPECT_EQ(text.find(word), std::string::npos) << text;
+  }
 }
 
 }  // namespace

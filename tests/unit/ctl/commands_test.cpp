@@ -278,7 +278,19 @@ TEST_F(Commands, AFailoverWithoutLeaderGoesToTheCandidate) {
   desk.shelf.cluster.leader.reset();
   desk.answer = [](const Call&) { return response(200, "Successfully failed over to \"pg-b\""); };
   EXPECT_EQ(desk.run({"failover", "orders", "--candidate", "pg-b", "--force"}), 0);
+  std::erase_if(desk.calls, [](const std::string& call) { return call.starts_with("GET "); });
   EXPECT_THAT(desk.calls, ElementsAre("POST " + kB + R"( failover {"candidate": "pg-b"})"));
+}
+
+TEST_F(Commands, AFailoverWithoutLeaderIsRefusedBesideAPrimary) {
+  desk.shelf.cluster.leader.reset();
+  desk.answer = [](const Call& call) {
+    return response(200, call.api_url == kA ? R"({"state":"running","role":"primary","xlog":{"location":5},"patroni":{}})" : "done");
+  };
+  EXPECT_EQ(desk.run({"failover", "orders", "--candidate", "pg-b", "--force"}), 1);
+  EXPECT_THAT(desk.err, HasSubstr("pg-a answers, and runs as a primary"));
+  EXPECT_THAT(desk.calls, testing::Each(StartsWith("GET ")));
+  EXPECT_EQ(desk.run({"failover", "orders", "--candidate", "pg-b", "--force", "--risk-two-primaries"}), 0);
 }
 
 TEST_F(Commands, AsksTwiceBeforeAnAsynchronousNodeIsPromoted) {
@@ -667,7 +679,7 @@ TEST_F(Commands, WhyShowsWhatMembersDecided) {
   };
   EXPECT_EQ(desk.run({"why"}), 0);
   EXPECT_THAT(desk.out, StartsWith("pg-a  serve  (table leader, for 2 min)\n  says     no action\n"
-                                   "  because  lease held (term 5), valid for 1.5 s more; store ok, leader there: pg-a; PostgreSQL running as primary, timeline 8\n  before   2030-03-04T10:50:27.5+0  promote "));
+                                   "  because  lease held (term 5), valid for 1.5 s more; store ok, leader there: pg-a; PostgreSQL running as primary, timeline 8\n  before   2030-03-04 10:50:27.500 UTC  promote "));
   EXPECT_THAT(desk.out, HasSubstr("pg-b  does not answer: connection refused\n"));
   EXPECT_THAT(desk.out, HasSubstr("pg-c  is a Patroni node, which does not record its decisions: running, role replica\n"));
   EXPECT_EQ(desk.run({"why", "nobody"}), 1);
@@ -704,8 +716,8 @@ TEST_F(Commands, WithoutAMajorityThisNodeExplains) {
     return response(200, R"({"verdict":{"rule":"store-unreachable","says":"DCS is not accessible"}})");
   };
   EXPECT_EQ(desk.run({"why"}), 0) << desk.err;
-  EXPECT_THAT(desk.err, HasSubstr("(the embedded store has no majority (see matriarch store status))"));
-  EXPECT_THAT(desk.err, HasSubstr("1 of 2 voters of the store does not answer: pg-b (h2:7400)"));
+  EXPECT_THAT(desk.err, HasSubstr("(this node reaches no majority of it: see matriarch store status)"));
+  EXPECT_THAT(desk.err, HasSubstr("1 of its 2 voting members does not answer: pg-b (h2:7400)"));
   EXPECT_THAT(desk.out, StartsWith("pg-a  store-unreachable"));
   EXPECT_EQ(desk.run({"why-no-leader"}), 2) << desk.err;
   EXPECT_THAT(desk.out, AllOf(HasSubstr("no majority"), HasSubstr("pg-b (h2:7400)"), HasSubstr("matriarch store status"), HasSubstr("pg-a  says store-unreachable")));

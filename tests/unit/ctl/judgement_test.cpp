@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "checks/unkept_slots.hpp"
+#include "checks/times.hpp"
 #include "checks/words.hpp"
 #include "ctl/status_report.hpp"
 #include "model/timestamp.hpp"
@@ -99,6 +100,14 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"WARN mixed_versions", [](Facts& f) { member(f, "pg-c").live.server_version = 150005; }},
       {"RISK agent_stuck", [](Facts& f) { member(f, "pg-c").live.decision_age = std::chrono::minutes(1); }},
       {"RISK member_without_store", [](Facts& f) { member(f, "pg-c").live.reaches_store = false; }},
+      {"RISK commits_wait", [](Facts& f) { member(f, "pg-a").live.commits_wait_for = 3; }},
+      {"OK", [](Facts& f) { member(f, "pg-a").live.commits_wait_for = 0.5; }},
+      {"RISK store_ended", [](Facts& f) { member(f, "pg-c").live.store_ended = "the disk is full"; }},
+      {"RISK two_clusters", [](Facts& f) { f.store_members->other_cluster = {"pg-d"}; }},
+      {"WARN store_disk_nearly_full", [](Facts& f) { f.store_members->all = {{.name = "pg-c", .disk_trouble = "93 % full"}}; }},
+      {"WARN site_misspelt", [](Facts& f) { for (auto& m : f.members) m.stored.data["site"] = m.name == "pg-a" ? "Fra" : "fra"; }},
+      {"WARN diverged", [](Facts& f) { member(f, "pg-c").live.needs_copy = true; }},
+      {"SPLIT two_primaries", [](Facts& f) { f.strays = {{.name = "pg-d", .live = member(f, "pg-a").live}}; }},
       {"WARN store_disk_slow", [](Facts& f) { f.store_members->slow_write_ms = 900; }},
       {"WARN unknown", [](Facts& f) { member(f, "pg-c").live.own_error = "timed out"; }},
       {"OK", [](Facts& f) { member(f, "pg-c").stored.tags.custom["nostream"] = true; member(f, "pg-c").live.replication_state = "in archive recovery"; }},
@@ -205,7 +214,7 @@ TEST(Judgement, PromisesNothingWhereNoCommitWaits) {
   facts.cluster.config->document = object(R"({"synchronous_mode":true,"postgresql":{"parameters":{"synchronous_commit":"local"}}})");
   facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
   EXPECT_THAT(judge(facts, "matriarch").guarantee, HasSubstr("synchronous_commit is local: commits wait for no standby"));
-  member(facts, "pg-a").live.own = object(R"({"postgres":{"synchronous_commit":"off"}})");
+  member(facts, "pg-a").live.synchronous_commit = "off";
   EXPECT_THAT(judge(facts, "matriarch").guarantee, HasSubstr("synchronous_commit is off"));
 }
 
@@ -213,7 +222,7 @@ TEST(StatusReport, OfAHealthyClusterIsShort) {
   auto facts = healthy();
   facts.cluster.history = model::HistoryKey{.lines = {{model::Timeline{7}, model::Lsn{1}, "", "2030-02-20T23:41:57+00:00", "pg-a"}}};
   EXPECT_EQ(status_text(facts, judge(facts, "matriarch"), {{"10:00:00", "pg-a", "promoted", "term=5"}}),
-            "orders  OK       primary pg-a since 2030-02-20 23:41 UTC (11 d)   PostgreSQL 15.4   TL 8   embedded ok 1 ms\n"
+            "orders  OK       primary pg-a since 2030-02-20 23:41:57 UTC (11 d)   PostgreSQL 15.4   TL 8   embedded ok 1 ms\n"
             "  writes   possible on pg-a (lease valid for 1.6 s more)\n"
             "  commits  asynchronous: a failover may lose what the new primary has not received, at most 1 MB\n"
             "  failover ready: pg-b (0 B behind), then pg-c (0 B behind)\n"
@@ -290,7 +299,7 @@ TEST(StatusReport, NamesTheVoterThatDoesNotAnswer) {
   const auto judgement = judge(facts, "matriarch");
   EXPECT_EQ(exit_code(judgement.verdict), 1);
   const auto text = status_text(facts, judgement, {});
-  EXPECT_THAT(text, HasSubstr("  because  1 of 3 voters of the store does not answer: pg-c (h:7400)\n"));
+  EXPECT_THAT(text, HasSubstr("  because  the store has 2 of its 3 votes: pg-c (h:7400) does not answer\n"));
   EXPECT_THAT(text, HasSubstr("matriarch store status\n"));
   EXPECT_EQ(model::write_json(status_json(facts, judgement).at("store").at("silent_voters")), R"x(["pg-c (h:7400)"])x");
 }
@@ -317,6 +326,68 @@ TEST(StatusReport, ForMachinesHasEveryField) {
   EXPECT_EQ(document.at("members").as_array().size(), 3u);
   EXPECT_TRUE(document.at("members").as_array()[0].at("receive_lag_bytes").is_null());
   EXPECT_EQ(document.at("members").as_array()[1].at("agent").as_string(), "matriarch");
+}
+
+TEST(StatusReport, OneLostHostIsOneFindingWithItsOwnSteps) {
+  auto facts = healthy();
+  facts.members.pop_back();
+  facts.lost = {{.name = "pg-c"}};
+  facts.store_members->silent_voters = {"pg-c (h:7400)"};
+  const auto judgement = judge(facts, "matriarch");
+  EXPECT_EQ(judgement.verdict, Verdict::kRisk);
+  EXPECT_THAT(status_text(facts, judgement, {}),
+              testing::ContainsRegex("\n  writes   possible on pg-a[^\n]*\n  because  pg-c is lost[^\n]*\n +so the store has 2 of its 3 votes[^\n]*\n +so nobody could take over now\n  next"));
+  EXPECT_THAT(judgement.next, testing::ElementsAre(HasSubstr("on pg-c: systemctl start"), HasSubstr("member remove pg-c")));
+  EXPECT_EQ(status_json(facts, judgement).at("because").at(0).at("follows").at("code"), "member_lost");
+  member(facts, "pg-b").live.pending_restart = true;
+  EXPECT_EQ(judge(facts, "matriarch").next.size(), 3u) << "what has another cause keeps its step";
+}
+
+TEST(StatusReport, AHostThatIsCutOffSpeaksOnlyOfItself) {
+  auto facts = healthy();
+  facts.store_error = "this node reaches no majority";
+  facts.cluster.leader.reset();
+  member(facts, "pg-a").live = {.error = "timed out"};
+  EXPECT_EQ(verdict(facts), "DOWN leader_unreachable");
+  member(facts, "pg-c").live.leader = "pg-a";
+  EXPECT_EQ(verdict(facts), "RISK store_unreachable");
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("cut off from the store, which works: pg-c reaches it, and there pg-a is the primary"));
+}
+
+TEST(StatusReport, ProposesNoFailoverBesideAPrimaryOutsideOfTheStore) {
+  auto facts = healthy();
+  facts.cluster.leader.reset();
+  facts.strays = {facts.members.front()};
+  facts.members.erase(facts.members.begin());
+  const auto text = status_text(facts, judge(facts, "matriarch"), {});
+  EXPECT_THAT(text, HasSubstr("do not fail over: pg-a answers, and runs as a primary"));
+  EXPECT_THAT(text, testing::Not(HasSubstr("--candidate")));
+}
+
+TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
+  auto facts = healthy();
+  for (const char* name : {"pg-b", "pg-c"}) {
+    EXPECT_NE(verdict(facts), "RISK primary_port_closed");
+    member(facts, name).live.replication_state = "";
+    member(facts, name).live.complaint = "could not connect to the primary server: Connection timed out";
+  }
+  EXPECT_EQ(verdict(facts), "RISK primary_port_closed");
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-a: open")));
+}
+
+TEST(StatusReport, TellsOfARecentChangeAndWhetherItWasPlanned) {
+  auto facts = healthy();
+  for (auto& one : facts.members) one.stored.data["matriarch_version"] = "1";
+  facts.cluster.history = model::HistoryKey{.lines = {{model::Timeline{7}, model::Lsn{1}, "no recovery target specified", "2030-03-04T10:51:57+00:00", "pg-a"}}};
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("\n  changed  a failover 30 s ago made pg-a the primary"));
+  facts.cluster.status.planned_ends = {model::Timeline{7}};
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("\n  changed  a planned change 30 s ago"));
+}
+
+TEST(Words, HaveOneFormOfTime) {
+  EXPECT_EQ(with_plain_times("Taken at 2030-03-04T12:52:27.5+02:00. To (2030-03-04T10:52:27Z): T"), "Taken at 2030-03-04 10:52:27 UTC. To (2030-03-04 10:52:27 UTC): T");
+  EXPECT_EQ(with_plain_times("2030-03-04T10:52:27.0126+00:00", Precision::kMilliseconds), "2030-03-04 10:52:27.012 UTC");
+  for (const char* same : {"", "T", "0123456789T", "file-2030-03-04T10:52:27Z", "2030-13-04T10:52:27Z"}) EXPECT_EQ(with_plain_times(same), same);
 }
 
 TEST(BytesText, IsShort) {

@@ -31,6 +31,7 @@ class StoreCommand : public testing::Test {
       return 42u;
     };
     desk.embedded.check_recovery = [this]() -> StoreAnswer<void> { return trouble ? tl::unexpected(*trouble) : StoreAnswer<void>(); };
+    desk.embedded.objection_to_recovery = [this]() -> StoreAnswer<std::string> { return objection; };
     desk.embedded.recover = [this]() -> StoreAnswer<void> {
       done.push_back("recover");
       return {};
@@ -47,6 +48,7 @@ class StoreCommand : public testing::Test {
   Desk desk;
   json::value status = json::object{{"has_leader", true}, {"term", 7}};
   std::optional<std::string> trouble;
+  std::string objection;
   std::vector<std::string> done;
 };
 
@@ -161,6 +163,15 @@ TEST_F(StoreCommand, ItIsForTheEmbeddedStoreOnly) {
   desk.environment = Desk().environment;
   EXPECT_EQ(desk.run({"store", "status"}), 1);
   EXPECT_THAT(desk.err, HasSubstr("etcd"));
+}
+
+TEST_F(StoreCommand, ForceIsNotEnoughBesideALivingMajority) {
+  objection = "n3 answers, and has a working store";
+  EXPECT_EQ(desk.run({"store", "recover", "--force"}), 1);
+  EXPECT_THAT(desk.err, HasSubstr(objection));
+  EXPECT_THAT(done, IsEmpty());
+  EXPECT_EQ(desk.run({"store", "recover", "--force", "--risk-two-primaries"}), 0);
+  EXPECT_THAT(done, ElementsAre("recover"));
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ TEST(StoreMembers, AreCountedAndTheSilentOnesNamed) {
   const auto members = read_store_status(object(kTwoOfThreeSilent));
   EXPECT_TRUE(members.answered);
   EXPECT_EQ(members.voters, 3u);
-  EXPECT_EQ(describe(members), "the embedded store has no majority: 2 of 3 voters of the store do not answer: b (h2:7400), h3:7400");
+  EXPECT_EQ(describe(members), "this node reaches no majority of the embedded store: 2 of its 3 voting members do not answer: b (h2:7400), h3:7400");
   EXPECT_THAT(members.silent_others, testing::ElementsAre("d (h4:7400)"));
   EXPECT_EQ(describe(read_store_status(object(R"({"has_leader":true,"members":[]})"))), "the embedded store has a majority");
   EXPECT_EQ(describe(read_store_status(object(R"({"obstacle":"nobody answers"})"))), "the store of this node is no member of a cluster yet: nobody answers");
@@ -34,10 +34,12 @@ TEST(StoreMembers, ALostMajorityIsSaidInOurWords) {
   model::Settings settings;
   settings.store = model::EmbeddedStoreSettings{};
   for (const char* what : {"etcdserver: no leader", "POST /v3/kv/range to 127.0.0.1:7401: timed out", "status code=503, (DCS is not accessible)"}) {
-    EXPECT_EQ(said_plainly(settings, what), "the embedded store has no majority (see matriarch store status)") << what;
+    EXPECT_EQ(said_plainly(settings, what), "this node reaches no majority of it: see matriarch store status") << what;
   }
   EXPECT_EQ(said_plainly(settings, "connection refused"), "connection refused");
+  EXPECT_EQ(said_plainly(settings, "Connection refused", "its disk is full"), "its disk is full");
   settings.store = model::EtcdSettings{};
+  EXPECT_EQ(said_plainly(settings, "POST /v3/kv/range at h:2379: timed out"), "h:2379: timed out");
   EXPECT_EQ(said_plainly(settings, "etcdserver: no leader"), "etcdserver: no leader");
 }
 

@@ -12,7 +12,8 @@ MemberFacts member(const std::string& name, bool primary, std::uint64_t position
   MemberFacts facts{.name = name};
   facts.stored = {.name = MemberName(name), .conn_url = "postgres://" + name + ":5432/postgres", .api_url = "http://" + name + ":8008/patroni", .state = "running",
                   .role = primary ? "primary" : "replica", .version = "4.1.4", .lsn = {position}, .timeline = {1}};
-  facts.live = {.there = true, .state = "running", .role = facts.stored.role, .is_matriarch = true, .in_recovery = !primary, .has_positions = true,
+  facts.live.there = facts.live.is_matriarch = true;
+  static_cast<model::MemberState&>(facts.live) = {.state = "running", .role = facts.stored.role, .has_positions = true, .in_recovery = !primary,
                 .location = {primary ? position : 0}, .received = {primary ? 0 : position}, .replayed = {primary ? 0 : position}, .timeline = 1, .system_id = "7391420058212345678",
                 .server_version = 150004};
   return facts;

@@ -1,0 +1,59 @@
+#include "checks/reach.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace matriarch::checks {
+namespace {
+
+// In libpq's words, and in ours for a deadline.
+bool tells_of_no_connection(const std::string& text) {
+  constexpr std::array kWords{"timed out",        "timeout",     "Connection refused",
+                              "No route to host", "unreachable", "no answer"};
+  return std::ranges::any_of(kWords, [&](const char* words) { return text.find(words) != std::string::npos; });
+}
+
+}  // namespace
+
+std::string sign_of_another_primary(const Facts& facts, const std::string& candidate) {
+  for (const MemberFacts* member : facts.members_and_strays()) {
+    if (member->name != candidate && member->live.runs_as_primary())
+      return member->name + " answers, and runs as a primary";
+  }
+  for (const MemberFacts& stray : facts.strays) {
+    if (stray.live.knows_a_leader())
+      return fmt::format("{} answers, and has a store in which {} leads", stray.name, stray.live.leader);
+  }
+  if (!facts.store_members || facts.store_members->other_cluster.empty()) return {};
+  return fmt::format("{} answers from another store of this cluster, which may have a primary",
+                     facts.store_members->other_cluster.front());
+}
+
+std::vector<std::string> standbys_shut_out(const Facts& facts) {
+  const MemberFacts* leader = facts.leader();
+  if (leader == nullptr || !leader->live.runs_as_primary()) return {};
+  std::vector<std::string> names;
+  for (const MemberFacts& member : facts.members) {
+    const Answered& live = member.live;
+    if (&member == leader || !live.has_positions || member.is_late_on_purpose() || member.stored.tags.replicatefrom())
+      continue;
+    const auto* login = live.probes.if_contains("replication_login");
+    const std::string tried = login != nullptr ? boost::json::serialize(*login) : "";
+    const bool hears_nothing = !live.streams() && tells_of_no_connection(live.complaint + live.cannot_compare);
+    const bool cannot_log_in =
+        tried.find('"' + leader->name + '"') != std::string::npos && tells_of_no_connection(tried);
+    if (!hears_nothing && !cannot_log_in) return {};
+    names.push_back(member.name);
+  }
+  return names.size() > 1 ? names : std::vector<std::string>();
+}
+
+std::optional<double> seconds_commits_wait(const Facts& facts) {
+  constexpr double kBusyMoment = 2;
+  const auto waited = facts.leader() != nullptr ? facts.leader()->live.commits_wait_for : std::nullopt;
+  return waited >= kBusyMoment ? waited : std::nullopt;
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,20 @@
+// What the members' answers together say of the primary, where one node's own view would mislead.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "checks/facts.hpp"
+
+namespace matriarch::checks {
+
+// In a store without a leader: why a failover to `candidate` might make a second primary. Empty: nothing says so.
+std::string sign_of_another_primary(const Facts& facts, const std::string& candidate);
+
+// The standbys, if there are several and none of them can connect to the running primary.
+std::vector<std::string> standbys_shut_out(const Facts& facts);
+
+// For how long the primary's commits have waited for a standby, once that is more than a busy moment.
+std::optional<double> seconds_commits_wait(const Facts& facts);
+
+}  // namespace matriarch::checks

@@ -1,0 +1,49 @@
+#include "checks/takeover_time.hpp"
+
+#include <fmt/format.h>
+
+#include "checks/times.hpp"
+#include "model/lease_times.hpp"
+#include "succession/fence.hpp"
+#include "succession/patience.hpp"
+
+namespace matriarch::checks {
+
+model::Milliseconds present_patience(const Facts& facts, const model::DynamicSettings& dynamic) {
+  std::optional<std::int64_t> fewest;
+  for (const MemberFacts& member : facts.members) {
+    if (member.live.there && facts.cluster.sync.is_voter(member.stored.name))
+      fewest = std::min(fewest.value_or(member.live.false_alarms), member.live.false_alarms);
+  }
+  return succession::patience(dynamic, fewest.value_or(0));
+}
+
+std::string takeover_time(const Facts& facts, const model::DynamicSettings& dynamic) {
+  if (!dynamic.takeover || !dynamic.synchronous() || dynamic.standby_cluster) return {};
+  const auto by_lease = [&](const std::string& why) {
+    return fmt::format("only after the ttl of {}: {}", seconds_text(dynamic.timing.ttl), why);
+  };
+  const model::Milliseconds patience = present_patience(facts, dynamic);
+  if (const std::string why = succession::why_no_offer(facts.cluster, dynamic); !why.empty()) return by_lease(why);
+  if (dynamic.takeover_after >= dynamic.timing.ttl) return by_lease("takeover_after is no shorter");
+  if (succession::changes_too_many(facts.cluster, dynamic, facts.at) > 0)
+    return by_lease("the primary has failed too often lately");
+  if (patience >= dynamic.timing.ttl) return by_lease("there were too many false alarms lately");
+  if (facts.cluster.sync.offer == 0) return by_lease("the primary has no synchronous standby that could take over");
+  return fmt::format("after {} of silence{}", seconds_text(patience),
+                     patience == dynamic.takeover_after ? ""
+                                                        : fmt::format(", not {}, because of a recent false alarm",
+                                                                      seconds_text(dynamic.takeover_after)));
+}
+
+std::string silence_borne(const model::DynamicSettings& dynamic) {
+  using Tenths = std::chrono::duration<std::int64_t, std::deci>;
+  const auto text = [](model::Milliseconds time) {
+    return seconds_text(std::chrono::floor<Tenths>(std::max(time, {})));
+  };
+  return fmt::format("{} of silence of the primary's host, and {} of the network or the store",
+                     text(succession::silence_of_host_borne(dynamic)),
+                     text(model::silence_of_store_borne(dynamic.timing)));
+}
+
+}  // namespace matriarch::checks
