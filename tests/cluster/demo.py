@@ -1,5 +1,6 @@
 """The demo: three real nodes, a steady writer, the loss of the primary's node, its return, a switchover."""
 import argparse
+import json
 import signal
 import sys
 import threading
@@ -7,7 +8,10 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
+from herd import system  # noqa: E402
 from herd.cluster import Herd  # noqa: E402
+from herd.created import settings_of_create  # noqa: E402
+from herd.hosts import offers_takeover  # noqa: E402
 from herd.writer import Writer, lost_writes, prepare, two_writers  # noqa: E402
 
 
@@ -20,6 +24,7 @@ def show(herd):
     began = time.monotonic()
     herd.start(deadline_s=90)
     say(f"the herd stands after {time.monotonic() - began:.1f} s; synchronous replication is on")
+    say(f"take-over is on, with the default times of `matriarch create`, not those of `--failover fast`: it bears {json.loads(herd.ctl('doctor', '--json').stdout)['bears']}")
     print(herd.topology())
 
     old = herd.leader()
@@ -27,6 +32,7 @@ def show(herd):
     writer = Writer(herd.nodes)
     writer.start()
     writer.wait_for_acks(200)
+    system.wait_until(lambda: offers_takeover(herd), 30, "the standbys are ready for a take-over")
 
     say(f"a client writes without a pause; now everything of {old.name}, the primary's node, is killed with SIGKILL")
     killed_at = old.kill_everything()
@@ -34,6 +40,7 @@ def show(herd):
     writer.wait_for_acks(200, 30)
     failover_gap = writer.gap_after(killed_at)
     say(f"{new.name} leads and serves: the client could not write for {failover_gap * 1000:.0f} ms")
+    say(f"this host has refused connections, so nobody had to be patient; one that falls silent is waited for {herd.dynamic['matriarch']['failover']['takeover_after']}")
 
     say(f"the service of {old.name} is started again, as a service manager would; it finds its way back by itself")
     began = time.monotonic()
@@ -85,7 +92,7 @@ def main():
     parser.add_argument("--build", required=True, help="directory of the programs")
     parser.add_argument("--once", action="store_true", help="show it, clean up and exit")
     options = parser.parse_args()
-    with Herd(options.build, dynamic={"synchronous_mode": True}, scope="demo", bare=True) as herd:
+    with Herd(options.build, dynamic=settings_of_create(options.build), scope="demo", bare=True) as herd:
         code = show(herd)
         if not options.once and code == 0:
             what_next(herd)
