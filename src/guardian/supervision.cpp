@@ -149,8 +149,13 @@ bool agent_is_due_soon(const SupervisionState& state, Instant now) {
 
 SupervisionStep step_supervision(SupervisionState state, const SupervisionInput& input) {
   SupervisionOrders orders;
-  if (input.agent.ended) state.agent = note_end(state.agent, input.now);
-  if (input.store.ended) state.store = note_end(state.store, input.now);
+  // A planned restart is no crash, and a pause might cost the lease. One at the very start must not become a busy loop.
+  const auto after_end = [&](Respawn respawn, int exit_code) {
+    if (exit_code == 0 && input.now - respawn.started >= 2 * kFirstPause) respawn.quick_ends = 0;
+    return note_end(respawn, input.now);
+  };
+  if (input.agent.ended) state.agent = after_end(state.agent, input.agent.exit_code);
+  if (input.store.ended) state.store = after_end(state.store, input.store.exit_code);
 
   // A phase that is over hands on to the next within the same look: nothing would wake us for it.
   if (state.phase == StopPhase::kServing) serve(state, orders, input);

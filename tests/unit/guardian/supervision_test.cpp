@@ -24,6 +24,15 @@ SupervisionInput agent_ended(int code) {
   return input;
 }
 
+TEST(Supervision, PlannedRestartsGetNoPause) {
+  for (const int code : {0, 139}) {
+    SupervisionState state;
+    state.agent.started = kNow - 1s;
+    state.agent.quick_ends = 4;
+    EXPECT_EQ(step_supervision(state, agent_ended(code)).orders.start_agent, code == 0);
+  }
+}
+
 TEST(Supervision, StartsBothAtFirst) {
   const auto step = step_supervision({}, {.now = kNow});
   EXPECT_TRUE(step.orders.start_agent);
