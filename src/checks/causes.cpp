@@ -18,7 +18,9 @@ std::vector<Consequence> make_consequences() {
                              "no_leader_key"};
   const CheckNames no_standby = away + CheckNames{"diverged", "member_not_running", "not_streaming"};
   return {
-      {"member_lost", {"store_ended"}},
+      {"two_primaries", {}, {"two_clusters"}},
+      {"member_lost", {"store_ended"}, {"two_clusters"}},
+      {"store_few_voters", {}, {"member_lost"}},
       {"no_leader_key", away + CheckNames{"disk_trouble"}},
       {"leader_without_member", away},
       {"leader_unreachable", {}, {"store_unreachable"}},

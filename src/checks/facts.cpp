@@ -47,11 +47,13 @@ std::vector<const MemberFacts*> Facts::members_and_strays() const {
 }
 
 std::string Facts::life_elsewhere() const {
+  // The store's own members were asked just now, while an agent notices a loss only after seconds.
+  if (store_members && store_members->answered && !store_members->has_leader) return store_members->leader_elsewhere;
   for (const MemberFacts& member : members) {
     if (member.live.knows_a_leader())
-      return fmt::format("{} reaches it, and there {} is the primary", member.name, member.live.leader);
+      return fmt::format("{} reached it at its last look, with {} as the leader", member.name, member.live.leader);
   }
-  return store_members ? store_members->leader_elsewhere : "";
+  return {};
 }
 
 const MemberFacts* Facts::find(const std::string& name) const {

@@ -76,7 +76,7 @@ struct Facts {
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   std::vector<const MemberFacts*> members_and_strays() const;
-  // Where the store does not answer here: why it works all the same, by the word of another. Empty: nobody says so.
+  // Where the store does not answer here: who says that it works all the same. Empty: nobody does.
   std::string life_elsewhere() const;
   const MemberFacts* leader() const;                 // holder of the leader key
   const MemberFacts* refused_writer() const;         // one whose writes the store refuses

@@ -113,7 +113,7 @@ bool store_keeps_majority(const Facts& facts, const std::set<std::string>& down)
   const auto is_silent = [&](const std::string& name) {
     return std::any_of(store.silent_voters.begin(), store.silent_voters.end(), [&](const std::string& silent) { return silent.starts_with(name + " "); });
   };
-  const auto also_silent = static_cast<std::size_t>(std::count_if(down.begin(), down.end(), [&](const std::string& name) { return !is_silent(name) && std::ranges::find(store.without_vote, name) == store.without_vote.end(); }));
+  const auto also_silent = static_cast<std::size_t>(std::count_if(down.begin(), down.end(), [&](const std::string& name) { return (store.all.empty() || store.find(name) != nullptr) && !is_silent(name) && std::ranges::find(store.without_vote, name) == store.without_vote.end(); }));
   return (store.voters - std::min(store.voters, store.silent_voters.size() + also_silent)) * 2 > store.voters;
 }
 

@@ -189,6 +189,7 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::ask_member(co
     if (!cluster.empty() && scope != cluster) throw Failure{fmt::format("{} is a member of \"{}\", not of \"{}\"", api_url_, scope, cluster)};
   };
   const auto no_answer = [](const CallResult& answer) {
+    if (answer && answer->status == 503) return tl::unexpected(ports::StoreError{.what = "the member that was asked does not reach it"});
     return tl::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; does the service of that node run?")});
   };
   const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout()});

@@ -87,7 +87,7 @@ std::string not_known_from_here(const Facts& facts) {
   if (!facts.store_answered()) {
     const bool has_heard_all = facts.members.size() > 1 && std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
     if (has_heard_all && facts.life_elsewhere().empty()) return "not possible: no member runs as a primary";
-    return fmt::format("not known from here: {}", facts.life_elsewhere().empty() ? "the store does not answer" : "this host is cut off");
+    return fmt::format("not known from here: {}", facts.life_elsewhere().empty() ? "the store does not answer" : "this host does not reach the store");
   }
   return fmt::format("not known from here: {} holds the leader key and does not answer", facts.cluster.leader->name);
 }
@@ -203,7 +203,11 @@ std::string lost_note(const checks::LostMember& member, model::WallTime now) {
 std::string member_rows(const Facts& facts, const Judgement& judgement) {
   std::vector<std::vector<std::string>> rows{{"MEMBER", "ROLE", "STATE", "BEHIND", "NOTES"}};
   for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(member)});
-  for (const auto& member : facts.lost) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
+  for (const auto& member : facts.lost) {
+    const auto stray = std::ranges::find(facts.strays, member.name, &MemberFacts::name);
+    if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
+    else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "answers, outside of this store: PostgreSQL is " + stray->live.state});
+  }
   std::sort(rows.begin() + 1, rows.end());
   for (auto& row : rows) {
     for (auto& cell : row) cell = model::on_one_line(cell);

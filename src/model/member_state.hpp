@@ -11,7 +11,7 @@
 
 namespace matriarch::model {
 
-struct MemberState {
+struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in the order of the documents
   // Patroni's part of GET /patroni.
   std::string state, role;
   bool has_positions = false;  // its server has answered

@@ -41,6 +41,7 @@ constexpr Silence kExpected[] = {
     {"guardian-never-armed", "an agent whose guardian is away ends within milliseconds"},
     {"view-older-than-lease", "the lease is asked for on a view without leader, and views do not go back"},
     {"rewind-failed-lately", "data whose rewind fails is replaced at every simulated site"},
+    {"diverged-for-good", "diverged data is rewound or replaced at every simulated site"},
     {"repair-failed-lately", "after a failed repair the server is down, where start-failed-lately waits"},
     {"candidate-without-watchdog", kInAStory},
     {"lags-after-all", kInAStory},

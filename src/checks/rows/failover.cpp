@@ -21,6 +21,7 @@ bool commits_are_synchronous(const Look& look) {
 // Those on whom a failover depends.
 std::vector<std::string> needed_for_failover(const Look& look) {
   std::vector<std::string> names;
+  names.reserve(look.facts.lost.size() + look.facts.members.size());
   for (const LostMember& member : look.facts.lost) names.push_back(member.name);
   for (const MemberFacts& member : look.facts.members) {
     if (!look.facts.leads(member) && !member.stored.tags.nofailover()) names.push_back(member.name);

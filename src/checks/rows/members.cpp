@@ -35,20 +35,31 @@ Steps steps_for_lost_member(const Facts& facts) {
   return steps;
 }
 
+// As after `store recover`. With their old consensus directories such members would form a cluster of their own.
+bool is_unknown_to_store(const Facts& facts, const std::string& name) {
+  return facts.store_members && !facts.store_members->all.empty() && facts.store_members->find(name) == nullptr &&
+         std::ranges::none_of(facts.store_members->all, [](const StoreMember& one) { return one.name.empty(); });
+}
+
+Finding member_is_lost(const Look& look, const LostMember& member) {
+  const bool runs = std::ranges::count(look.facts.strays, member.name, &MemberFacts::name) > 0;
+  Finding finding{.member = member.name,
+                  .text = fmt::format("{}, {}; {}", runs ? "runs, but is not in touch with this store" : "is lost",
+                                      last_seen_text(member), after_the_next_loss(look))};
+  if (is_unknown_to_store(look.facts, member.name)) {
+    finding.next =
+        Steps{{"on {member}: with its service stopped, move embedded.data_dir away; only then start it",
+               "this store does not know it, as after a recovery: started as it is, it may make a second primary"}};
+  } else {
+    finding.next = runs ? Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}
+                        : steps_for_lost_member(look.facts);
+  }
+  return finding;
+}
+
 Findings members_are_lost(const Look& look) {
   Findings findings;
-  for (const LostMember& member : look.facts.lost) {
-    if (std::ranges::count(look.facts.strays, member.name, &MemberFacts::name) > 0) {
-      findings.push_back({.member = member.name,
-                          .text = fmt::format("runs, but is not in touch with this store, {}; {}",
-                                              last_seen_text(member), after_the_next_loss(look)),
-                          .next = Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}});
-      continue;
-    }
-    findings.push_back({.member = member.name,
-                        .text = fmt::format("is lost, {}; {}", last_seen_text(member), after_the_next_loss(look)),
-                        .next = steps_for_lost_member(look.facts)});
-  }
+  for (const LostMember& member : look.facts.lost) findings.push_back(member_is_lost(look, member));
   return findings;
 }
 

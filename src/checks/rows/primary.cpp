@@ -18,8 +18,12 @@ Findings two_primaries(const Look& look) {
   }
   Findings findings;
   for (const auto& [system, names] : by_system) {
-    if (names.size() > 1)
-      findings.push_back({names.back(), fmt::format("{} all run as primaries", fmt::join(names, ", "))});
+    if (names.size() < 2) continue;
+    findings.push_back({names.back(), fmt::format("runs as a primary, and so does {}",
+                                                  fmt::join(names.begin(), names.end() - 1, " and "))});
+    // Each of them then holds a leader key.
+    const auto leads_elsewhere = [](const MemberFacts& stray) { return stray.live.holds_lease; };
+    if (std::ranges::any_of(look.facts.strays, leads_elsewhere)) findings.back().next = Steps{choose_one_half()};
   }
   return findings;
 }
@@ -49,11 +53,18 @@ Steps steps_without_primary(const Look& look) {
     return {{fmt::format("wait: {} takes over by itself 15 s after the lease's end, or its own start", best->name)},
             kWhyNoLeader};
   const bool is_all_known = facts.leader() != nullptr && facts.leader()->live.has_positions;
-  return {kWhyNoLeader,
-          {"{matriarch} failover {cluster} --candidate " + best->name,
-           fmt::format("{}may lose {}{}", best->eligible() ? "if none comes by itself within a ttl; " : "",
-                       bytes_text(best->loss_bytes.value_or(0)),
-                       is_all_known ? "" : ", and what the primary wrote after its last report")}};
+  // Whoever still renews its lease lives, and nobody may lead before that lease ends.
+  if (facts.leader() != nullptr && !facts.leader()->live.there)
+    return {{"wait for a ttl, and ask again",
+             "if {member} is gone, its key ends; if it keeps the key, it lives: mend the way to its API"},
+            kWhyNoLeader};
+  const std::string known_loss = "may lose " + bytes_text(best->loss_bytes.value_or(0));
+  const std::string loss =
+      best->eligible() ? fmt::format("if none comes by itself within a ttl; {}{}", known_loss,
+                                     is_all_known ? "" : ", and what the primary wrote after its last report")
+      : is_all_known   ? known_loss
+                       : "may lose confirmed commits that only other members have; how many is not known";
+  return {kWhyNoLeader, {"{matriarch} failover {cluster} --candidate " + best->name, loss}};
 }
 Findings outage(const Look& look, std::string text) {
   const auto& leader = look.facts.cluster.leader;

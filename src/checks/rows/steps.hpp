@@ -7,6 +7,8 @@ namespace matriarch::checks {
 
 // For a server that a setting keeps from its work.
 Step mend_the_setting();
+// For two halves that each have a store.
+Step choose_one_half();
 // Nothing: it needs none.
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member);
 

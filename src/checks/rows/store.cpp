@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "checks/rows/rows.hpp"
+#include "checks/rows/steps.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -16,10 +18,14 @@ Findings store_unreachable(const Look& look) {
   Finding finding{.text =
                       fmt::format("{} {}: {}", facts.store_kind == "embedded" ? "the embedded store" : facts.store_kind,
                                   facts.store_refuses ? "refuses" : "does not answer", facts.store_error)};
-  if (const std::string life = facts.life_elsewhere(); !life.empty() && !facts.store_refuses) {
-    finding.text = fmt::format("this host is cut off from the store, which works: {}", life);
-    finding.next = Steps{{"ask on another host: {matriarch} status"},
-                         {"mend the way from this host to the store", "the cluster goes on without it"}};
+  const std::string life = facts.store_refuses ? "" : facts.life_elsewhere();
+  const Step ask_elsewhere{"ask on another host: {matriarch} status"};
+  if (facts.store_members && !facts.store_members->leader_elsewhere.empty()) {
+    finding.text = "this host is cut off from the store, which works: " + life;
+    finding.next = Steps{ask_elsewhere, {"mend the network between this host and that leader"}};
+  } else if (!life.empty()) {
+    finding.text += "; but " + life;
+    finding.next = Steps{ask_elsewhere, {"mend the way from this host to the store, or the store itself"}};
   } else if (facts.store_refuses) {
     finding.next =
         Steps{{fmt::format("mend the login or token for {} in the configuration, or its rights", facts.store_kind),
@@ -82,11 +88,17 @@ Findings voter_is_silent(const Look&, const StoreMembers& members) {
   return members.leader_elsewhere.empty() ? findings : Findings{};
 }
 
-Findings two_clusters(const Look&, const StoreMembers& members) {
+// Only some members of a store are called by the other one. A lost member's agent tells everybody.
+Findings two_clusters(const Look& look, const StoreMembers& members) {
+  std::set<std::string> names(members.other_cluster.begin(), members.other_cluster.end());
+  for (const MemberFacts& stray : look.facts.strays) {
+    if (stray.live.knows_a_leader() && look.facts.cluster.leader && look.facts.find(stray.live.leader) == nullptr)
+      names.insert(stray.name);
+  }
   return finding_if(
-      !members.other_cluster.empty(),
+      !names.empty(),
       fmt::format("there is a second store of this cluster, on {}, as after `store recover`: each may have a primary",
-                  fmt::join(members.other_cluster, ", ")));
+                  fmt::join(names, ", ")));
 }
 
 Findings store_disk_fills(const Look&, const StoreMembers& members) {
@@ -125,13 +137,8 @@ Findings store_member_is_silent(const Look&, const StoreMembers& members) {
 
 std::vector<Check> store_rows() {
   return {
-      {"two_clusters",
-       Verdict::kRisk,
-       "who calls the embedded store",
-       "The cluster has split in two, by a recovery of its store.",
-       {"keep clients away from one of the two, and stop its services",
-        "docs/stores.md, \"The majority is lost for good\", says how they join the other"},
-       of_embedded_store(two_clusters)},
+      {"two_clusters", Verdict::kRisk, "who calls the embedded store",
+       "The cluster has split in two, by a recovery of its store.", choose_one_half(), of_embedded_store(two_clusters)},
       {"store_ended",
        Verdict::kRisk,
        "why each member's embedded store has ended",

@@ -105,7 +105,7 @@ int run_what_if(Context& context, Words words) {
     context.print_json(document);
     return 0;
   }
-  for (const auto& member : outlook.members) fmt::print(context.out(), "{}  {:<11} {} [{}]\n", member.name, member.leads ? "leads" : "does not", member.says, member.rule);
+  for (const auto& member : outlook.members) fmt::print(context.out(), "{}  {:<11} {}{}\n", member.name, member.leads ? "leads" : "does not", member.says, member.rule == "-" ? "" : " [" + member.rule + "]");
   if (std::ranges::count(outlook.members, true, &Expectation::leads) > 1) fmt::print(context.out(), "only one leads: the first of these to take the lock\n");
   fmt::print(context.out(), "writes   {}\n", writes);
   if (!lost.empty()) fmt::print(context.out(), "lost     {}\n", lost);

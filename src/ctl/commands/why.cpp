@@ -38,7 +38,7 @@ std::string inputs_text(const json::object& own) {
     return value && value->is_object() ? value->get_object() : json::object{};
   };
   const auto lease = part("lease"), store = part("store"), postgres = part("postgres");
-  inputs.push_back(cell_at(lease, "held") == "True" ? fmt::format("lease held (term {}), valid for {} s more", cell_at(lease, "term"), cell_at(lease, "margin_seconds"))
+  inputs.push_back(cell_at(lease, "held") == "True" ? fmt::format("lease held (term {}), valid for {:.1f} s more", cell_at(lease, "term"), model::read_member_state({}, own).lease_margin.value_or(0))
                                                     : fmt::format("no lease ({})", cell_at(lease, "outcome")));
   inputs.push_back(fmt::format("store {}, leader there: {}", cell_at(store, "ok") == "True" ? "ok" : "unreachable", cell_at(store, "leader").empty() ? "none" : cell_at(store, "leader")));
   inputs.push_back(fmt::format("PostgreSQL {} as {}{}", cell_at(postgres, "state"), cell_at(postgres, "role"),
@@ -104,14 +104,14 @@ std::shared_ptr<const model::Cluster> cluster_or_this_node(Context& context, con
   return alone;
 }
 
-// Of those that are named, or all.
-std::vector<checks::LostMember> lost_among(Context& context, const model::Cluster& cluster, const Words& names) {
-  Facts facts{.cluster = cluster};
+// With the lost among those that are named, or all.
+Facts membership_of(Context& context, const model::Cluster& cluster, const Words& names) {
+  Facts facts{.at = context.wall_now(), .store_kind = context.asks_member() ? "embedded" : std::string(model::to_text(context.settings().store_kind())), .cluster = cluster};
   std::vector<std::string> api_urls;
   for (const auto& [name, member] : cluster.members) api_urls.push_back(member.api_url);
   gather_membership(context, facts, api_urls, kProbe);
   std::erase_if(facts.lost, [&](const auto& member) { return !names.empty() && std::ranges::find(names, member.name) == names.end(); });
-  return facts.lost;
+  return facts;
 }
 
 }  // namespace
@@ -129,7 +129,8 @@ int run_why(Context& context, Words words) {
   const std::string cluster_name = context.cluster_name(cluster_option);
   bool is_alone = false;
   const auto cluster = cluster_or_this_node(context, cluster_name, is_alone);
-  const auto lost = is_alone ? std::vector<checks::LostMember>() : lost_among(context, *cluster, names);
+  Facts facts = is_alone ? Facts() : membership_of(context, *cluster, names);
+  const auto& lost = facts.lost;
   for (const auto& name : names) {
     if (std::ranges::find(lost, name, &checks::LostMember::name) != lost.end()) continue;
     if (!cluster->find(model::MemberName(name))) throw Failure{fmt::format("{} is not a member of {}", name, cluster_name)};
@@ -146,12 +147,11 @@ int run_why(Context& context, Words words) {
   }
   const auto answers = context.call_all(std::move(calls));
   json::array rows;
-  Facts facts{.at = context.wall_now(), .store_kind = context.asks_member() ? "embedded" : std::string(model::to_text(context.settings().store_kind())), .cluster = *cluster};
   for (std::size_t i = 0; i < members.size(); ++i) {
     const auto decisions = object_in(answers[3 * i]), own = object_in(answers[3 * i + 1]);
     rows.push_back({{"member", members[i]->name.text}, {"decisions", decisions}, {"status", own}});
     if (as_json) continue;
-    facts.members.push_back({.stored = *members[i], .live = read_answer(object_in(answers[3 * i + 2]), own)});
+    facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = read_answer(object_in(answers[3 * i + 2]), own)});
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
     if (is_ours && cluster->leader && cluster->leader->name == members[i]->name) context.out() << promotion_text(context, *members[i]);
@@ -161,9 +161,8 @@ int run_why(Context& context, Words words) {
                     {"last_seen", or_null(member.last_seen ? model::format_timestamp(*member.last_seen) : "")}});
     if (!as_json) fmt::print(context.out(), "{}  is lost, {}\n", model::on_one_line(member.name), last_seen_text(member));
   }
-  if (const auto when = checks::takeover_time(facts, dynamic_of(facts)); !as_json && names.empty() && cluster->leader && !context.sees_only_part() && !when.empty()) {
-    fmt::print(context.out(), "A lost primary would be replaced {}\n", when);
-  }
+  const std::string when = as_json || !names.empty() || !cluster->leader ? "" : checks::takeover_time(facts, dynamic_of(facts));
+  if (!when.empty() && std::ranges::any_of(checks::candidates_of(facts), &Candidate::eligible)) fmt::print(context.out(), "A lost primary would be replaced {}\n", when);
   if (as_json) context.print_json(rows);
   const bool anybody = std::any_of(answers.begin(), answers.end(), [](const CallResult& answer) { return answer.has_value(); });
   return is_alone && !anybody ? 1 : 0;

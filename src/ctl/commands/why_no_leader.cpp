@@ -22,7 +22,7 @@ int without_store(Context& context, const Facts& facts) {
   const bool anybody = std::any_of(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) { return member.live.there; });
   const std::string life = facts.life_elsewhere();
   const std::string why = life.empty() ? fmt::format("{} does not answer: {}; without it nobody may lead", facts.store_kind, facts.store_error)
-                                       : fmt::format("This host is cut off from the store, which works: {}. Ask on another host", life);
+                                       : fmt::format("This host does not reach the store, but {}. Ask on another host", life);
   if (!store_is_there && !anybody) throw Failure{why, 3};
   fmt::print(context.out(), "{}\n{}", why, store_advice(facts.store_members, context.invocation()));
   for (const auto& member : facts.members) {

@@ -350,8 +350,28 @@ TEST(StatusReport, AHostThatIsCutOffSpeaksOnlyOfItself) {
   member(facts, "pg-a").live = {.error = "timed out"};
   EXPECT_EQ(verdict(facts), "DOWN leader_unreachable");
   member(facts, "pg-c").live.leader = "pg-a";
+  facts.store_members->has_leader = false;
+  EXPECT_EQ(verdict(facts), "DOWN leader_unreachable") << "an agent's word may be old";
+  facts.store_members->leader_elsewhere = "pg-c reaches its leader, pg-a";
   EXPECT_EQ(verdict(facts), "RISK store_unreachable");
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("cut off from the store, which works: pg-c reaches it, and there pg-a is the primary"));
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("cut off from the store, which works: pg-c reaches its leader, pg-a"));
+  facts.store_members.reset();
+  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("; but pg-c reached it at its last look, with pg-a as the leader"));
+}
+
+TEST(StatusReport, AfterARecoveryStartsNobodyWithItsOldStore) {
+  auto facts = healthy();
+  auto other = facts.members.back();
+  facts.members.resize(1);
+  facts.lost = {{.name = "pg-c"}};
+  facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1, .all = {{.name = "pg-a", .votes = true}}};
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away")));
+  other.live = facts.members.front().live;
+  other.live.leader = "pg-c";
+  other.live.holds_lease = true;
+  facts.strays = {other};
+  EXPECT_EQ(verdict(facts), "SPLIT two_primaries");
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("choose the half whose data count")));
 }
 
 TEST(StatusReport, ProposesNoFailoverBesideAPrimaryOutsideOfTheStore) {
@@ -362,6 +382,16 @@ TEST(StatusReport, ProposesNoFailoverBesideAPrimaryOutsideOfTheStore) {
   const auto text = status_text(facts, judge(facts, "matriarch"), {});
   EXPECT_THAT(text, HasSubstr("do not fail over: pg-a answers, and runs as a primary"));
   EXPECT_THAT(text, testing::Not(HasSubstr("--candidate")));
+}
+
+TEST(StatusReport, ProposesNoFailoverWhileTheLeaseIsHeldNorNamesALossThatItCannotKnow) {
+  auto facts = healthy();
+  facts.cluster.config->document["synchronous_mode"] = true;
+  facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-d")}};
+  member(facts, "pg-a").live = {.error = "timed out"};
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::Not(testing::Contains(HasSubstr("--candidate"))));
+  facts.cluster.leader.reset();
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::Contains(HasSubstr("how many is not known")));
 }
 
 TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
