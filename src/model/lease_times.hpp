@@ -17,11 +17,12 @@ constexpr Milliseconds time_to_stop(const Timing& timing) {
   return std::clamp(timing.ttl / 4, Milliseconds(100), Milliseconds(3'000));
 }
 
-// How long the store may be silent without a stop of the primary. Afterwards connections and an election take time.
+// How long the store may be silent without a stop of the primary. Afterwards TCP's back-off and an election take up to
+// twice as long again, until connections are made anew.
 constexpr Milliseconds silence_of_store_borne(const Timing& timing) {
   constexpr Milliseconds kFence{150}, kLongestReturn{2'500};
-  return timing.ttl - between_renewals(timing) - time_to_stop(timing) - kFence -
-         std::min(timing.ttl / 5, kLongestReturn);
+  const Milliseconds left = timing.ttl - between_renewals(timing) - time_to_stop(timing) - kFence;
+  return std::max(left / 3, left - kLongestReturn);
 }
 
 }  // namespace matriarch::model
