@@ -31,6 +31,12 @@ std::string sign_of_another_primary(const Facts& facts, const std::string& candi
                      facts.store_members->other_cluster.front());
 }
 
+std::string caution_before_failover(const model::Cluster& cluster) {
+  if (cluster.leader || !model::modes_of(cluster).paused) return {};
+  return "in a pause nobody stops a primary that is cut off, and it may still take writes: make sure that its "
+         "PostgreSQL is off";
+}
+
 std::vector<std::string> standbys_shut_out(const Facts& facts) {
   const MemberFacts* leader = facts.leader();
   if (leader == nullptr || !leader->live.runs_as_primary()) return {};

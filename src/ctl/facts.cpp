@@ -105,6 +105,13 @@ void gather_membership(Context& context, Facts& facts, const std::vector<std::st
   if (facts.store_answered()) facts.lost = checks::lost_members(facts.cluster, facts.store_members);
 }
 
+Facts ask_without_store(Context& context, const std::string& cluster_name, model::Cluster members, model::Milliseconds timeout) {
+  Facts facts{.cluster_name = cluster_name, .cluster = std::move(members)};
+  for (const auto& [name, member] : facts.cluster.members) facts.members.push_back({.name = name.text, .stored = member});
+  ask_members(context, facts, timeout);
+  return facts;
+}
+
 Facts gather(Context& context, const std::string& cluster_name, model::Milliseconds probe_timeout) {
   Facts facts{.cluster_name = cluster_name, .at = context.wall_now()};
   const auto began = std::chrono::steady_clock::now();

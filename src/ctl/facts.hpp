@@ -19,6 +19,9 @@ model::Cluster only_this_node(const model::Settings& settings);
 // Adds the embedded store's members and the lost ones to facts that have the cluster. Without a way to the store these APIs are asked.
 void gather_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout);
 
+// Only what these members answer; the store is not read.
+Facts ask_without_store(Context& context, const std::string& cluster_name, model::Cluster members, model::Milliseconds timeout);
+
 // Reads the store, then asks all members at once. Never throws for what does not answer.
 Facts gather(Context& context, const std::string& cluster_name, model::Milliseconds probe_timeout);
 

@@ -32,7 +32,21 @@ boost::json::object remembered_members(Context& context, const HistorySources& s
   return is_list ? members->get_object() : boost::json::object();
 }
 
+model::Cluster cluster_with(const boost::json::object& members) {
+  model::Cluster cluster;
+  for (const auto& entry : members) {
+    const model::MemberName name{std::string(entry.key())};
+    cluster.members[name] = {.name = name, .api_url = model::text_at(members, entry.key())};
+  }
+  return cluster;
+}
+
 }  // namespace
+
+model::Cluster members_noted_here(Context& context) {
+  const HistorySources sources{.directory = own_history_directory(context)};
+  return cluster_with(settings::members_in(sources.read(settings::kConfigHistoryFile)));
+}
 
 std::vector<model::RecordedEvent> HistorySources::read(const char* file) const {
   if (directory.empty()) return {};
@@ -54,12 +68,7 @@ HistorySources find_history(Context& context, const std::string& cluster_name) {
   sources.store_error =
       fmt::format("cannot read cluster \"{}\" from {} ({})", cluster_name, context.store_kind(), view.error().what);
   const auto members = is_ours ? remembered_members(context, sources) : boost::json::object();
-  for (const auto& entry : members) {
-    model::Member member;
-    member.name.text = entry.key();
-    member.api_url = model::text_at(members, entry.key());
-    sources.cluster.members[member.name] = member;
-  }
+  sources.cluster = cluster_with(members);
   if (members.empty() && sources.directory.empty()) throw Failure{sources.store_error};
   return sources;
 }

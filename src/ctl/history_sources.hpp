@@ -18,6 +18,9 @@ struct HistorySources {
   std::vector<model::RecordedEvent> read(const char* file) const;
 };
 
+// The members that this host's node has noted in its files; nothing is asked.
+model::Cluster members_noted_here(Context& context);
+
 // Throws Failure when there is no store, no member to ask and no file.
 HistorySources find_history(Context& context, const std::string& cluster_name);
 

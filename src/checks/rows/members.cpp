@@ -49,7 +49,9 @@ Finding member_is_lost(const Look& look, const LostMember& member) {
   if (is_unknown_to_store(look.facts, member.name)) {
     finding.next =
         Steps{{"on {member}: with its service stopped, move embedded.data_dir away; only then start it",
-               "this store does not know it, as after a recovery: started as it is, it may make a second primary"}};
+               "this store does not know it, as after a recovery: started as it is, it may make a second primary"},
+              {"{matriarch} store add ADDRESS",
+               "its embedded.advertise, if it does not join by itself: its peers may all be gone"}};
   } else {
     finding.next = runs ? Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}
                         : steps_for_lost_member(look.facts);

@@ -5,10 +5,13 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/reach.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/ctl.hpp"
+#include "ctl/facts.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/history_sources.hpp"
 #include "ctl/roster.hpp"
 #include "ctl/tally.hpp"
 
@@ -161,6 +164,14 @@ int run_store_restore(Context& context, const StoreStep& step, Words words) {
   });
 }
 
+// Of the store's other members, and of their agents: in failsafe mode or a pause, a primary serves without any store.
+std::string objection_to_recovery(Context& context, const StoreOperations& store) {
+  if (std::string objection = answer_of(store.objection_to_recovery()); !objection.empty()) return "the majority is not lost: " + objection;
+  const Facts facts = ask_without_store(context, context.cluster_name({}), members_noted_here(context), kProbe);
+  const std::string rival = checks::sign_of_another_primary(facts, context.settings().name.text);
+  return rival.empty() ? "" : rival + ": recover there, or stop it first";
+}
+
 int run_store_recover(Context& context, const StoreStep& step, Words words) {
   bool force = false, risks_two_primaries = false;
   Tally tally(context, action_of(step));
@@ -168,13 +179,13 @@ int run_store_recover(Context& context, const StoreStep& step, Words words) {
                       "When a majority of the members is gone for good: make this node the only member of a cluster of its own, with what its\n"
                       "  log holds. The node's service must be stopped. The others join anew, after their consensus directories were removed.");
   tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation")
-      .flag("--risk-two-primaries", risks_two_primaries, "Go on although a member that answers knows a living majority");
+      .flag("--risk-two-primaries", risks_two_primaries, "Go on although a member that answers knows a living majority, or is a primary");
   parse_step(arguments, step, std::move(words));
   return tally.carry_out(arguments, context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     answer_of(store.check_recovery());
-    if (const auto objection = risks_two_primaries ? "" : answer_of(store.objection_to_recovery()); !objection.empty()) {
-      throw Failure{fmt::format("the majority is not lost: {}.\nNothing was changed. A recovery would make a second cluster, with a primary of its own; to insist: --risk-two-primaries", objection)};
+    if (const auto objection = risks_two_primaries ? "" : objection_to_recovery(context, store); !objection.empty()) {
+      throw Failure{fmt::format("{}.\nNothing was changed. A recovery would make a second cluster, with a primary of its own; to insist: --risk-two-primaries", objection)};
     }
     const auto& embedded = std::get<model::EmbeddedStoreSettings>(context.settings().store);
     ask_first(context, force,
@@ -186,7 +197,8 @@ int run_store_recover(Context& context, const StoreStep& step, Words words) {
               "Make a new cluster of this node alone?");
     answer_of(store.recover());
     tally.details["member"] = context.settings().name.text;
-    fmt::print(context.out(), "{} is the only member of a new cluster. Start its service; then remove the consensus directories of the others and start them\n",
+    fmt::print(context.out(), "{} is the only member of a new cluster. Start its service; then remove the consensus directories of the others and start them.\n"
+                              "If this node was cut off before the others were lost, it may take itself for a synchronous standby that it no longer was, and lead without confirmed commits\n",
                context.settings().name.text);
     return 0;
   });

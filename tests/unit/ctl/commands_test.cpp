@@ -282,6 +282,15 @@ TEST_F(Commands, AFailoverWithoutLeaderGoesToTheCandidate) {
   EXPECT_THAT(desk.calls, ElementsAre("POST " + kB + R"( failover {"candidate": "pg-b"})"));
 }
 
+TEST_F(Commands, AFailoverInAPauseWarnsOfTheOldPrimary) {
+  desk.shelf.cluster.leader.reset();
+  desk.shelf.cluster.config->document["pause"] = true;
+  desk.run({"failover", "orders", "--candidate", "pg-b"}, "n\n");
+  EXPECT_THAT(desk.err, HasSubstr("make sure that its PostgreSQL is off"));
+  desk.run({"why-no-leader", "orders"});
+  EXPECT_THAT(desk.out, HasSubstr("make sure that its PostgreSQL is off"));
+}
+
 TEST_F(Commands, AFailoverWithoutLeaderIsRefusedBesideAPrimary) {
   desk.shelf.cluster.leader.reset();
   desk.answer = [](const Call& call) {

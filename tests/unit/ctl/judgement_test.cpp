@@ -365,7 +365,7 @@ TEST(StatusReport, AfterARecoveryStartsNobodyWithItsOldStore) {
   facts.members.resize(1);
   facts.lost = {{.name = "pg-c"}};
   facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1, .all = {{.name = "pg-a", .votes = true}}};
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away")));
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away"), HasSubstr("store add")));
   other.live = facts.members.front().live;
   other.live.leader = "pg-c";
   other.live.holds_lease = true;
