@@ -142,8 +142,12 @@ class Hosts(Herd):
 
 
 class EmbeddedHosts(Hosts):
+    awaits_store_leader = True
+
     def store_is_settled(self, primary: SiteNode) -> bool:
         """Raft's leadership has followed the primary, so a fault takes both."""
+        if not self.awaits_store_leader:
+            return True
         log = primary.log.read_text(errors="replace")
         return re.findall(r"(\w+) leads Raft in term", log)[-1] in (primary.name, *re.findall(r"store node \w+ \(id (\w+)\)", log))
 
