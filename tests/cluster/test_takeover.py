@@ -99,7 +99,7 @@ def test_a_standby_whose_replay_is_paused_has_no_vote(build):
         held = herd.replicas()[0]
         held.query("SELECT pg_wal_replay_pause()")
         leave_only_postgresql(primary)
-        wait_for_line(held, "the cut of the stream is not proven: replay is not at its end: RecoveryPause")
+        wait_for_line(held, "replication has not ended for certain yet: replay is not at its end: RecoveryPause")
         assert client.wait_for_acks(20) is primary
         held.query("SELECT pg_wal_replay_resume()")
         assert not client.lost(successor_of(primary, client))
