@@ -60,6 +60,11 @@ std::string HbaTrial::refusals(const std::string& cluster_name) const {
   for (const auto& [member, told] : before_.members) {
     if (refused_by(before_, member) != nullptr) judges.insert(member);
   }
+  for (const auto& [name, member] : cluster_.members) {
+    if (!added_.empty() && !judges.contains(name.text))
+      fmt::print(context_.streams().err,
+                 "Warning: PostgreSQL on {} could not be asked whether it takes the new lines\n", name.text);
+  }
   if (judges.empty()) return {};
   const auto shared = context_.read(cluster_name)->config.value_or(model::ConfigKey()).document;
   const auto give_up_at = std::chrono::steady_clock::now() + kLooks * kBetweenLooks;
