@@ -16,6 +16,7 @@
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -106,7 +107,7 @@ std::shared_ptr<const model::Cluster> cluster_or_this_node(Context& context, con
 
 // With the lost among those that are named, or all.
 Facts membership_of(Context& context, const model::Cluster& cluster, const Words& names) {
-  Facts facts{.at = context.wall_now(), .store_kind = context.asks_member() ? "embedded" : std::string(model::to_text(context.settings().store_kind())), .cluster = cluster};
+  Facts facts{.at = context.wall_now(), .store_kind = std::string(model::to_text(context.settings().store_kind())), .cluster = cluster};
   std::vector<std::string> api_urls;
   for (const auto& [name, member] : cluster.members) api_urls.push_back(member.api_url);
   gather_membership(context, facts, api_urls, kProbe);
@@ -151,6 +152,7 @@ int run_why(Context& context, Words words) {
     const auto decisions = object_in(answers[3 * i]), own = object_in(answers[3 * i + 1]);
     rows.push_back({{"member", members[i]->name.text}, {"decisions", decisions}, {"status", own}});
     if (as_json) continue;
+    if (context.asks_member() && own.contains("store")) facts.store_kind = model::text_at(settings::mapping_at(own, "store"), "kind");
     facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = read_answer(object_in(answers[3 * i + 2]), own)});
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
