@@ -17,6 +17,8 @@ namespace asio = boost::asio;
 constexpr int kMostUnanswered = 10;
 // A host that is silent for longer gets one attempt at a time.
 constexpr int kMostKnocks = 600;
+// A process that dies may close its listener last: the first new connection is still taken, and the second refused.
+constexpr int kRetriesAtOnce = 2;
 
 class Prober : public std::enable_shared_from_this<Prober> {
  public:
@@ -54,11 +56,12 @@ class Prober : public std::enable_shared_from_this<Prober> {
                                   ::ioctl(stream_->socket().native_handle(), SIOCOUTQ, &unacknowledged_) == 0 &&
                                   unacknowledged_ < before;
     unanswered_ = was_acknowledged ? 0 : unanswered_ + 1;
-    has_lasted_ = has_lasted_ || was_acknowledged;
-    if (was_acknowledged)
+    if (was_acknowledged) {
+      retries_at_once_ = kRetriesAtOnce;
       end_silence();
-    else if (silent_for_ <= kMostKnocks)
+    } else if (silent_for_ <= kMostKnocks) {
       ++silent_for_;
+    }
     if (unanswered_ >= kMostUnanswered) hang_up();
     tell_(was_acknowledged ? ProbeOutcome::kAcknowledged : ProbeOutcome::kUnanswered);
   }
@@ -108,13 +111,14 @@ class Prober : public std::enable_shared_from_this<Prober> {
     boost::system::error_code unsettled;  // then it has ended already, which is noticed below
     stream_->socket().set_option(asio::ip::tcp::no_delay(true), unsettled);
     if (const auto address = stream_->socket().remote_endpoint(unsettled); !unsettled) address_ = address;
-    // The other side never writes: this is the end of the connection. One that ends at once waits for the next probe.
+    // The other side never writes: this is the end of the connection.
     stream_->socket().async_wait(Stream::Socket::wait_read, [weak = weak_from_this()](boost::system::error_code error) {
       const auto self = weak.lock();
       if (!self || error == asio::error::operation_aborted) return;
-      const bool had_lasted = self->has_lasted_;
       self->hang_up();
-      if (had_lasted) self->send();
+      if (self->retries_at_once_ == 0) return;  // a port that drops every connection waits for the next probe
+      --self->retries_at_once_;
+      self->send();
     });
     send();
     tell_(ProbeOutcome::kAcknowledged);
@@ -124,7 +128,6 @@ class Prober : public std::enable_shared_from_this<Prober> {
     if (const auto attempt = std::exchange(connector_, nullptr)) attempt->abort();
     stream_.reset();
     unacknowledged_ = unanswered_ = 0;
-    has_lasted_ = false;
   }
 
   TcpEndpoint endpoint_;
@@ -136,7 +139,7 @@ class Prober : public std::enable_shared_from_this<Prober> {
   std::unique_ptr<Stream> stream_;
   int unacknowledged_ = 0;  // bytes
   int unanswered_ = 0;      // probes in a row
-  bool has_lasted_ = false;
+  int retries_at_once_ = 0;
   std::optional<Stream::Socket::endpoint_type> address_;  // that has answered last
   std::deque<std::shared_ptr<Stream::Socket>> knocks_;    // the oldest first
   int silent_for_ = 0;                                    // probes in a row, over all connections

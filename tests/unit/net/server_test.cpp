@@ -71,6 +71,20 @@ TEST_F(Server, TakesProbesBesideRequestsUntilItEnds) {
   loop.run_until([&] { return outcomes.back() == ProbeOutcome::kRefused; });
 }
 
+TEST(Probe, ADyingProcessThatClosesItsListenerLastIsMissedBeforeTheNextProbe) {
+  ALoop loop;
+  asio::ip::tcp::acceptor listener(loop.executor(), {asio::ip::address_v4::loopback(), 0});
+  std::vector<ProbeOutcome> outcomes;
+  const auto probing = start_probing(loop.executor(), {.host = "127.0.0.1", .port = listener.local_endpoint().port()}, 1s, [&](ProbeOutcome one) { outcomes.push_back(one); });
+  loop.run_until([&] { return outcomes.size() == 2; });  // connected, and a probe acknowledged
+  listener.accept().close();
+  loop.run_until([&] { return outcomes.size() == 3; });
+  const auto closed_at = std::chrono::steady_clock::now();
+  listener.close();
+  loop.run_until([&] { return outcomes.back() == ProbeOutcome::kRefused; });
+  EXPECT_LT(std::chrono::steady_clock::now() - closed_at, 500ms);
+}
+
 TEST_F(Server, GivesTheRequestToTheHandlerAndFramesItsAnswer) {
   serve([](HttpRequest request, PeerInfo peer, ChunkWriter&) -> Answer {
     EXPECT_EQ(peer.address, "127.0.0.1");
