@@ -25,6 +25,22 @@ def first_causes(herd):
     return [cause["code"] for cause in json.loads(herd.ctl("status", "--json").stdout)["because"] if not cause["follows"]]
 
 
+def test_no_recovery_of_the_store_beside_a_primary_that_serves_without_it(build):
+    with STORES["embedded"](build, dynamic=settings_of_create(build), ends_quiet=False, bare=True) as herd:
+        herd.start()
+        primary = herd.wait_ready()
+        stopped, lost = (node for node in herd.nodes if node is not primary)
+        assert herd.ctl("pause", "--wait").returncode == 0
+        lost.kill_everything()
+        stopped.stop()
+        with disturbances.dropping(herd, [primary], f"tcp dport {primary.raft_port}"):  # only its agent tells of it
+            refused = herd.ctl("store", "recover", "--force", node=stopped)
+        assert refused.returncode == 1 and re.search(f"{primary.name} .*recover there, or stop it first", refused.stderr), refused.stderr
+        primary.kill_everything()
+        recovered = herd.ctl("store", "recover", "--force", node=stopped)
+        assert recovered.returncode == 0, recovered.stderr
+
+
 @pytest.mark.parametrize("disturb, seconds", [(disturbances.pause_host, 1), (disturbances.lose_link, 1), (disturbances.lose_network, 5),
                                               (disturbances.upgrade_package, 0)])
 def test_no_session_ends(herd, disturb, seconds):
