@@ -154,7 +154,8 @@ Done Node::Impl::start_raft() {
   replica = std::move(*opened);
   const auto& identity = home->identity();
   const auto known = replica->machine().cluster_id();
-  if (known != 0 && known != identity.cluster_id && known != identity.recovered_from) {
+  // After recoveries the log names any of the clusters before, until a leader has changed that. Its mark vouches for it.
+  if (known != 0 && known != identity.cluster_id && identity.recovered_from == 0) {
     return tl::unexpected(fmt::format("the log in {} is of cluster {:x}, identity.json says {:x}: the directory was mixed "
                                       "from two. Nothing was changed.",
                                       settings.data_dir, known, identity.cluster_id));

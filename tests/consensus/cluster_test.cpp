@@ -512,8 +512,10 @@ TEST(StoreCluster, SnapshotRestoreAndRecovery) {
   settings.data_dir = cluster.directory(0);
   settings.name = "n1";
   settings.raft_advertise = cluster.raft_address(0);
-  const auto recovered = admin::recover(settings);
-  ASSERT_TRUE(recovered) << recovered.error();
+  for (int repeated = 0; repeated < 3; ++repeated) {
+    const auto recovered = admin::recover(settings);
+    ASSERT_TRUE(recovered) << recovered.error();
+  }
   cluster.start(0);
   EXPECT_EQ(cluster.await_leader(), 0u);
   EXPECT_EQ(Client::value_of(Client(cluster.port(0)).get("config")), "{}");

@@ -62,7 +62,7 @@ Steward::Steward(asio::any_io_executor executor, const MemberSettings& settings,
       settings_(settings),
       own_id_(identity.raft_id),
       cluster_id_(identity.cluster_id),
-      former_cluster_id_(identity.recovered_from),
+      was_recovered_(identity.recovered_from != 0),
       replica_(replica),
       proposer_(proposer),
       calls_(calls),
@@ -368,7 +368,7 @@ bool Steward::may_still_go_back(std::uint32_t level) {
 asio::awaitable<void> Steward::tidy() {
   const auto& machine = replica_.machine();
   if (machine.cluster_id() != cluster_id_) {
-    machine::Command command{.body = machine::SetClusterId{.id = cluster_id_, .replaces = former_cluster_id_}};
+    machine::Command command{.body = machine::SetClusterId{.id = cluster_id_, .replaces = was_recovered_ ? machine.cluster_id() : 0}};
     co_await proposer_.propose(std::move(command), Clock::now() + kProposeTime);
   }
   const auto members = replica_.members();

@@ -61,7 +61,7 @@ class Steward {
   const MemberSettings& settings_;
   std::uint64_t own_id_;
   std::uint64_t cluster_id_;
-  std::uint64_t former_cluster_id_;  // 0, or what the log may still say after a recovery
+  bool was_recovered_;  // then the log may still name a cluster of before
   raft::Replica& replica_;
   Proposer& proposer_;
   raft::Calls* calls_;
