@@ -4,10 +4,25 @@
 #include "succession/proof.hpp"
 
 namespace matriarch::succession {
+namespace {
+
+// A promotion of ours claims its timeline first; any other soon stands in the history.
+model::Timeline newest_on_record(const model::Cluster& cluster) {
+  return std::max({model::Timeline{1}, cluster.claimed_timeline, cluster.timeline()});
+}
+
+// Then the synchronous record may be of an earlier primary, and proves nothing.
+bool is_newer_than_store(const Candidate& candidate, const Electorate& all) {
+  return all.is_synchronous() && all.purpose != Purpose::kForced &&
+         is_beyond(candidate.at, newest_on_record(all.cluster));
+}
+
+}  // namespace
 
 // Each confirmed commit is on two members of the set. Where that is the leader alone, any standby may have been one.
 std::set<model::MemberName> awaited_members(const Candidate& candidate, const Electorate& all) {
-  if (is_proven(candidate, all) || all.waited_running >= kEveryMember.after()) return {};
+  const bool needs_nobody = is_proven(candidate, all) && !is_newer_than_store(candidate, all);
+  if (needs_nobody || all.waited_running >= kEveryMember.after()) return {};
   const model::SyncKey& record = all.cluster.sync;
   auto awaited = record.voters.empty() ? all.asked : record.voters;
   awaited.insert(record.leader);
@@ -54,8 +69,8 @@ const Candidate* witness_of_older_copy(const Candidate& candidate, const Elector
 
 // Or of a promotion by hand. Only the synchronous standbys can tell, for a failover promotes one of them.
 const Candidate* witness_of_forgotten_failover(const Candidate& candidate, const Electorate& all) {
-  if (!all.led_last(candidate.name) || !candidate.at.timeline.known()) return nullptr;
-  const model::Timeline newest = std::max(candidate.at.timeline, all.cluster.claimed_timeline);
+  if (!all.led_last(candidate.name) && !is_newer_than_store(candidate, all)) return nullptr;
+  const model::Timeline newest = newest_on_record(all.cluster);
   const auto has_stayed = [&](const Candidate& other) {
     return all.cluster.sync.is_voter(other.name) && other.at.timeline.known() && !is_beyond(other.at, newest);
   };

@@ -279,7 +279,7 @@ Table race_table() {
               {"take-over", takes_over, hand_over, "Nobody is ahead, but the old primary's lease has not ended it.", "take-over"},
               {"votes-missing", has<Reason::kVotesMissing>, stand_back_for<Reason::kVotesMissing>, "Too few of the synchronous set prove that nothing confirmed is missing here (S6).", "following"},
               {"failover-may-be-forgotten", failover_may_be_forgotten, stand_back_for_voters,
-               "This node led last by the record, but a member has as much WAL on a timeline that was never claimed, and a synchronous standby has not shown that it stayed (S10).", "following"},
+               "This node led last by the record, or is newer than the store. A member has as much WAL on a timeline that was never claimed, and a synchronous standby has not shown that it stayed (S10).", "following"},
               {"await-every-member", has<Reason::kMembersSilent>, await_every_member, "Too few servers are complete: wait up to 15 s for every member that may have more (S31).", "following"},
               {"not-the-furthest", has<Reason::kNotFurthest>, stand_back_for_peer<Reason::kNotFurthest>, "Too few servers are complete, and a member has more WAL: that one leads (S31).", "following"},
               {"take-lock", always, take_lock, "Nobody is ahead: take the lock. With equals the first to write it leads."},

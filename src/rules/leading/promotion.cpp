@@ -56,11 +56,18 @@ bool sync_is_ours(const Situation& s) { return cluster(s).sync.leader == me(s); 
 bool won_as_furthest(const Situation& s) { return s.memory.evidence.won_as_furthest_on == cluster(s).sync.revision; }
 bool left_the_sync_set(const Situation& s) { return has<Reason::kOutsideSyncSet>(s) && !won_as_furthest(s); }
 
+// A restored store brings back the key of a node that has followed its successor since.
+bool follows_a_member(const Situation& s) {
+  const auto& upstream = s.seen.postgres.upstream;
+  return upstream && !upstream->name.empty();
+}
 // The leader of a standby cluster has confirmed nothing.
 bool was_not_elected(const Situation& s) {
-  return !as_leader(s).takeover && may_be_older_copy(s) && !was_asked_for(s) && s.seen.postgres.role != model::PostgresRole::kStandbyLeader;
+  return !as_leader(s).takeover && (may_be_older_copy(s) || follows_a_member(s)) && !was_asked_for(s) && s.seen.postgres.role != model::PostgresRole::kStandbyLeader;
 }
-Plan give_back_unelected(const Situation& s) { return give_back(s, "this server was started since it got the lock, and may be an older copy"); }
+Plan give_back_unelected(const Situation& s) {
+  return give_back(s, may_be_older_copy(s) ? "this server was started since it got the lock, and may be an older copy" : "this server follows another, and has won no election");
+}
 
 // Votes were counted for one version of /sync; another version has other voters.
 bool votes_are_for_another_version(const Situation& s) {
@@ -189,7 +196,7 @@ Table promotion_table() {
               {"no-longer-in-failsafe", has<Reason::kOutsideFailsafe>, give_back_for<Reason::kOutsideFailsafe>, "This node is not in the failsafe topology: give the lock back (S14)."},
               {"timeline-fell-behind", has<Reason::kTimelineBehind>, give_back_for<Reason::kTimelineBehind>, "The cluster's timeline moved on: give the lock back (S11)."},
               {"lags-after-all", lags, give_back_lagging, "The last published position is further than allowed: give the lock back (S10)."},
-              {"not-elected", was_not_elected, give_back_unelected, "The key is of an earlier run, and this server is not complete: give it back, and race (S31)."},
+              {"not-elected", was_not_elected, give_back_unelected, "The key is of an earlier run, and this server is not complete, or follows another: give it back, and race (S31)."},
               share_own_wal_verdict(),
               {"former-leader-being-marked", mark_is_on_its_way, await_mark, "How far the leader of before was, or this node is, is on its way to the store."},
               {"mark-former-leader", former_leader_is_unmarked, mark_former_leader,

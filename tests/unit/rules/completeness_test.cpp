@@ -73,6 +73,13 @@ TEST(Completeness, AKeyOfAnEarlierRunSparesNoRace) {
   EXPECT_THAT(decided(scene), FiredRule("promote"));
 }
 
+TEST(Completeness, NorDoesAKeyThatARestoredStoreBringsBack) {
+  auto scene = a_winner_before_promotion();
+  scene.memory.role = Following{};
+  scene.seen.postgres.upstream = Upstream{.name = MemberName("n2"), .host = "n2"};
+  EXPECT_THAT(decided(scene), FiredRule("not-elected"));
+}
+
 TEST(Completeness, ARestartedStandbyWaitsForTheFormerLeaderAndYieldsIfThatHasMore) {
   auto scene = restarted(a_leaderless_cluster(), "n2", "n1");
   EXPECT_THAT(decided(leaderless_for(scene, 14s)), FiredRule("await-every-member"));
