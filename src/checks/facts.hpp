@@ -72,7 +72,9 @@ struct Facts {
   std::vector<MemberFacts> members;  // sorted by name
   std::vector<LostMember> lost;      // not among them
   std::vector<MemberFacts> strays;   // those of the lost that answer all the same; only `name` and `live` are known
-  bool lacks_records = false;        // it was read through Patroni or an earlier version, which show no backups
+  // Without a leader: members whose PostgreSQL takes connections although no agent tells of a running one.
+  std::vector<std::string> unattended;
+  bool lacks_records = false;  // it was read through Patroni or an earlier version, which show no backups
   bool store_answered() const { return store_error.empty(); }
   const MemberFacts* find(const std::string& name) const;
   std::vector<const MemberFacts*> members_and_strays() const;

@@ -26,13 +26,17 @@ std::string sign_of_another_primary(const Facts& facts, const std::string& candi
     if (stray.live.knows_a_leader())
       return fmt::format("{} answers, and has a store in which {} leads", stray.name, stray.live.leader);
   }
+  for (const std::string& name : facts.unattended) {
+    if (name != candidate) return fmt::format("PostgreSQL on {} runs without its agent, and may be a primary", name);
+  }
   if (!facts.store_members || facts.store_members->other_cluster.empty()) return {};
   return fmt::format("{} answers from another store of this cluster, which may have a primary",
                      facts.store_members->other_cluster.front());
 }
 
-std::string caution_before_failover(const model::Cluster& cluster) {
-  if (cluster.leader || !model::modes_of(cluster).paused) return {};
+std::string caution_before_failover(const Facts& facts) {
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  if (facts.cluster.leader || (!dynamic.pause && dynamic.paused_primary.empty())) return {};
   return "in a pause nobody stops a primary that is cut off, and it may still take writes: make sure that its "
          "PostgreSQL is off";
 }

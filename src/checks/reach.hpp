@@ -12,7 +12,7 @@ namespace matriarch::checks {
 std::string sign_of_another_primary(const Facts& facts, const std::string& candidate);
 
 // What to make sure of before a failover that nobody can refuse on evidence. Empty: nothing.
-std::string caution_before_failover(const model::Cluster& cluster);
+std::string caution_before_failover(const Facts& facts);
 
 // The standbys, if there are several and none of them can connect to the running primary.
 std::vector<std::string> standbys_shut_out(const Facts& facts);

@@ -55,6 +55,7 @@ class Context {
   model::WallTime wall_now() const { return world_.wall_now(); }
   const std::map<std::string, std::string>& environment() const { return world_.environment; }
   const LocalServers& local_servers() const { return world_.local_servers; }
+  const AreListening& are_listening() const { return world_.are_listening; }
   boost::asio::io_context& io() { return io_; }
 
   // The name given, else the configured scope; throws Failure when there is neither.

@@ -30,6 +30,9 @@ using OpenStore = std::function<tl::expected<std::unique_ptr<ports::Store>, std:
 // How members' APIs are called; empty: over HTTP with the credentials and certificates of the settings.
 using MakeCalls = std::function<std::unique_ptr<MemberCalls>(boost::asio::any_io_executor executor, const model::Settings& settings)>;
 
+// For each, whether it takes a connection in that time.
+using AreListening = std::function<std::vector<bool>(const std::vector<model::HostPort>& addresses, model::Milliseconds time)>;
+
 struct World {
   OpenStore open_store;
   std::map<std::string, std::string> environment;
@@ -38,6 +41,7 @@ struct World {
   OpenEmbedded open_embedded = {};
   RunStatement run_statement = {};
   LocalServers local_servers = {};
+  AreListening are_listening = {};
 };
 
 // `arguments` without the program's name; `program` decides the exit codes: under the names "patronictl" and "patroni" they

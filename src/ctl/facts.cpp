@@ -26,9 +26,34 @@ Answered answer_in(const CallResult& patroni, const CallResult& own) {
   return live;
 }
 
+constexpr model::Milliseconds kForTheLost{700};
+
+// In a pause a server outlives its agent, and an agent that starts without the store does not look for it.
+void look_for_unattended_servers(Context& context, Facts& facts) {
+  std::map<std::string, std::string> urls;
+  for (const auto& [name, entry] : facts.cluster.roster.entries) {
+    if (!entry.is_removed()) urls[name.text] = entry.conn_url;
+  }
+  for (const auto& member : facts.members) urls[member.name] = member.stored.conn_url;
+  for (const auto* member : facts.members_and_strays()) {
+    if (member->live.there && member->live.state != "stopped") urls.erase(member->name);
+  }
+  std::vector<std::string> names;
+  std::vector<model::HostPort> addresses;
+  for (const auto& [name, url] : urls) {
+    const auto address = model::address_of_conn_url(url);
+    if (!address) continue;
+    names.push_back(name);
+    addresses.push_back(*address);
+  }
+  const std::vector<bool> listens = context.are_listening()(addresses, kForTheLost);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (listens[i]) facts.unattended.push_back(names[i]);
+  }
+}
+
 // The lost ones too: that this store misses them does not mean that they are gone. Their address may be another's by now.
 void ask_members(Context& context, Facts& facts, model::Milliseconds timeout) {
-  constexpr model::Milliseconds kForTheLost{700};
   std::vector<Call> calls;
   const auto ask = [&](const std::string& api_url, model::Milliseconds limit) {
     for (const char* endpoint : {"patroni", "matriarch/status"}) calls.push_back({.api_url = api_url, .endpoint = endpoint, .timeout = limit});
@@ -49,6 +74,7 @@ void ask_members(Context& context, Facts& facts, model::Milliseconds timeout) {
     const auto& who = settings::mapping_at(live.document, "patroni");
     if (model::text_at(who, "name") == name && model::text_at(who, "scope") == facts.cluster_name) facts.strays.push_back({.name = name, .live = std::move(live)});
   }
+  if (!facts.cluster.leader && context.are_listening()) look_for_unattended_servers(context, facts);
 }
 
 std::string store_kind_told_by(const std::vector<MemberFacts>& members) {

@@ -82,7 +82,9 @@ const json::object* section(const MemberFacts& member, std::string_view key) {
 // Silence is no proof: the leader may serve those who can reach it.
 std::string not_known_from_here(const Facts& facts) {
   for (const auto& member : facts.members) {
-    if (member.live.runs_as_primary()) return fmt::format("not known from here: {} runs as a primary, for as long as its lease lasts", member.name);
+    if (!member.live.runs_as_primary()) continue;
+    const std::string waiting = member.live.commits_wait_for >= 2.0 ? ", and its commits wait for a standby" : "";
+    return fmt::format("not known from here: {} runs as a primary{}", member.name, waiting);
   }
   if (!facts.store_answered()) {
     const bool has_heard_all = facts.members.size() > 1 && std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.live.there; });

@@ -13,6 +13,7 @@
 #include "main/local_servers.hpp"
 #include "main/open_store.hpp"
 #include "main/store_operator.hpp"
+#include "net/probe.hpp"
 #include "postgres/connection/statement.hpp"
 #include "system/clock.hpp"
 
@@ -26,6 +27,12 @@ boost::json::value typed(const std::optional<std::string>& text, postgres::Value
   boost::json::error_code failed;
   auto number = boost::json::parse(*text, failed);
   return failed ? boost::json::value(*text) : std::move(number);  // NaN, Infinity
+}
+
+std::vector<bool> are_listening(const std::vector<model::HostPort>& addresses, model::Milliseconds time) {
+  std::vector<net::TcpEndpoint> endpoints;
+  for (const auto& address : addresses) endpoints.push_back({.host = address.host, .port = address.port});
+  return net::take_connections(endpoints, time);
 }
 
 tl::expected<ctl::StatementAnswer, ctl::StatementFailure> run_statement(const std::map<std::string, std::string>& conninfo, const std::string& sql,
@@ -73,7 +80,8 @@ bool is_operator_command(const std::vector<std::string>& arguments) {
 int run_operator(int argc, char** argv) {
   ctl::World world{.open_store = open_records, .environment = process_environment(), .wall_now = [] {
                      return model::WallTime(std::chrono::duration_cast<std::chrono::microseconds>(system::realtime()));
-                   }, .open_embedded = store_operations, .run_statement = run_statement, .local_servers = local_servers()};
+                   }, .open_embedded = store_operations, .run_statement = run_statement, .local_servers = local_servers(),
+                   .are_listening = are_listening};
   world.local_servers.examine = examine_before_start;
   std::vector<std::string> arguments(argv + 1, argv + argc);
   hide_token(argc, argv);

@@ -4,6 +4,7 @@
 #include <sys/ioctl.h>
 
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
 #include <deque>
 
 #include "net/connect.hpp"
@@ -152,6 +153,24 @@ std::shared_ptr<void> start_probing(const asio::any_io_executor& executor, TcpEn
   auto prober = std::make_shared<Prober>(executor, std::move(endpoint), interval, std::move(tell));
   prober->send();
   return prober;
+}
+
+std::vector<bool> take_connections(const std::vector<TcpEndpoint>& endpoints, std::chrono::milliseconds time) {
+  std::vector<bool> taken(endpoints.size());
+  std::size_t pending = endpoints.size();
+  asio::io_context loop;
+  const auto deadline = std::chrono::steady_clock::now() + time;
+  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+    auto book = std::make_shared<AddressBook>(loop.get_executor(), endpoints[i].host, endpoints[i].port);
+    const auto connector = std::make_shared<Connector>(loop.get_executor(), ClientLimits(), std::move(book));
+    asio::co_spawn(loop, connector->connect(endpoints[i], deadline),
+                   [&, i, connector](const std::exception_ptr& thrown, NetResult<std::unique_ptr<Stream>> stream) {
+                     taken[i] = !thrown && stream.has_value();
+                     --pending;
+                   });
+  }
+  while (pending > 0 && std::chrono::steady_clock::now() < deadline) loop.run_one_until(deadline);
+  return taken;
 }
 
 }  // namespace matriarch::net

@@ -4,6 +4,7 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "net/endpoint.hpp"
 
@@ -17,5 +18,8 @@ enum class ProbeOutcome { kAcknowledged, kRefused, kUnanswered };
 // Tells at each interval whether anything was acknowledged since the last; a refusal, at once. Ends with the result.
 std::shared_ptr<void> start_probing(const boost::asio::any_io_executor& executor, TcpEndpoint endpoint,
                                     std::chrono::milliseconds interval, std::function<void(ProbeOutcome)> tell);
+
+// For each, whether it takes a TCP connection within that time. Nothing is sent. Blocks.
+std::vector<bool> take_connections(const std::vector<TcpEndpoint>& endpoints, std::chrono::milliseconds time);
 
 }  // namespace matriarch::net

@@ -25,8 +25,20 @@ def first_causes(herd):
     return [cause["code"] for cause in json.loads(herd.ctl("status", "--json").stdout)["because"] if not cause["follows"]]
 
 
+def test_no_recovery_of_the_store_while_only_its_port_is_closed(build):
+    with STORES["embedded"](build, dynamic=settings_of_create(build), ends_quiet=False, bare=True) as herd:
+        herd.start()
+        primary = herd.wait_ready()
+        with disturbances.dropping(herd, herd.nodes, "tcp dport { %s }" % ", ".join(str(node.raft_port) for node in herd.nodes)):
+            primary.stop()
+            refused = herd.ctl("store", "recover", "--force", node=primary)
+        assert refused.returncode == 1 and "only their stores cannot be reached" in refused.stderr, refused.stderr
+
+
 def test_no_recovery_of_the_store_beside_a_primary_that_serves_without_it(build):
     with STORES["embedded"](build, dynamic=settings_of_create(build), ends_quiet=False, bare=True) as herd:
+        for node in herd.nodes:
+            node.postgres_port = herd.nodes[0].postgres_port
         herd.start()
         primary = herd.wait_ready()
         stopped, lost = (node for node in herd.nodes if node is not primary)
@@ -35,8 +47,18 @@ def test_no_recovery_of_the_store_beside_a_primary_that_serves_without_it(build)
         stopped.stop()
         with disturbances.dropping(herd, [primary], f"tcp dport {primary.raft_port}"):  # only its agent tells of it
             refused = herd.ctl("store", "recover", "--force", node=stopped)
-        assert refused.returncode == 1 and re.search(f"{primary.name} .*recover there, or stop it first", refused.stderr), refused.stderr
-        primary.kill_everything()
+        assert refused.returncode == 1 and f"{primary.name} answers, and runs as a primary" in refused.stderr, refused.stderr
+        primary.stop()
+        refused = herd.ctl("store", "recover", "--force", node=stopped)
+        assert refused.returncode == 1 and f"PostgreSQL on {primary.name} runs without its agent" in refused.stderr, refused.stderr
+        assert herd.ctl("store", "recover", "--force", "--risk-two-primaries", node=stopped).returncode == 0
+        stopped.start()
+        system.wait_until(lambda: f"do not fail over: PostgreSQL on {primary.name}" in herd.ctl("status", node=stopped).stdout, 40,
+                          lambda: herd.ctl("status", node=stopped).stdout)
+        refused = herd.ctl("failover", "--candidate", stopped.name, "--force", node=stopped)
+        assert refused.returncode == 1 and "runs without its agent" in refused.stderr, refused.stdout + refused.stderr
+        stopped.stop()
+        system.kill_family(int((primary.data / "postmaster.pid").read_text().split()[0]))
         recovered = herd.ctl("store", "recover", "--force", node=stopped)
         assert recovered.returncode == 0, recovered.stderr
 

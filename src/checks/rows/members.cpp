@@ -51,7 +51,9 @@ Finding member_is_lost(const Look& look, const LostMember& member) {
         Steps{{"on {member}: with its service stopped, move embedded.data_dir away; only then start it",
                "this store does not know it, as after a recovery: started as it is, it may make a second primary"},
               {"{matriarch} store add ADDRESS",
-               "its embedded.advertise, if it does not join by itself: its peers may all be gone"}};
+               "its embedded.advertise, if it does not join by itself: its peers may all be gone"},
+              {"if {member} is gone for good instead: {matriarch} invite, and on a new host its line with --replace",
+               "once there is a primary; docs/members.md"}};
   } else {
     finding.next = runs ? Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}
                         : steps_for_lost_member(look.facts);

@@ -32,6 +32,9 @@ const Step kWhyNoLeader{"{matriarch} why-no-leader {cluster}"};
 
 Steps steps_without_primary(const Look& look) {
   const Facts& facts = look.facts;
+  if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty()) {
+    return {{"do not fail over: " + rival, "start or connect its agent, or else stop that PostgreSQL"}, kWhyNoLeader};
+  }
   // Nobody stops the server of a node whose agent is gone: after a failover there would be two primaries.
   if (look.dynamic.pause) {
     const std::string who = facts.cluster.leader ? facts.cluster.leader->name.text : "the old primary";
@@ -44,8 +47,6 @@ Steps steps_without_primary(const Look& look) {
                    Step{"{matriarch} resume {cluster}", "the standbys then fence and replace a silent primary"});
     return steps;
   }
-  if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty())
-    return {{"do not fail over: " + rival}, kWhyNoLeader};
   const auto best =
       std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });
   if (best == look.candidates.end()) return {kWhyNoLeader};
@@ -64,7 +65,10 @@ Steps steps_without_primary(const Look& look) {
                                      is_all_known ? "" : ", and what the primary wrote after its last report")
       : is_all_known   ? known_loss
                        : "may lose confirmed commits that only other members have; how many is not known";
-  return {kWhyNoLeader, {"{matriarch} failover {cluster} --candidate " + best->name, loss}};
+  Steps steps{kWhyNoLeader};
+  if (std::string caution = caution_before_failover(facts); !caution.empty()) steps.push_back({std::move(caution)});
+  steps.push_back({"{matriarch} failover {cluster} --candidate " + best->name, loss});
+  return steps;
 }
 Findings outage(const Look& look, std::string text) {
   const auto& leader = look.facts.cluster.leader;

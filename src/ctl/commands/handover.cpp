@@ -94,9 +94,10 @@ void confirm_asynchronous(Context& context, const Cluster& cluster, const Handov
 // A store without a leader may be only one half of the cluster.
 void refuse_second_primary(Context& context, const Cluster& cluster, const std::string& cluster_name, const Handover& order) {
   if (cluster.leader || order.risks_two_primaries) return;
-  const std::string rival = checks::sign_of_another_primary(gather(context, cluster_name, kProbe), order.candidate.value_or(""));
+  const Facts facts = gather(context, cluster_name, kProbe);
+  const std::string rival = checks::sign_of_another_primary(facts, order.candidate.value_or(""));
   if (!rival.empty()) throw Failure{fmt::format("No failover: {}. Stop that first, or insist with --risk-two-primaries", rival)};
-  if (const std::string caution = checks::caution_before_failover(cluster); !caution.empty()) fmt::print(context.streams().err, "Warning: {}\n", caution);
+  if (const std::string caution = checks::caution_before_failover(facts); !caution.empty()) fmt::print(context.streams().err, "Warning: {}\n", caution);
 }
 
 // The leader does it, for as long as the request stands: this command has nothing to undo.

@@ -14,6 +14,7 @@
 #include "ctl/history_sources.hpp"
 #include "ctl/roster.hpp"
 #include "ctl/tally.hpp"
+#include "net/http_url.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -164,12 +165,30 @@ int run_store_restore(Context& context, const StoreStep& step, Words words) {
   });
 }
 
+// Only their APIs are noted. Their servers are taken to be on the same hosts, with the port of this one.
+model::Cluster members_with_servers(Context& context) {
+  const model::HostPort& own = context.settings().postgresql.connect_address;
+  model::Cluster cluster = members_noted_here(context);
+  for (auto& [name, member] : cluster.members) {
+    const auto api = net::parse_http_url(member.api_url, 0);
+    if (api && api->host != own.host) member.conn_url = model::postgres_url(api->host, std::to_string(own.port), "postgres");
+  }
+  return cluster;
+}
+
 // Of the store's other members, and of their agents: in failsafe mode or a pause, a primary serves without any store.
 std::string objection_to_recovery(Context& context, const StoreOperations& store) {
   if (std::string objection = answer_of(store.objection_to_recovery()); !objection.empty()) return "the majority is not lost: " + objection;
-  const Facts facts = ask_without_store(context, context.cluster_name({}), members_noted_here(context), kProbe);
+  const Facts facts = ask_without_store(context, context.cluster_name({}), members_with_servers(context), kProbe);
   const std::string rival = checks::sign_of_another_primary(facts, context.settings().name.text);
-  return rival.empty() ? "" : rival + ": recover there, or stop it first";
+  if (!rival.empty()) return rival + ": mend the network, or first stop its service and its PostgreSQL";
+  // Their stores run, and would elect a primary of their own once they reach each other.
+  std::vector<std::string> living;
+  for (const MemberFacts& member : facts.members) {
+    if (member.name != context.settings().name.text && member.live.there && member.live.store_ended.empty()) living.push_back(member.name);
+  }
+  if (living.empty() || 2 * (living.size() + 1) <= facts.members.size()) return {};
+  return fmt::format("the majority is not lost: the agents of {} answer, and only their stores cannot be reached. Mend the network", fmt::join(living, ", "));
 }
 
 int run_store_recover(Context& context, const StoreStep& step, Words words) {

@@ -54,7 +54,7 @@ std::string loss_text(const Facts& facts, const Candidate& candidate) {
   if (!candidate.loss_bytes) return "   (what it may lose is not known)";
   const std::string known = checks::bytes_text(*candidate.loss_bytes);
   if (holder_leads(facts)) return fmt::format("   (may lose up to {})", known);
-  return fmt::format("   (may lose whatever only members that are away have, confirmed commits too; {} of it is known)", known);
+  return fmt::format("   (may lose {} or more: whatever only members that are away have, confirmed commits too)", known);
 }
 
 }  // namespace
@@ -75,7 +75,7 @@ int run_why_no_leader(Context& context, Words words) {
   fmt::print(context.out(), "{}", who_leads(facts));
   const std::string rival = facts.cluster.leader ? "" : checks::sign_of_another_primary(facts, {});
   if (!rival.empty()) fmt::print(context.out(), "Do not fail over: {}.\n", rival);
-  if (const std::string caution = checks::caution_before_failover(facts.cluster); !caution.empty()) fmt::print(context.out(), "Before any failover: {}.\n", caution);
+  if (const std::string caution = checks::caution_before_failover(facts); !caution.empty()) fmt::print(context.out(), "Before any failover: {}.\n", caution);
   for (const auto& candidate : judgement.candidates) {
     fmt::print(context.out(), "{}  {}\n", candidate.name, candidate.eligible() ? "could lead" : "cannot lead");
     for (const auto& gate : candidate.gates) fmt::print(context.out(), "  {}  {:<11} {}\n", gate.ok ? "ok" : "no", gate.name, gate.says);
@@ -86,7 +86,7 @@ int run_why_no_leader(Context& context, Words words) {
       fmt::print(context.out(), "  to be mended first: {}\n", member->live.complaint);
       continue;
     }
-    if (!rival.empty()) continue;
+    if (!rival.empty() || !member || !member->live.there) continue;
     fmt::print(context.out(), "  to make it lead: {} failover {} --candidate {}{}\n", context.invocation(), cluster_name, candidate.name,
                loss_text(facts, candidate));
   }
