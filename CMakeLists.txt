@@ -8,6 +8,7 @@ include(cmake/room.cmake)
 
 add_subdirectory(src)
 include(cmake/version.cmake)
+add_subdirectory(preload)
 include(cmake/install.cmake)
 
 option(MATRIARCH_TESTS "Build the tests" ON)

@@ -2,6 +2,6 @@
 # shellcheck shell=bash disable=SC2034
 boost=1.81 postgresql=15
 [[ $(this_system) != debian-13 ]] || boost=1.83 postgresql=17
-libraries=(libboost{,-json,-url}"$boost"-dev libssl-dev libuv1-dev libpq-dev libc-ares-dev libsasl2-dev
+libraries=(libboost{,-json,-url}"$boost"-dev libssl-dev libuv1-dev libpq-dev libkrb5-dev libc-ares-dev libsasl2-dev
   liblz4-dev libyaml-cpp-dev libcli11-dev libspdlog-dev libfmt-dev libexpected-dev
   libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev libtcmalloc-minimal4)

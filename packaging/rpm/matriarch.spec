@@ -58,11 +58,13 @@ if [ "$1" -eq 0 ]; then set -- remove; else set -- upgrade; fi
 %files
 %dir /etc/matriarch
 /usr/bin/matriarch*
+/usr/lib/matriarch
 /usr/lib/systemd/system/matriarch*
 /usr/share/bash-completion/completions/matriarch
 /usr/share/doc/matriarch
 /usr/share/fish/vendor_completions.d/matriarch.fish
 /usr/share/man/man1/matriarch.1.gz
+/usr/share/matriarch
 /usr/share/zsh/site-functions/_matriarch
 
 %files patroni-names

@@ -44,6 +44,15 @@ def test_all_formats_hold_the_same_build(architecture, trees, program):
     assert len({re.search(r"Build ID: (\w+)", header)[1] for header in headers}) == 1
 
 
+def test_all_formats_hold_the_libraries_and_their_source(architecture, trees):
+    versions = {13, 15, 17, 18, 19} | ({14, 16} if architecture["deb"] == "amd64" else set())
+    for tree in trees:
+        assert (tree / "share/matriarch/preload/Makefile").exists()
+        for version in versions:
+            said = output("readelf", "--file-header", "--version-info", "--wide", tree / f"lib/matriarch/matriarch_commits-{version}.so")
+            assert architecture["elf"] in said and all(int(minor) <= 34 for minor in re.findall(r"GLIBC_2\.(\d+)", said))
+
+
 def test_the_program_needs_only_glibc_2_34_openssl_3_and_libpq(trees):
     said = output("readelf", "--dynamic", "--version-info", "--wide", trees[0] / "bin/matriarch")
     assert {"libpq.so.5"} < set(re.findall(r"Shared library: \[(.*)\]", said)) <= LIBRARIES

@@ -1,0 +1,25 @@
+# A library for each PostgreSQL whose headers scripts/fetch-headers has unpacked, beside the program.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  set(architecture arm64)
+else()
+  set(architecture amd64)
+endif()
+file(GLOB headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/build/headers-${architecture}/*/postgres.h)
+
+# It runs in PostgreSQL, which has no sanitizer's runtime.
+set_directory_properties(PROPERTIES COMPILE_OPTIONS "" LINK_OPTIONS "")
+foreach(header IN LISTS headers)
+  cmake_path(GET header PARENT_PATH directory)
+  cmake_path(GET directory FILENAME version)
+  set(library matriarch_commits-${version})
+  add_library(${library} MODULE matriarch_commits.c)
+  target_include_directories(${library} SYSTEM PRIVATE ${directory})
+  target_compile_definitions(${library} PRIVATE _GNU_SOURCE)
+  target_compile_options(${library} PRIVATE -Wall -fwrapv -fno-strict-aliasing)
+  # A symbol that the server lacks must fail the trial load, not a commit.
+  target_link_options(${library} PRIVATE LINKER:-z,now)
+  set_target_properties(${library} PROPERTIES PREFIX "" C_EXTENSIONS ON LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+  add_dependencies(matriarch ${library})
+  install(TARGETS ${library} DESTINATION lib/matriarch COMPONENT matriarch)
+endforeach()
+install(FILES matriarch_commits.c Makefile README.md DESTINATION share/matriarch/preload COMPONENT matriarch)

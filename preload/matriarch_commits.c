@@ -1,0 +1,189 @@
+// Keeps what the synchronous standbys have not confirmed from clients and from logical consumers. See README.md.
+#include "postgres.h"
+
+#include <signal.h>
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "fmgr.h"
+#include "libpq/libpq.h"
+#include "miscadmin.h"
+#include "replication/slot.h"
+#include "replication/syncrep.h"
+#include "replication/walsender.h"
+#include "replication/walsender_private.h"
+#include "storage/ipc.h"
+#include "storage/latch.h"
+#include "tcop/pquery.h"
+#include "tcop/utility.h"
+#include "utils/guc.h"
+#include "utils/inval.h"
+#if PG_VERSION_NUM >= 160000
+#include "utils/guc_hooks.h"
+#endif
+
+PG_MODULE_MAGIC;
+void _PG_init(void);
+
+// ---- cancels -------------------------------------------------------------------------------------------------------
+
+// SyncRepWaitForLSN() gives up when QueryCancelPending is set, and its caller then reports success. A client's cancel
+// and the timeouts all set that flag by SIGINT, so the signal is blocked for as long as the wait may last. SIGTERM
+// still ends the wait, and the session with it: that reports nothing, and a fast stop needs it.
+
+static bool cancels_are_blocked = false;
+static sigset_t mask_before;
+
+static void block_cancels(void) {
+  sigset_t cancel;
+
+  if (cancels_are_blocked) return;
+  sigemptyset(&cancel);
+  sigaddset(&cancel, SIGINT);
+  sigprocmask(SIG_BLOCK, &cancel, &mask_before);
+  cancels_are_blocked = true;
+}
+
+static void unblock_cancels(void) {
+  cancels_are_blocked = false;
+  sigprocmask(SIG_SETMASK, &mask_before, NULL);
+}
+
+// ---- commits -------------------------------------------------------------------------------------------------------
+
+static ProcessUtility_hook_type next_process_utility;
+
+static void before_commit_record(void) {
+  if (!SyncRepRequested()) return;
+  block_cancels();
+  CHECK_FOR_INTERRUPTS();  // a cancel that came before rolls the transaction back
+}
+
+static void on_transaction_event(XactEvent event, void* arg) {
+  const bool is_done = event == XACT_EVENT_COMMIT || event == XACT_EVENT_PREPARE;
+
+  if (event == XACT_EVENT_PRE_PREPARE ||
+      (event == XACT_EVENT_PRE_COMMIT && TransactionIdIsValid(GetTopTransactionIdIfAny()))) {
+    before_commit_record();
+  } else if (cancels_are_blocked && (is_done || event == XACT_EVENT_ABORT)) {
+    unblock_cancels();
+    // The cancel came too late, and its error would deny the commit. But a procedure that goes on is still cancelled.
+    if (is_done && ActivePortal == NULL) QueryCancelPending = false;
+  }
+}
+
+// These two wait before any transaction event. The end of their own transaction unblocks; in a block they are refused.
+static bool finishes_prepared_transaction(const Node* statement, ProcessUtilityContext context) {
+  const TransactionStmt* command = (const TransactionStmt*)statement;
+
+  return IsA(statement, TransactionStmt) && context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() &&
+         (command->kind == TRANS_STMT_COMMIT_PREPARED || command->kind == TRANS_STMT_ROLLBACK_PREPARED);
+}
+
+static void on_utility(PlannedStmt* plan, const char* text,
+#if PG_VERSION_NUM >= 140000
+                       bool read_only_tree,
+#endif
+                       ProcessUtilityContext context, ParamListInfo parameters, QueryEnvironment* environment,
+                       DestReceiver* receiver, QueryCompletion* completion) {
+  if (finishes_prepared_transaction(plan->utilityStmt, context)) before_commit_record();
+  next_process_utility(plan, text,
+#if PG_VERSION_NUM >= 140000
+                       read_only_tree,
+#endif
+                       context, parameters, environment, receiver, completion);
+}
+
+// ---- logical decoding ----------------------------------------------------------------------------------------------
+
+static const PQcommMethods* next_methods;
+static PQcommMethods methods;
+
+// A standby does not know who is synchronous.
+static bool decodes_on_primary(void) {
+  return MyReplicationSlot != NULL && SlotIsLogical(MyReplicationSlot) && !RecoveryInProgress();
+}
+
+static void set_synchronous_commit(int level) {
+  synchronous_commit = level;
+  assign_synchronous_commit(level, NULL);
+}
+
+// Waits as a commit does, until the standbys have all WAL that is flushed here: decoding reads no other. Returns its
+// end.
+static XLogRecPtr wait_for_standbys(void) {
+  static XLogRecPtr confirmed = InvalidXLogRecPtr;
+#if PG_VERSION_NUM >= 150000
+  const XLogRecPtr flushed = GetFlushRecPtr(NULL);
+#else
+  const XLogRecPtr flushed = GetFlushRecPtr();
+#endif
+  const int level = synchronous_commit;
+  bool was_cancelled = false;
+
+  if (flushed <= confirmed) return confirmed;  // or the latch below would have an idle sender send keep-alives for ever
+  block_cancels();
+  was_cancelled = QueryCancelPending;
+  QueryCancelPending = false;
+  set_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);  // the consumer's own level is for its own commits
+  HOLD_INTERRUPTS();
+  SyncRepWaitForLSN(flushed, false);
+  RESUME_INTERRUPTS();
+  set_synchronous_commit(level);
+  QueryCancelPending = was_cancelled;
+  unblock_cancels();
+  if (ProcDiePending)
+    ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
+                    errmsg("terminating logical decoding, which was waiting for synchronous replication")));
+  SetLatch(MyLatch);  // the wait may have used up a wake-up that was meant for our caller
+  confirmed = flushed;
+  return confirmed;
+}
+
+// A WAL sender puts changes and keep-alives this way. Both come of the record that begins at sentPtr, or of earlier
+// ones, and a consumer goes on from the position in either.
+static void put_when_confirmed(char type, const char* message, size_t length) {
+  static XLogRecPtr whole_records_end = InvalidXLogRecPtr;  // on the standbys
+
+  // A consumer that is named as a synchronous standby would wait for itself.
+  if (am_walsender && decodes_on_primary() && MyWalSnd->sentPtr >= whole_records_end &&
+      MyWalSnd->sync_standby_priority == 0) {
+    const XLogRecPtr confirmed = wait_for_standbys();
+
+    // A flush ends with a record or with a page. In the second case only the present record is known to be whole.
+    whole_records_end = confirmed % XLOG_BLCKSZ != 0 ? confirmed : Min(MyWalSnd->sentPtr + 1, confirmed);
+  }
+  next_methods->putmessage_noblock(type, message, length);
+}
+
+// pg_logical_slot_get_changes() and its like have no hook. But they reset all caches after they have fixed how far they
+// will read, and before they read or consume anything (logicalfuncs.c).
+static void on_cache_reset(Datum arg, Oid relation) {
+  if (relation == InvalidOid && !am_walsender && decodes_on_primary()) (void)wait_for_standbys();
+}
+
+// ---- loading -------------------------------------------------------------------------------------------------------
+
+void _PG_init(void) {
+  static bool is_loaded = true;
+  const char* site_libraries = getenv("MATRIARCH_SITE_LIBRARIES");
+
+  if (!process_shared_preload_libraries_in_progress)
+    ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+                    errmsg("matriarch_commits must be loaded by shared_preload_libraries")));
+  DefineCustomBoolVariable("matriarch.commits_protected", "Shows that matriarch_commits is loaded.", NULL, &is_loaded,
+                           true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+  // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
+  if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);
+
+  RegisterXactCallback(on_transaction_event, NULL);
+  next_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+  ProcessUtility_hook = on_utility;
+  CacheRegisterRelcacheCallback(on_cache_reset, (Datum)0);
+  next_methods = PqCommMethods;
+  methods = *next_methods;
+  methods.putmessage_noblock = put_when_confirmed;
+  PqCommMethods = &methods;
+
+  if (getenv("MATRIARCH_TRIAL_LOAD") != NULL) proc_exit(0);
+}

@@ -1,0 +1,223 @@
+"""preload/matriarch_commits in a server of its own, whose synchronous standby never comes."""
+import select
+import shutil
+import subprocess
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import psycopg2
+import psycopg2.extras
+import pytest
+from herd import system
+
+pytestmark = pytest.mark.smoke
+MOMENT_S = 0.4  # in which what is wrongly let through would arrive
+ACTIVITY = "SELECT backend_type, wait_event, query FROM pg_stat_activity"
+
+
+class Server:
+    def __init__(self, build):
+        self.directory = system.owned_directory(Path(tempfile.mkdtemp(prefix="library-", dir="/tmp")))
+        self.run("initdb", "-N", "-A", "trust", "-U", "postgres")
+        major = (self.directory / "data/PG_VERSION").read_text().strip()
+        library = shutil.copy(build / f"matriarch_commits-{major}.so", self.directory)
+        with open(self.directory / "data/postgresql.conf", "a") as file:
+            file.write(f"listen_addresses = ''\nunix_socket_directories = '{self.directory}'\nshared_preload_libraries = '{library}'\n"
+                       "wal_level = logical\nmax_prepared_transactions = 2\nautovacuum = off\n")
+        self.run("pg_ctl", "start", "-l", "log")
+        self.pool = ThreadPoolExecutor()
+
+    def run(self, program, *words):
+        subprocess.run([*system.unprivileged(), system.POSTGRES_BIN / program, "-D", "data", *words], cwd=self.directory, check=True,
+                       stdout=subprocess.DEVNULL, timeout=60)
+
+    def connect(self, **more):
+        connection = psycopg2.connect(host=str(self.directory), user="postgres", **more)
+        if "connection_factory" not in more:
+            connection.autocommit = True
+        return connection
+
+    def ask(self, sql):
+        """Its commit waits for nobody."""
+        connection = self.connect(options="-c synchronous_commit=local")
+        try:
+            return execute(connection, sql)
+        finally:
+            connection.close()
+
+    def name_standby(self, name):
+        self.ask(f"ALTER SYSTEM SET synchronous_standby_names = '{name}'")
+        self.ask("SELECT pg_reload_conf()")
+        system.wait_until(lambda: self.ask("SHOW synchronous_standby_names") == [(name,)], 10, "the names are read")
+        self.ask("CHECKPOINT")  # the checkpointer tells the others
+
+    def waiting(self):
+        return system.wait_until(lambda: self.ask("SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"), 10,
+                                 lambda: f"somebody waits: {self.ask(ACTIVITY)}")[0][0]
+
+
+def execute(connection, sql):
+    with connection.cursor() as cursor:
+        cursor.execute(sql)
+        return cursor.fetchall() if cursor.description else None
+
+
+@pytest.fixture(scope="module")
+def running(build):
+    server = Server(build)
+    yield server
+    server.run("pg_ctl", "stop", "-m", "immediate")
+    shutil.rmtree(server.directory)
+
+
+@pytest.fixture
+def server(running):
+    running.ask("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+    running.ask("DROP TABLE IF EXISTS t; CREATE TABLE t (id int)")
+    running.ask("CREATE OR REPLACE PROCEDURE twice() LANGUAGE plpgsql AS 'BEGIN INSERT INTO t VALUES (1); COMMIT; PERFORM pg_sleep(60); END'")
+    running.ask("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
+    running.name_standby("absent")
+    yield running
+    running.name_standby("")
+    running.ask("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots")
+    system.wait_until(lambda: not running.ask("SELECT FROM pg_replication_slots WHERE active"), 10, "the consumer is gone")
+
+
+def outlasts_a_cancel(server, connection, sql):
+    answer = server.pool.submit(execute, connection, sql)
+    pid = server.waiting()
+    connection.cancel()
+    time.sleep(MOMENT_S)
+    assert not answer.done() and server.waiting() == pid
+    return answer
+
+
+@pytest.mark.parametrize("before, commit", [("", "INSERT INTO t VALUES (1)"), ("BEGIN; INSERT INTO t VALUES (1)", "COMMIT"),
+                                            ("SET synchronous_commit = local; BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'a'", "COMMIT PREPARED 'a'")])
+def test_a_cancelled_commit_stays_hidden_and_succeeds_with_its_standby(server, before, commit):
+    client = server.connect()
+    execute(client, before or "SELECT")
+    execute(client, "RESET synchronous_commit; SET log_min_duration_statement = 0")  # whose line would notice a cancel that is left over
+    answer = outlasts_a_cancel(server, client, commit)
+    assert server.ask("SELECT * FROM t") == []
+    server.name_standby("")
+    answer.result(10)
+    assert execute(client, "SELECT * FROM t") == [(1,)] and not client.notices
+
+
+def test_so_do_prepare_and_its_rollback(server):
+    client = server.connect()
+    for sql in ("BEGIN; INSERT INTO t VALUES (1); PREPARE TRANSACTION 'b'", "ROLLBACK PREPARED 'b'"):
+        server.name_standby("absent")
+        answer = outlasts_a_cancel(server, client, sql)
+        server.name_standby("")
+        answer.result(10)
+
+
+def test_a_procedure_is_cancelled_only_after_its_commit(server):
+    answer = outlasts_a_cancel(server, server.connect(options="-c statement_timeout=200"), "CALL twice()")
+    assert server.ask("SELECT * FROM t") == []
+    server.name_standby("")
+    assert isinstance(answer.exception(10), psycopg2.errors.QueryCanceled) and server.ask("SELECT * FROM t") == [(1,)]
+
+
+@pytest.mark.parametrize("fails", [["COMMIT PREPARED 'unknown'"], ["BEGIN", "SAVEPOINT s", "COMMIT PREPARED 'unknown'"]])
+def test_cancels_work_again_after_a_commit_that_failed(server, fails):
+    client = server.connect(options="-c statement_timeout=200")
+    with pytest.raises(psycopg2.Error):
+        for sql in fails:
+            execute(client, sql)
+    if len(fails) > 1:
+        execute(client, "ROLLBACK TO s")
+    with pytest.raises(psycopg2.errors.QueryCanceled):
+        execute(client, "SELECT pg_sleep(10)")
+
+
+def test_a_session_that_is_ended_reports_no_success(server):
+    answer = server.pool.submit(execute, server.connect(), "INSERT INTO t VALUES (1)")
+    server.ask(f"SELECT pg_terminate_backend({server.waiting()})")
+    assert isinstance(answer.exception(10), psycopg2.Error)
+
+
+def test_a_fast_stop_does_not_wait_for_the_commit(server):
+    answer = server.pool.submit(execute, server.connect(), "INSERT INTO t VALUES (1)")
+    server.waiting()
+    server.run("pg_ctl", "restart", "-m", "fast", "-t", "20", "-l", "log")
+    assert isinstance(answer.exception(10), psycopg2.Error)
+
+
+def stream(server, **more):
+    cursor = server.connect(connection_factory=psycopg2.extras.LogicalReplicationConnection, **more).cursor()
+    cursor.start_replication("changes", decode=True)
+    return cursor
+
+
+def reads_the_insert(cursor, seconds):
+    end = time.monotonic() + seconds
+    while (left := end - time.monotonic()) > 0:
+        message = cursor.read_message()
+        if message and "INSERT" in message.payload:
+            return True
+        if not message:
+            select.select([cursor], [], [], left)
+    return False
+
+
+@pytest.mark.parametrize("level", ["on", "local"])
+def test_a_stream_gets_neither_the_change_nor_its_position(server, level):
+    server.name_standby("")
+    cursor = stream(server, options=f"-c synchronous_commit={level}")
+    server.ask("INSERT INTO t VALUES (0)")
+    assert reads_the_insert(cursor, 10)
+    server.name_standby("absent")
+    [(before,)] = server.ask("SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint")
+    server.ask("INSERT INTO t VALUES (1)")
+    pid = server.waiting()
+    server.ask(f"SELECT pg_cancel_backend({pid})" if level == "local" else "SELECT")
+    cursor.send_feedback(reply=True, force=True)
+    assert not reads_the_insert(cursor, MOMENT_S) and cursor.wal_end <= before
+    if level == "on":
+        server.name_standby("")
+        assert reads_the_insert(cursor, 10)
+
+
+def test_an_idle_sender_sleeps(server):
+    server.name_standby("")
+    cursor = stream(server)
+    server.ask("INSERT INTO t VALUES (1)")
+    assert reads_the_insert(cursor, 10)
+    statistics = Path(f"/proc/{cursor.connection.get_backend_pid()}/schedstat")
+    before_ns = int(statistics.read_text().split()[0])
+    reads_the_insert(cursor, MOMENT_S)
+    assert int(statistics.read_text().split()[0]) - before_ns < MOMENT_S * 1e9 / 20
+
+
+def test_a_sender_that_is_ended_lets_nothing_out(server):
+    server.ask("INSERT INTO t VALUES (1)")
+    cursor = stream(server)
+    server.ask(f"SELECT pg_terminate_backend({server.waiting()})")
+    with pytest.raises(psycopg2.Error):
+        assert not reads_the_insert(cursor, 10)
+
+
+def test_a_consumer_that_is_the_synchronous_standby_does_not_wait_for_itself(server):
+    cursor = stream(server, application_name="absent")
+    server.ask("INSERT INTO t VALUES (1)")
+    assert reads_the_insert(cursor, 10)
+
+
+@pytest.mark.parametrize("function", ["get_changes", "peek_changes", "get_binary_changes"])
+def test_polling_waits_before_it_consumes(server, function):
+    server.ask("INSERT INTO t VALUES (1)")
+    position = server.ask("SELECT confirmed_flush_lsn FROM pg_replication_slots")
+    answer = server.pool.submit(server.ask, f"SELECT count(*) FROM pg_logical_slot_{function}('changes', NULL, NULL, 'skip-empty-xacts', '1')")
+    server.waiting()
+    assert server.ask("SELECT confirmed_flush_lsn FROM pg_replication_slots") == position
+    server.name_standby("")
+    assert answer.result(10) == [(3,)]
+
+
+def test_it_says_that_it_is_loaded(server):
+    assert server.ask("SHOW matriarch.commits_protected") == [("on",)]
