@@ -56,11 +56,16 @@ bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::D
   if (!slot.failover) return !is_permanent(slot, dynamic);
   // Such a slot is PostgreSQL's to copy.
   const auto& copies = standby.live.logical_slots;
-  return standby.live.has_positions && copies &&
-         std::none_of(copies->begin(), copies->end(), [&](const LiveSlot& copy) { return copy.name == slot.name; });
+  const auto is_its_copy = [&](const LiveSlot& copy) { return copy.name == slot.name && copy.is_lasting; };
+  return standby.live.has_positions && copies && std::ranges::none_of(*copies, is_its_copy) &&
+         !says_it_lacks(standby, slot.name);
 }
 
 }  // namespace
+
+bool says_it_lacks(const MemberFacts& standby, const std::string& slot) {
+  return (", " + model::text_at(standby.stored.data, "lacks_slots") + ",").find(" " + slot + ",") != std::string::npos;
+}
 
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
   const auto* leader = facts.leader();

@@ -11,7 +11,10 @@ struct UnkeptSlot {
   std::string remedy;  // the command that keeps it, without the program
 };
 
-// Not the permanent ones that a standby has yet to copy: its member key tells of those.
+// By its member key: it is set to get a copy, and has none yet.
+bool says_it_lacks(const MemberFacts& standby, const std::string& slot);
+
+// Not those that a standby says it lacks.
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts);
 
 }  // namespace matriarch::checks

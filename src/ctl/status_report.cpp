@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "checks/backups.hpp"
+#include "checks/consumers.hpp"
 #include "checks/outlook.hpp"
 #include "checks/reach.hpp"
 #include "checks/takeover_time.hpp"
@@ -298,10 +299,29 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement, bool te
   return text + labelled("next", next) + labelled("unknown", unknown_lines(judgement));
 }
 
+std::vector<std::string> consumer_lines(const Facts& facts) {
+  std::vector<std::string> lines;
+  if (std::string promised = checks::consumer_guarantee_of(facts); !promised.empty()) lines.push_back("consumers " + promised);
+  for (const auto& consumer : checks::consumers_of(facts)) {
+    lines.push_back(fmt::format("{} is {} behind{}{}", consumer.slot.name, checks::bytes_text(consumer.lag_bytes), consumer.slot.active ? "" : ", not connected",
+                                consumer.is_on_standby ? ", and unprotected: it reads from the standby " + consumer.member : ""));
+  }
+  return lines;
+}
+
+json::array consumers_json(const Facts& facts) {
+  json::array rows;
+  for (const auto& consumer : checks::consumers_of(facts)) {
+    rows.push_back({{"slot", consumer.slot.name}, {"database", consumer.slot.database}, {"member", consumer.member}, {"connected", consumer.slot.active},
+                    {"lag_bytes", consumer.lag_bytes}, {"on_standby", consumer.is_on_standby}});
+  }
+  return rows;
+}
+
 std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events) {
   std::string text = verdict_text(facts, judgement, true);
   if (facts.store_answered()) {
-    text += labelled("commits", {judgement.guarantee});
+    text += labelled("commits", {judgement.guarantee}) + labelled("slots", consumer_lines(facts));
     if (facts.members.size() + facts.lost.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
     std::vector<std::string> blocked;
     for (const auto& candidate : judgement.candidates) {
@@ -355,6 +375,8 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["changed"] = or_null(change_line(facts));
   document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
   document["guarantee"] = judgement.guarantee;
+  document["consumer_guarantee"] = or_null(checks::consumer_guarantee_of(facts));
+  document["consumers"] = consumers_json(facts);
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};
   if (facts.store_members) {
     const auto& silent = facts.store_members->silent_voters;

@@ -41,6 +41,8 @@ const StateField kStateFields[] = {
     {kInPatroni, "connecting", &MemberState::is_connecting},
     {"postgres", "synchronous_standby_names_overridden", &MemberState::sync_names_overridden, Written::kAlways},
     {"postgres", "logical_slots", &MemberState::logical_slots},
+    {"postgres", "protects_commits", &MemberState::protects_commits},
+    {"postgres", "library_trouble", &MemberState::library_trouble},
     {"postgres", "synchronous_commit", &MemberState::synchronous_commit, Written::kAlways},
     {"postgres", "cannot_compare", &MemberState::cannot_compare, Written::kAlways},
     {"postgres", "complaint", &MemberState::complaint, Written::kAlways},
@@ -76,7 +78,10 @@ json::value written_form(const LogicalSlots& slots) {
                                 {"database", slot.database},
                                 {"plugin", slot.plugin},
                                 {"active", slot.active},
-                                {"failover", slot.failover}});
+                                {"failover", slot.failover},
+                                {"lasting", slot.is_lasting},
+                                {"confirmed_flush_lsn", slot.confirmed_flush_lsn.value},
+                                {"resumed_from", slot.resumed_from.value}});
   }
   return rows;
 }
@@ -92,6 +97,8 @@ bool read_value(const json::value& value, T& into) {
   if (read) into = *read;
   return read.has_value();
 }
+template <typename T>
+bool read_at(const json::object& object, std::string_view key, T& into);
 bool read_value(const json::value& value, LogicalSlots& into) {
   if (!value.is_array()) return false;
   for (const auto& row : value.get_array()) {
@@ -104,6 +111,9 @@ bool read_value(const json::value& value, LogicalSlots& into) {
                     .plugin = text_at(*slot, "plugin"),
                     .active = is_set("active"),
                     .failover = is_set("failover")});
+    read_at(*slot, "lasting", into.back().is_lasting);
+    read_at(*slot, "confirmed_flush_lsn", into.back().confirmed_flush_lsn.value);
+    read_at(*slot, "resumed_from", into.back().resumed_from.value);
   }
   return true;
 }

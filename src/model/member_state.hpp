@@ -48,6 +48,8 @@ struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in th
   std::string synchronous_commit;
   bool sync_names_overridden = false;                               // by ALTER SYSTEM
   std::optional<std::vector<PhysicalOrLogicalSlot>> logical_slots;  // nothing: it does not tell
+  std::optional<bool> protects_commits;                             // the same
+  std::string library_trouble;                                      // why it does not
   std::int64_t disk_used = 0;                                       // percent
   std::optional<double> takes_no_connections_for;                   // seconds
   std::optional<double> commits_wait_for;                           // seconds

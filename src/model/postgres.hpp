@@ -94,6 +94,8 @@ struct PhysicalOrLogicalSlot {
   bool active = false;
   bool has_xmin = false;
   bool failover = false;  // from version 17: synchronised by the servers themselves
+  bool is_lasting = true;  // not invalidated, and no copy that a promotion would drop
+  Lsn resumed_from;        // its consumer came back from this position, which this primary never had; 0: it did not
   bool operator==(const PhysicalOrLogicalSlot&) const = default;
 };
 
@@ -178,6 +180,9 @@ struct PostgresNode {
   std::vector<WalSender> wal_senders;
   std::vector<PhysicalOrLogicalSlot> slots;
   std::vector<std::string> slots_to_copy;  // permanent logical slots that the leader has and this standby lacks
+  bool syncs_slots = false;              // sync_replication_slots
+  bool protects_commits = false;         // it has loaded preload/matriarch_commits
+  std::string library_trouble;           // why it was started without, although that was asked for
   std::string complaint;                 // why it does not run, or receives no WAL, in the server's own words; empty: it said nothing
   bool awaits_other_timeline = false;    // standby: its upstream is not on the timeline that it asks for
   bool upstream_lacks_wal = false;       // standby: its upstream does not have what comes next here

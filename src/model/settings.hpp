@@ -73,6 +73,8 @@ struct DynamicSettings {
   bool synchronous_mode_strict = false;
   int synchronous_node_count = 1;
   CrossSite synchronous_cross_site = CrossSite::kAny;
+  bool protect_commits = false;                    // servers start with preload/matriarch_commits
+  bool manage_synchronized_standby_slots = false;
   bool failsafe_mode = false;
   bool pause = false;
   MaintenanceNote pause_note;
@@ -95,6 +97,7 @@ struct DynamicSettings {
   bool use_slots = true;
   boost::json::object document;                    // the accepted document, as in the store
   bool synchronous() const { return synchronous_mode != SynchronousMode::kOff && !standby_cluster; }
+  bool manages_standby_slots() const { return manage_synchronized_standby_slots && synchronous() && use_slots; }
   bool operator==(const DynamicSettings&) const = default;
 };
 

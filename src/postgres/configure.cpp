@@ -164,6 +164,9 @@ asio::awaitable<void> learn_pending_restart(Site& site) {
     co_return;
   }
   auto pending = waiting_for_restart(*rows, site.configuration.parameters);
+  const bool protects = site.board.now().protects_commits, is_asked_to = site.settings->dynamic.protect_commits;
+  const bool has_just_failed = is_asked_to && !site.board.now().library_trouble.empty();
+  if (protects != is_asked_to && !has_just_failed) pending["matriarch.protect_commits"] = {protects ? "on" : "off", is_asked_to ? "on" : "off"};
   for (const auto& [name, values] : pending) {
     if (!site.board.now().pending_restart.contains(name)) {
       site.info(fmt::format("Changed {} from '{}' to '{}' (restart might be required)", name, values.first, values.second));

@@ -190,6 +190,8 @@ void Instance::on_change(std::function<void(std::string)> callback) { site_->boa
 void Instance::apply_settings(std::shared_ptr<const model::Settings> settings) {
   const bool differs = !(settings->postgresql == site_->settings->postgresql) || settings->dynamic.synchronous() != site_->settings->dynamic.synchronous() ||
                        settings->dynamic.synchronous_mode_strict != site_->settings->dynamic.synchronous_mode_strict ||
+                       settings->dynamic.protect_commits != site_->settings->dynamic.protect_commits ||
+                       settings->dynamic.manages_standby_slots() != site_->settings->dynamic.manages_standby_slots() ||
                        settings->dynamic.pause != site_->settings->dynamic.pause;
   site_->settings = std::move(settings);
   if (!differs || !site_->is_running()) return;

@@ -143,10 +143,13 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   const auto replication_before = site->board.now().replication_state;
   site->observed.status = *status;
   site->observed.archive_mode = status->archive_mode;
+  for (const std::string& slot : site->observed.consumers.look(*status))
+    site->journal.event("consumer_ahead", {{"slot", slot}, {"promoted_at", model::format_lsn(status->replayed)}});
   site->board.change([&](model::PostgresNode& node) {
     const auto before = std::pair(node.lsn, node.postmaster_start_time);
     const bool is_busy = status->replayed != node.replayed || !status->replay_held_by.empty();
     apply(*status, node);
+    site->observed.consumers.mark(node.slots);
     node.observed_at = boot_now();
     if (is_busy) node.replay_busy_at = node.observed_at;
     const bool streams = node.replication_state == model::ReplicationState::kStreaming && has_lasted(*site, status->receiver.pid);

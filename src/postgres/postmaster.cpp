@@ -11,6 +11,7 @@
 #include <boost/system/system_error.hpp>
 #include <fmt/format.h>
 
+#include "postgres/commit_library.hpp"
 #include "postgres/complaint.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/disk.hpp"
@@ -150,10 +151,13 @@ asio::awaitable<void> follow(std::shared_ptr<Site> site, ProcessId process) {
   };
   const Watching files = co_await watch_file(site->files, site->data_directory(), stir);
   std::optional<std::chrono::steady_clock::time_point> asked_first;  // since it has been starting
+  bool has_written_options = false;                                  // it does so before it tells a status
   while (site->postmaster.is(process) && !site->closed) {
     const std::uint64_t seen = site->postmaster.stirred.count();
     co_await read_file_of_postmaster(*site, process);
     if (!site->postmaster.is(process)) break;
+    if (site->postmaster.file.status != PostmasterStatus::kUnknown && !std::exchange(has_written_options, true))
+      asio::co_spawn(site->executor, take_library_out_of_options(site), asio::detached);
     const bool says_ready = site->postmaster.file.status == PostmasterStatus::kReady;
     const bool was_starting = site->board.now().is_starting();
     if (!was_starting || !says_ready) asked_first.reset();

@@ -24,7 +24,7 @@ Prepared prepare_single_user(const std::string& data_directory, int major_versio
     return {.error = "an earlier rewind did not end: the data stays until a new copy replaces it"};
   std::map<std::string, std::string> settings;
   if (const auto content = system::read_file(data_directory + "/postmaster.opts", 1 << 20)) {
-    for (const auto& [name, value] : parse_postmaster_options(*content)) settings[name] = value;
+    for (const auto& [name, value] : parse_postmaster_options(without_commit_library(*content))) settings[name] = value;
   }
   for (const auto& [name, value] : session_settings({.version = major_version, .is_superuser = true}))
     settings[name] = value;

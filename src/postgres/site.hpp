@@ -24,6 +24,7 @@
 #include "postgres/process/server_log.hpp"
 #include "postgres/connection/session.hpp"
 #include "postgres/connection/upstream_probe.hpp"
+#include "postgres/formats/returning_consumers.hpp"
 #include "postgres/formats/slot_row.hpp"
 #include "postgres/formats/status_query.hpp"
 #include "postgres/process/waiting.hpp"
@@ -100,6 +101,7 @@ struct Observed {
   model::Instant receiver_seen_at{};                // for the first time
   Event replication_ended;                          // a WAL sender, or the receiver
   std::set<std::string> confirmed_while_waiting;    // process and positions of each synchronous sender that was behind while commits waited
+  ReturningConsumers consumers;
 
   void forget_processes() {
     status.reset();
@@ -107,6 +109,7 @@ struct Observed {
     sender_ends.clear();
     receiver_end = {};
     confirmed_while_waiting.clear();
+    consumers = {};
   }
 };
 

@@ -1,5 +1,7 @@
 #include "postgres/slots.hpp"
 
+#include <signal.h>
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -10,6 +12,7 @@
 #include "postgres/observe.hpp"
 #include "postgres/formats/slot_plan.hpp"
 #include "postgres/formats/text.hpp"
+#include "system/process.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -157,6 +160,26 @@ asio::awaitable<void> keep_from_expiring(Site& site, const Wanted& wanted, SlotP
   }
 }
 
+// The copy of a failover slot is finished when the original has moved past where the copy began. That takes new records of
+// the running transactions, which come every 15 s at most, and a look of the standby's worker, which sleeps for up to 30 s.
+asio::awaitable<void> hasten_synchronised_copies(Site& site, const model::Cluster& cluster) {
+  const auto& node = site.board.now();
+  const auto lacks_slots = [&](const auto& member) { return member.second.data.contains("lacks_slots") && (node.is_primary || member.first == site.settings->name); };
+  if (std::ranges::none_of(cluster.members, lacks_slots)) co_return;
+  const bool is_read = std::ranges::any_of(node.slots, [](const auto& slot) { return slot.failover && slot.active; });
+  if (node.is_primary && is_read) {
+    std::string sql = "SELECT pg_catalog.pg_log_standby_snapshot()";
+    std::vector<std::string> parameters;
+    co_await run(site, std::move(sql), std::move(parameters), "Failed to log the running transactions");
+  } else if (!node.is_primary && node.syncs_slots) {
+    std::string sql = "SELECT pid FROM pg_catalog.pg_stat_get_activity(NULL) WHERE backend_type = 'slotsync worker'";
+    const auto rows = co_await site.session.query(std::move(sql), deadline_in(model::Milliseconds(3000)));
+    if (!rows || rows->empty()) co_return;  // it is about to start, and then looks at once
+    const auto worker = system::open_pidfd(to_number<int>(rows->front().front().value_or("")).value_or(0));
+    if (worker) (void)system::send_signal(*worker, SIGHUP);  // ESRCH: the same
+  }
+}
+
 asio::awaitable<void> follow_feedback_rule(std::shared_ptr<Site> site, bool needed) {
   if (site->configuration.hot_standby_feedback == needed) co_return;
   site->configuration.hot_standby_feedback = needed;
@@ -187,6 +210,7 @@ asio::awaitable<Outcome> sync_slots(std::shared_ptr<Site> site, std::shared_ptr<
   co_await change_physical(*site, plan);
   co_await change_logical(site, plan, wanted.slots);
   co_await follow_feedback_rule(site, needs_feedback);
+  co_await hasten_synchronised_copies(*site, *view);
   // Not before the primary is told to keep what their decoding needs.
   site->board.change([&](model::PostgresNode& n) { n.slots_to_copy = plan.copy_logical; });
   const bool changed = !plan.drop.empty() || !plan.create_physical.empty() || !plan.create_logical.empty();

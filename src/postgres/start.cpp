@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "postgres/archive_gate.hpp"
+#include "postgres/commit_library.hpp"
 #include "postgres/complaint.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/disk.hpp"
@@ -18,6 +19,7 @@
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/divergence.hpp"
 #include "postgres/formats/text.hpp"
+#include "system/process.hpp"
 
 extern char** environ;  // NOLINT: as POSIX declares it
 
@@ -126,10 +128,15 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
   site->postmaster.state_changed.notify_all();
 }
 
-asio::awaitable<model::Result<ProcessId, std::string>> launch(std::shared_ptr<Site> site, std::vector<std::string> arguments, Found found) {
+asio::awaitable<model::Result<ProcessId, std::string>> launch(std::shared_ptr<Site> site, std::vector<std::string> arguments, Found found,
+                                                             std::optional<Preload> preload) {
   LaunchRequest request{.argv = {site->program("postgres"), "-D", site->data_directory(), "--config-file=" + site->paths().conf()},
                         .environment = postmaster_environment(found, site->postgresql().replication.password), .working_directory = site->directory.real_path};
   request.argv.insert(request.argv.end(), arguments.begin(), arguments.end());
+  if (preload) {
+    request.argv.push_back(preload->argument);
+    request.environment.push_back(preload->variable);
+  }
   const auto birth = std::make_shared<Birth>();
   const Expecting expecting{birth};
   asio::co_spawn(site->executor, make_postmaster(site, birth, std::move(request)), asio::detached);
@@ -144,6 +151,34 @@ asio::awaitable<model::Result<ProcessId, std::string>> launch(std::shared_ptr<Si
 bool can_start_without_archive(const Site& site, const StartRequest& request) {
   const bool can_stream = request.upstream && !request.upstream->host.empty();
   return request.role != model::PostgresRole::kPrimary && !request.keeps_recovery && (can_stream || !site.directory.has_backup_label);
+}
+
+struct Attempt {
+  Outcome outcome;
+  bool gave_up = false;  // the server ended by itself: nobody stopped or killed it
+};
+
+asio::awaitable<Attempt> attempt_start(std::shared_ptr<Site> site, const StartRequest& request, std::vector<std::string> arguments, std::optional<Preload> preload) {
+  const std::uint64_t fences = site->fences;
+  const Found found = co_await look_for_postmaster(*site);
+  const auto launched = co_await launch(site, arguments, found, std::move(preload));
+  if (!launched) co_return Attempt{failure(fmt::format("could not start {}: {}", site->program("postgres"), launched.error()))};
+  const Deadline deadline = deadline_in(request.timeout.value_or(std::max(site->postgresql().pg_ctl_timeout, model::Milliseconds(1))));
+  auto outcome = Outcome();
+  bool was_stopped = false;
+  if (follow_postmaster(site, *launched)) {
+    if (can_start_without_archive(*site, request)) skip_archive(site);
+    outcome = co_await await_running(site, *launched, deadline);
+    was_stopped = site->postmaster.end_expected;
+  } else {
+    const auto how = site->launcher.exit_of(*launched);
+    outcome = failure(fmt::format("PostgreSQL ended at once ({})", how.value_or("its exit status is not known")));
+  }
+  if (outcome || outcome.error().still_starting) co_return Attempt{outcome};
+  const bool was_killed = site->launcher.exit_of(*launched) == system::describe({.by_signal = true, .value = SIGKILL});
+  outcome.error().what += co_await why_it_did_not_start(site, std::move(arguments));
+  co_await clear_locks_for_next_start(*site);
+  co_return Attempt{outcome, !was_stopped && !was_killed && fences == site->fences};
 }
 
 asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const StartRequest& request) {
@@ -174,22 +209,13 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   if (!written) co_return failure(written.error());
   site->board.change([&](model::PostgresNode& node) { node.pending_restart = written->pending_restart; });
 
-  const Found found = co_await look_for_postmaster(*site);
-  const auto launched = co_await launch(site, written->arguments, found);
-  if (!launched) co_return failure(fmt::format("could not start {}: {}", site->program("postgres"), launched.error()));
-  const Deadline deadline = deadline_in(request.timeout.value_or(std::max(site->postgresql().pg_ctl_timeout, model::Milliseconds(1))));
-  auto outcome = tl::expected<void, ports::PostgresError>();
-  if (follow_postmaster(site, *launched)) {
-    if (can_start_without_archive(*site, request)) skip_archive(site);
-    outcome = co_await await_running(site, *launched, deadline);
-  } else {
-    const auto how = site->launcher.exit_of(*launched);
-    outcome = failure(fmt::format("PostgreSQL ended at once ({})", how.value_or("its exit status is not known")));
-  }
-  if (outcome || outcome.error().still_starting) co_return outcome;
-  outcome.error().what += co_await why_it_did_not_start(site, written->arguments);
-  co_await clear_locks_for_next_start(*site);
-  co_return outcome;
+  const std::optional<Preload> preload = co_await prepare_commit_library(*site);
+  const Attempt first = co_await attempt_start(site, request, written->arguments, preload);
+  if (!preload || !first.gave_up) co_return first.outcome;
+  note_library_trouble(*site, "with it, " + first.outcome.error().what);
+  site->set_state(request.state);
+  const Attempt second = co_await attempt_start(site, request, written->arguments, std::nullopt);
+  co_return second.outcome;
 }
 
 }  // namespace

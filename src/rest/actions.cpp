@@ -113,6 +113,18 @@ asio::awaitable<Answer> Actions::unschedule_restart() {
   co_return plain(std::move(reply));
 }
 
+// What there is to be seen then.
+asio::awaitable<Reading> Actions::await_slots(HandoverOrder order) {
+  constexpr model::Milliseconds kForCopies{8'000};
+  const auto deadline = std::chrono::steady_clock::now() + kForCopies;
+  while (true) {
+    Reading reading = readings_.now();
+    const auto left = std::chrono::ceil<model::Milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (!reading.cluster() || !awaits_slots(order, *reading.cluster(), reading.dynamic()) || left.count() <= 0) co_return reading;
+    co_await published_.wait(left);
+  }
+}
+
 // The refusal when the store or the members themselves say that there is nobody to hand over to.
 asio::awaitable<std::optional<Answer>> Actions::find_no_candidate(HandoverOrder order, Reading reading) {
   const auto asked = candidates_to_ask(order, *reading.cluster(), reading.dynamic());
@@ -128,7 +140,7 @@ asio::awaitable<std::optional<Answer>> Actions::find_no_candidate(HandoverOrder 
 asio::awaitable<Answer> Actions::hand_over(net::HttpRequest request, bool asked_as_switchover, std::string author) {
   const auto body = required_object(request);
   if (!body) co_return body.error();
-  const Reading reading = readings_.now();
+  Reading reading = readings_.now();
   if (!reading.cluster()) co_return no_store();
   const auto order = check_handover(*body, asked_as_switchover, reading.dynamic().pause, reading.wall_now);
   if (!order) co_return order.error();
@@ -138,6 +150,8 @@ asio::awaitable<Answer> Actions::hand_over(net::HttpRequest request, bool asked_
     journal_.log(ports::Level::kWarning, "received failover request with leader specified - performing switchover instead");
   }
   if (!order->schedule) {
+    reading = co_await await_slots(*order);
+    if (!reading.cluster()) co_return no_store();
     const auto refused = co_await find_no_candidate(*order, reading);
     if (refused) co_return *refused;
   }

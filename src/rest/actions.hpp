@@ -41,6 +41,7 @@ class Actions {
   boost::asio::awaitable<Answer> restart(net::HttpRequest request);
   boost::asio::awaitable<Answer> unschedule_restart();
   boost::asio::awaitable<Answer> hand_over(net::HttpRequest request, bool asked_as_switchover, std::string author);
+  boost::asio::awaitable<Reading> await_slots(HandoverOrder order);
   boost::asio::awaitable<std::optional<Answer>> find_no_candidate(HandoverOrder order, Reading reading);
   boost::asio::awaitable<Answer> await_outcome(HandoverOrder order, std::shared_ptr<const model::Cluster> before, std::uint64_t last_event);
   std::vector<model::RecordedEvent> events_after(std::uint64_t id) const;

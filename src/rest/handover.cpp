@@ -40,9 +40,19 @@ std::optional<Answer> refuse_without_slots(const HandoverOrder& order, const mod
     const std::string missing = model::text_at(member.data, "lacks_slots");
     if (missing.empty()) return std::nullopt;
     refusal = text(412, fmt::format("switchover is not possible: {} has no copy of the logical slots [{}] yet, so their consumers would miss changes. "
-                                    "Wait for the copy (its events tell why one failed); a failover goes ahead without it", name, missing));
+                                    "`status` says what the copy waits for; a failover goes ahead without it", name, missing));
   }
   return refusal;
+}
+
+std::vector<ports::PeerAddress> members_that_fit(const HandoverOrder& order, const model::Cluster& cluster, const model::DynamicSettings& dynamic) {
+  std::vector<ports::PeerAddress> members;
+  for (const auto& [name, member] : cluster.members) {
+    const bool is_open_to_it = order.site.empty() ? !only_sync_standbys(dynamic) || cluster.sync.is_voter(name) : member.site() == order.site;
+    const bool fits = order.candidate.empty() ? !cluster.is_led_by(name) && is_open_to_it : name == order.candidate;
+    if (fits && !member.api_url.empty()) members.push_back({name, member.api_url});
+  }
+  return members;
 }
 
 // Clients look for the first two words.
@@ -58,18 +68,17 @@ Answer failed(const HandoverOrder& order, const std::vector<model::RecordedEvent
 tl::expected<std::vector<ports::PeerAddress>, Answer> candidates_to_ask(const HandoverOrder& order, const model::Cluster& cluster,
                                                                         const model::DynamicSettings& dynamic) {
   if (auto refused = refuse_by_store(order, cluster, dynamic)) return unexpected(*refused);
-  std::vector<ports::PeerAddress> members;
-  for (const auto& [name, member] : cluster.members) {
-    const bool is_open_to_it = order.site.empty() ? !only_sync_standbys(dynamic) || cluster.sync.is_voter(name) : member.site() == order.site;
-    const bool fits = order.candidate.empty() ? !cluster.is_led_by(name) && is_open_to_it : name == order.candidate;
-    if (fits && !member.api_url.empty()) members.push_back({name, member.api_url});
-  }
+  const auto members = members_that_fit(order, cluster, dynamic);
   if (auto refused = refuse_without_slots(order, cluster, members)) return unexpected(*refused);
   if (!members.empty() || !order.candidate.empty()) return members;
   if (!order.site.empty()) return unexpected(text(412, "switchover is not possible: can not find members in site " + order.site));
   return unexpected(text(412, fmt::format("{} is not possible: {}", order.action(),
                                           only_sync_standbys(dynamic) ? "can not find sync_standby"
                                                                       : "cluster does not have members except leader")));
+}
+
+bool awaits_slots(const HandoverOrder& order, const model::Cluster& cluster, const model::DynamicSettings& dynamic) {
+  return !refuse_by_store(order, cluster, dynamic) && refuse_without_slots(order, cluster, members_that_fit(order, cluster, dynamic));
 }
 
 std::optional<Answer> refuse_without_candidate(const HandoverOrder& order, const std::map<model::MemberName, model::PeerStatus>& answers) {

@@ -30,4 +30,7 @@ std::optional<Answer> outcome(const HandoverOrder& order, const model::Cluster& 
                               const std::vector<model::RecordedEvent>& events);
 Answer outcome_unknown(const HandoverOrder& order, model::Milliseconds waited);
 
+// Whether it is refused only because the candidates lack copies of slots, which may be there in a moment.
+bool awaits_slots(const HandoverOrder& order, const model::Cluster& cluster, const model::DynamicSettings& dynamic);
+
 }  // namespace matriarch::rest

@@ -78,9 +78,14 @@ void describe_server(const Reading& reading, MemberState& state) {
                      .logical = true,
                      .database = slot.database,
                      .plugin = slot.plugin,
+                     .confirmed_flush_lsn = slot.confirmed_flush_lsn,
                      .active = slot.active,
-                     .failover = slot.failover});
+                     .failover = slot.failover,
+                     .is_lasting = slot.is_lasting,
+                     .resumed_from = slot.resumed_from});
   }
+  state.protects_commits = node.protects_commits;
+  state.library_trouble = node.library_trouble;
   if (node.unanswered > 0) state.takes_no_connections_for = seconds_between(node.unanswered_since, reading.now);
   if (commits_wait(node)) state.commits_wait_for = seconds_between(node.commits_hang_since, reading.now);
 }

@@ -1,5 +1,6 @@
 #include "rest/metrics.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <iterator>
@@ -119,6 +120,18 @@ void add_cluster(const Reading& reading, const NodeStatus& status, Page& page) {
   page.add("patroni_failover_priority", "gauge", "Failover priority of this node.", reading.settings->tags.failover_priority());
 }
 
+void add_consumers(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
+  page.add("matriarch_commits_protected", "gauge", "Value is 1 if Postgres runs with the library of matriarch.protect_commits.", status.has_positions && node.protects_commits);
+  const auto is_logical = [](const auto& slot) { return slot.logical; };
+  if (!status.has_positions || !status.is_primary || std::ranges::none_of(node.slots, is_logical)) return;
+  page.describe("matriarch_consumer_lag_bytes", "gauge", "WAL of the primary that the consumer of a logical slot has not confirmed.");
+  for (const auto& slot : node.slots) {
+    if (!slot.logical) continue;
+    page.sample(fmt::format("{}", model::bytes_behind(slot.confirmed_flush_lsn, node.lsn)),
+                fmt::format("slot=\"{}\",database=\"{}\"", escape_label(slot.name), escape_label(slot.database)));
+  }
+}
+
 void add_phases(const FailoverPhases& phases, Page& page) {
   page.describe("matriarch_failover_phase_seconds", "histogram", "Time that each phase of this node's promotions took.");
   for (const auto& [phase, histogram] : phases.histograms()) {
@@ -182,6 +195,7 @@ std::string metrics_text(const Reading& reading, const NodeStatus& status, const
   add_postgres(reading, status, page);
   add_cluster(reading, status, page);
   add_own(reading, status, counters, page);
+  add_consumers(*reading.postgres, status, page);
   return page.take();
 }
 

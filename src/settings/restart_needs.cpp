@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/json_merge.hpp"
+#include "model/quantity.hpp"
 #include "settings/postgresql_section.hpp"
 #include "settings/reader.hpp"
 #include "settings/values.hpp"
@@ -108,6 +109,11 @@ std::map<std::string, std::string> restart_needs(const boost::json::object& befo
   for (const auto& [name, value] : changed) {
     if (auto condition = restart_condition(name)) needs[name] = std::move(*condition);
   }
+  const auto protects = [](const boost::json::object& document) {
+    const auto* value = mapping_at(document, "matriarch").if_contains("protect_commits");
+    return value != nullptr && model::parse_boolean(model::comparison_text(*value)).value_or(false);
+  };
+  if (protects(before) != protects(after)) needs["matriarch.protect_commits"] = "";
   return needs;
 }
 

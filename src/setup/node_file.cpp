@@ -92,7 +92,7 @@ json::object bootstrap_section(Pace pace) {
                                {"loop_wait", 1},
                                {"retry_timeout", is_fast ? 1 : 3},
                                {"synchronous_mode", true},
-                               {"matriarch", json::object{{"failover", failover}}},
+                               {"matriarch", json::object{{"failover", failover}, {"protect_commits", true}}},
                                {"postgresql", postgresql}}},
           {"initdb",
            json::array{json::object{{"encoding", "UTF8"}}, json::object{{"locale", "C.UTF-8"}}, "data-checksums"}}};

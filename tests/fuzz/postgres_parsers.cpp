@@ -25,12 +25,13 @@ namespace {
 void read_row(const std::string& text) {
   std::vector<std::optional<std::string>> row;
   for (const auto cell : pg::split(text, '\x1f')) row.emplace_back(std::string(cell));
-  row.resize(23);
-  if (const auto status = pg::parse_status(row)) {
-    matriarch::model::PostgresNode node;
-    pg::apply(*status, node);
-    expect(node.is_primary == !status->in_recovery);
-  }
+  row.resize(26);
+  const auto status = pg::parse_status(row);
+  expect(status.has_value() == row.front().has_value());  // or the query has another number of columns by now
+  if (!status) return;
+  matriarch::model::PostgresNode node;
+  pg::apply(*status, node);
+  expect(node.is_primary == !status->in_recovery);
 }
 
 void read_settings(const std::string& text) {
@@ -51,6 +52,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)pg::parse_end_of_record(text, text, {0x1511B00});
   if (const auto file = pg::parse_postmaster_file(text)) expect(file->pid > 0);
   (void)pg::parse_postmaster_options(text);
+  expect(pg::without_commit_library(text).size() <= text.size());
   (void)pg::parse_version_output(text);
   (void)pg::parse_major_version(text);
   (void)pg::split_shell_words(text);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/consumers.hpp"
 #include "checks/rows/rows.hpp"
 #include "checks/rows/steps.hpp"
 #include "checks/unkept_slots.hpp"
@@ -98,6 +99,41 @@ std::string lacks_logical_slots(const Look& look, const MemberFacts& member) {
   return fmt::format("has no copy of the logical slots [{}]: if it takes over, their consumers miss changes", missing);
 }
 
+std::optional<Steps> steps_to_finish_copy(const Look& look, const MemberFacts& member) {
+  for (const Consumer& consumer : consumers_of(look.facts)) {
+    if (!consumer.slot.failover || !says_it_lacks(member, consumer.slot.name)) continue;
+    return Steps{{fmt::format("let the consumer of {} read up to now", consumer.slot.name),
+                  "only then does PostgreSQL finish its copy; the standby's log names any other obstacle"}};
+  }
+  return std::nullopt;
+}
+
+Findings consumers_ahead(const Look& look) {
+  Findings findings;
+  for (const Consumer& consumer : consumers_of(look.facts)) {
+    if (!consumer.slot.resumed_from.known()) continue;
+    findings.push_back(
+        {.text = fmt::format("the consumer of slot {} came back from {}, a position that {} never had: it "
+                             "may have changes that never counted, and miss confirmed ones",
+                             consumer.slot.name, model::format_lsn(consumer.slot.resumed_from), consumer.member)});
+  }
+  return findings;
+}
+
+// A restart that is still due is a finding of its own.
+std::string lacks_commit_library(const Look& look, const MemberFacts& member) {
+  const Answered& live = member.live;
+  if (!look.dynamic.protect_commits || !live.has_positions || live.protects_commits == true) return {};
+  if (live.protects_commits && live.library_trouble.empty() && live.pending_restart) return {};
+  const std::string why = !live.protects_commits         ? "its agent is Patroni or an earlier Matriarch"
+                          : live.library_trouble.empty() ? "PostgreSQL was not started by its agent"
+                                                         : live.library_trouble;
+  return fmt::format(
+      "does not protect commits ({}): as the primary it may report a cancelled commit as done, and "
+      "logical consumers may get ahead of the standbys",
+      why);
+}
+
 Findings slots_not_kept(const Look& look) {
   Findings findings;
   for (const UnkeptSlot& slot : find_unkept_slots(look.facts))
@@ -146,16 +182,28 @@ std::vector<Check> replication_rows() {
       {"lacks_slots",
        Verdict::kWarn,
        "each standby's logical slots",
-       "A standby has no copy of a permanent slot.",
+       "A standby has no lasting copy of a permanent or failover slot.",
        {"{matriarch} events {cluster}",
         "the slots are copied by themselves; slot_copy_failed tells what keeps that up"},
-       of_each_member(lacks_logical_slots)},
+       with_steps(of_each_member(lacks_logical_slots), steps_to_finish_copy)},
       {"slot_not_kept",
        Verdict::kWarn,
        "the primary's logical slots",
        "The next primary would lack a slot that is in use.",
        {"{matriarch} edit-config {cluster}", "name it under slots"},
        with_store(slots_not_kept)},
+      {"consumer_ahead",
+       Verdict::kRisk,
+       "where logical consumers go on after a failover",
+       "A consumer came back from a position that the new primary never had.",
+       {"synchronise that consumer anew, with a new slot", "docs/change-capture.md"},
+       with_store(consumers_ahead)},
+      {"commits_unprotected",
+       Verdict::kWarn,
+       "the library in each server",
+       "A server runs without the library of matriarch.protect_commits.",
+       {"mend the reason above, then: {matriarch} restart {cluster} {member}", "docs/change-capture.md"},
+       with_store(of_each_member(lacks_commit_library))},
   };
 }
 

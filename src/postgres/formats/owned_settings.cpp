@@ -12,6 +12,7 @@ std::set<std::string> owned_settings_in(std::string_view auto_conf, const model:
   if (dynamic.pause) return {};
   const auto is_owned = [&](const std::string& name) {
     if (name == "synchronous_standby_names") return dynamic.synchronous();
+    if (name == "synchronized_standby_slots") return dynamic.manages_standby_slots();
     if (name == "restart_after_crash") return dynamic.synchronous() && dynamic.synchronous_mode_strict;
     // Who switches it on has reasons that outlast ours.
     if (name == "hot_standby_feedback")

@@ -47,4 +47,10 @@ std::vector<std::pair<std::string, std::string>> parse_postmaster_options(std::s
   return options;
 }
 
+std::string without_commit_library(std::string_view options) {
+  const auto at = options.rfind(" \"--shared_preload_libraries=");
+  const bool is_ours = at != std::string_view::npos && options.find("matriarch_commits", at) != std::string_view::npos;
+  return is_ours ? std::string(options.substr(0, at)) + "\n" : std::string(options);
+}
+
 }  // namespace matriarch::postgres

@@ -34,4 +34,7 @@ std::optional<PostmasterFile> parse_postmaster_file(std::string_view content);
 // The "--name=value" options of postmaster.opts (one line: the program, then quoted arguments), as (name, value).
 std::vector<std::pair<std::string, std::string>> parse_postmaster_options(std::string_view content);
 
+// The same file as if the agent had not added its library, which is the last argument.
+std::string without_commit_library(std::string_view options);
+
 }  // namespace matriarch::postgres

@@ -56,6 +56,18 @@ void apply_synchronous(const ParameterInputs& inputs, Values& values) {
   if (!inputs.sync_names && is_strict && is_primary) values["synchronous_standby_names"] = kStrictPlaceholder;
 }
 
+// Senders of failover slots then wait for all of them, also in a quorum. In strict mode without a standby they wait for
+// a slot that does not exist, as commits do for its placeholder.
+void apply_standby_slots(const ParameterInputs& inputs, Values& values) {
+  const model::DynamicSettings& dynamic = inputs.settings.dynamic;
+  if (!dynamic.manages_standby_slots() || inputs.major_version < 170000) return;
+  std::vector<std::string> slots;
+  if (const auto names = values.find("synchronous_standby_names"); names != values.end()) {
+    for (const auto& name : model::parse_sync_names(names->second).members) slots.push_back(model::slot_name_of(name));
+  }
+  values["synchronized_standby_slots"] = fmt::format("{}", fmt::join(slots, ","));
+}
+
 // One of the two exists, by version; the other is translated. Segments have 16 MB here, as in Patroni.
 void apply_wal_keep(int major_version, Values& values) {
   const auto segments = values.extract("wal_keep_segments");
@@ -107,6 +119,7 @@ ServerParameters compute_parameters(const ParameterInputs& inputs) {
   apply_configured(inputs, result.values);
   apply_own(inputs, result.values);
   apply_synchronous(inputs, result.values);
+  apply_standby_slots(inputs, result.values);
   apply_restart_after_crash(inputs.settings.dynamic, result.values);
   apply_wal_keep(inputs.major_version, result.values);
   join_relative(result.values, "hba_file", inputs.settings.postgresql.config_dir);

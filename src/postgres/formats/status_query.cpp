@@ -38,6 +38,8 @@ enum Column {
   kReplayHeldBy,
   kEndedTransactions,
   kWalTimeline,
+  kSyncsSlots,
+  kProtectsCommits,
   kColumnCount,
 };
 
@@ -52,7 +54,9 @@ std::string moment(std::string_view timestamp) {
 
 std::string slots_query(int version) {
   return fmt::format(
-      "(SELECT pg_catalog.json_agg(s) FROM (SELECT slot_name, slot_type, active, plugin, d.datname AS database, xmin::text, catalog_xmin::text, "
+      "(SELECT pg_catalog.json_agg(s) FROM (SELECT slot_name, slot_type, active, temporary, plugin, d.datname AS database, xmin::text, catalog_xmin::text, "
+      "CASE WHEN slot_type = 'logical' AND active THEN (SELECT pg_catalog.substring(a.query, '^START_REPLICATION .* LOGICAL ([0-9A-Fa-f]+/[0-9A-Fa-f]+)') "
+      "FROM pg_catalog.pg_stat_get_activity(active_pid) a) END AS requested, "
       "{} AS restart_lsn, {} AS confirmed_flush_lsn{}{} FROM pg_catalog.pg_get_replication_slots() LEFT JOIN pg_catalog.pg_database d ON d.oid = datoid "
       "WHERE {}) s)",
       bytes("restart_lsn"), bytes("confirmed_flush_lsn"), version >= 130000 ? ", wal_status" : "", version >= 170000 ? ", failover, synced" : "",
@@ -109,7 +113,7 @@ void for_each_row(const std::optional<std::string>& json, Read read) {
   }
 }
 
-std::vector<SlotRow> read_slots(const std::optional<std::string>& json) {
+std::vector<SlotRow> read_slots(const std::optional<std::string>& json, bool in_recovery) {
   std::vector<SlotRow> slots;
   for_each_row(json, [&](const boost::json::object& row) {
     SlotRow slot;
@@ -125,6 +129,9 @@ std::vector<SlotRow> read_slots(const std::optional<std::string>& json) {
     slot.wal_status = model::text_at(row, "wal_status");
     slot.failover = truth_of(row, "failover");
     slot.synced = truth_of(row, "synced");
+    const bool is_left_over = in_recovery && slot.failover && !slot.synced;  // of its time as the primary
+    slot.is_lasting = !truth_of(row, "temporary") && slot.wal_status != "lost" && !is_left_over;
+    slot.requested = model::parse_lsn(model::text_at(row, "requested")).value_or(model::Lsn{});
     slots.push_back(std::move(slot));
   });
   std::sort(slots.begin(), slots.end(), [](const SlotRow& a, const SlotRow& b) { return a.name < b.name; });
@@ -185,6 +192,8 @@ std::string status_query(const StatusQuery& query) {
                                     ? "pg_catalog.pg_snapshot_xmax(pg_catalog.pg_current_snapshot())"
                                     : "pg_catalog.txid_snapshot_xmax(pg_catalog.txid_current_snapshot())";
   columns[kWalTimeline] = kTimelineOfNewestWalFile;
+  columns[kSyncsSlots] = "pg_catalog.current_setting('sync_replication_slots', true)";
+  columns[kProtectsCommits] = "pg_catalog.current_setting('matriarch.commits_protected', true)";
   return fmt::format("SELECT {} FROM (SELECT pg_catalog.pg_is_in_recovery() AS in_recovery) r, pg_catalog.pg_stat_get_wal_receiver() wr",
                      fmt::join(columns, ", "));
 }
@@ -215,8 +224,10 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
       .archive_mode = text(kArchiveMode),
       .synchronous_commit = text(kSynchronousCommit),
       .synchronous_standby_names = text(kSyncNames),
-      .slots = read_slots(row[kSlots]),
+      .slots = read_slots(row[kSlots], text(kInRecovery) == "t"),
       .wal_senders = read_wal_senders(row[kWalSenders]),
+      .syncs_slots = text(kSyncsSlots) == "on",
+      .protects_commits = text(kProtectsCommits) == "on",
       .started_at = text(kStartedAt),
       .configuration_loaded_at = text(kLoadedAt),
       .ended_transactions = number(kEndedTransactions),
@@ -251,6 +262,8 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.synchronous_commit = status.synchronous_commit.empty() ? "on" : status.synchronous_commit;
   node.wal_senders = status.wal_senders;
   node.slots.assign(status.slots.begin(), status.slots.end());
+  node.syncs_slots = status.syncs_slots;
+  node.protects_commits = status.protects_commits;
   node.postmaster_start_time = status.started_at;
 }
 

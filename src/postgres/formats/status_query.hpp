@@ -34,6 +34,7 @@ struct Status {
   std::string restore_command, archive_mode, synchronous_commit, synchronous_standby_names;
   std::vector<SlotRow> slots;        // not temporary, but for those that the server synchronises
   std::vector<model::WalSender> wal_senders;  // streaming ones
+  bool syncs_slots = false, protects_commits = false;
   std::string started_at;            // "2026-07-01 10:00:00.123456+00:00"
   std::string configuration_loaded_at;
   std::uint64_t ended_transactions = 0;  // by their ids, which unlike the statistics reach the standbys

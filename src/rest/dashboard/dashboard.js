@@ -4,7 +4,7 @@ import {clusterActions, memberActions, openAction, openWhatIf} from "./actions.j
 import {showEvents} from "./events.js";
 import {showPlots, takeSeries} from "./plots.js";
 import {moveOn, onEvent, read} from "./source.js";
-import {memberDetails, showConnectionString, showHead, showHistory, showMembers, showTrouble} from "./views.js";
+import {memberDetails, showConnectionString, showConsumers, showHead, showHistory, showMembers, showTrouble} from "./views.js";
 
 const kBeat = 3000, kPlotBeat = 5000, kFailuresBeforeMoving = 2;
 let members = [], timelines = [], clockOffset = 0, plottedAt = -Infinity, report = null, failures = 0, isLooking = false, wantsAnother = false, timer = 0;
@@ -31,6 +31,7 @@ function show() {
   showHead(report);
   showTrouble(report);
   showMembers(report, opened(), open);
+  showConsumers(report);
   showDetails();
   showEvents(report);
   showConnectionString(report);

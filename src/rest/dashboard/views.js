@@ -42,6 +42,13 @@ export function showTrouble(report) {
   draw("next", report.next, (steps) => steps.map(nextStep));
 }
 
+export function showConsumers(report) {
+  byId("consumers").hidden = report.consumers.length === 0;
+  byId("consumer-guarantee").textContent = report.consumer_guarantee ? `They ${report.consumer_guarantee}.` : "";
+  draw("consumer-list", report.consumers, (all) => all.map(({slot, database, member, connected, lag_bytes, on_standby}) => el("li", {},
+    el("code", {}, slot), ` (${database}) on ${member}: ${bytes(lag_bytes)} behind`, !connected && ", not connected", on_standby && ", unprotected on a standby")));
+}
+
 // As `matriarch dsn --all` prints it.
 export function showConnectionString(report) {
   const members = report.members.filter((member) => member.host), all = (key) => members.map((member) => member[key]).join(",");

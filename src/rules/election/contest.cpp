@@ -4,6 +4,7 @@
 
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
+#include "rules/following/failover_slots.hpp"
 #include "rules/modes/maintenance.hpp"
 #include "succession/patience.hpp"
 
@@ -57,8 +58,9 @@ Contest gather(const Situation& s) {
                      .ttl = ttl(s),
                      .now = s.seen.wall_now,
                      .is_takeover = takes_over(s)}};
-  it.me.lacks_slots =
-      std::ranges::any_of(missing_slots(s), [&](const auto& slot) { return cluster(s).status.slots.contains(slot); });
+  it.me.lacks_slots = !unfinished_slots(s).empty() || std::ranges::any_of(missing_slots(s), [&](const auto& slot) {
+    return cluster(s).status.slots.contains(slot);
+  });
   it.all.asked = is_requested ? members_for_request(s, it.all) : known_members(s);
   if (sync_active(s) && it.me.has != succession::Completeness::kComplete) it.all.asked.merge(known_members(s));
   std::erase_if(it.all.asked, [&](const MemberName& name) {

@@ -124,7 +124,7 @@ std::vector<std::string> missing_slots(const Situation& s) {
     const auto definition = model::read_permanent_slot(slot.value());
     const bool is_wanted = definition && definition->logical && definition->cluster_type != "standby";
     const bool is_here =
-        std::any_of(present.begin(), present.end(), [&](const auto& one) { return one.name == slot.key(); });
+        std::any_of(present.begin(), present.end(), [&](const auto& one) { return one.name == slot.key() && one.is_lasting; });
     if (is_wanted && !is_here) missing.emplace_back(slot.key());
   }
   return missing;

@@ -7,6 +7,7 @@
 #include "model/version.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/schedule.hpp"
+#include "rules/following/failover_slots.hpp"
 #include "rules/following/slots.hpp"
 #include "succession/divergence.hpp"
 
@@ -116,7 +117,10 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
   if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
   if (node.is_primary && node.archive.has_the_rest) document["completes_archive"] = true;
   if (is_standby(s) && node.may_have_own_wal && sync_requested(s)) document["own_wal"] = true;
-  if (is_standby(s) && !node.slots_to_copy.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(node.slots_to_copy, ", "));
+  auto lacking = unfinished_slots(s);
+  if (is_standby(s)) lacking.insert(node.slots_to_copy.begin(), node.slots_to_copy.end());
+  if (!lacking.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(lacking, ", "));
+  if (const auto slots = failover_slots(s); !slots.empty()) document["failover_slots"] = boost::json::array(slots.begin(), slots.end());
   return document;
 }
 

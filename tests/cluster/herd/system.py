@@ -96,7 +96,7 @@ def owned_directory(path):
 def copy_programs(build, programs):
     """Copies of the programs, where the unprivileged user can execute them (a clone under a private home is not)."""
     owned_directory(programs)
-    for name in ("matriarch", "matriarch-guardian"):
+    for name in ("matriarch", "matriarch-guardian", *(library.name for library in build.glob("matriarch_commits-*.so"))):
         target = programs / name
         shutil.copy2(build / name, target)
         target.chmod(0o755)

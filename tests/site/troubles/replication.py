@@ -1,7 +1,7 @@
 """Standbys that get or apply no WAL, and slots that a failover would lose."""
 from manual import until
 
-from troubles import trouble
+from troubles import NOT_AT_A_SITE, trouble
 
 
 @trouble("replay_paused")
@@ -47,6 +47,17 @@ def new_permanent_slot(scene):
     yield
     scene.primary.type("matriarch wait --for verdict=ok --stable 3s")
     scene.configure("-s slots=null")
+
+
+@trouble("commits_unprotected")
+def library_is_gone(scene):
+    restart = f"matriarch restart main {scene.standby.name} --force"
+    scene.standby.type(f"mv /usr/lib/matriarch /usr/lib/matriarch.away && {restart}")
+    yield
+    scene.standby.type(f"mv /usr/lib/matriarch.away /usr/lib/matriarch && {restart}")
+
+
+NOT_AT_A_SITE["consumer_ahead"] = "the library keeps consumers from getting ahead: tests/cluster/test_protected_commits.py"
 
 
 @trouble("archive_trouble")

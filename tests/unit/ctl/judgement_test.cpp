@@ -89,6 +89,8 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"RISK failsafe_active", [](Facts& f) { member(f, "pg-a").live.failsafe = true; }},
       {"WARN member_unreachable", [](Facts& f) { member(f, "pg-c").live = {.error = "timed out"}; }},
       {"WARN not_streaming", [](Facts& f) { member(f, "pg-c").live.replication_state = ""; }},
+      {"WARN commits_unprotected", [](Facts& f) { f.cluster.config->document["matriarch"] = object(R"({"protect_commits":true})"); }},
+      {"RISK consumer_ahead", [](Facts& f) { member(f, "pg-a").live.logical_slots.emplace().push_back({.name = "feed", .logical = true, .confirmed_flush_lsn = {9}, .resumed_from = {9}}); }},
       {"WARN lacks_slots", [](Facts& f) { member(f, "pg-c").stored.data["lacks_slots"] = "changes"; }},
       {"WARN not_compared", [](Facts& f) { member(f, "pg-c").live.cannot_compare = "password authentication failed"; }},
       {"WARN timeline_differs", [](Facts& f) { member(f, "pg-c").live.timeline = 7; }},

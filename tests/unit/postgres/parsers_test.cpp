@@ -142,6 +142,9 @@ TEST(PostmasterFile, MayBeIncomplete) {
 TEST(PostmasterOptions, AreTheLongOnesWithValues) {
   EXPECT_THAT(parse_postmaster_options("/usr/bin/postgres \"-D\" \"/data dir\" \"--config-file=/data/a b.conf\" \"--port=5433\" \"--flag\"\n"),
               ElementsAre(Pair("config-file", "/data/a b.conf"), Pair("port", "5433")));
+  const std::string plain = "/usr/bin/postgres \"-D\" \"/data\" \"--shared_preload_libraries=own\"\n";
+  EXPECT_EQ(without_commit_library(plain), plain);
+  EXPECT_EQ(without_commit_library("postgres \"-D\" \"--shared_preload_libraries=own,\"/a b/matriarch_commits-15.so\"\"\n"), "postgres \"-D\"\n");
   EXPECT_THAT(parse_postmaster_options(""), IsEmpty());
   EXPECT_THAT(parse_postmaster_options("/usr/bin/postgres"), IsEmpty());
 }

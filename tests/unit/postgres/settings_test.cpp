@@ -158,6 +158,20 @@ TEST(Parameters, AStandbyNeedsWhatThePrimaryHad) {
   EXPECT_EQ(compute(some_settings(), model::PostgresRole::kPrimary, 150000, nullptr).values.at("max_connections"), "100");
 }
 
+TEST(Parameters, TheSlotsOfSynchronousStandbysAreNamedOnRequest) {
+  auto settings = some_settings();
+  settings.postgresql.parameters["synchronized_standby_slots"] = "users_own";
+  settings.dynamic.manage_synchronized_standby_slots = true;
+  const auto slots = [&](int version, const char* names) {
+    return compute(settings, model::PostgresRole::kPrimary, version, nullptr, names).values.at("synchronized_standby_slots");
+  };
+  EXPECT_EQ(slots(170000, ""), "users_own");
+  settings.dynamic.synchronous_mode = model::SynchronousMode::kQuorum;
+  EXPECT_EQ(slots(170000, R"(ANY 1 ("pg-1",pg2))"), "pg_1,pg2");
+  EXPECT_EQ(slots(170000, ""), "");
+  EXPECT_EQ(slots(160000, "pg2"), "users_own");
+}
+
 TEST(Parameters, SynchronousNamesBelongToTheSynchronousMode) {
   auto settings = some_settings();
   settings.postgresql.parameters["synchronous_standby_names"] = "users_own";

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "postgres/formats/divergence.hpp"
+#include "postgres/formats/returning_consumers.hpp"
 #include "postgres/formats/status_query.hpp"
 
 namespace matriarch::postgres {
@@ -15,7 +16,7 @@ Row standby_row() {
   return {"t", "0", "0", "1000", "1200", "f", "0", "77", "3", "1300", "1400", "2026-07-01 10:00:00.000000+00:00", "streaming", "", "off", "on", "",
           R"([{"slot_name": "b", "slot_type": "logical", "active": false, "plugin": "p", "database": "d", "xmin": null, "catalog_xmin": "733", "restart_lsn": 5,
                "confirmed_flush_lsn": 6, "wal_status": "reserved"}, {"slot_name": "a", "slot_type": "physical", "active": true, "xmin": "9", "restart_lsn": null}])",
-          std::nullopt, "2026-07-01 09:00:00.000000+00:00", "2026-07-01", std::nullopt, "5000000000", std::nullopt};
+          std::nullopt, "2026-07-01 09:00:00.000000+00:00", "2026-07-01", std::nullopt, "5000000000", std::nullopt, std::nullopt, "on"};
 }
 
 TEST(Status, OfAStandby) {
@@ -67,6 +68,42 @@ TEST(Status, OfAPrimary) {
   ASSERT_EQ(node.wal_senders.size(), 1u);
   EXPECT_EQ(node.wal_senders[0].sync_state, model::SyncState::kQuorum);
   EXPECT_EQ(node.sync_names.kind, model::SyncNames::Kind::kQuorum);
+}
+
+TEST(Status, OnlyAFinishedAndValidCopyOfASlotLasts) {
+  const auto lasts = [](const std::string& fields) {
+    Row row = standby_row();
+    row[17] = R"([{"slot_name": "a", "slot_type": "logical", "failover": true, )" + fields + "}]";
+    return parse_status(row)->slots.at(0).is_lasting;
+  };
+  EXPECT_TRUE(lasts(R"("synced": true, "temporary": false)"));
+  EXPECT_FALSE(lasts(R"("synced": true, "temporary": true)"));
+  EXPECT_FALSE(lasts(R"("synced": true, "wal_status": "lost")"));
+  EXPECT_FALSE(lasts(R"("synced": false)"));
+}
+
+TEST(ReturningConsumers, OnlyTheFirstRequestAfterAPromotionTells) {
+  const auto seen = [](bool in_recovery, std::uint64_t confirmed, std::uint64_t requested) {
+    SlotRow slot;
+    slot.name = "feed";
+    slot.logical = true;
+    slot.confirmed_flush_lsn = {confirmed};
+    slot.requested = {requested};
+    return Status{.in_recovery = in_recovery, .replayed = {100}, .slots = {slot}};
+  };
+  const auto ahead_after = [&](const std::vector<Status>& looks) {
+    ReturningConsumers consumers;
+    for (const Status& look : looks) consumers.look(look);
+    std::vector<model::PhysicalOrLogicalSlot> slots{{.name = "feed"}};
+    consumers.mark(slots);
+    return slots.front().resumed_from.value;
+  };
+  const Status standby = seen(true, 90, 0), away = seen(false, 90, 0), ahead = seen(false, 120, 120);
+  EXPECT_EQ(ahead_after({standby, away, ahead, seen(false, 150, 0)}), 120u);
+  EXPECT_EQ(ahead_after({standby, seen(false, 90, 100), ahead}), 0u) << "it came in time, and again";
+  EXPECT_EQ(ahead_after({standby, seen(false, 110, 0), ahead}), 0u) << "it came and went unseen";
+  EXPECT_EQ(ahead_after({away, ahead}), 0u) << "no promotion was seen";
+  EXPECT_EQ(ahead_after({standby, ahead, Status{}}), 0u) << "the slot was dropped";
 }
 
 TEST(Status, GarbageIsNothing) {

@@ -32,6 +32,22 @@ TEST(LogicalSlots, AMissingOneIsCopiedFromThePrimary) {
   EXPECT_EQ(task_in(decision)->source, MemberName("n2"));
 }
 
+TEST(LogicalSlots, AFailoverSlotIsLackingUntilItsCopyWouldLast) {
+  auto scene = a_streaming_replica();
+  scene.member("n2").data["failover_slots"] = boost::json::array{"nightly"};
+  const auto lacks_it = [&] {
+    decided_again(scene, 20s);
+    return scene.member("n1").data.contains("lacks_slots");
+  };
+  EXPECT_FALSE(lacks_it()) << "it is not set to copy any";
+  scene.seen.postgres.syncs_slots = true;
+  EXPECT_TRUE(lacks_it());
+  scene.seen.postgres.slots = {{.name = "nightly", .logical = true, .failover = true, .is_lasting = false}};
+  EXPECT_TRUE(lacks_it());
+  scene.seen.postgres.slots.front().is_lasting = true;
+  EXPECT_FALSE(lacks_it());
+}
+
 TEST(LogicalSlots, StandbysAreRestartedOneAfterAnother) {
   auto scene = a_replica_without_a_slot();
   scene.member("n3").data["copies_slots"] = true;

@@ -1,0 +1,40 @@
+#include "rules/following/failover_slots.hpp"
+
+#include "model/ignored_slots.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+bool must_be_kept(const Situation& s, const model::PhysicalOrLogicalSlot& slot) {
+  return slot.failover && !model::copies_a_table(slot) && !model::is_ignored(slot, s.seen.dynamic());
+}
+
+}  // namespace
+
+std::set<std::string> failover_slots(const Situation& s) {
+  std::set<std::string> names;
+  for (const auto& slot : s.seen.postgres.slots) {
+    if (s.seen.postgres.is_primary && slot.is_lasting && must_be_kept(s, slot)) names.insert(slot.name);
+  }
+  return names;
+}
+
+// A copy that has not even begun is known only by the primary's word.
+std::set<std::string> unfinished_slots(const Situation& s) {
+  std::set<std::string> names;
+  if (!is_standby(s) || !s.seen.postgres.syncs_slots || in_standby_cluster(s)) return names;
+  const model::Member* leader = cluster(s).leader_member();
+  const auto* told = leader != nullptr ? leader->data.if_contains("failover_slots") : nullptr;
+  for (const auto& name : told != nullptr && told->is_array() ? told->get_array() : boost::json::array()) {
+    if (name.is_string()) names.emplace(name.get_string());
+  }
+  for (const auto& slot : s.seen.postgres.slots) {
+    if (slot.is_lasting)
+      names.erase(slot.name);
+    else if (leader == nullptr && must_be_kept(s, slot))
+      names.insert(slot.name);
+  }
+  return names;
+}
+
+}  // namespace matriarch::rules

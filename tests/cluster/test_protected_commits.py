@@ -1,0 +1,139 @@
+"""matriarch.protect_commits: the agent adds its library at each start, and nothing about it keeps a server from starting."""
+import json
+import os
+import shutil
+import subprocess
+
+import psycopg2.extras
+import pytest
+from herd import system
+from herd.cluster import Herd
+
+SITE_LIBRARY = "pg_stat_statements"
+
+
+@pytest.fixture(scope="module")
+def herd(build):
+    parameters = {"shared_preload_libraries": SITE_LIBRARY, "wal_level": "logical"}
+    dynamic = {"synchronous_mode": True, "loop_wait": 1, "ttl": 12, "retry_timeout": 3, "postgresql": {"use_pg_rewind": True, "parameters": parameters}}
+    with Herd(build, dynamic=dynamic, scope="protected", bare=True) as herd:
+        herd.start()
+        yield herd
+
+
+def status(herd):
+    return json.loads(herd.ctl("status", "--json").stdout)
+
+
+def causes(herd):
+    return {cause["code"]: cause["text"] for cause in status(herd)["because"]}
+
+
+def is_protected(node):
+    return node.query("SELECT current_setting('matriarch.commits_protected', true)") == [("on",)]
+
+
+def restart(herd, node):
+    done = herd.ctl("restart", herd.scope, node.name, "--force")
+    assert done.returncode == 0, done.stdout + done.stderr
+    herd.wait_healthy()
+
+
+def library_of(herd):
+    return herd.programs / f"matriarch_commits-{(herd.nodes[0].data / 'PG_VERSION').read_text().strip()}.so"
+
+
+def test_a_restart_turns_it_on_and_leaves_no_trace(herd):
+    told = herd.ctl("edit-config", "--force", "-s", "matriarch.protect_commits=true").stdout
+    assert "needs a restart for matriarch.protect_commits" in told
+    system.wait_until(lambda: all(node.status().get("pending_restart") for node in herd.nodes), 20, "the restart is pending")
+    assert "commits_unprotected" not in causes(herd)
+    done = herd.ctl("rolling-restart", "--force", timeout=120)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert herd.ctl("reload", herd.scope, "--force").returncode == 0
+    for node in herd.nodes:
+        assert is_protected(node)
+        assert node.query("SELECT setting, pending_restart FROM pg_settings WHERE name = 'shared_preload_libraries'") == [(SITE_LIBRARY, False)]
+        assert node.query(f"SELECT current_setting('{SITE_LIBRARY}.max', true)") != [(None,)]
+        found = subprocess.run(["grep", "-rl", "--exclude-dir=pg_wal", "matriarch_commits", node.data], capture_output=True, text=True)
+        assert found.stdout == ""
+    system.wait_until(lambda: not {"pending_restart", "commits_unprotected"} & set(causes(herd)), 20, lambda: causes(herd))
+
+
+@pytest.mark.parametrize("replacement, said", [(None, "is installed"), ("/etc/passwd", "does not load"), ("auto_explain.so", "does not load")])
+def test_a_library_that_is_missing_or_does_not_fit_is_left_out(herd, replacement, said):
+    library, standby = library_of(herd), herd.replicas()[0]
+    kept = library.rename(library.with_suffix(".kept"))
+    try:
+        if replacement:
+            shutil.copy(system.POSTGRES_BIN.parent / "lib" / replacement, library)
+        restart(herd, standby)
+        assert not is_protected(standby) and said in causes(herd)["commits_unprotected"]
+    finally:
+        kept.rename(library)
+    restart(herd, standby)
+    assert is_protected(standby) and "commits_unprotected" not in causes(herd)
+
+
+def test_a_start_that_fails_with_it_is_repeated_without(herd):
+    standby, program = herd.replicas()[0], herd.programs / "picky"
+    program.write_text(f'#!/bin/sh\n[ -z "$MATRIARCH_SITE_LIBRARIES" ] || exit 1\nexec {system.POSTGRES_BIN}/postgres "$@"\n')
+    program.chmod(0o755)
+    standby.stop()
+    standby.extra = {"postgresql": {"bin_name": {"postgres": str(program)}}}
+    standby.start()
+    herd.wait_healthy()
+    assert not is_protected(standby) and "with it, PostgreSQL ended" in causes(herd)["commits_unprotected"]
+    standby.stop()
+    standby.extra = {}
+    standby.start()
+    herd.wait_healthy()
+
+
+def consumer(node, slot, **start):
+    cursor = psycopg2.connect(node.dsn(), connection_factory=psycopg2.extras.LogicalReplicationConnection).cursor()
+    cursor.start_replication(slot, **start)
+    return cursor
+
+
+def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(herd):
+    old = herd.leader()
+    herd.configure(**{"slots.changes": "{type: logical, database: postgres, plugin: test_decoding}"})
+    system.wait_until(lambda: all('"name":"changes"' in node.get("/matriarch/status")[1].replace(" ", "") for node in herd.nodes), 90, "all have the slot")
+    herd.wait_healthy()
+    system.wait_until(lambda: (status(herd)["consumer_guarantee"] or "").startswith("get only what"), 20, lambda: status(herd))
+    assert [(one["slot"], one["member"]) for one in status(herd)["consumers"]] == [("changes", old.name)]
+    assert 'matriarch_consumer_lag_bytes{scope="protected"' in old.get("/metrics")[1]
+
+    assert herd.ctl("switchover", "--force").returncode == 0
+    new = herd.wait_healthy()
+    assert new is not old and "consumer_ahead" not in causes(herd)
+    ahead = consumer(new, "changes", start_lsn="1/0")
+    system.wait_until(lambda: "came back from 1/0" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
+    ahead.connection.close()
+    herd.configure(slots="null")
+    system.wait_until(lambda: "consumer_ahead" not in causes(herd), 40, lambda: causes(herd))
+
+
+@pytest.mark.skipif(int(os.path.basename(system.POSTGRES_BIN.parent)) < 17, reason="failover slots came with PostgreSQL 17")
+def test_a_failover_slot_outlives_the_way_there_and_back(herd):
+    old = herd.wait_healthy()
+    new = herd.candidate()
+    old.query("SELECT pg_create_logical_replication_slot('nightly', 'test_decoding', false, false, true)")
+    old.query("CREATE TABLE t AS SELECT 1; SELECT 1")
+    herd.configure(**{"manage_synchronized_standby_slots": "true", "postgresql.parameters.sync_replication_slots": "on",
+                      "postgresql.parameters.hot_standby_feedback": "on"})
+    system.wait_until(lambda: old.query("SHOW synchronized_standby_slots") == [(new.name,)], 20, "the standby's slot is named")
+    system.wait_until(lambda: "nightly" in causes(herd).get("lacks_slots", ""), 30, lambda: causes(herd))
+    refused = herd.ctl("switchover", "--force")
+    assert refused.returncode == 1 and "no copy of the logical slots [nightly]" in refused.stdout, refused.stdout + refused.stderr
+
+    reading = [*system.unprivileged(), system.POSTGRES_BIN / "pg_recvlogical", "--slot=nightly", "--start", "-n", "-s", "1", "-F", "1", "-f", "/dev/null"]
+    for primary, successor in ((old, new), (new, old)):
+        with subprocess.Popen([*reading, "-d", primary.dsn()], cwd="/") as reader:
+            try:
+                system.wait_until(lambda: herd.ctl("switchover", "--candidate", successor.name, "--force").returncode == 0, 90, lambda: causes(herd))
+            finally:
+                reader.kill()
+        assert herd.wait_healthy() is successor
+        assert successor.query("SELECT temporary, wal_status FROM pg_replication_slots WHERE slot_name = 'nightly'") == [(False, "reserved")]
