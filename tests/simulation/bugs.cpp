@@ -98,6 +98,8 @@ std::vector<NamedBug> deliberate_bugs() {
       {"timeline-not-claimed", "a promotion does not tell the others which timeline it begins", 1084, {.client = {.claims_nothing = true}}},
       {"slots-never-copied", "no standby gets the permanent logical slots of the primary", 6, without({"copy-slots"})},
       {"absent-slots-renewed", "the slot of an absent standby is made anew to be rid of its xmin", 9, {.slots = {.renews_absent = true}}},
+      {"cancel-confirms", "with protected commits, a client that cancels is told of success", 1, {.cancel_confirms = true}},
+      {"consumer-reads-ahead", "with protected commits, a consumer gets what no standby has", 1, {.consumer_reads_ahead = true}},
       {"namesakes-let-in", "a node starts although another one runs under its name", 5, {.namesakes_are_let_in = true}},
       {"names-trusted-at-once", "synchronous_standby_names counts as in force when a session shows it", 13, seeing(trust_names_at_once)},
       {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", kByAStory, without({"data-went-back", "lagging", "lags-after-all"})},

@@ -31,6 +31,8 @@ struct Bugs {
   bool guc_before_sync = false;          // a standby leaves synchronous_standby_names before /sync
   bool release_before_stop = false;      // the leader key is deleted as soon as its holder is to give way
   bool server_begins_anew = false;       // after the crash of a process, also where commits wait for standbys
+  bool cancel_confirms = false;          // the library lets a cancel end a commit's wait
+  bool consumer_reads_ahead = false;     // or lets a consumer have what no standby has
   bool few_agree = false;                // a failsafe round needs one member, not all
   std::function<model::Decision(const model::Memory&, const model::Observation&)> decide;  // empty: the rules
   bool needs_takeover = false;           // every seed has a synchronous mode, and take-over on

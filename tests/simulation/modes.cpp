@@ -128,6 +128,7 @@ const Mode kModes[] = {
     {"take-over", 0.3, takeover},
     {"hot standby feedback", 0.4, [](Modes& modes, Random&) { modes.sends_feedback = true; }},
     {"logical subscriber", 0.4, logical_subscriber},
+    {"protected commits", 0.5, [](Modes& modes, Random&) { modes.protects_commits = modes.patronis.empty(); }},
     {"trouble from the start", 0.15, [](Modes& modes, Random&) { modes.begins_in_trouble = true; }},
 };
 

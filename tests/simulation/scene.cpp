@@ -28,6 +28,7 @@ Scene::Scene(const Options& given)
     instances.push_back(std::make_unique<SimInstance>(world, network, wal, instances, names_of(stage), id));
     if (modes.replays_slowly) instances.back()->replay_slowly();
     if (modes.sends_feedback) instances.back()->send_feedback();
+    if (modes.protects_commits) instances.back()->answer_cancels(options.bugs.cancel_confirms ? OnCancel::kConfirms : OnCancel::kWaitsOn);
   }
   wal.ignore(modes.nodes);
   wal.leave_numbers_to_postgres(modes.patronis);

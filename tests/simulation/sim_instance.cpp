@@ -388,12 +388,17 @@ std::vector<model::WalSender> SimInstance::wal_senders() const {
 
 // ---- clients -------------------------------------------------------------------------------------------------------
 
+void SimInstance::cancel_oldest_waiter() {
+  if (on_cancel_ == OnCancel::kWaitsOn) return;
+  if (on_cancel_ == OnCancel::kConfirms) wal_.acknowledge(waiters_.front(), node_, true);
+  waiters_.erase(waiters_.begin());
+}
+
 void SimInstance::client_commit() {
   const bool by_survivor = process_ == Process::kNone && surviving_backends_;
   if (frozen_ || troubles_.disk_stalls || !disk_.initialized || (!may_write() && !by_survivor)) return;
   if (troubles_.disk_is_full) return die(false);
-  // A client that cancels its wait is told that the commit is local: no promise.
-  if (!waiters_.empty() && world_.random().chance(0.02)) waiters_.erase(waiters_.begin());
+  if (!waiters_.empty() && world_.random().chance(0.02)) cancel_oldest_waiter();
   disk_.position.lsn += kCommitBytes;
   send_wal();
   const auto generation = generation_;

@@ -61,6 +61,9 @@ struct Troubles {
 // nobody has confirmed, which is a promise where nobody asked for it.
 enum class AfterCrash { kEnds, kBeginsAnew, kShowsUnconfirmed };
 
+// A client cancels a commit that waits. Plain PostgreSQL reports success, which is no promise of ours.
+enum class OnCancel { kPromisesNothing, kWaitsOn, kConfirms };
+
 class SimInstance {
  public:
   // What survives a power cut.
@@ -114,6 +117,9 @@ class SimInstance {
 
   void replay_slowly(bool slowly = true) { replays_slowly_ = slowly; }
   void send_feedback() { sends_feedback_ = true; }  // hot_standby_feedback
+  void answer_cancels(OnCancel how) { on_cancel_ = how; }
+  // How far a commit would be confirmed now; nothing: commits wait for nobody.
+  std::optional<std::uint64_t> released_up_to() const { return commits_wait_ ? std::optional(released_up_to_) : std::nullopt; }
   bool is_slot_active(const std::string& name) const;
   Troubles& troubles() { return troubles_; }
   const Troubles& troubles() const { return troubles_; }
@@ -174,6 +180,7 @@ class SimInstance {
   std::optional<std::uint64_t> confirmed_up_to(const Sender& by, NodeId standby) const;
   void await_confirmation(Position commit);
   void watch_waiters();
+  void cancel_oldest_waiter();
   void send_wal();
   NodeId upstream_node() const;
   void leave_upstream(Milliseconds noticed_after);
@@ -200,6 +207,7 @@ class SimInstance {
   std::optional<Instant> asks_archive_since_;
   bool restores_ = false;             // a file is on its way from the archive
   Troubles troubles_;
+  OnCancel on_cancel_ = OnCancel::kPromisesNothing;
   model::SyncNames sync_names_;
   bool commits_wait_ = false;         // what the checkpointer last told the backends
   std::uint64_t released_up_to_ = 0;  // by any WAL sender

@@ -24,6 +24,12 @@ void Subscriber::read() {
   const auto slot = server.disk().slots.find(kSlot);
   if (!server.may_write() || slot == server.disk().slots.end()) return;
   const Position now = server.disk().position;
+  const auto released = scene_.modes.protects_commits ? server.released_up_to() : std::nullopt;
+  // As the library does: it waits until the standbys have all that is flushed.
+  if (released && *released < now.lsn && !scene_.options.bugs.consumer_reads_ahead) return;
+  // What it gets is then a promise like a confirmed commit: a prefix of the history that survives (S27).
+  const bool is_news = now.lsn > std::max(known(now), scene_.wal.branch(now.branch).switched_at);
+  if (released && is_news) scene_.wal.acknowledge(now, leader->id(), true);
   const std::uint64_t from = has_.empty() ? slot->second.lsn : known(now);
   if (slot->second.lsn > from) judge(*leader, missed(now, from, slot->second.lsn), from, slot->second.lsn);
   const auto& commits = scene_.wal.commits();
