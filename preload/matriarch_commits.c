@@ -5,6 +5,8 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "access/xloginsert.h"
+#include "catalog/pg_control.h"
 #include "fmgr.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
@@ -18,6 +20,7 @@
 #include "tcop/utility.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
+#include "utils/timeout.h"
 #if PG_VERSION_NUM >= 160000
 #include "utils/guc_hooks.h"
 #endif
@@ -140,6 +143,22 @@ static XLogRecPtr wait_for_standbys(void) {
   return confirmed;
 }
 
+static void end_this_sender(void) {
+  kill(MyProcPid, SIGTERM);
+}
+
+// A sender that waits notices neither a stop nor that its consumer has left, and keeps the slot.
+static XLogRecPtr wait_within_sender_timeout(void) {
+  static TimeoutId timeout = MAX_TIMEOUTS;
+  XLogRecPtr confirmed = InvalidXLogRecPtr;
+
+  if (timeout == MAX_TIMEOUTS) timeout = RegisterTimeout(USER_TIMEOUT, end_this_sender);
+  if (wal_sender_timeout > 0) enable_timeout_after(timeout, wal_sender_timeout);
+  confirmed = wait_for_standbys();
+  disable_timeout(timeout, false);
+  return confirmed;
+}
+
 // A WAL sender puts changes and keep-alives this way. Both come of the record that begins at sentPtr, or of earlier
 // ones, and a consumer goes on from the position in either.
 static void put_when_confirmed(char type, const char* message, size_t length) {
@@ -148,7 +167,7 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
   // A consumer that is named as a synchronous standby would wait for itself.
   if (am_walsender && decodes_on_primary() && MyWalSnd->sentPtr >= whole_records_end &&
       MyWalSnd->sync_standby_priority == 0) {
-    const XLogRecPtr confirmed = wait_for_standbys();
+    const XLogRecPtr confirmed = wait_within_sender_timeout();
 
     // A flush ends with a record or with a page. In the second case only the present record is known to be whole.
     whole_records_end = confirmed % XLOG_BLCKSZ != 0 ? confirmed : Min(MyWalSnd->sentPtr + 1, confirmed);
@@ -159,7 +178,15 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
 // pg_logical_slot_get_changes() and its like have no hook. But they reset all caches after they have fixed how far they
 // will read, and before they read or consume anything (logicalfuncs.c).
 static void on_cache_reset(Datum arg, Oid relation) {
-  if (relation == InvalidOid && !am_walsender && decodes_on_primary()) (void)wait_for_standbys();
+  static char filler;
+
+  if (relation != InvalidOid || am_walsender || !decodes_on_primary()) return;
+  if (wait_for_standbys() % XLOG_BLCKSZ != 0) return;
+  // They finish the record in which that flush has ended. One of our own lies behind it.
+  XLogBeginInsert();
+  XLogRegisterData(&filler, sizeof filler);
+  XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+  (void)wait_for_standbys();
 }
 
 // ---- loading -------------------------------------------------------------------------------------------------------

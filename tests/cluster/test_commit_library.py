@@ -82,7 +82,7 @@ def server(running):
     yield running
     running.name_standby("")
     running.ask("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots")
-    system.wait_until(lambda: not running.ask("SELECT FROM pg_replication_slots WHERE active"), 10, "the consumer is gone")
+    system.wait_until(lambda: not running.ask("SELECT 1 FROM pg_replication_slots WHERE active"), 10, "the consumer is gone")
 
 
 def outlasts_a_cancel(server, connection, sql):
@@ -200,6 +200,21 @@ def test_a_sender_that_is_ended_lets_nothing_out(server):
     server.ask(f"SELECT pg_terminate_backend({server.waiting()})")
     with pytest.raises(psycopg2.Error):
         assert not reads_the_insert(cursor, 10)
+
+
+def test_a_sender_waits_no_longer_than_its_timeout(server):
+    server.ask("INSERT INTO t VALUES (1)")
+    cursor = stream(server, options="-c wal_sender_timeout=1s")
+    with pytest.raises(psycopg2.Error):
+        assert not reads_the_insert(cursor, 10)
+
+
+def test_polling_at_the_end_of_a_page_waits_for_the_next_record(server):
+    server.name_standby("")
+    server.ask("INSERT INTO t VALUES (1)")
+    server.ask("SELECT pg_switch_wal()")
+    assert server.ask("SELECT count(*) FROM pg_logical_slot_get_changes('changes', NULL, NULL, 'skip-empty-xacts', '1')") == [(3,)]
+    assert server.ask("SELECT (pg_current_wal_flush_lsn() - '0/0') % 8192 > 0") == [(True,)]
 
 
 def test_a_consumer_that_is_the_synchronous_standby_does_not_wait_for_itself(server):
