@@ -170,7 +170,8 @@ asio::awaitable<model::Result<void, std::string>> end_postmaster(std::shared_ptr
 // Longer than a standby that confirms would take.
 asio::awaitable<bool> commits_hang(Site& site) {
   std::string sql =
-      "SELECT FROM pg_catalog.pg_stat_activity WHERE wait_event = 'SyncRep' AND pg_catalog.clock_timestamp() - state_change > '200 ms'";
+      "SELECT FROM pg_catalog.pg_stat_activity WHERE wait_event = 'SyncRep' AND backend_type <> 'walsender' "  // whose state is as old as its stream
+      "AND pg_catalog.clock_timestamp() - state_change > '200 ms'";
   const auto waiting = co_await site.session.query(std::move(sql), deadline_in(model::Milliseconds(300)));
   co_return !waiting || !waiting->empty();
 }
