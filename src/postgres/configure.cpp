@@ -141,7 +141,8 @@ PendingRestart waiting_for_restart(const Rows& rows, const Values& configured) {
     const auto ours = std::find_if(configured.begin(), configured.end(), [&](const auto& entry) { return equals_without_case(entry.first, name); });
     const bool is_automatic = name == "wal_buffers" && ours != configured.end() && model::parse_integer(ours->second, unit) == -1;
     const bool differs = ours != configured.end() && !is_automatic && !same_setting(vartype, unit, setting, ours->second);
-    if (!marked && !differs) continue;
+    const bool has_left_the_files = name == "shared_preload_libraries" && !row[5] && !setting.empty();  // it is on the command line with ours
+    if (!marked && !differs && !has_left_the_files) continue;
     const std::string wanted = ours != configured.end() ? ours->second : file_value;
     const auto number = vartype == "integer" ? model::parse_integer(wanted, unit) : std::nullopt;
     pending[name] = {to_human(setting, unit), number ? to_human(fmt::format("{}", *number), unit) : wanted};

@@ -60,6 +60,12 @@ def test_a_restart_turns_it_on_and_leaves_no_trace(herd):
     system.wait_until(lambda: not {"pending_restart", "commits_unprotected"} & set(causes(herd)), 20, lambda: causes(herd))
 
 
+def test_taking_the_own_library_out_needs_a_restart(herd):
+    for libraries, is_pending in (("null", True), (SITE_LIBRARY, None)):
+        herd.configure(**{"postgresql.parameters.shared_preload_libraries": libraries})
+        system.wait_until(lambda: all(node.status().get("pending_restart") is is_pending for node in herd.nodes), 20, f"pending_restart is {is_pending}")
+
+
 @pytest.mark.parametrize("replacement, said", [(None, "is installed"), ("/etc/passwd", "does not load"), ("auto_explain.so", "does not load")])
 def test_a_library_that_is_missing_or_does_not_fit_is_left_out(herd, replacement, said):
     library, standby = library_of(herd), herd.replicas()[0]
