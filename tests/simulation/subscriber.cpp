@@ -23,10 +23,12 @@ void Subscriber::read() {
   SimInstance& server = scene_.instance_of(*leader);
   const auto slot = server.disk().slots.find(kSlot);
   if (!server.may_write() || slot == server.disk().slots.end()) return;
-  const Position now = server.disk().position;
+  Position now = server.disk().position;
   const auto released = scene_.modes.protects_commits ? server.released_up_to() : std::nullopt;
-  // As the library does: it waits until the standbys have all that is flushed.
-  if (released && *released < now.lsn && !scene_.options.bugs.consumer_reads_ahead) return;
+  if (released && !scene_.options.bugs.consumer_reads_ahead) {
+    if (*released < std::max(slot->second.lsn, known(now))) return;
+    now.lsn = std::min(now.lsn, *released);
+  }
   // What it gets is then a promise like a confirmed commit: a prefix of the history that survives (S27).
   const bool is_news = now.lsn > std::max(known(now), scene_.wal.branch(now.branch).switched_at);
   if (released && is_news) scene_.wal.acknowledge(now, leader->id(), true);
