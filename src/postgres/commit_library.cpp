@@ -66,7 +66,7 @@ class TrialDirectory {
 asio::awaitable<Outcome> load_on_trial(Site& site, std::string directory, std::string library) {
   std::vector<std::string> arguments{"-D", std::move(directory), "--config-file=/dev/null",
                                      "--shared_preload_libraries=" + as_list_item(library) + ",/dev/null/end"};
-  std::vector<std::string> environment{"MATRIARCH_TRIAL_LOAD=1", "LC_ALL=C"};
+  std::vector<std::string> environment{"MATRIARCH_TRIAL_LOAD=", "LC_ALL=C"};
   const auto ran =
       co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
   if (!ran) co_return failure(ran.error());

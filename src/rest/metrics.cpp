@@ -1,6 +1,5 @@
 #include "rest/metrics.hpp"
 
-#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <iterator>
@@ -122,8 +121,7 @@ void add_cluster(const Reading& reading, const NodeStatus& status, Page& page) {
 
 void add_consumers(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
   page.add("matriarch_commits_protected", "gauge", "Value is 1 if Postgres runs with the library of matriarch.protect_commits.", status.has_positions && node.protects_commits);
-  const auto is_logical = [](const auto& slot) { return slot.logical; };
-  if (!status.has_positions || !status.is_primary || std::ranges::none_of(node.slots, is_logical)) return;
+  if (!status.has_positions || !status.is_primary) return;
   page.describe("matriarch_consumer_lag_bytes", "gauge", "WAL of the primary that the consumer of a logical slot has not confirmed.");
   for (const auto& slot : node.slots) {
     if (!slot.logical) continue;

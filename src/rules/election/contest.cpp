@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "rules/election/failover_slots.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
-#include "rules/following/failover_slots.hpp"
 #include "rules/modes/maintenance.hpp"
 #include "succession/patience.hpp"
 

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "model/version.hpp"
+#include "rules/election/failover_slots.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/schedule.hpp"
-#include "rules/following/failover_slots.hpp"
 #include "rules/following/slots.hpp"
 #include "succession/divergence.hpp"
 

@@ -19,6 +19,7 @@ Facts healthy() {
   Facts facts{.cluster_name = "orders", .at = *model::parse_timestamp("2030-03-04T10:52:27Z"), .store_kind = "embedded", .store_milliseconds = 1};
   facts.cluster = sample_cluster();
   facts.cluster.members.erase(model::MemberName("pg-d"));
+  facts.cluster.claimed_timeline = {8};
   facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3};
   for (const auto& view : model::describe_members(facts.cluster)) {
     const bool leads = view.holds_leader_key;
@@ -367,7 +368,7 @@ TEST(StatusReport, AfterARecoveryStartsNobodyWithItsOldStore) {
   facts.members.resize(1);
   facts.lost = {{.name = "pg-c"}};
   facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1, .all = {{.name = "pg-a", .votes = true}}};
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away"), HasSubstr("store add")));
+  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away"), HasSubstr("store add"), HasSubstr("--replace")));
   other.live = facts.members.front().live;
   other.live.leader = "pg-c";
   other.live.holds_lease = true;

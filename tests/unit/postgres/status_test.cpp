@@ -41,7 +41,7 @@ TEST(Status, OfAStandby) {
 TEST(Status, ATimelineIsNeverOlderThanItsPosition) {
   Row row = standby_row();
   row[7] = row[8] = row[9] = row[10] = row[12] = std::nullopt;
-  row.back() = "4";
+  row[23] = "4";
   model::PostgresNode node;
   node.replica_timeline = model::Timeline{3};
   apply(*parse_status(row), node);

@@ -170,7 +170,7 @@ TEST(Race, ALaterTimelineIsNoVote) {
   EXPECT_THAT(decided(scene), FiredRule("votes-missing"));
 
   // And n2 is not kept from leading again by what n1 has.
-  scene.seen.postgres.replica_timeline = scene.seen.postgres.received_timeline = {3};
+  scene.seen.postgres.replica_timeline = scene.seen.postgres.received_timeline = scene.cluster.claimed_timeline = {3};
   scene.cluster.sync.leader = MemberName("n1");
   scene.cluster.sync.voters = {MemberName("n2"), MemberName("n3")};
   scene.answers("n2", a_standby_at(scene, Lsn{0x6000000}));

@@ -1,4 +1,4 @@
-#include "rules/following/failover_slots.hpp"
+#include "rules/election/failover_slots.hpp"
 
 #include "model/ignored_slots.hpp"
 
