@@ -201,8 +201,9 @@ bool must_recover_before_rewind(const Situation& s) {
 }
 
 // Until its checkpoint is done the new primary's control file still shows the old timeline, and pg_rewind would be misled.
+// A leader that is not known as a primary has not been compared with: the verdict is about the one before.
 bool leader_has_not_checkpointed(const Situation& s) {
-  return needs_repair(s) && rewind_is_possible(s) && !reference(s)->has_checkpointed;
+  return needs_repair(s) && rewind_is_possible(s) && !(reference(s)->is_primary && reference(s)->has_checkpointed);
 }
 Plan wait_for_checkpoint(const Situation& s) {
   return {.says = fmt::format("Waiting for checkpoint on {} before rewind", reference(s)->name()), .wake_at = s.seen.now + loop_wait(s)};
