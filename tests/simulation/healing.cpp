@@ -89,7 +89,7 @@ std::string what_is_not_healed(Scene& scene) {
   if (scene.configuration().synchronous() && (sync.leader.text != leader->name() || sync.voters.empty())) return "/sync names no standby";
   const auto site_of = [&](const SimNode* node) { return scene.modes.sites.at(static_cast<std::size_t>(node->id())); };
   for (const auto& node : scene.nodes) {
-    const bool must_be_remote = scene.configuration().synchronous_cross_site == model::CrossSite::kRemoteOnly && sync.is_voter(model::MemberName(node->name()));
+    const bool must_be_remote = scene.configuration().synchronous() && scene.configuration().synchronous_cross_site == model::CrossSite::kRemoteOnly && sync.is_voter(model::MemberName(node->name()));
     if (must_be_remote && site_of(node.get()) == site_of(leader)) return node->name() + " is synchronous in the primary's site";
   }
   return {};
