@@ -209,7 +209,7 @@ def test_a_sender_waits_no_longer_than_its_timeout(server):
         assert not reads_the_insert(cursor, 10)
 
 
-def test_polling_at_the_end_of_a_page_waits_for_the_next_record(server):
+def test_polling_at_the_end_of_a_page_flushes_a_record_behind_it(server):
     server.name_standby("")
     server.ask("INSERT INTO t VALUES (1)")
     server.ask("SELECT pg_switch_wal()")

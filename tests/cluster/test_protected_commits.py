@@ -1,6 +1,5 @@
 """matriarch.protect_commits: the agent adds its library at each start, and nothing about it keeps a server from starting."""
 import json
-import os
 import shutil
 import subprocess
 
@@ -39,8 +38,12 @@ def restart(herd, node):
     herd.wait_healthy()
 
 
+def major_of(herd):
+    return int((herd.nodes[0].data / "PG_VERSION").read_text())
+
+
 def library_of(herd):
-    return herd.programs / f"matriarch_commits-{(herd.nodes[0].data / 'PG_VERSION').read_text().strip()}.so"
+    return herd.programs / f"matriarch_commits-{major_of(herd)}.so"
 
 
 def test_a_restart_turns_it_on_and_leaves_no_trace(herd):
@@ -121,8 +124,9 @@ def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(he
     system.wait_until(lambda: "consumer_ahead" not in causes(herd), 40, lambda: causes(herd))
 
 
-@pytest.mark.skipif(int(os.path.basename(system.POSTGRES_BIN.parent)) < 17, reason="failover slots came with PostgreSQL 17")
 def test_a_failover_slot_outlives_the_way_there_and_back(herd):
+    if major_of(herd) < 17:
+        pytest.skip("failover slots came with PostgreSQL 17: ./check --full versions runs this")
     old = herd.wait_healthy()
     new = herd.candidate()
     old.query("SELECT pg_create_logical_replication_slot('nightly', 'test_decoding', false, false, true)")
