@@ -10,6 +10,7 @@ bootstrap:
     retry_timeout: 3
     synchronous_mode: true
     matriarch:
+      protect_commits: true  # also against cancels, and for change capture
       failover:
         takeover: true  # a silent primary is replaced without a wait for the ttl
         takeover_after: 1300ms  # bears a second of silence of its host

@@ -34,6 +34,7 @@ bootstrap:
     # true: a failover never loses a confirmed commit. false: it may lose up to maximum_lag_on_failover bytes.
     synchronous_mode: true
     matriarch:
+      protect_commits: true  # also against cancels, and for change capture
       failover:
         takeover: true  # a silent primary is replaced without a wait for the ttl
         takeover_after: 1300ms  # bears a second of silence of its host

@@ -107,6 +107,10 @@ def test_who_they_run_as(podman, start):
         assert podman.type(f"podman exec db{number} sh -c 'id -u; id -g; stat -c %u /proc/1'").split() == [f"1234{number}", str(number - 1), f"1234{number}"]
 
 
+def test_commits_are_protected(podman, start):
+    assert ask(podman, leader(podman, "db1"), "SHOW matriarch.commits_protected") == "on"
+
+
 def test_the_health_check(podman, start):
     for number in (1, 2, 3):
         podman.type(f"podman healthcheck run db{number}")

@@ -70,6 +70,7 @@ def test_each_node_uses_the_layout_of_its_host(nodes):
     assert configured(nodes, "bin_dir") == ["/usr/pgsql-15/bin", "/usr/bin", "/usr/lib/postgresql/15/bin"]
     assert configured(nodes, "data_dir") == ["/var/lib/pgsql/15/main", "/var/lib/pgsql/15/main", "/var/lib/postgresql/15/main"]
     assert nodes[1].type("patronictl -c /etc/matriarch/main.yml list").count("streaming") == 2
+    assert [node.ask("SHOW matriarch.commits_protected") for node in nodes] == ["on"] * 3
 
 
 def later_rpm(work):
