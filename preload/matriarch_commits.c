@@ -169,10 +169,24 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
       MyWalSnd->sync_standby_priority == 0) {
     const XLogRecPtr confirmed = wait_within_sender_timeout();
 
-    // A flush ends with a record or with a page. In the second case only the present record is known to be whole.
-    whole_records_end = confirmed % XLOG_BLCKSZ != 0 ? confirmed : Min(MyWalSnd->sentPtr + 1, confirmed);
+    // A flush ends with a record or with a page. In the second case only a record that has been decoded is whole.
+    if (confirmed % XLOG_BLCKSZ != 0)
+      whole_records_end = confirmed;
+    else if (message[0] == 'w')
+      whole_records_end = Min(MyWalSnd->sentPtr + 1, confirmed);
   }
   next_methods->putmessage_noblock(type, message, length);
+}
+
+// The row that answers CREATE_REPLICATION_SLOT. Its snapshot goes by the WAL, and so shows commits that still wait.
+static int put_row_when_confirmed(char type, const char* message, size_t length) {
+  if (type == 'D' && am_walsender && decodes_on_primary()) (void)wait_within_sender_timeout();
+  return next_methods->putmessage(type, message, length);
+}
+
+// A WAL sender takes SQL too.
+static bool streams(void) {
+  return am_walsender && MyWalSnd->state != WALSNDSTATE_STARTUP;
 }
 
 // pg_logical_slot_get_changes() and its like have no hook. But they reset all caches after they have fixed how far they
@@ -180,7 +194,7 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
 static void on_cache_reset(Datum arg, Oid relation) {
   static char filler;
 
-  if (relation != InvalidOid || am_walsender || !decodes_on_primary()) return;
+  if (relation != InvalidOid || !decodes_on_primary() || streams()) return;
   if (wait_for_standbys() % XLOG_BLCKSZ != 0) return;
   // They finish the record in which that flush has ended. One of our own lies behind it.
   XLogBeginInsert();
@@ -198,6 +212,10 @@ void _PG_init(void) {
   if (!process_shared_preload_libraries_in_progress)
     ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
                     errmsg("matriarch_commits must be loaded by shared_preload_libraries")));
+  if (strcmp(GetConfigOption("debug_assertions", false, false), "on") == 0)
+    ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+                    errmsg("matriarch_commits does not fit a server with assertions, which let no two processes wait "
+                           "for the same WAL position")));
   DefineCustomBoolVariable("matriarch.commits_protected", "Shows that matriarch_commits is loaded.", NULL, &is_loaded,
                            true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
   // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
@@ -209,6 +227,7 @@ void _PG_init(void) {
   CacheRegisterRelcacheCallback(on_cache_reset, (Datum)0);
   next_methods = PqCommMethods;
   methods = *next_methods;
+  methods.putmessage = put_row_when_confirmed;
   methods.putmessage_noblock = put_when_confirmed;
   PqCommMethods = &methods;
 

@@ -183,6 +183,48 @@ def test_a_stream_gets_neither_the_change_nor_its_position(server, level):
         assert reads_the_insert(cursor, 10)
 
 
+def test_a_keep_alive_vouches_for_no_record_that_is_half_flushed(server):
+    server.name_standby("")
+    cursor = stream(server)
+    server.ask("INSERT INTO t VALUES (0)")
+    assert reads_the_insert(cursor, 10)
+    [(before,)] = server.ask("SELECT pg_current_wal_insert_lsn()")
+    client = server.connect()
+    # The WAL writer flushes its whole pages, and the open transaction leaves the rest.
+    execute(client, "BEGIN; SELECT pg_logical_emit_message(false, 'INSERT', repeat('x', 30000))")
+    system.wait_until(lambda: server.ask(f"SELECT pg_current_wal_flush_lsn() > '{before}'") == [(True,)], 10, "a part is flushed")
+    cursor.send_feedback(reply=True, force=True)
+    if not reads_the_insert(cursor, MOMENT_S):  # unless somebody else has flushed the rest
+        server.name_standby("absent")
+        assert not reads_the_insert(cursor, MOMENT_S)
+    client.close()
+
+
+def test_the_snapshot_of_a_new_slot_has_no_commit_that_waits(server):
+    first, second = server.connect(), server.connect()
+    copier = server.connect(replication="database")
+    execute(first, "BEGIN; SELECT txid_current()")
+    execute(copier, "BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ")
+    made = server.pool.submit(execute, copier, "CREATE_REPLICATION_SLOT copy LOGICAL test_decoding USE_SNAPSHOT")
+
+    def slot_waits_for(session):
+        blockers = f"SELECT pg_blocking_pids({copier_pid})"
+        system.wait_until(lambda: server.ask(blockers) == [([session.get_backend_pid()],)], 10, "the new slot waits for a transaction")
+    [(copier_pid,)] = system.wait_until(lambda: server.ask("SELECT pid FROM pg_stat_replication"), 10, "it is a sender")
+    slot_waits_for(first)
+    execute(second, "BEGIN; SELECT txid_current()")
+    execute(first, "ROLLBACK")
+    slot_waits_for(second)
+    inserted = server.pool.submit(execute, server.connect(), "INSERT INTO t VALUES (1)")
+    server.waiting()
+    execute(second, "ROLLBACK")
+    time.sleep(MOMENT_S)
+    assert not made.done()
+    server.name_standby("")
+    made.result(20), inserted.result(10)
+    copier.close()
+
+
 def test_an_idle_sender_sleeps(server):
     server.name_standby("")
     cursor = stream(server)
@@ -223,11 +265,12 @@ def test_a_consumer_that_is_the_synchronous_standby_does_not_wait_for_itself(ser
     assert reads_the_insert(cursor, 10)
 
 
-@pytest.mark.parametrize("function", ["get_changes", "peek_changes", "get_binary_changes"])
-def test_polling_waits_before_it_consumes(server, function):
+@pytest.mark.parametrize("function, replication", [("get_changes", "off"), ("peek_changes", "off"), ("get_binary_changes", "off"), ("get_changes", "database")])
+def test_polling_waits_before_it_consumes(server, function, replication):
     server.ask("INSERT INTO t VALUES (1)")
     position = server.ask("SELECT confirmed_flush_lsn FROM pg_replication_slots")
-    answer = server.pool.submit(server.ask, f"SELECT count(*) FROM pg_logical_slot_{function}('changes', NULL, NULL, 'skip-empty-xacts', '1')")
+    answer = server.pool.submit(execute, server.connect(replication=replication),
+                                f"SELECT count(*) FROM pg_logical_slot_{function}('changes', NULL, NULL, 'skip-empty-xacts', '1')")
     server.waiting()
     assert server.ask("SELECT confirmed_flush_lsn FROM pg_replication_slots") == position
     server.name_standby("")
