@@ -94,9 +94,24 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
              "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
              slot.database, fmt::join(without, " or "),
              dynamic.use_slots && !slot.failover ? ", or once it is idle" : ""),
-         .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options)});
+         .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options),
+         .restarts_standbys = !slot.failover});
   }
   return unkept;
+}
+
+std::vector<std::string> find_unmade_slots(const Facts& facts) {
+  const auto* leader = facts.leader();
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  if (!leader || !leader->live.runs_as_primary() || !leader->live.logical_slots || !dynamic.use_slots || dynamic.pause)
+    return {};
+  std::vector<std::string> unmade;
+  for (const auto& [name, definition] : dynamic.slots) {
+    const auto slot = model::read_permanent_slot(definition);
+    const bool exists = std::ranges::count(*leader->live.logical_slots, std::string(name), &LiveSlot::name) > 0;
+    if (slot && slot->logical && slot->cluster_type != "standby" && !exists) unmade.emplace_back(name);
+  }
+  return unmade;
 }
 
 }  // namespace matriarch::checks

@@ -136,10 +136,21 @@ std::string lacks_commit_library(const Look& look, const MemberFacts& member) {
 
 Findings slots_not_kept(const Look& look) {
   Findings findings;
-  for (const UnkeptSlot& slot : find_unkept_slots(look.facts))
-    findings.push_back({.text = slot.says,
-                        .next = Steps{{"{matriarch} " + slot.remedy},
-                                      {"expect each standby to restart once, for its copy of the slot"}}});
+  for (const UnkeptSlot& slot : find_unkept_slots(look.facts)) {
+    Steps next{{"{matriarch} " + slot.remedy}};
+    if (slot.restarts_standbys) next.push_back({"expect each standby to restart once, for its copy of the slot"});
+    findings.push_back({.text = slot.says, .next = std::move(next)});
+  }
+  return findings;
+}
+
+Findings slots_not_made(const Look& look) {
+  Findings findings;
+  for (const std::string& slot : find_unmade_slots(look.facts))
+    findings.push_back({.text = fmt::format("the primary has not made the permanent slot {}: no change is kept for its "
+                                            "consumer. It needs wal_level logical, its database and its plugin, and "
+                                            "waits for open transactions",
+                                            slot)});
   return findings;
 }
 
@@ -186,6 +197,12 @@ std::vector<Check> replication_rows() {
        {"{matriarch} events {cluster}",
         "the slots are copied by themselves; slot_copy_failed tells what keeps that up"},
        with_steps(of_each_member(lacks_logical_slots), steps_to_finish_copy)},
+      {"slot_not_made",
+       Verdict::kWarn,
+       "the primary's logical slots",
+       "The primary lacks a permanent logical slot.",
+       {"on the primary: look for \"Failed to create logical replication slot\" in the log", "docs/change-capture.md"},
+       with_store(slots_not_made)},
       {"slot_not_kept",
        Verdict::kWarn,
        "the primary's logical slots",

@@ -41,6 +41,13 @@ def slot_of_an_application(scene):
     scene.configure("-s slots=null")
 
 
+@trouble("slot_not_made")
+def slot_in_a_database_that_is_not_there(scene):
+    scene.configure("-s 'slots.astray={type: logical, database: nowhere, plugin: pgoutput}'")
+    yield
+    scene.configure("-s slots=null")
+
+
 @trouble("lacks_slots")
 def new_permanent_slot(scene):
     scene.configure("-s 'slots.later={type: logical, database: postgres, plugin: pgoutput}'")

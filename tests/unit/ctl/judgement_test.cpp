@@ -80,6 +80,7 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"RISK store_unreachable", [](Facts& f) { f.store_error = "refused"; }},
       {"RISK store_takes_no_writes", [](Facts& f) { member(f, "pg-b").live.write_refusal = "database space exceeded"; }},
       {"WARN slot_not_kept", [](Facts& f) { member(f, "pg-a").live.logical_slots.emplace().push_back({.name = "feed", .logical = true, .active = true}); }},
+      {"WARN slot_not_made", [](Facts& f) { member(f, "pg-a").live.logical_slots.emplace(); f.cluster.config->document["slots"] = object(R"({"feed":{"database":"a","plugin":"b"}})"); }},
       {"RISK system_identifiers_differ", [](Facts& f) { member(f, "pg-b").live.system_id = "1"; }},
       {"RISK store_voter_silent", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3, .silent_voters = {"pg-c (h:7400)"}}; }},
       {"RISK no_candidate", [](Facts& f) { f.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1}; }},
