@@ -4,6 +4,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
+#include <fstream>
 
 #include "postgres/files/data_directory.hpp"
 #include "postgres/files/temporary_file.hpp"
@@ -46,6 +47,7 @@ class TrialDirectory {
       if (auto made = system::make_private_directory(directory); !made) return tl::unexpected(made.error().message());
     }
     std::error_code failed;
+    std::ofstream(trial->path_ + "/postgresql.auto.conf").close();  // or its absence is the server's last word
     for (const char* file : {"PG_VERSION", "global/pg_control"}) {
       if (!fs::copy_file(data / file, fs::path(trial->path_) / file, failed))
         return tl::unexpected(fmt::format("could not copy {} to {}: {}", file, trial->path_, failed.message()));

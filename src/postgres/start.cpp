@@ -215,6 +215,8 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   note_library_trouble(*site, "with it, " + first.outcome.error().what);
   site->set_state(request.state);
   const Attempt second = co_await attempt_start(site, request, written->arguments, std::nullopt);
+  // It fails either way, so the library is not the cause.
+  if (second.gave_up) site->board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
   co_return second.outcome;
 }
 
