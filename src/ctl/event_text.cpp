@@ -60,6 +60,7 @@ constexpr EventRow kEventRows[] = {
     {"slot_copy_failed", "warning", "could not copy logical slots: {reason}"},
     {"consumer_ahead", "error",
      "found the consumer of slot {slot} ahead of its promotion at {promoted_at}: it has to be synchronised anew"},
+    {"slot_made", "warning", "made the slot {slot}: its consumer gets no change from before {lsn}"},
     {"archive_trouble", "warning", "has trouble with the archive: {reason}"},
     {"archive_given_up", "warning", "stopped reading the archive at {lsn}: {reason}"},
     {"clients_held", "info", "held the clients of {pooler} for {held_ms} ms"},

@@ -95,7 +95,8 @@ struct PhysicalOrLogicalSlot {
   bool has_xmin = false;
   bool failover = false;  // from version 17: synchronised by the servers themselves
   bool is_lasting = true;  // not invalidated, and no copy that a promotion would drop
-  Lsn resumed_from;        // its consumer came back from this position, which this primary never had; 0: it did not
+  Lsn resumed_from;        // its consumer came back from this position, which this primary cannot go on from; 0: it did not
+  bool two_phase = false;  // its consumer gets a transaction when that is prepared
   bool operator==(const PhysicalOrLogicalSlot&) const = default;
 };
 

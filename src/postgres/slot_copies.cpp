@@ -100,7 +100,8 @@ asio::awaitable<bool> has_all_up_to(std::shared_ptr<Site> site, model::Lsn posit
 FileResult write_slot(const std::string& data_directory, const SlotFile& file) {
   const std::string slots = data_directory + "/pg_replslot", target = slots + "/" + file.name,
                     temporary = target + ".tmp";
-  if (::access(target.c_str(), F_OK) == 0) return {};  // made meanwhile: what is there is never replaced
+  const bool is_there = ::access(target.c_str(), F_OK) == 0;
+  if (is_there && !file.replaces) return {};  // made meanwhile
   if (auto removed = system::remove_tree(temporary); !removed) return tl::unexpected(removed.error().message());
   const mode_t mode = file_mode_in(data_directory);
   if (!file.snapshot.empty()) {
@@ -108,6 +109,8 @@ FileResult write_slot(const std::string& data_directory, const SlotFile& file) {
     if (auto written = system::write_atomically(snapshot, file.snapshot, mode); !written)
       return tl::unexpected(written.error().message());
   }
+  if (is_there)
+    return system::write_atomically(target + "/state", file.state, mode).map_error(&system::SystemError::message);
   if (::mkdir(temporary.c_str(), mode == 0640 ? 0750 : 0700) != 0)
     return tl::unexpected("could not create " + temporary);
   if (auto written = system::write_atomically(temporary + "/state", file.state, mode); !written)
@@ -142,7 +145,7 @@ asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::So
   if (!turn) co_return failure("the replication slots are being advanced");
   const auto connection = co_await connect_to(*site, leader);
   if (!connection) co_return failure("could not ask the leader for its replication slots: " + connection.error());
-  const auto files = co_await fetch_logical(**connection, names, site->tool_deadline());
+  auto files = co_await fetch_logical(**connection, names, site->tool_deadline());
   if (!files) co_return failure("could not read the leader's replication slots: " + files.error());
   if (files->empty()) {
     co_return failure(
@@ -151,6 +154,8 @@ asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::So
                     "sync_replication_slots on this standby",
                     leader.name, fmt::join(names, ", ")));
   }
+  for (SlotFile& file : *files)
+    file.replaces = std::ranges::count(site->board.now().slots, file.name, &model::PhysicalOrLogicalSlot::name) > 0;
   const auto furthest = std::max_element(
       files->begin(), files->end(), [](const SlotFile& a, const SlotFile& b) { return a.confirmed < b.confirmed; });
   const bool is_complete = co_await has_all_up_to(site, furthest->confirmed);

@@ -12,6 +12,7 @@ struct SlotFile {
   // Which transactions were under way there: pg_logical/snapshots/... Without it decoding has to wait for their ends,
   // and leaves out, without a word, what is committed until then. Empty: there was none.
   std::string snapshot_name, snapshot;
+  bool replaces = false;  // the copy that is here
 };
 
 // Stops the server, puts the leader's slot files in place, starts it as it was.

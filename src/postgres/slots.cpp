@@ -108,13 +108,16 @@ asio::awaitable<void> change_logical_in(std::shared_ptr<Site> site, const std::s
   for (const auto& name : plan.create_logical) {
     if (wanted.at(name).database != database) continue;
     std::string sql =
-        "SELECT pg_catalog.pg_create_logical_replication_slot($1, $2) WHERE NOT EXISTS (SELECT 1 FROM pg_catalog.pg_replication_slots WHERE slot_type = "
+        "SELECT (pg_catalog.pg_create_logical_replication_slot($1, $2)).lsn WHERE NOT EXISTS (SELECT 1 FROM pg_catalog.pg_replication_slots WHERE slot_type = "
         "'logical' AND slot_name = $1)";
     std::vector<std::string> parameters{name, wanted.at(name).plugin};
     const auto created = co_await (*connection)->query(std::move(sql), std::move(parameters), deadline);
     if (!created) site->log(ports::Level::kError, fmt::format("Failed to create logical replication slot '{}': {}", name, created.error().what));
     if (!created || created->empty()) continue;
     site->info(fmt::format("Created replication slot '{}'", name));
+    const std::string begins_at = created->front()[0].value_or("");
+    site->observed.consumers.note_new_slot(name, model::parse_lsn(begins_at).value_or(model::Lsn{}));
+    site->journal.event("slot_made", {{"slot", name}, {"lsn", begins_at}});
     const model::Lsn before = wanted.at(name).lsn;
     if (!before.known()) continue;
     site->warn(fmt::format("Replication slot '{}' stood at {} before, and this node had no copy of it: what was changed between then and now does not reach its "

@@ -124,6 +124,58 @@ def test_status_tells_what_consumers_are_promised_and_names_one_that_is_ahead(he
     system.wait_until(lambda: "consumer_ahead" not in causes(herd), 40, lambda: causes(herd))
 
 
+def run(node, sql):
+    subprocess.run([system.POSTGRES_BIN / "psql", "-qXc", sql, node.dsn()], check=True, stdout=subprocess.DEVNULL)
+
+
+def slots_named(herd, name, column):
+    try:
+        return [value for node in herd.nodes for (value,) in node.query(f"SELECT {column} FROM pg_replication_slots WHERE slot_name = '{name}'")]
+    except psycopg2.OperationalError:  # a standby restarts for its copy
+        return []
+
+
+def test_the_copies_learn_that_the_consumer_takes_prepared_transactions(herd):
+    if major_of(herd) < 15:
+        pytest.skip("a consumer can turn two_phase on since PostgreSQL 15")
+    primary = herd.wait_healthy()
+    run(primary, "CREATE PUBLICATION both_phases")
+    herd.configure(**{"slots.prepared": "{type: logical, database: postgres, plugin: pgoutput}"})
+    system.wait_until(lambda: slots_named(herd, "prepared", "two_phase") == [False] * 3, 90, "all have the slot")
+    reading = consumer(primary, "prepared", options={"proto_version": "3", "two_phase": "on", "publication_names": "both_phases"})
+    system.wait_until(lambda: slots_named(herd, "prepared", "two_phase") == [True] * 3, 90, "the copies are of the same kind")
+    reading.connection.close()
+    herd.configure(slots="null")
+
+
+def test_a_lost_slot_stays_lost_and_a_consumer_that_goes_on_with_a_new_one_is_named(herd):
+    primary = herd.wait_healthy()
+    herd.configure(**{"slots.weekly": "{type: logical, database: postgres, plugin: test_decoding}"})
+    system.wait_until(lambda: len(slots_named(herd, "weekly", "1")) == 3, 90, "all have the slot")
+    herd.wait_healthy()
+    [(read_to,)] = primary.query("SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = 'weekly'")
+    run(primary, "ALTER SYSTEM SET max_slot_wal_keep_size = '32MB'")
+    primary.query("SELECT pg_reload_conf()")
+
+    def loses_it():
+        for sql in ("SELECT pg_logical_emit_message(true, '', '')", "SELECT pg_switch_wal()", "CHECKPOINT"):
+            run(primary, sql)
+        return primary.query("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'weekly'") == [("lost",)]
+    system.wait_until(loses_it, 60, "the slot is invalidated")
+    run(primary, "ALTER SYSTEM RESET max_slot_wal_keep_size")
+    primary.query("SELECT pg_reload_conf()")
+    system.wait_until(lambda: "weekly" in causes(herd).get("slot_lost", ""), 40, lambda: causes(herd))
+    with pytest.raises(psycopg2.Error):
+        consumer(primary, "weekly", start_lsn=read_to)
+
+    primary.query("SELECT pg_drop_replication_slot('weekly')")
+    system.wait_until(lambda: herd.ctl("events").stdout.count("made the slot weekly") == 2, 20, "it is made anew")
+    late = consumer(primary, "weekly", start_lsn=read_to)
+    system.wait_until(lambda: f"came back from {read_to}" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
+    late.connection.close()
+    herd.configure(slots="null")
+
+
 def test_a_failover_slot_outlives_the_way_there_and_back(herd):
     if major_of(herd) < 17:
         pytest.skip("failover slots came with PostgreSQL 17: ./check --full versions runs this")

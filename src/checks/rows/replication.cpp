@@ -113,8 +113,8 @@ Findings consumers_ahead(const Look& look) {
   for (const Consumer& consumer : consumers_of(look.facts)) {
     if (!consumer.slot.resumed_from.known()) continue;
     findings.push_back(
-        {.text = fmt::format("the consumer of slot {} came back from {}, a position that {} never had: it "
-                             "may have changes that never counted, and miss confirmed ones",
+        {.text = fmt::format("the consumer of slot {} came back from {}, where {} cannot go on: it misses confirmed "
+                             "changes, and may have some that never counted",
                              consumer.slot.name, model::format_lsn(consumer.slot.resumed_from), consumer.member)});
   }
   return findings;
@@ -211,8 +211,8 @@ std::vector<Check> replication_rows() {
        with_store(slots_not_kept)},
       {"consumer_ahead",
        Verdict::kRisk,
-       "where logical consumers go on after a failover",
-       "A consumer came back from a position that the new primary never had.",
+       "where logical consumers go on",
+       "A consumer came back from a position that the primary never had, or from before its slot.",
        {"synchronise that consumer anew, with a new slot", "docs/change-capture.md"},
        with_store(consumers_ahead)},
       {"commits_unprotected",

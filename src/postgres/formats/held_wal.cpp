@@ -60,10 +60,11 @@ ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, c
   return findings;
 }
 
-ProbeFindings lost_slots(const Status& status) {
+ProbeFindings lost_slots(const Status& status, const boost::json::object& permanent) {
   ProbeFindings findings;
   for (const SlotRow& slot : status.slots) {
-    if (slot.wal_status != "lost" || slot.synced || slot.name == model::kArchiveSlot) continue;
+    const bool is_copy = slot.synced || (status.in_recovery && permanent.contains(slot.name));  // and is made anew
+    if (slot.wal_status != "lost" || is_copy || slot.name == model::kArchiveSlot) continue;
     findings.push_back({.says = fmt::format("has lost the slot {}: its consumer cannot go on", slot.name),
                         .next = step_to_drop(slot, "then set its consumer up anew")});
   }

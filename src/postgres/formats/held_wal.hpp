@@ -20,6 +20,6 @@ ProbeFindings judge_archiver(const ArchiveQueue& queue);
 // only keeps copies of them; else null.
 ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, const model::StatusKey* published,
                                 std::uint64_t budget = 0);
-ProbeFindings lost_slots(const Status& status);
+ProbeFindings lost_slots(const Status& status, const boost::json::object& permanent);
 
 }  // namespace matriarch::postgres

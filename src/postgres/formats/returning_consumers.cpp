@@ -12,6 +12,10 @@ std::vector<std::string> ReturningConsumers::look(const Status& status) {
   std::set<std::string> awaited;
   const model::Lsn promoted_at = status.replayed;  // it stays where recovery has ended
   for (const SlotRow& slot : status.slots) {
+    if (const auto made = new_slots_.find(slot.name); made != new_slots_.end() && slot.requested.known()) {
+      if (slot.requested < made->second) ahead_[slot.name] = slot.requested;
+      new_slots_.erase(made);
+    }
     if (!slot.logical || (!status.in_recovery && !awaited_.contains(slot.name))) continue;
     const bool has_not_come = !slot.requested.known() && slot.confirmed_flush_lsn <= promoted_at;
     if (status.in_recovery || has_not_come) {

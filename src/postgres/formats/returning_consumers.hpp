@@ -1,5 +1,5 @@
-// Logical consumers that come back to a new primary from a position that it never had. PostgreSQL then skips what it
-// commits below that position, and says nothing. Pure.
+// Logical consumers that come back from a position that a new primary never had, or that lies before a new slot.
+// PostgreSQL then skips changes, and says nothing. Pure.
 #pragma once
 
 #include <map>
@@ -16,12 +16,14 @@ class ReturningConsumers {
  public:
   // Each status of one server, in order. Returns the slots whose consumer is newly found to be ahead.
   std::vector<std::string> look(const Status& status);
+  // It takes the place of one that is gone.
+  void note_new_slot(const std::string& name, model::Lsn begins_at) { new_slots_[name] = begins_at; }
   // Sets `resumed_from`, for as long as the slot stays.
   void mark(std::vector<model::PhysicalOrLogicalSlot>& slots) const;
 
  private:
   std::set<std::string> awaited_;
-  std::map<std::string, model::Lsn> ahead_;
+  std::map<std::string, model::Lsn> ahead_, new_slots_;
 };
 
 }  // namespace matriarch::postgres

@@ -168,7 +168,8 @@ bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot
   if (model::is_ignored(slot, in.settings.dynamic)) return false;
   if (wanted != nullptr && !is_same_kind(slot, *wanted)) return true;
   if (in.settings.dynamic.pause) return false;
-  if (wanted != nullptr) return slot.wal_status == "lost";
+  // From a new logical slot the consumer would go on without a word, and miss what lies between.
+  if (wanted != nullptr) return slot.wal_status == "lost" && (!slot.logical || another_leads(in));
   // A store that has lost its content tells of no absent member until the leader has written its status again.
   if (in.cluster.status.slots.empty()) return false;
   return in.settings.dynamic.use_slots;  // without slots we made none, so none is ours to drop
@@ -193,6 +194,15 @@ void plan_physical(const SlotInputs& in, const std::string& name, const WantedSl
     plan.renew_physical.emplace_back(name, wanted.lsn);
 }
 
+// A consumer asks for that when it connects, which may be after the copy was made. No function changes it in a copy.
+bool lacks_two_phase(const SlotInputs& in, const SlotRow& copy) {
+  const auto* told = another_leads(in) && in.cluster.leader_member() != nullptr
+                         ? in.cluster.leader_member()->data.if_contains("two_phase_slots")
+                         : nullptr;
+  return !copy.two_phase && told != nullptr && told->is_array() &&
+         std::ranges::count(told->get_array(), boost::json::value(copy.name)) > 0;
+}
+
 void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlot& wanted, const SlotRow* slot,
                   model::Lsn replayed, SlotPlan& plan) {
   if (slot != nullptr && slot->failover) return;  // the servers keep it in step themselves
@@ -201,6 +211,7 @@ void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlo
   } else if (slot == nullptr) {
     if (wanted.lsn.known()) plan.copy_logical.push_back(name);
   } else if (wanted.lsn.known() && !slot->active && positions_are_of_our_wal(in)) {
+    if (lacks_two_phase(in, *slot)) plan.copy_logical.push_back(name);
     const model::Lsn target = std::min(wanted.lsn, replayed);
     if (slot->confirmed_flush_lsn < target) plan.advance_logical.emplace_back(name, target);
   }

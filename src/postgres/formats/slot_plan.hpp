@@ -43,7 +43,7 @@ struct SlotPlan {
   std::vector<std::pair<std::string, model::Lsn>> renew_physical;
   std::vector<std::string> create_logical;   // primary only; look them up in the wanted ones
   std::vector<std::pair<std::string, model::Lsn>> advance_logical;  // standby only
-  std::vector<std::string> copy_logical;     // standby only: the leader has them, we do not
+  std::vector<std::string> copy_logical;     // standby only: the leader has them, we have none or one of another kind
   bool operator==(const SlotPlan&) const = default;
 };
 SlotPlan plan_slots(const SlotInputs& inputs, const std::map<std::string, WantedSlot>& wanted, const std::vector<SlotRow>& existing, model::Lsn replayed);

@@ -59,7 +59,7 @@ std::string slots_query(int version) {
       "FROM pg_catalog.pg_stat_get_activity(active_pid) a) END AS requested, "
       "{} AS restart_lsn, {} AS confirmed_flush_lsn{}{} FROM pg_catalog.pg_get_replication_slots() LEFT JOIN pg_catalog.pg_database d ON d.oid = datoid "
       "WHERE {}) s)",
-      bytes("restart_lsn"), bytes("confirmed_flush_lsn"), version >= 130000 ? ", wal_status" : "", version >= 170000 ? ", failover, synced" : "",
+      bytes("restart_lsn"), bytes("confirmed_flush_lsn"), version >= 140000 ? ", wal_status, two_phase" : version >= 130000 ? ", wal_status" : "", version >= 170000 ? ", failover, synced" : "",
       version >= 170000 ? "(NOT temporary OR synced)" : "NOT temporary");  // what the server synchronises is temporary until it is complete
 }
 
@@ -128,6 +128,7 @@ std::vector<SlotRow> read_slots(const std::optional<std::string>& json, bool in_
     slot.catalog_xmin = to_number<std::uint32_t>(model::text_at(row, "catalog_xmin"));
     slot.wal_status = model::text_at(row, "wal_status");
     slot.failover = truth_of(row, "failover");
+    slot.two_phase = truth_of(row, "two_phase");
     slot.synced = truth_of(row, "synced");
     const bool is_left_over = in_recovery && slot.failover && !slot.synced;  // of its time as the primary
     slot.is_lasting = !truth_of(row, "temporary") && slot.wal_status != "lost" && !is_left_over;

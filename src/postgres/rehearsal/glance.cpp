@@ -77,7 +77,7 @@ Glance read_glance(const Row& row, const Site& site, const model::Cluster& clust
                                                  static_cast<std::uint64_t>(site.settings->dynamic.slot_wal_budget));
   if (const std::string& warning = site.board.now().health_warning; !warning.empty())
     findings["health_command"].push_back({.says = warning});
-  findings["slot_lost"] = lost_slots(status);
+  findings["slot_lost"] = lost_slots(status, site.settings->dynamic.slots);
   return glance;
 }
 

@@ -121,6 +121,11 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
   if (is_standby(s)) lacking.insert(node.slots_to_copy.begin(), node.slots_to_copy.end());
   if (!lacking.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(lacking, ", "));
   if (const auto slots = failover_slots(s); !slots.empty()) document["failover_slots"] = boost::json::array(slots.begin(), slots.end());
+  boost::json::array two_phase;
+  for (const auto& slot : node.slots) {
+    if (node.is_primary && slot.two_phase && s.seen.dynamic().slots.contains(slot.name)) two_phase.emplace_back(slot.name);
+  }
+  if (!two_phase.empty()) document["two_phase_slots"] = std::move(two_phase);
   return document;
 }
 

@@ -106,6 +106,20 @@ TEST(ReturningConsumers, OnlyTheFirstRequestAfterAPromotionTells) {
   EXPECT_EQ(ahead_after({standby, ahead, Status{}}), 0u) << "the slot was dropped";
 }
 
+TEST(ReturningConsumers, OneFromBeforeANewSlotHasMissedChanges) {
+  for (const auto& [requested, marked] : {std::pair{90U, 90U}, {100U, 0U}, {0U, 0U}}) {
+    SlotRow slot;
+    slot.name = "feed";
+    slot.requested = {requested};
+    ReturningConsumers consumers;
+    consumers.note_new_slot("feed", {100});
+    consumers.look({.slots = {slot}});
+    std::vector<model::PhysicalOrLogicalSlot> slots{{.name = "feed"}};
+    consumers.mark(slots);
+    EXPECT_EQ(slots.front().resumed_from.value, marked);
+  }
+}
+
 TEST(Status, GarbageIsNothing) {
   EXPECT_FALSE(parse_status(Row{}));
   EXPECT_FALSE(parse_status(Row(5, "t")));
