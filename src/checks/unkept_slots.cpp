@@ -75,7 +75,8 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
   const auto& dynamic = accepted->settings;
   auto slots = *leader->live.logical_slots;
   std::erase_if(slots, [&](const LiveSlot& slot) {
-    return !is_in_use(slot, dynamic) || model::is_ignored(slot, dynamic) || model::copies_a_table(slot);
+    return !slot.is_lasting || !is_in_use(slot, dynamic) || model::is_ignored(slot, dynamic) ||
+           model::copies_a_table(slot);
   });
 
   std::vector<UnkeptSlot> unkept;

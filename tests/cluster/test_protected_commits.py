@@ -2,6 +2,7 @@
 import json
 import shutil
 import subprocess
+import time
 
 import psycopg2.extras
 import pytest
@@ -154,17 +155,20 @@ def test_a_lost_slot_stays_lost_and_a_consumer_that_goes_on_with_a_new_one_is_na
     system.wait_until(lambda: len(slots_named(herd, "weekly", "1")) == 3, 90, "all have the slot")
     herd.wait_healthy()
     [(read_to,)] = primary.query("SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = 'weekly'")
-    run(primary, "ALTER SYSTEM SET max_slot_wal_keep_size = '32MB'")
-    primary.query("SELECT pg_reload_conf()")
+    herd.configure(**{"postgresql.parameters.max_slot_wal_keep_size": "48MB"})
 
     def loses_it():
         for sql in ("SELECT pg_logical_emit_message(true, '', '')", "SELECT pg_switch_wal()", "CHECKPOINT"):
             run(primary, sql)
-        return primary.query("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'weekly'") == [("lost",)]
+        for standby in herd.replicas():
+            run(standby, "CHECKPOINT")
+        return slots_named(herd, "weekly", "wal_status") == ["lost"] * 3
     system.wait_until(loses_it, 60, "the slot is invalidated")
-    run(primary, "ALTER SYSTEM RESET max_slot_wal_keep_size")
-    primary.query("SELECT pg_reload_conf()")
+    herd.configure(**{"postgresql.parameters.max_slot_wal_keep_size": "null"})
     system.wait_until(lambda: "weekly" in causes(herd).get("slot_lost", ""), 40, lambda: causes(herd))
+    assert "lacks_slots" not in causes(herd), "there is nothing to copy"
+    assert herd.ctl("switchover", "--force").returncode == 0
+    primary = herd.wait_healthy()
     with pytest.raises(psycopg2.Error):
         consumer(primary, "weekly", start_lsn=read_to)
 
@@ -172,6 +176,13 @@ def test_a_lost_slot_stays_lost_and_a_consumer_that_goes_on_with_a_new_one_is_na
     system.wait_until(lambda: herd.ctl("events").stdout.count("made the slot weekly") == 2, 20, "it is made anew")
     late = consumer(primary, "weekly", start_lsn=read_to)
     system.wait_until(lambda: f"came back from {read_to}" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
+    system.wait_until(lambda: slots_named(herd, "weekly", "wal_status") == ["reserved"] * 3, 90, "the lost copies are replaced")
+    herd.wait_healthy()
+    herd.configure(**{"slots.weekly.plugin": "pgoutput"})
+    system.wait_until(lambda: len(slots_named(herd, "weekly", "1")) == 1, 30, "the copies of another kind are dropped")
+    started = [node.query("SELECT pg_postmaster_start_time()") for node in herd.nodes]
+    time.sleep(6)  # in which they were copied again and again
+    assert [node.query("SELECT pg_postmaster_start_time()") for node in herd.nodes] == started
     late.connection.close()
     herd.configure(slots="null")
 

@@ -123,12 +123,20 @@ void publish_archive_position(const Situation& s, StatusKey& status) {
   else if (const auto before = published.find(model::kArchiveSlot); before != published.end()) status.slots.insert(*before);
 }
 
+// A position makes the standbys restart for a copy, which would be of no use.
+bool is_unfit_to_copy(const Situation& s, const model::PhysicalOrLogicalSlot& slot) {
+  const auto* written = s.seen.dynamic().slots.if_contains(slot.name);
+  const auto wanted = written && slot.logical ? model::read_permanent_slot(*written) : std::nullopt;
+  return wanted && (!slot.is_lasting || wanted->database != slot.database || wanted->plugin != slot.plugin);
+}
+
 StatusKey status_now(const Situation& s) {
   const auto& node = s.seen.postgres;
   StatusKey status{
       .optime = node.lsn, .current_site = s.seen.settings->site, .planned_ends = cluster(s).status.planned_ends};
   const bool all_slots = s.seen.dynamic().member_slots_ttl.count() > 0;
   for (const auto& slot : node.slots) {
+    if (is_unfit_to_copy(s, slot)) continue;
     if (all_slots || s.seen.dynamic().slots.contains(slot.name)) status.slots[slot.name] = slot.logical ? slot.confirmed_flush_lsn : slot.restart_lsn;
   }
   publish_archive_position(s, status);
