@@ -9,11 +9,12 @@ import time
 import uuid
 from pathlib import Path
 
-from base_system import PROJECT, base_root, download_for, output, run
+from base_system import PROJECT, base_root, download, download_for, output, run
 from manual import blocks, until
 
 HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+DECODER = "postgresql-15-wal2json"  # for a resident
 # db1 is 10.0.0.1, as in the manual and the packaged samples.
 NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "warehouse": 21, "image": 30}
 
@@ -157,8 +158,10 @@ class Site:
         shutil.copytree(HERE / "programs", self.shared / "programs")
         [package] = self.shared.glob("build/packages/matriarch_*.deb")
         download_for(self.layers[0], package)
+        download(self.layers[0], DECODER)
         [image] = self.begin("image")
         image.type(f"cd /src && {blocks('README.md')[1][1]}", "y\n", quiet=True)
+        image.type(f"apt-get install -qq {DECODER}", quiet=True)
         image.type("systemctl stop 'postgresql@*'", quiet=True)
         self.add_layer(image)
 

@@ -85,6 +85,33 @@ class LateConsumer(Receiver):
         until(lambda: written and not missed(), self.DELAY_S + 50, lambda: f"the consumer gets the {len(missed())} of {len(written)} rows that it lacks")
 
 
+class JsonStream(Receiver):
+    """pg_recvlogical with wal2json. It confirms at once, and so keeps whatever it was sent."""
+
+    name, SLOT = "stream", {"type": "logical", "database": "postgres", "plugin": "wal2json"}
+    RECORD = "/var/lib/stream.json"
+
+    def __init__(self, host, cluster, writers):
+        super().__init__(host, cluster)
+        self.writers = writers
+
+    def start(self, primary):
+        tables = ",".join(f"public.{writer.name}" for writer in self.writers)
+        self.host.serve(self.name, shlex.join(["pg_recvlogical", "--start", "--no-loop", "--slot", self.name, "-f", self.RECORD, "-d", self.dsn,
+                                               "--status-interval=1", "--fsync-interval=1", "-o", "format-version=2", "-o", f"add-tables={tables}"]),
+                        again_after_s=1)
+
+    def rows(self):
+        changes = map(json.loads, self.host.read(self.RECORD).split("\n")[:-1])
+        return {(change["table"], change["columns"][0]["value"]) for change in changes if change["action"] == "I"}
+
+    def check(self, server):
+        """Row by row. One may come twice, but none that the server has not."""
+        written = {(writer.name, number) for writer in self.writers for number in writer.rows_on(server)}
+        until(lambda: written and self.rows() == written, 60,
+              lambda: f"the stream has the rows of {server.name}: it lacks {len(written - self.rows())}, and has {len(self.rows() - written)} too many", every_s=2)
+
+
 class ReceiveWal(Receiver):
     name, SLOT = "receivewal", {"type": "physical"}
     DIRECTORY = "/var/lib/received"

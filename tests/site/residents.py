@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 from manual import until, within
 from readers import Readers
-from receivers import LateConsumer, ReceiveWal, Subscriber, admit
+from receivers import JsonStream, LateConsumer, ReceiveWal, Subscriber, admit
 from routers import LOGIN, ROUTERS, VERIFIED
 from writers import Maintenance, Pgbench, Writer
 
@@ -13,7 +13,7 @@ from writers import Maintenance, Pgbench, Writer
 class Residents:
     """Services on the applications' host, and a subscriber on `warehouse`. `without` names those that stay away."""
 
-    SETTINGS = "-p wal_level=logical"
+    SETTINGS = "-p wal_level=logical -p output_plugin_libraries=pgoutput,test_decoding,wal2json"
 
     def __init__(self, host, warehouse, cluster, without=()):
         self.cluster = cluster
@@ -22,7 +22,7 @@ class Residents:
         self.writers = [self.direct, *(Writer(host, name, [dsn]) for name, dsn in ROUTERS.items())]
         self.readers, self.receivewal = Readers(host, cluster), ReceiveWal(host, cluster)
         tables = [*(writer.name for writer in self.writers), *Pgbench.AMOUNTS]
-        receivers = [Subscriber(warehouse, cluster, tables), LateConsumer(host, cluster, self.writers), self.receivewal]
+        receivers = [Subscriber(warehouse, cluster, tables), LateConsumer(host, cluster, self.writers), JsonStream(host, cluster, self.writers), self.receivewal]
         optional = [Maintenance(host, cluster), *receivers, self.readers]
         assert set(without) <= {one.name for one in optional}, f"not all of {without} can stay away"
         self.all = [*self.writers, Pgbench(host, cluster), *(one for one in optional if one.name not in without)]

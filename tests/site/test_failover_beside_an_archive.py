@@ -7,9 +7,6 @@ from cluster import AUTHORITY, BOUNDS_S
 from manual import blocks, until
 from routers import ROUTERS, wait_for_answer
 
-# Power is cut while the standbys still receive a switched segment. A subscriber is then ahead of them: see README.md.
-WITHOUT = ["subscriber"]
-
 
 def test_the_readme_works_beside_debians_own_cluster(cluster):
     for host in cluster.hosts:

@@ -5,12 +5,12 @@ from contextlib import nullcontext
 from typing import NamedTuple
 
 import pytest
-from cluster import AUTHORITY, TTL_S
+from cluster import AUTHORITY
 from manual import until
 from readers import Readers
 
 # Six busy hosts share this machine's processors. Waiting for any resident would take 5 s or more.
-BOUNDS_S = {"power cut": TTL_S + 1, "switchover": 1.5}
+BOUNDS_S = {"power cut": 3, "switchover": 1.5}
 
 
 class Scene(NamedTuple):
@@ -100,7 +100,7 @@ def test_an_event_names_the_readers_that_were_ended(outcome):
 def test_no_confirmed_row_is_lost_and_every_receiver_has_all(cluster, residents, record_property):
     residents.stop()
     residents.check(cluster.settle())
-    record_property("confirmed rows, all with the primary, the subscriber and the consumer", sum(len(writer.confirmed()) for writer in residents.writers))
+    record_property("confirmed rows, all with the primary, the subscriber, the consumer and the stream", sum(len(writer.confirmed()) for writer in residents.writers))
 
 
 def test_the_lost_host_comes_back_by_itself(cluster):
