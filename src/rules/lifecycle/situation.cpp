@@ -133,6 +133,7 @@ Table situation_table() {
       .verdicts =
           {
               deposed_verdict(),
+              cut_off_verdict(),
               {"leave-sync-before-stop", still_confirms_commits, leave_sync,
                "The agent was asked to stop and commits wait for this standby: ask the primary for its release first."},
               {"shutting-down", shutting_down, keep_order_of_shutdown,

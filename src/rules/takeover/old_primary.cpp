@@ -1,5 +1,6 @@
 #include "rules/takeover/old_primary.hpp"
 
+#include "model/lease_times.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/sync/record.hpp"
 #include "succession/patience.hpp"
@@ -66,6 +67,12 @@ bool standbys_could_take_over(const Situation& s) {
       s.seen.hosts, [&](const auto& host) { return host.second.was_reached && is_silent(s, host.second); });
   return offers_takeover(s) && succession::could_elect(silent, cluster(s).sync);
 }
+// Short times of the lease end it sooner by themselves.
+model::Instant doubt_is_borne_until(const Situation& s) {
+  constexpr model::Milliseconds kLeast{5'000};
+  return s.memory.primary.doubted_at.value_or(s.seen.now) +
+         std::max(model::silence_of_store_borne(s.seen.dynamic().timing), kLeast);
+}
 Plan ask_store(const Situation& s) {
   Plan plan{.wake_at = s.seen.now + interval(s), .memory = s.memory};
   model::AsPrimary& primary = plan.memory->primary;
@@ -79,6 +86,7 @@ Plan ask_store(const Situation& s) {
     plan.warnings = {
         "neither the synchronous standbys nor the store answer: another member may have taken over, so health checks "
         "fail here"};
+    if (s.seen.now < doubt_is_borne_until(s)) plan.wake_at = earliest(plan.wake_at, doubt_is_borne_until(s));
     return plan;
   }
   if (is_due) primary.doubted_at = s.seen.now;
@@ -101,6 +109,19 @@ Plan forget_doubt(const Situation& s) {
           })};
 }
 
+// Once the hosts answer again, the store is about to: that is waited for as long as the lease allows.
+bool is_cut_off_too_long(const Situation& s) {
+  return s.memory.primary.may_be_replaced && standbys_could_take_over(s) && s.seen.now >= doubt_is_borne_until(s) &&
+         holds_lease(s) && may_write(s) && !s.seen.task && !s.seen.shutting_down;
+}
+// By a stop: sessions that are only ended would show others the rows of commits that wait.
+Plan send_clients_away(const Situation&) {
+  return {.actions = {model::StartTask{
+              {.kind = model::TaskKind::kDemote, .name = "cut off: demote", .demote = model::DemoteMode::kOffline}}},
+          .says = "stopping PostgreSQL so that its clients look elsewhere: another member has probably taken over",
+          .keep_lease = true};
+}
+
 }  // namespace
 
 std::vector<Rule> old_primary_duties() {
@@ -115,6 +136,12 @@ std::vector<Rule> old_primary_duties() {
        "IP."},
       {"doubt-over", doubt_is_over, forget_doubt, "It is known again who leads."},
   };
+}
+
+Rule cut_off_verdict() {
+  return {"cut-off", is_cut_off_too_long, send_clients_away,
+          "The store and the standbys that could take over are silent for longer than is borne: stop, and keep the "
+          "lease."};
 }
 
 Rule deposed_verdict() {

@@ -7,5 +7,6 @@ namespace matriarch::rules {
 
 std::vector<Rule> old_primary_duties();
 Rule deposed_verdict();
+Rule cut_off_verdict();
 
 }  // namespace matriarch::rules

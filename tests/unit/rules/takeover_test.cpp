@@ -136,5 +136,19 @@ TEST(Takeover, APrimaryVetoesASealButNeverACommit) {
   EXPECT_THAT(decided(scene), FiredRule("deposed"));
 }
 
+TEST(Takeover, APrimaryThatIsCutOffStopsWhenItsSilenceIsOverAndNotBefore) {
+  Scene scene = with_takeover(a_healthy_leader());
+  scene.settings.dynamic.timing = {.ttl = 12s, .loop_wait = 1s, .retry_timeout = 3s};
+  scene.cluster.sync = {.leader = MemberName("n1"), .voters = {MemberName("n2")}, .revision = {60}, .offer = 77};
+  scene.seen.hosts[MemberName("n2")] = {.was_reached = true, .missed = 30};
+  scene.seen.store.read_at = scene.seen.now - 10s;
+  scene.memory.primary.doubted_at = scene.seen.now - 5s;
+  EXPECT_NE(decided(scene).rule, "cut-off");
+  scene.memory.primary.doubted_at = scene.seen.now - 5'400ms;
+  EXPECT_THAT(decided(scene), FiredRule("cut-off"));
+  scene.seen.hosts[MemberName("n2")].missed = 0;
+  EXPECT_NE(decided(scene).rule, "cut-off") << "the network is back, and the store about to be";
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
