@@ -76,6 +76,22 @@ asio::awaitable<bool> StepDown::a_successor_keeps_up() {
   co_return false;
 }
 
+asio::awaitable<void> StepDown::pause_poolers() {
+  std::function<bool()> another_serves = [this] {
+    const auto view = world_.store.view();
+    const model::Member* leader = view ? view->leader_member() : nullptr;
+    return leader != nullptr && leader->name != settings_->name && leader->role == "primary" && leader->is_running();
+  };
+  if (world_.poolers != nullptr) co_await world_.poolers->hold_clients(std::move(another_serves));
+}
+
+asio::awaitable<void> StepDown::hold_clients() {
+  const auto node = world_.postgres.node();
+  if (settings_->pgbouncer.hosts.empty() || !node->is_running || !node->is_primary || node->disk_stalls) co_return;
+  co_await write_dirty_buffers();
+  co_await pause_poolers();
+}
+
 asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher watcher) {
   const auto began = world_.clock.now();
   co_await write_dirty_buffers();
@@ -91,7 +107,7 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
     }
   }
   const bool has_successor = request.demote == DemoteMode::kGraceful && !settings_->dynamic.standby_cluster;
-  if (world_.poolers != nullptr && has_successor && !watcher.is_cancelled()) co_await world_.poolers->hold_clients();
+  if (has_successor && !watcher.is_cancelled()) co_await pause_poolers();
   if (watcher.is_cancelled()) co_return failed(request, "cancelled before the stop");
   watcher.enter(TaskPhase::kStopping);
   CleanStop how{.hands_over = request.demote == DemoteMode::kGraceful,
@@ -111,9 +127,17 @@ asio::awaitable<FinishedTask> StepDown::hand_over(TaskRequest request, Watcher w
 // No rule runs any more that would see to the watchdog.
 asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
   is_leaving_ = true;
+  const auto view = world_.store.view();
+  const auto may_succeed = [this](const auto& member) {
+    return member.first != settings_->name && member.second.is_running() && !member.second.tags.nofailover();
+  };
+  if (view && world_.keeper.state().holds(world_.clock.now()) && std::ranges::any_of(view->members, may_succeed))
+    co_await hold_clients();
   CleanStop how{.hands_over = world_.keeper.state().holds(world_.clock.now()),
                 .writes_no_more = [this] { world_.watchdog.disable(); }};
-  return stop_cleanly(std::move(how));
+  const auto stopped = co_await stop_cleanly(std::move(how));
+  if (world_.poolers != nullptr) co_await world_.poolers->await_release();
+  co_return stopped;
 }
 
 asio::awaitable<void> StepDown::give_way_if_stalled(bool is_overdue) {
@@ -202,7 +226,8 @@ asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOv
   bool has_successor = false;
   for (Milliseconds between = kFirstPause; !has_successor && !under_way->has_stopped;
        between = std::min(between * 3 / 2, kLongestPause)) {
-    has_successor = co_await a_successor_has(model::Lsn{end.checkpoint.value + 1});
+    // Nobody writes meanwhile: a host that is gone gets little time, and slow ones more with each round.
+    has_successor = co_await a_successor_has(model::Lsn{end.checkpoint.value + 1}, 15 * between);
     if (!has_successor) co_await pause.sleep_until(world_.clock.now() + between);
   }
   if (under_way->has_stopped) co_return;
@@ -215,14 +240,14 @@ asio::awaitable<void> StepDown::hand_over_while_archiving(std::shared_ptr<HandOv
 }
 
 // The one that was asked for; else every standby that answers, since any of them may win.
-asio::awaitable<StepDown::Successors> StepDown::ask_successors() {
+asio::awaitable<StepDown::Successors> StepDown::ask_successors(Milliseconds patience) {
   const auto successors = std::make_shared<Successors>();
   const auto view = world_.store.view();
   if (!view) co_return *successors;
   std::vector<ports::PeerAddress> members;
   for (const auto& [name, member] : view->members) {
     const bool is_asked_for = !view->failover || view->failover->candidate.empty() || view->failover->candidate == name;
-    if (name != settings_->name && is_asked_for && !member.api_url.empty())
+    if (name != settings_->name && is_asked_for && !member.api_url.empty() && !view->sync.has_deposed(name))
       members.push_back({.name = name, .api_url = member.api_url});
   }
   std::function<void(model::MemberName, model::PeerStatus)> on_answer = [successors](const model::MemberName& name,
@@ -230,13 +255,13 @@ asio::awaitable<StepDown::Successors> StepDown::ask_successors() {
     if (status.reachable && status.in_recovery.value_or(false) && !status.tags.nofailover())
       successors->emplace(name, status);
   };
-  co_await world_.peers.poll(std::move(members), settings_->dynamic.timing.retry_timeout, std::move(on_answer),
-                             nullptr);
+  co_await world_.peers.poll(std::move(members), std::min(patience, settings_->dynamic.timing.retry_timeout),
+                             std::move(on_answer), nullptr);
   co_return *successors;
 }
 
-asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last) {
-  const auto successors = co_await ask_successors();
+asio::awaitable<bool> StepDown::a_successor_has(model::Lsn last, Milliseconds patience) {
+  const auto successors = co_await ask_successors(patience);
   const succession::Position end{world_.postgres.node()->timeline, last};
   const auto is_complete = [end](const auto& successor) {
     return succession::has_all(succession::position_of(successor.second), end);

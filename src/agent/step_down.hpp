@@ -34,6 +34,9 @@ class StepDown {
         start_again;  // the task becomes the start of a primary
   };
   boost::asio::awaitable<model::FinishedTask> perform(model::TaskRequest request, Watcher watcher);
+  // Before a planned stop of the primary, where there are poolers: a checkpoint while clients are served, then the
+  // pause.
+  boost::asio::awaitable<void> hold_clients();
   // The planned end of this node, whether it leads or not.
   boost::asio::awaitable<ports::PostgresResult<void>> leave();
   // Beside that end, when no rule runs any more: what `disk-stalls-and-successor-ready` does at other times.
@@ -68,9 +71,11 @@ class StepDown {
   boost::asio::awaitable<ports::PostgresResult<void>> stop_cleanly(CleanStop how);
   boost::asio::awaitable<void> hand_over_while_archiving(std::shared_ptr<HandOver> under_way,
                                                          ports::ShutdownPositions end);
-  boost::asio::awaitable<Successors> ask_successors();
+  boost::asio::awaitable<Successors> ask_successors(model::Milliseconds patience = model::Milliseconds::max());
+  boost::asio::awaitable<void> pause_poolers();
   bool can_take_over(const Successors& successors) const;
-  boost::asio::awaitable<bool> a_successor_has(model::Lsn last);
+  boost::asio::awaitable<bool> a_successor_has(model::Lsn last,
+                                               model::Milliseconds patience = model::Milliseconds::max());
   boost::asio::awaitable<Outcome> stop_within_lease(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<Outcome> stop_at_once(model::TaskRequest request, Watcher watcher);
   boost::asio::awaitable<void> give_lease_back(std::optional<model::Lsn> last);

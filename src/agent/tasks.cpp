@@ -140,7 +140,7 @@ asio::awaitable<FinishedTask> Tasks::perform(TaskRequest request) {
     case TaskKind::kFollow: co_return co_await follow(std::move(request));
     case TaskKind::kRestart:
       if (request.role == PostgresRole::kReplica && world_.postgres.node()->is_primary) co_return co_await follow(std::move(request));
-      co_return judged(request, co_await world_.postgres.restart(request.timeout));
+      co_return co_await restart(std::move(request));
     case TaskKind::kPromote: co_return co_await promote(std::move(request));
     case TaskKind::kCrashRecovery: co_return judged(request, co_await world_.postgres.crash_recovery());
     case TaskKind::kRewind: co_return co_await rewind(std::move(request));
@@ -198,6 +198,13 @@ asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
                                                                  : fmt::format("bootstrapped from {}", request.source));
   enter(TaskPhase::kStarting);
   co_return judged(request, co_await world_.postgres.start(request.role, request.upstream, request.timeout));
+}
+
+asio::awaitable<FinishedTask> Tasks::restart(TaskRequest request) {
+  const auto serial = serial_;
+  co_await step_down_.hold_clients();
+  if (is_called_off(serial)) co_return failed(request, "cancelled before the stop");
+  co_return judged(request, co_await world_.postgres.restart(request.timeout));
 }
 
 // Start as, or restart into, a standby. A server that is out of recovery is stopped first: it cannot become a standby

@@ -44,6 +44,7 @@ class Tasks {
   boost::asio::awaitable<Outcome> perform(model::TaskRequest request);
   boost::asio::awaitable<Outcome> bootstrap(model::TaskRequest request);
   boost::asio::awaitable<Outcome> clone(model::TaskRequest request);
+  boost::asio::awaitable<Outcome> restart(model::TaskRequest request);
   boost::asio::awaitable<Outcome> follow(model::TaskRequest request);
   boost::asio::awaitable<Outcome> promote(model::TaskRequest request);
   boost::asio::awaitable<ports::PostgresResult<model::Timeline>> claim_timeline();

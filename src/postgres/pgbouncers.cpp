@@ -16,13 +16,9 @@ constexpr model::Milliseconds kBetweenLooksAtRoutes{20};
 constexpr model::Milliseconds kConsolePatience{2'000};
 
 bool serves_clients(const model::Observation& seen) {
-  const bool steps_down = seen.task && seen.task->request.kind == model::TaskKind::kDemote;
+  const bool steps_down = seen.task && (seen.task->request.kind == model::TaskKind::kDemote ||
+                                        seen.task->request.kind == model::TaskKind::kRestart);
   return seen.is_leader() && seen.postgres.is_running && seen.postgres.is_primary && !steps_down;
-}
-
-bool another_serves_clients(const model::Observation& seen) {
-  const model::Member* leader = seen.store.cluster ? seen.store.cluster->leader_member() : nullptr;
-  return leader != nullptr && leader->name != seen.settings->name && leader->role == "primary" && leader->is_running();
 }
 
 // SHOW DATABASES begins with name, host and port.
@@ -78,7 +74,7 @@ struct PgBouncers::Console {
 PgBouncers::PgBouncers(asio::any_io_executor executor, const ports::Board& board, ports::Journal& journal)
     : executor_(std::move(executor)), board_(board), journal_(journal) {}
 
-asio::awaitable<void> PgBouncers::hold_clients() {
+asio::awaitable<void> PgBouncers::hold_clients(std::function<bool()> another_serves) {
   const auto snapshot = board_.latest();
   if (!snapshot) co_return;
   const auto settings = snapshot->seen.settings;
@@ -86,10 +82,21 @@ asio::awaitable<void> PgBouncers::hold_clients() {
   const auto held = std::make_shared<Event>();
   serves_ = false;
   ++tenure_;
-  for (const auto& address : hosts) asio::co_spawn(executor_, hold({settings, address}, held), asio::detached);
+  another_serves_ = std::move(another_serves);
+  holds_ += hosts.size();
+  for (const auto& address : hosts)
+    asio::co_spawn(executor_, hold({settings, address}, held), [this](const auto&) { released_.notify_all(); });
   const Deadline deadline = deadline_in(settings->pgbouncer.pause_timeout);
   for (bool in_time = true; in_time && held->count() < hosts.size();)
     in_time = co_await held->wait_beyond(held->count(), deadline);
+}
+
+asio::awaitable<void> PgBouncers::await_release() {
+  const auto snapshot = board_.latest();
+  if (!snapshot) co_return;
+  const Deadline deadline = deadline_in(snapshot->seen.settings->pgbouncer.resume_timeout + kConsolePatience);
+  for (bool in_time = true; in_time && released_.count() < holds_;)
+    in_time = co_await released_.wait_beyond(released_.count(), deadline);
 }
 
 // A PAUSE that is not answered in time holds new transactions all the same: only those that last fail.
@@ -102,7 +109,7 @@ asio::awaitable<void> PgBouncers::hold(Console console, std::shared_ptr<Event> h
   held->notify_all();
   const auto complain = [&](const std::string& what) { report_pooler(journal_, console.name(), what); };
   if (!databases || (!paused && !paused.error().connection_lost))
-    co_return complain("the switchover goes on without a PAUSE: " + paused.error().what);
+    co_return complain("the change goes on without a PAUSE: " + paused.error().what);
   if (!paused) complain("transactions that outlast matriarch.pgbouncer.pause_timeout fail: " + paused.error().what);
 
   auto routed_here = databases_at(*databases, console.settings->postgresql.connect_address);
@@ -121,7 +128,7 @@ asio::awaitable<bool> PgBouncers::await_new_route(Console& console, std::set<std
   while (left_until(deadline).count() > 0) {
     co_await sleep_for(kBetweenLooksAtRoutes);
     if (serves_) co_return true;  // nobody took over
-    if (!another_serves_clients(board_.latest()->seen)) continue;
+    if (!another_serves_()) continue;
     const auto rows = co_await console.ask("SHOW DATABASES", deadline);
     if (!rows) continue;  // RESUME tells why
     const auto here = databases_at(*rows, console.settings->postgresql.connect_address);

@@ -1,4 +1,4 @@
-// PAUSE and RESUME of the PgBouncers in `matriarch.pgbouncer`, around a switchover.
+// PAUSE and RESUME of the PgBouncers in `matriarch.pgbouncer`, around a planned change of the primary.
 //
 // A PAUSE outlives the connection that sent it (PgBouncer's admin.c), and so the node. Two end it: the primary that has
 // handed over, as soon as PgBouncer leads to its successor; and every node that has served for `resume_timeout`, once.
@@ -21,7 +21,8 @@ class PgBouncers final : public ports::Poolers {
  public:
   PgBouncers(asio::any_io_executor executor, const ports::Board& board, ports::Journal& journal);
 
-  asio::awaitable<void> hold_clients() override;
+  asio::awaitable<void> hold_clients(std::function<bool()> another_serves) override;
+  asio::awaitable<void> await_release() override;
   // After each snapshot.
   void follow_board();
 
@@ -34,6 +35,9 @@ class PgBouncers final : public ports::Poolers {
   asio::any_io_executor executor_;
   const ports::Board& board_;
   ports::Journal& journal_;
+  std::function<bool()> another_serves_;
+  std::size_t holds_ = 0;  // that have begun
+  Event released_;
   bool serves_ = false;
   std::uint64_t tenure_ = 0;  // grows when this node begins or ceases to serve
 };

@@ -48,6 +48,19 @@ def test_no_transaction_fails_in_a_switchover(way, times):
     assert events.count("clients_held") >= times and "_timeout" not in events
 
 
+def test_nor_when_the_primary_or_its_service_restarts(way):
+    herd = way.herd
+    with Pgbench(way, sessions=4) as bench:
+        bench.wait_for_commits(100)
+        assert herd.ctl("restart", herd.scope, herd.wait_healthy(60).name, "--force").returncode == 0
+        bench.wait_for_commits(100)
+        leader = herd.wait_healthy(60)
+        leader.stop()
+        bench.wait_for_commits(100)
+    leader.start()
+    assert bench.failed + bench.refused == []
+
+
 @pytest.mark.long
 def test_a_transaction_that_lasts_fails_alone(way):
     with Pgbench(way) as bench:
