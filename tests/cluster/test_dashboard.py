@@ -100,7 +100,7 @@ def test_the_configuration_is_folded_away(herd, browser):
 @pytest.mark.parametrize("is_secure", [True, False])
 def test_the_connection_string_is_copied(herd, browser, is_secure):
     browser.open(herd.nodes[0])
-    assert browser.copied_by("#copy-dsn", is_secure) == herd.ctl("dsn", "--all").stdout.strip()
+    assert browser.copied_by("#copy-dsn", is_secure) == herd.ctl("dsn", "--all", "--for", "app").stdout.strip()
 
 
 def test_a_standbys_page_has_what_happened_before_it_was_opened(herd, browser):
@@ -204,6 +204,18 @@ def test_a_failover_while_it_lasts(build, browser):
         assert "ok" not in health(browser).values()
         gate.touch()
         browser.wait_for(lambda: f"{successor.name} is the primary" in browser.text("#verdict"), "the new primary")
+
+
+def test_a_consumer_is_shown_with_its_lag(build, browser):
+    dynamic = {"postgresql": {"parameters": {"wal_level": "logical"}}, "slots": {"orders": {"type": "logical", "database": "postgres", "plugin": "pgoutput"}}}
+    with Herd(build, size=1, scope="captured", dynamic=dynamic) as herd:
+        herd.start(90)
+        browser.open(herd.nodes[0])
+        browser.wait_for(lambda: "orders" in browser.text("#consumers"), "the consumer")
+        herd.nodes[0].query("SELECT pg_logical_emit_message(true, '', repeat('x', 3000000))")
+        browser.wait_for(lambda: "MB behind" in browser.text("#consumers"), "its lag")
+        assert "wait for no standby" in browser.text("#consumers")
+        browser.picture("with-a-consumer")
 
 
 def test_changes_need_the_login(build, browser):

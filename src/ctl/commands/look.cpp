@@ -12,6 +12,7 @@
 #include "ctl/local_zone.hpp"
 #include "ctl/member_listing.hpp"
 #include "ctl/roles.hpp"
+#include "ctl/routing/connection_strings.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/watch.hpp"
 #include "model/json_text.hpp"
@@ -163,23 +164,31 @@ int run_history(Context& context, Words words) {
 }
 
 int run_dsn(Context& context, Words words) {
-  std::optional<std::string> role, member;
+  std::optional<std::string> role, member, use_name;
   bool multi_host = false, as_json = false;
   Words names;
   Arguments arguments(context.command("dsn"), "[CLUSTER_NAME]", "Generate a dsn for the provided member, defaults to a dsn of the leader");
   arguments.option("-r,--role", role, "Give a dsn of any member with this role").option("-m,--member", member, "Generate a dsn for this member")
+      .option("--for", use_name, "With the timeouts for that use, and every member or the virtual IP", "[app|bulk|subscription|jdbc]")
       .flag("--all", multi_host, "One string with every member; libpq finds the one it needs").flag("--json", as_json, "As JSON (schema matriarch.dsn/1)").rest(names);
   arguments.parse(std::move(words));
   if (role && member) throw Failure{"--role and --member are mutually exclusive options"};
   const auto filter = parse_role(role.value_or("leader"));
   if (!filter) arguments.fail_choice("'--role' / '-r'", *role, kRoleChoices);
+  const auto use = use_name ? parse_use(*use_name) : std::nullopt;
+  if (use_name && !use) arguments.fail_choice("'--for'", *use_name, kUseChoices);
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
+  const Wanted wanted = member || *filter == RoleFilter::kAny ? Wanted::kAny : *filter == RoleFilter::kReplica ? Wanted::kStandby : Wanted::kPrimary;
+  const std::string& vip = context.settings().vip.address;
+  const bool takes_vip = use && !multi_host && wanted == Wanted::kPrimary && !vip.empty() && cluster_name == context.settings().scope;
+  if (use) multi_host = true;
   const auto cluster = context.read(cluster_name);
   const auto views = model::describe_members(*cluster);
   // Who is what changes: with all members in it the string stays true.
   const bool finds_by_itself = multi_host && !member;
   const auto chosen = members_with(*cluster, finds_by_itself ? RoleFilter::kAny : *filter);
   std::string hosts, ports;
+  std::vector<model::HostPort> servers;
   json::array members;
   for (const auto& view : views) {
     const bool fits = member ? view.member->name.text == *member : std::find(chosen.begin(), chosen.end(), view.member) != chosen.end();
@@ -187,6 +196,7 @@ int run_dsn(Context& context, Words words) {
     hosts += (hosts.empty() ? "" : ",") + view.address->host;
     ports += (ports.empty() ? "" : ",") + std::to_string(view.address->port);
     members.push_back({{"name", view.member->name.text}, {"host", view.address->host}, {"port", view.address->port}});
+    servers.push_back(*view.address);
     if (!multi_host) break;
   }
   if (hosts.empty()) throw Failure{"Can not find a suitable member"};
@@ -197,6 +207,8 @@ int run_dsn(Context& context, Words words) {
     // A host that is gone answers nothing. Unlike tcp_user_timeout, keep-alives spare a server that merely does not read.
     dsn += " connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3";
   }
+  if (takes_vip) servers = {{vip.substr(0, vip.find('/')), context.settings().postgresql.connect_address.port}};
+  if (use) dsn = connection_string(*use, servers, wanted);
   if (!as_json) {
     fmt::print(context.out(), "{}\n", dsn);
     return 0;

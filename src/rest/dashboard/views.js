@@ -49,11 +49,11 @@ export function showConsumers(report) {
     el("code", {}, slot), ` (${database}) on ${member}: ${bytes(lag_bytes)} behind`, !connected && ", not connected", on_standby && ", unprotected on a standby")));
 }
 
-// As `matriarch dsn --all` prints it.
+// As `matriarch dsn --all --for app` prints it.
 export function showConnectionString(report) {
   const members = report.members.filter((member) => member.host), all = (key) => members.map((member) => member[key]).join(",");
   byId("connect").hidden = members.length === 0;
-  draw("dsn", `host=${all("host")} port=${all("port")} target_session_attrs=read-write connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3`,
+  draw("dsn", `host=${all("host")} port=${all("port")} target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=2500 keepalives_idle=1 keepalives_interval=1`,
     (text) => copyable(text, "copy-dsn"));
 }
 

@@ -1,0 +1,53 @@
+#include "ctl/routing/connection_strings.hpp"
+
+#include <fmt/format.h>
+
+#include "ctl/routing/quoting.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+// tcp_user_timeout bounds data that is not acknowledged, and takes the place of keepalives_count. It also cuts a
+// healthy session whose server does not read for that long.
+std::string_view timeouts_for(Use use) {
+  switch (use) {
+    case Use::kApp:  // two keep-alives fit in
+      return "connect_timeout=2 tcp_user_timeout=2500 keepalives_idle=1 keepalives_interval=1";
+    case Use::kSubscription:  // it goes on where it was, so a needless end costs nothing
+      return "connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1";
+    case Use::kBulk:
+      return "connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=4";
+    case Use::kJdbc:  // the driver sets no time of the kernel's
+      return "connectTimeout=2&socketTimeout=30&tcpKeepAlive=true&hostRecheckSeconds=0";
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<Use> parse_use(std::string_view name) {
+  if (name == "app") return Use::kApp;
+  if (name == "bulk") return Use::kBulk;
+  if (name == "subscription") return Use::kSubscription;
+  return name == "jdbc" ? std::optional(Use::kJdbc) : std::nullopt;
+}
+
+std::string connection_string(Use use, const std::vector<model::HostPort>& servers, Wanted wanted) {
+  const auto each = [&](const auto& text_of) {
+    std::string list;
+    for (const auto& server : servers) list += (list.empty() ? "" : ",") + text_of(server);
+    return list;
+  };
+  const auto by_wish = [&](const char* primary, const char* standby, const char* any) {
+    return wanted == Wanted::kPrimary ? primary : wanted == Wanted::kStandby ? standby : any;
+  };
+  if (use == Use::kJdbc) {
+    return fmt::format("jdbc:postgresql://{}/?targetServerType={}&{}", each(host_and_port),
+                       by_wish("primary", "preferSecondary", "any"), timeouts_for(use));
+  }
+  return fmt::format("host={} port={} target_session_attrs={} {}", each([](const auto& one) { return one.host; }),
+                     each([](const auto& one) { return std::to_string(one.port); }),
+                     by_wish("read-write", "prefer-standby", "any"), timeouts_for(use));
+}
+
+}  // namespace matriarch::ctl
