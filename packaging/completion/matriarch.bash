@@ -16,7 +16,7 @@ _matriarch() {
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
     demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
-  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls upgrade-minor upgrade-major backup restore"
+  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls route upgrade-minor upgrade-major backup restore"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
       -c|--config-file|-d|--dcs|--dcs-url) i=$((i + 1)) ;;
@@ -29,7 +29,8 @@ _matriarch() {
     -f|--format) COMPREPLY=($(compgen -W "pretty tsv json yaml yml" -- "$word")); return ;;
     -r|--role) COMPREPLY=($(compgen -W "leader primary standby-leader replica standby any" -- "$word")); return ;;
     --candidate|--leader|--primary|--member) [ -z "$command" ] || _matriarch_members "$word" "$i"; return ;;
-    --for) [ "$command" = wait ] || return
+    --for) [ "$command" != dsn ] || COMPREPLY=($(compgen -W "app bulk subscription jdbc" -- "$word"))
+      [ "$command" = wait ] || return
       COMPREPLY=($(compgen -W "primary writable leader= streaming= streaming=all sync no-pending-restart timeline>= paused resumed verdict=ok" -- "$word")); return ;;
   esac
   if [ -z "$command" ]; then
@@ -59,7 +60,7 @@ _matriarch() {
     topology) options="--json --watch -W" ;;
     history) options="--format --json" ;;
     events) options="--since --audit --follow --json" ;;
-    dsn) options="--role --member --all --json" ;;
+    dsn) options="--role --member --all --for --json" ;;
     version) options="--json" ;;
     query) options="--role --member --command --file --username --password --dbname --format --delimiter --json --watch -W" ;;
     switchover) options="--leader --primary --candidate --site --scheduled --force --dry-run --json" ;;
@@ -81,9 +82,9 @@ _matriarch() {
     why-no-leader) options="--json" ;;
     what-if|hash-password) options="--json" ;;
     rules) options="--markdown --json" ;;
-    generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
+    generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --remember --router --console --unprivileged --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
-    create) options="--failover --backup-repo --from-backup --drill --stanza --superuser --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
+    create) options="--vip --failover --backup-repo --from-backup --drill --stanza --superuser --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     join) options="--token --replace --witness --port --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     invite) options="--json" ;;
     member) options="--cluster --force --dry-run --json" ;;
@@ -95,6 +96,7 @@ _matriarch() {
     doctor) options="--cluster --json" ;;
     leave) options="--force --json" ;;
     tls) options="status renew --tls-name --json" ;;
+    route) options="pgbouncer haproxy vip --port --address --tls-name --interface --remove --name --dry-run --json" ;;
     rolling-restart) options="--since --force --dry-run --json" ;;
     backup) options="setup now list verify --repo --option --stanza --type --member --force --json" ;;
     restore) options="--to --to-name --timeline --backup --beside --member --finish --rollback --without --dry-run --force" ;;

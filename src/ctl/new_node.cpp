@@ -18,6 +18,7 @@
 #include "setup/slips.hpp"
 #include "setup/sorted_entries.hpp"
 #include "setup/tls_names.hpp"
+#include "setup/virtual_ip.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -79,6 +80,8 @@ std::string describe_step(const boost::json::object& status) {
   return state == "running" ? role + ", running" : state;
 }
 
+}  // namespace
+
 std::string address_of_this_host(const std::optional<std::string>& given) {
   const auto own = setup::own_addresses();
   if (!given && own.empty()) throw Failure{"this host has no address that others could use: name one with --address"};
@@ -89,8 +92,6 @@ std::string address_of_this_host(const std::optional<std::string>& given) {
   throw Failure{fmt::format("--address {} {}is no address of this host, which has {}", host,
                             is_name ? "does not resolve, and " : "", fmt::join(own, ", "))};
 }
-
-}  // namespace
 
 void NodeOptions::add_to(Arguments& arguments) {
   arguments.option("--name", name, "Name of the new member [default: that of this host]")
@@ -147,6 +148,8 @@ void NewNode::write(const boost::json::object& configuration, const setup::Crede
   const std::string data_dir = model::text_at(section_in(configuration, "postgresql"), "data_dir");
   value_of(data_dir.empty() ? setup::write_for_system(witness_unit_of(cluster_), kWitnessUnit)
                             : setup::write_for_system(disks_unit_of(cluster_), disks_unit(data_dir)));
+  if (section_in(configuration, "matriarch").contains("vip"))
+    value_of(setup::write_for_system(virtual_ip_unit_of(cluster_), setup::kVirtualIpUnit));
   for (const auto& [path, content] : setup::credential_files(configuration, credentials))
     value_of(setup::write_for_service(path, content));
   if (const auto keyfile = model::text_at(section_in(configuration, "matriarch"), "authority_keyfile");
@@ -243,6 +246,10 @@ std::string witness_unit_of(const std::string& cluster) {
 
 std::string disks_unit_of(const std::string& cluster) {
   return fmt::format("/etc/systemd/system/{}.service.d/disks.conf", service_of(cluster));
+}
+
+std::string virtual_ip_unit_of(const std::string& cluster) {
+  return fmt::format("/etc/systemd/system/{}.service.d/virtual-ip.conf", service_of(cluster));
 }
 
 int major_version_of(const setup::Place& place) {

@@ -65,6 +65,12 @@ std::string witness_unit_of(const std::string& cluster);
 // What ties it to the disks of its data.
 std::string disks_unit_of(const std::string& cluster);
 
+// What lets it set a virtual IP.
+std::string virtual_ip_unit_of(const std::string& cluster);
+
+// The one that is given, if it is this host's; else that of the interface that leads out. Throws Failure.
+std::string address_of_this_host(const std::optional<std::string>& given);
+
 // Of the programs in its `bin_dir`; throws Failure when there are none.
 int major_version_of(const setup::Place& place);
 // The store of a node that was removed by hand would wait for the others of then.

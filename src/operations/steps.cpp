@@ -7,7 +7,8 @@
 namespace matriarch::operations {
 
 const Step* find_step(std::string_view name) {
-  static const std::array tables{server_steps(), backup_steps(), restore_steps(), upgrade_steps(), store_steps()};
+  static const std::array tables{server_steps(),  backup_steps(), restore_steps(),
+                                 upgrade_steps(), store_steps(),  router_steps()};
   for (const auto& table : tables) {
     if (const auto found = std::ranges::find(table, name, &Step::name); found != table.end()) return &*found;
   }

@@ -27,6 +27,7 @@ std::vector<Step> backup_steps();
 std::vector<Step> restore_steps();
 std::vector<Step> upgrade_steps();
 std::vector<Step> store_steps();
+std::vector<Step> router_steps();
 
 // The replica method: a delta restore, if the repository leads to where that server is.
 void restore_standby_of(const Node& node, const std::string& conninfo);

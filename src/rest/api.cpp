@@ -19,6 +19,7 @@
 #include "rest/certificates.hpp"
 #include "rest/check_results.hpp"
 #include "rest/dashboard.hpp"
+#include "rest/followers.hpp"
 #include "rest/gate.hpp"
 #include "rest/operator_command.hpp"
 #include "rest/own_documents.hpp"
@@ -279,8 +280,16 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     boost::json::object rehearsed;
     if (asks_agent && world_.rehearsed) rehearsed = co_await world_.rehearsed();
     if (routed.route == Route::kStatus) rehearsed.emplace("probes", boost::json::object()).first->value().as_object()["history_not_kept"] = history_probe(world_.history);
+    if (routed.route == Route::kStatus) rehearsed.at("probes").as_object()["router_not_followed"] = unfollowed_routers();
+    if (const auto router = target.parameter("router")) followers_of_routers_.heard(*router, settings_->dynamic, world_.clocks.now());
     std::string store_ended = routed.route == Route::kStatus && world_.store_ended ? world_.store_ended() : "";
     co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(store_ended), std::move(rehearsed));
+  }
+
+  // One member's word is enough.
+  boost::json::array unfollowed_routers() {
+    auto findings = followers_of_routers_.probe(settings_->dynamic, world_.clocks.now());
+    return readings_.now().lease.holds(world_.clocks.now()) ? findings : boost::json::array();
   }
 
   // PostgreSQL has gone on since the last agent. Until this one has seen that, its answer would end the sessions at a load balancer.
@@ -418,6 +427,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   std::shared_ptr<CheckResults> check_results_ = std::make_shared<CheckResults>(executor_, world_.run_command, world_.clocks);
   Plots plots_{world_.read_peers};
   Gate gate_;
+  Followers followers_of_routers_;
   Passwords passwords_;
   Listeners listeners_;
   ApiCounters counters_;

@@ -178,7 +178,8 @@ Result<std::string> sign(const std::string& pem, const Subject& subject, const A
   const Certificate certificate = begin_certificate(*theirs, subject.name, kNodeLife);
   if (!certificate || !add_extension(*certificate, *issuer, NID_basic_constraints, "critical,CA:FALSE") ||
       !add_extension(*certificate, *issuer, NID_key_usage, "critical,digitalSignature") ||
-      !add_extension(*certificate, *issuer, NID_ext_key_usage, "serverAuth,clientAuth") ||
+      !add_extension(*certificate, *issuer, NID_ext_key_usage,
+                     subject.is_only_server ? "serverAuth" : "serverAuth,clientAuth") ||
       !add_extension(*certificate, *issuer, NID_authority_key_identifier, "keyid:always") ||
       (!subject.hosts.empty() && !add_hosts(*certificate, subject.hosts)))
     return failed("no certificate could be made for " + subject.name);

@@ -23,8 +23,9 @@ Result<std::string> make_request(const std::string& key);
 struct Subject {
   std::string name;                // of the member
   std::vector<std::string> hosts;  // names and addresses by which it is reached
+  bool is_only_server = false;     // so it lets nobody into the store or the API
 };
-// For servers and clients alike. The error tells what is wrong with the request.
+// The error tells what is wrong with the request.
 Result<std::string> sign(const std::string& request, const Subject& subject, const Authority& authority);
 
 // The names and addresses that a certificate is valid for.

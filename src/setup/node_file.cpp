@@ -17,17 +17,6 @@ namespace json = boost::json;
 
 constexpr std::string_view kHidden = "(made when this is run)";
 
-Result<std::string> make_password() {
-  // Letters and digits alone need no quotes anywhere. The remainder favours none by more than 1 in 4.
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-  std::array<unsigned char, 32> bytes{};
-  if (::RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    return tl::unexpected(std::string("no random numbers"));
-  std::string password;
-  for (const unsigned char byte : bytes) password += kAlphabet[byte % kAlphabet.size()];
-  return password;
-}
-
 std::string with_port(const std::string& host, std::uint16_t port) {
   const bool is_ipv6 = host.find(':') != std::string::npos;
   return fmt::format("{}{}{}:{}", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
@@ -124,6 +113,17 @@ void name_peers(json::object& tree, const json::array& peers) {
 }
 
 }  // namespace
+
+Result<std::string> make_password() {
+  // Letters and digits alone need no quotes anywhere. The remainder favours none by more than 1 in 4.
+  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+  std::array<unsigned char, 32> bytes{};
+  if (::RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
+    return tl::unexpected(std::string("no random numbers"));
+  std::string password;
+  for (const unsigned char byte : bytes) password += kAlphabet[byte % kAlphabet.size()];
+  return password;
+}
 
 Result<Passwords> make_passwords() {
   Passwords passwords;

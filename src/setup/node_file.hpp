@@ -24,6 +24,7 @@ struct Place {
 struct Passwords {
   std::string api, superuser, replication, rewind;
 };
+Result<std::string> make_password();
 Result<Passwords> make_passwords();
 
 // Where the files of a cluster stand: /etc/matriarch/orders.yml, and its certificates in /etc/matriarch/orders/.

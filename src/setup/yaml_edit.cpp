@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "settings/reader.hpp"
 #include "settings/yaml.hpp"
 
 namespace matriarch::setup {
@@ -181,6 +182,24 @@ std::optional<std::string> with_sections(const std::string& yaml, const json::ob
 std::optional<std::string> without_section(const std::string& yaml, const std::string& name,
                                            const std::string& comment) {
   return YamlEdit(yaml, name).erase_block(comment);
+}
+
+std::optional<std::string> with_own_section(const std::string& yaml, const std::string& name,
+                                            const json::object& section) {
+  const auto read = settings::parse_yaml(yaml, "");
+  if (!read || !read->value.is_object()) return {};
+  json::object own = settings::mapping_at(read->value.get_object(), "matriarch");
+  const bool is_there = own.erase(name) > 0;
+  if (!own.empty()) {
+    auto changed = is_there ? without_section(yaml, "matriarch." + name) : yaml;
+    if (changed && !section.empty())
+      changed = YamlEdit(*changed, "matriarch." + std::string(own.begin()->key())).add(name, section);
+    if (changed) return changed;
+  }
+  // Nothing else is in it, or it stands on one line.
+  if (!section.empty()) own[name] = section;
+  const auto rest = read->value.get_object().contains("matriarch") ? without_section(yaml, "matriarch") : yaml;
+  return !rest || own.empty() ? rest : with_sections(*rest, {{"matriarch", own}});
 }
 
 std::optional<std::string> with_list_changed(const std::string& yaml, const std::string& path, std::size_t at,

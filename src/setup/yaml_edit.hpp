@@ -18,6 +18,9 @@ std::optional<std::string> without_key(const std::string& yaml, const std::strin
 std::optional<std::string> with_sections(const std::string& yaml, const boost::json::object& sections);
 std::optional<std::string> without_section(const std::string& yaml, const std::string& name,
                                            const std::string& comment = {});
+// The mapping `matriarch.NAME`; an empty one is taken out.
+std::optional<std::string> with_own_section(const std::string& yaml, const std::string& name,
+                                            const boost::json::object& section);
 // Of a list: `item` is put before position `at`; without one, what stands there is taken out.
 std::optional<std::string> with_list_changed(const std::string& yaml, const std::string& path, std::size_t at,
                                              const std::optional<std::string>& item);

@@ -19,6 +19,7 @@ std::vector<Check> server_rows();
 std::vector<Check> replication_rows();
 std::vector<Check> rehearsal_rows();
 std::vector<Check> difference_rows();
+std::vector<Check> router_rows();
 std::vector<Check> failover_rows();
 std::vector<Check> site_rows();
 std::vector<Check> operation_rows();
@@ -34,6 +35,7 @@ inline constexpr std::array kParts{
     replication_rows,    // each standby
     rehearsal_rows,      // what the next failover would need
     difference_rows,     // and what it would change
+    router_rows,         // do clients get there?
     failover_rows,       // what follows from all that
     site_rows,           // and from the loss of a site
     operation_rows,      // backups, restores and upgrades

@@ -60,9 +60,13 @@ int run_upgrade_major(Context& context, Words words);
 int run_backup(Context& context, Words words);
 int run_restore(Context& context, Words words);
 int run_generate(Context& context, Words words);
+int run_route(Context& context, Words words);
 
 // A new invitation, as the command line for another host.
 std::string invite(Context& context);
+
+// This node's, with these names too.
+void renew_certificates(Context& context, const Words& added);
 
 struct Command {
   std::string_view name;

@@ -19,6 +19,7 @@
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/tls_names.hpp"
+#include "setup/virtual_ip.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -55,7 +56,7 @@ struct CreateOptions {
   std::optional<std::string> from;
   std::optional<setup::Repository> repository;
   std::string stanza;
-  boost::json::object target;
+  boost::json::object target, vip;
   bool from_backup = false, is_drill = false;
   setup::Pace pace = setup::Pace::kCalm;
   NodeOptions node;
@@ -70,7 +71,7 @@ CreateOptions read_options(Context& context, Words words) {
   arguments.rest(names).option("--from", options.from,
                                "Take over the server that runs on this data directory; it is restarted once",
                                "DIRECTORY");
-  std::optional<std::string> repository, backup, stanza, superuser, pace;
+  std::optional<std::string> repository, backup, stanza, superuser, pace, vip;
   TargetOptions target;
   Words more;
   arguments.option("--backup-repo", repository, "Keep backups there from the start, as `backup setup --repo`", "PLACE")
@@ -87,6 +88,7 @@ CreateOptions read_options(Context& context, Words words) {
   arguments.option("--failover", pace,
                    "calm (default): a host may be silent for a second. fast: for bare metal, where none pauses",
                    "[calm|fast]");
+  arguments.option("--vip", vip, "A free address of this network, which follows the primary", "ADDRESS");
   target.add_to(arguments);
   options.node.add_to(arguments);
   arguments.parse(std::move(words));
@@ -114,13 +116,15 @@ CreateOptions read_options(Context& context, Words words) {
   options.target = target.read(context.wall_now(), arguments);
   if (superuser) options.target["superuser"] = *superuser;
   options.place = options.node.place(arguments);
+  if (vip) options.vip = value_of(setup::place_virtual_ip(*vip));
   return options;
 }
 
-setup::Credentials make_credentials(const setup::Place& place) {
+setup::Credentials make_credentials(const setup::Place& place, const std::string& vip) {
   const auto authority = value_of(setup::make_authority());
   const std::string key = value_of(setup::make_key());
-  const auto subject = setup::subject_of(place.name, {{place.address}, setup::own_names(), place.tls_names});
+  const auto subject = setup::subject_of(
+      place.name, {{place.address}, setup::own_names(), place.tls_names, {vip.substr(0, vip.find('/'))}});
   const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
   return {.certificate = certificate, .key = key, .authority = authority};
 }
@@ -225,6 +229,7 @@ int run_create(Context& context, Words words) {
   auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()), options.pace);
   if (options.node.site) configuration["site"] = *options.node.site;
   if (former) configuration = former->configuration(std::move(configuration));
+  if (!options.vip.empty()) configuration.at("matriarch").as_object()["vip"] = options.vip;
   if (options.repository) plan_backups(configuration, options, place);
   value_of(setup::check_options_in(configuration));
   if (repository) check_repository(context, options, place, *repository);
@@ -234,7 +239,7 @@ int run_create(Context& context, Words words) {
 
   fmt::print(context.progress(), "Cluster {}: {} at {}, data in {}\n", options.cluster, place.name, place.address,
              place.data_dir);
-  const auto credentials = make_credentials(place);
+  const auto credentials = make_credentials(place, model::text_at(options.vip, "address"));
   if (former) former->make_users(configuration);
   if (vacancy) vacancy->clear(node);
   if (options.from_backup) repository.value().recover(place, configuration);

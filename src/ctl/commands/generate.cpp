@@ -13,8 +13,11 @@
 #include "ctl/routing/lookout.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"
+#include "ctl/routing/stuck_clients.hpp"
 #include "ctl/routing/written_file.hpp"
 #include "model/quantity.hpp"
+#include "setup/slips.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -31,9 +34,10 @@ struct ProgramRow {
 };
 
 constexpr std::array kPrograms{
-    ProgramRow{"haproxy", Program::kHaproxy, 5000, "--from --follow --forget-after --port --lag --ca-file --cert-file"},
+    ProgramRow{"haproxy", Program::kHaproxy, 5000,
+               "--from --follow --forget-after --remember --router --port --lag --ca-file --cert-file --unprivileged"},
     ProgramRow{"pgbouncer", Program::kPgbouncer, 6432,
-               "--from --follow --forget-after --port --lag --database --ca-file"},
+               "--from --follow --forget-after --remember --router --port --lag --database --ca-file --console"},
     ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy --ca-file"},
     ProgramRow{"vip-manager", Program::kVipManager, 0, "--address --interface"},
     ProgramRow{"prometheus-alerts", Program::kAlerts, 0, "--from --follow --forget-after"},
@@ -43,13 +47,14 @@ constexpr std::array kPrograms{
 constexpr std::string_view kSummary =
     "Print a ready configuration for PROGRAM: haproxy, pgbouncer, pgpool, vip-manager, prometheus-alerts or grafana "
     "(docs/routing.md)";
-constexpr auto kBetweenLooks = 250ms;
+constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
 
 // As it was written on the command line.
 struct Wishes {
   Words names, from, databases;
   std::optional<std::string> output, reload, forget_after, port, lag, ca_file, cert_file, haproxy, address, interface;
-  bool follow = false;
+  std::optional<std::string> remember, router, console;
+  bool follow = false, is_unprivileged = false;
 };
 
 void declare(Arguments& arguments, Wishes& wishes) {
@@ -57,6 +62,12 @@ void declare(Arguments& arguments, Wishes& wishes) {
       .option("--reload", wishes.reload, "Run this when the file has changed: 'systemctl reload haproxy'", "COMMAND")
       .flag("--follow", wishes.follow, "Go on, and write the file again whenever the cluster has changed")
       .option("--forget-after", wishes.forget_after, "With --follow: how long a member that left stays (default 10m)")
+      .option("--remember", wishes.remember, "With --follow: keep the members here, and begin with them next time",
+              "FILE")
+      .option("--router", wishes.router, "With --follow: its name in matriarch.routers", "NAME")
+      .option("--console", wishes.console,
+              "pgbouncer, with --follow: reload it and free its clients by the socket in this directory", "DIRECTORY")
+      .flag("--unprivileged", wishes.is_unprivileged, "haproxy: it is not started by root, and keeps its user")
       .option("--from", wishes.from, "Members of this file: an answer of GET /cluster, or a node's configuration",
               "FILE")
       .option("--port", wishes.port, "Where clients connect; HAProxy takes the next port, too, for reading", "PORT")
@@ -87,6 +98,10 @@ void check_options(const Arguments& arguments, const Wishes& wishes, const Progr
   const std::pair<std::string_view, bool> given[] = {
       {"--follow", wishes.follow},
       {"--forget-after", wishes.forget_after.has_value()},
+      {"--remember", wishes.remember.has_value()},
+      {"--router", wishes.router.has_value()},
+      {"--console", wishes.console.has_value()},
+      {"--unprivileged", wishes.is_unprivileged},
       {"--from", !wishes.from.empty()},
       {"--port", wishes.port.has_value()},
       {"--lag", wishes.lag.has_value()},
@@ -104,6 +119,11 @@ void check_options(const Arguments& arguments, const Wishes& wishes, const Progr
   }
   if (wishes.follow && !wishes.output) arguments.fail("Option '--follow' needs '--output FILE'.");
   if (wishes.reload && !wishes.output) arguments.fail("Option '--reload' needs '--output FILE'.");
+  if (!wishes.follow && (wishes.remember || wishes.router || wishes.console))
+    arguments.fail("Options '--remember', '--router' and '--console' need '--follow'.");
+  if (wishes.console && wishes.reload) arguments.fail("Option '--console' reloads by itself: leave '--reload' out.");
+  if (wishes.router && !setup::is_plain_name(wishes.router->substr(0, 63)))
+    arguments.fail("Invalid value for '--router': letters, digits, '.', '-' and '_'.");
   if (wishes.names.size() > 2) arguments.fail(fmt::format("Got unexpected extra argument ({})", wishes.names[2]));
 }
 
@@ -216,7 +236,8 @@ Render render_for(const Context& context, const Arguments& arguments, const Wish
                                               .lag = lag,
                                               .ca_file = wishes.ca_file.value_or(authority_file(settings)),
                                               .cert_file = wishes.cert_file.value_or(""),
-                                              .verifies_certificate = wishes.ca_file || !settings.ctl.insecure});
+                                              .verifies_certificate = wishes.ca_file || !settings.ctl.insecure,
+                                              .is_started_by_root = !wishes.is_unprivileged});
     };
   }
   return [=](Lookout& lookout) {
@@ -245,42 +266,56 @@ std::string fixed_text(Context& context, const Arguments& arguments, const Wishe
   return vip_manager_file(context.settings(), *vip);
 }
 
+std::function<void()> reload_by_shell(const std::optional<std::string>& command) {
+  if (!command) return {};
+  return [line = *command] {
+    if (const auto wrong = run_tool({"/bin/sh", "-c", line}))
+      throw Failure{fmt::format("`{}` failed: {}", line, *wrong)};
+  };
+}
+
 void deliver(Context& context, const Wishes& wishes, const std::string& text, mode_t mode) {
   if (!wishes.output) {
     context.out() << text;
     return;
   }
-  const bool is_new = WrittenFile(*wishes.output, wishes.reload.value_or(""), mode).update(text);
+  const bool is_new = WrittenFile(*wishes.output, reload_by_shell(wishes.reload), mode).update(text);
   fmt::print(context.out(), "{} {}\n", *wishes.output, is_new ? "is written" : "needs no change");
 }
 
-// PgBouncer has no health checks. A statement that was on its way to a lost host would keep its place in the pool
-// until TCP gives up, after 15 minutes.
-void end_connections_to(Context& context, const model::HostPort& lost) {
-  const std::string address = host_and_port(lost);
-  fmt::print(context.out(), "the former primary does not answer: ending this host's connections to {}\n", address);
-  context.out().flush();
-  if (const auto wrong = run_tool({"ss", "--kill", "--tcp", "--numeric", "--no-header", "dst", address}))
-    throw Failure{fmt::format("connections to {} stay open: {}; install iproute2", address, *wrong)};
-}
-
 // Until somebody ends it. What is wrong is said once; the last good file stays.
-[[noreturn]] void follow(Context& context, const Wishes& wishes, Lookout& lookout, const Render& render) {
-  WrittenFile file(*wishes.output, wishes.reload.value_or(""), 0644);
+[[noreturn]] void follow(Context& context, const Wishes& wishes, std::uint16_t port, Lookout& lookout,
+                         const Render& render) {
+  const PgbouncerConsole console{context, wishes.console.value_or(""), port};
+  // One that does not run reads the file when it starts.
+  const auto has_console = [&] {
+    return system::exists(fmt::format("{}/.s.PGSQL.{}", console.socket_directory, port));
+  };
+  const std::function<void()> reload_by_console = [&] {
+    if (has_console()) console.ask("RELOAD");
+  };
+  WrittenFile file(*wishes.output, wishes.console ? reload_by_console : reload_by_shell(wishes.reload), 0644);
+  std::optional<WrittenFile> memory;
+  if (wishes.remember) memory.emplace(*wishes.remember, nullptr, 0644);
+  Words readers;
+  for (const auto& database : wishes.databases) readers.push_back(database + "_ro");
   std::string trouble;
   while (true) {
     std::string wrong;
     try {
       lookout.refresh();
       if (file.update(render(lookout))) fmt::print(context.out(), "{} is written\n", *wishes.output);
-      if (const auto lost = lookout.take_lost_primary()) end_connections_to(context, *lost);
+      const auto former = lookout.take_former_primary();
+      if (former && !wishes.console) end_connections_to(context, *former);
+      if (former && wishes.console && has_console()) console.free_stuck_clients(readers);
+      if (memory) memory->update(members_document(lookout.cluster()));
     } catch (const Failure& failure) {
       wrong = failure.text;
     }
     if (wrong != trouble && !wrong.empty()) fmt::print(context.streams().err, "Error: {}\n", wrong);
     trouble = wrong;
     context.out().flush();
-    context.sleep_for(lookout.successor_is_due() ? kBetweenLooks / 10 : kBetweenLooks);
+    context.sleep_for(lookout.successor_is_due() ? kWhileSuccessorIsDue : kBetweenLooks);
   }
 }
 
@@ -318,8 +353,10 @@ int run_generate(Context& context, Words words) {
   }
   const auto forget_after = duration_of(arguments, "--forget-after", wishes.forget_after, 10min);
   const auto render = render_for(context, arguments, wishes, row);
-  Lookout lookout(context, members_for(context, wishes, row.program), forget_after);
-  if (wishes.follow) follow(context, wishes, lookout, render);
+  if (wishes.remember && system::exists(*wishes.remember)) wishes.from = {*wishes.remember};
+  Lookout lookout(context, members_for(context, wishes, row.program), forget_after, wishes.router.value_or(""));
+  if (wishes.follow)
+    follow(context, wishes, wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port, lookout, render);
   deliver(context, wishes, render(lookout), 0644);
   return 0;
 }

@@ -13,6 +13,7 @@
 #include "model/json_text.hpp"
 #include "net/http_client.hpp"
 #include "settings/address.hpp"
+#include "settings/reader.hpp"
 #include "setup/debian_cluster.hpp"
 #include "setup/invitation.hpp"
 #include "setup/layout.hpp"
@@ -21,6 +22,7 @@
 #include "setup/server_unit.hpp"
 #include "setup/slips.hpp"
 #include "setup/tls_names.hpp"
+#include "setup/virtual_ip.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::ctl {
@@ -93,6 +95,17 @@ void fit_to_host(boost::json::object& configuration, const boost::json::object& 
   const auto* major = answer.if_contains("postgresql");
   if (chosen.bin_dir.empty() && major != nullptr && major->is_int64())
     setup::use_own_programs(section->get_object(), static_cast<int>(major->get_int64()));
+}
+
+// Interfaces have other names here. A host in another network goes without; returns why.
+std::string fit_virtual_ip(boost::json::object& configuration) {
+  const auto vip = settings::mapping_at(settings::mapping_at(configuration, "matriarch"), "vip");
+  if (vip.empty()) return {};
+  const auto placed = setup::place_virtual_ip(model::text_at(vip, "address"));
+  auto& own = configuration.at("matriarch").as_object();
+  own.erase("vip");
+  if (placed) own["vip"] = *placed;
+  return placed ? "" : placed.error();
 }
 
 // A witness has no API to follow: its service is ready when the store has begun.
@@ -183,6 +196,7 @@ int run_join(Context& context, Words words) {
     guest["replace"] = lost;
     fmt::print(context.progress(), "{} takes the place of the lost {}\n", place.name, lost);
   }
+  std::string without_vip;
   const auto configuration_in = [&](const boost::json::object& given) {
     const auto* found = given.if_contains("configuration");
     if (found == nullptr || !found->is_object()) throw Failure{"the answer has no configuration"};
@@ -194,10 +208,13 @@ int run_join(Context& context, Words words) {
                                 model::text_at(configuration, "site"))};
     if (options.port) setup::move_port(configuration, place.port);
     fit_to_host(configuration, shown, place);
+    without_vip = fit_virtual_ip(configuration);
     return configuration;
   };
   const auto proposed = configuration_in(shown);
   value_of(setup::check_options_in(proposed));
+  if (!without_vip.empty())
+    fmt::print(context.streams().err, "Warning: this node leads without the virtual IP: {}\n", without_vip);
   place.tls_names.push_back(model::text_at(shown, "tls_names"));
   place.tls_names = value_of(setup::parse_tls_names(place.tls_names));
   NewNode node(context, cluster, place);
@@ -288,6 +305,7 @@ void forget(const model::Settings& settings) {
     std::filesystem::remove_all(embedded->data_dir, error);
   std::filesystem::remove(witness_unit_of(settings.scope), error);
   std::filesystem::remove(disks_unit_of(settings.scope), error);
+  std::filesystem::remove(virtual_ip_unit_of(settings.scope), error);
   setup::remove_card(settings.run_dir.empty() ? setup::usual_run_directory(settings) : settings.run_dir);
   std::filesystem::remove_all(files.directory, error);
   std::filesystem::remove(files.configuration, error);  // last: until then the command can be given again

@@ -13,6 +13,7 @@ constexpr std::array kCommands{
     Command{"join", kSetUp, "Make this host a node of a cluster", run_join, false},
     Command{"leave", kSetUp, "Take this host's node out of its cluster", run_leave},
     Command{"member", kSetUp, "Remove a lost member: its vote, slot and row", run_member},
+    Command{"route", kSetUp, "pgbouncer, haproxy, vip: a way in that follows the primary", run_route, false},
     Command{"doctor", kSetUp, "The checks of status, and slower ones of every host", run_doctor, false},
     Command{"tls", kSetUp, "Show or renew the certificates of this node", run_tls},
     Command{"status", kLook, "One screen at 3 a.m.: who leads, what is wrong, what can be lost", run_status},

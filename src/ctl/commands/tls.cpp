@@ -95,7 +95,9 @@ void tell_postgresql(const std::string& data_dir) {
         "the certificates are renewed, but this user may not signal PostgreSQL. Run there: SELECT pg_reload_conf()"};
 }
 
-int renew_certificates(Context& context, const setup::TlsNames& added, bool as_json) {
+}  // namespace
+
+void renew_certificates(Context& context, const Words& added) {
   const auto& settings = context.settings();
   if (settings.postgresql.data_dir.empty())
     throw Failure{
@@ -129,10 +131,7 @@ int renew_certificates(Context& context, const setup::TlsNames& added, bool as_j
     throw Failure{renewed.error()};
   }
   tell_postgresql(settings.postgresql.data_dir);
-  return show_certificates(context, as_json);
 }
-
-}  // namespace
 
 int run_tls(Context& context, Words words) {
   std::vector<std::string> steps, names;
@@ -147,9 +146,9 @@ int run_tls(Context& context, Words words) {
   const auto added = setup::parse_tls_names(names);
   if (!added) arguments.fail("Invalid value for '--tls-name': " + added.error());
   if (!names.empty() && steps != Words{"renew"}) arguments.fail("--tls-name goes with renew");
-  if (steps == Words{"status"}) return show_certificates(context, as_json);
-  if (steps == Words{"renew"}) return renew_certificates(context, *added, as_json);
-  arguments.fail("name one of: status, renew");
+  if (steps != Words{"status"} && steps != Words{"renew"}) arguments.fail("name one of: status, renew");
+  if (steps == Words{"renew"}) renew_certificates(context, *added);
+  return show_certificates(context, as_json);
 }
 
 }  // namespace matriarch::ctl

@@ -15,6 +15,7 @@ struct HaproxyWishes {
   std::string lag = "10MB";        // a standby that is further behind gets no clients
   std::string ca_file, cert_file;  // for the checks, where the API has TLS; no ca_file: the system's authorities
   bool verifies_certificate = true;
+  bool is_started_by_root = true;
 };
 std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wishes);
 

@@ -16,11 +16,7 @@ namespace {
 // of 0.5 s: one lost packet cuts nobody off. The checks of a process that was reloaded end with it (HAProxy's
 // management guide, "Stopping and restarting"); keep-alives then tell its last clients that a host is gone.
 // No tcp-ut: Linux applies it also to a healthy server that does not read, as when a COPY waits for a lock.
-constexpr std::string_view kCommonPart = R"(global
-  log stderr format short daemon notice
-  user haproxy
-  group haproxy
-
+constexpr std::string_view kCommonPart = R"(
 defaults
   mode tcp
   log global
@@ -94,15 +90,16 @@ std::string check_of(std::string_view path) {
   return fmt::format("  option httpchk\n  http-check send meth HEAD uri {}\n  http-check expect status 200\n", path);
 }
 
-// Where a silent primary is replaced so soon, it is left as soon. `inter` also bounds the connection of a check.
+// Where a silent primary is replaced so soon, it is left as soon, and not before. `inter` also bounds the connection of
+// a check, so that a silent host fails one each 250 ms.
 std::string pace_of_primary(const RoutedCluster& cluster) {
   if (!cluster.takeover_after)
     return "  # HAProxy would wait a second before it tried again, which is longer than clients need to come back.\n"
            "  retries 0\n";
   return fmt::format(
       "  # For a moment both the lost primary and its successor may count as up: then the other one is tried.\n"
-      "  timeout connect {0}ms\n  retries 1\n  default-server inter {0}ms\n",
-      std::clamp<std::int64_t>(cluster.takeover_after->count() * 2 / 3, 200, 500));
+      "  timeout connect 200ms\n  retries 1\n  default-server inter 200ms fastinter 50ms downinter 100ms fall {}\n",
+      std::clamp<std::int64_t>(cluster.takeover_after->count() / 250 + 1, 3, 8));
 }
 
 }  // namespace
@@ -112,7 +109,7 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
   return fmt::format(
       "# PostgreSQL cluster {0}, by `matriarch generate haproxy`.\n"
       "# Port {1}: the primary. Port {2}: standbys that are at most {3} behind; while there is none, the "
-      "primary.\n{4}\n"
+      "primary.\nglobal\n  log stderr format short daemon notice\n{10}{4}\n"
       "listen primary\n  bind {8}\n"
       "{5}{6}\n"
       "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
@@ -120,7 +117,8 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
       "backend standbys\n  balance leastconn\n{7}{6}",
       model::on_one_line(cluster.scope), wishes.port, wishes.port + 1, wishes.lag, kCommonPart,
       pace_of_primary(cluster) + check_of("/primary"), servers, check_of("/replica?lag=" + wishes.lag),
-      bind_address(cluster, wishes.port), bind_address(cluster, wishes.port + 1));
+      bind_address(cluster, wishes.port), bind_address(cluster, wishes.port + 1),
+      wishes.is_started_by_root ? "  user haproxy\n  group haproxy\n" : "");
 }
 
 }  // namespace matriarch::ctl

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "model/json_text.hpp"
+
 namespace matriarch::ctl {
 namespace {
 
@@ -12,18 +14,23 @@ constexpr auto kBetweenRefreshes = 2s;
 constexpr std::chrono::milliseconds kAnswerLimit{400};
 // While its successor is due, a primary that has just missed that limit is hardly waited for.
 constexpr std::chrono::milliseconds kLimitOfSilentPrimary{20};
-constexpr auto kSuccessorIsDue = 2s;
+constexpr auto kSuccessorIsDue = 2s;  // after the time of a take-over
+
+bool says_yes(const CallResult& answer) {
+  return answer && answer->status == 200;
+}
 
 }  // namespace
 
-Lookout::Lookout(Context& context, RoutedCluster known, model::Milliseconds forget_after)
-    : context_(context), known_(std::move(known)), forget_after_(forget_after) {
+Lookout::Lookout(Context& context, RoutedCluster known, model::Milliseconds forget_after, std::string router)
+    : context_(context), known_(std::move(known)), forget_after_(forget_after), router_(std::move(router)) {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& member : known_.members) last_seen_[member.name] = now;
 }
 
 bool Lookout::successor_is_due() const {
-  return silent_since_ && std::chrono::steady_clock::now() < *silent_since_ + kSuccessorIsDue;
+  return missed_since_ &&
+         std::chrono::steady_clock::now() < *missed_since_ + known_.takeover_after.value_or(0s) + kSuccessorIsDue;
 }
 
 std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
@@ -35,32 +42,39 @@ std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
                      .endpoint = endpoint,
                      .timeout = is_given_up ? kLimitOfSilentPrimary : kAnswerLimit});
   }
-  auto answers = context_.call_all(std::move(calls));
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (known_.members[i].postgres != primary_) continue;
-    if (answers[i])
-      silent_since_.reset();
-    else if (!silent_since_)
-      silent_since_ = std::chrono::steady_clock::now();
-  }
-  return answers;
+  return context_.call_all(std::move(calls));
+}
+
+bool Lookout::primary_stays() {
+  const auto member = std::ranges::find(known_.members, primary_, &RoutedMember::postgres);
+  if (member == known_.members.end() || missed_since_) return false;
+  if (says_yes(context_.call({.api_url = member->api_url(), .endpoint = "primary", .timeout = kAnswerLimit})))
+    return true;
+  missed_since_ = std::chrono::steady_clock::now();
+  return false;
 }
 
 void Lookout::refresh() {
   const auto now = std::chrono::steady_clock::now();
-  if (now < next_refresh_) return;
+  if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
-  for (const auto& answer : ask_everybody("cluster")) {
-    if (!answer || answer->status != 200) continue;
-    const auto found = read_members(answer->body, "GET /cluster");
-    if (found && found->scope == known_.scope && !found->members.empty()) return take_over(*found);
+  const auto answers = ask_everybody(router_.empty() ? "cluster" : "cluster?router=" + router_);
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (!says_yes(answers[i])) continue;
+    auto found = read_members(answers[i]->body, "GET /cluster");
+    if (!found || found->scope != known_.scope || found->members.empty()) continue;
+    const auto config =
+        context_.call({.api_url = known_.members[i].api_url(), .endpoint = "config", .timeout = kAnswerLimit});
+    const auto dynamic = says_yes(config) ? model::read_json(config->body) : std::nullopt;
+    found->takeover_after =
+        dynamic && dynamic->is_object() ? takeover_after_in(dynamic->get_object()) : known_.takeover_after;
+    return take_over(*found);
   }
 }
 
 void Lookout::take_over(const RoutedCluster& found) {
   const auto now = std::chrono::steady_clock::now();
   RoutedCluster next = found;
-  next.takeover_after = known_.takeover_after;  // GET /cluster does not tell
   for (const auto& member : found.members) last_seen_[member.name] = now;
   for (const auto& member : known_.members) {
     const bool is_there = std::any_of(found.members.begin(), found.members.end(),
@@ -73,7 +87,7 @@ void Lookout::take_over(const RoutedCluster& found) {
 }
 
 std::optional<PgbouncerTargets> Lookout::targets(const std::optional<std::string>& lag) {
-  const auto says_yes = [](const CallResult& answer) { return answer && answer->status == 200; };
+  if (primary_stays() && !lag) return PgbouncerTargets{primary_.value_or(model::HostPort()), {}};
   const auto writing = ask_everybody("primary");
   if (std::count_if(writing.begin(), writing.end(), says_yes) != 1) return std::nullopt;
   const auto reading = lag ? ask_everybody("replica?lag=" + *lag) : std::vector<CallResult>();
@@ -81,13 +95,10 @@ std::optional<PgbouncerTargets> Lookout::targets(const std::optional<std::string
   for (std::size_t i = 0; i < known_.members.size(); ++i) {
     if (says_yes(writing[i])) found.primary = known_.members[i].postgres;
     if (lag && says_yes(reading[i])) found.standbys.push_back(known_.members[i].postgres);
-    // A host that refuses is there, and resets its connections itself.
-    const bool is_silent = !writing[i] && writing[i].error().failure != net::NetFailure::kRefused;
-    if (is_silent && known_.members[i].postgres == primary_) lost_primary_ = primary_;
   }
-  if (primary_ != found.primary) silent_since_.reset();
+  missed_since_.reset();
+  if (primary_ != found.primary) former_primary_ = primary_;
   primary_ = found.primary;
-  if (lost_primary_ == primary_) lost_primary_.reset();
   return found;
 }
 

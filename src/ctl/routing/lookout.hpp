@@ -13,8 +13,8 @@ namespace matriarch::ctl {
 class Lookout {
  public:
   // `forget_after`: a member that the cluster no longer has stays that long. Health checks keep clients away from it,
-  // and a host that is started anew is no reason to change a file.
-  Lookout(Context& context, RoutedCluster known, model::Milliseconds forget_after);
+  // and a host that is started anew is no reason to change a file. `router`: the members are told that it is followed.
+  Lookout(Context& context, RoutedCluster known, model::Milliseconds forget_after, std::string router = {});
 
   const RoutedCluster& cluster() const { return known_; }
   // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
@@ -22,24 +22,26 @@ class Lookout {
   // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
   // primary, or more than one does.
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
-  // Once: the primary before that of the last targets(), if it was silent when it was replaced.
-  std::optional<model::HostPort> take_lost_primary() { return std::exchange(lost_primary_, std::nullopt); }
-  // The primary has just ceased to answer.
+  // Once: the primary before that of the last targets().
+  std::optional<model::HostPort> take_former_primary() { return std::exchange(former_primary_, std::nullopt); }
+  // The primary has just ceased to say that it is.
   bool successor_is_due() const;
 
  private:
   // Each member's answers, in the order of the members.
   std::vector<CallResult> ask_everybody(const std::string& endpoint);
+  bool primary_stays();
   void take_over(const RoutedCluster& found);
 
   using Moment = std::chrono::steady_clock::time_point;
   Context& context_;
   RoutedCluster known_;
   model::Milliseconds forget_after_;
+  std::string router_;
   std::map<std::string, Moment> last_seen_;
   Moment next_refresh_;
-  std::optional<model::HostPort> primary_, lost_primary_;
-  std::optional<std::chrono::steady_clock::time_point> silent_since_;  // of the primary
+  std::optional<model::HostPort> primary_, former_primary_;
+  std::optional<Moment> missed_since_;  // the primary
 };
 
 }  // namespace matriarch::ctl

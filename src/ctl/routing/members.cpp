@@ -82,12 +82,25 @@ RoutedCluster routed_members(const model::Cluster& cluster, std::string scope) {
     add(found, view.member->name.text, view.address, view.member->api_url);
   }
   sort_by_name(found);
-  if (!cluster.config) return found;
-  const auto accepted =
-      settings::accept_dynamic(cluster.config->document, settings::limits_of(model::StoreKind::kEmbedded, {}));
-  if (accepted && accepted->settings.takeover && accepted->settings.synchronous())
-    found.takeover_after = accepted->settings.takeover_after;
+  if (cluster.config) found.takeover_after = takeover_after_in(cluster.config->document);
   return found;
+}
+
+std::optional<model::Milliseconds> takeover_after_in(const boost::json::object& dynamic) {
+  const auto accepted = settings::accept_dynamic(dynamic, settings::limits_of(model::StoreKind::kEmbedded, {}));
+  if (!accepted || !accepted->settings.takeover || !accepted->settings.synchronous()) return std::nullopt;
+  return accepted->settings.takeover_after;
+}
+
+std::string members_document(const RoutedCluster& cluster) {
+  boost::json::array members;
+  for (const auto& member : cluster.members) {
+    members.push_back({{"name", member.name},
+                       {"host", member.postgres.host},
+                       {"port", member.postgres.port},
+                       {"api_url", member.api_url()}});
+  }
+  return model::write_json(boost::json::object{{"scope", cluster.scope}, {"members", std::move(members)}}) + "\n";
 }
 
 tl::expected<RoutedCluster, std::string> read_members(std::string_view text, std::string_view name) {

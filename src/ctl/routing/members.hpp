@@ -24,12 +24,18 @@ struct RoutedCluster {
   std::string scope;
   std::vector<RoutedMember> members;                       // by name
   std::vector<std::string> left_out;                       // why a member is not among them, a sentence each
-  std::optional<model::Milliseconds> takeover_after = {};  // nothing: take-over is off, or only the store would tell
+  std::optional<model::Milliseconds> takeover_after = {};  // nothing: take-over is off, or nobody has told yet
 };
 
 // Addresses come from the store, where others write too: a member is left out if its address could be anything but a
 // host in the file of another program.
 RoutedCluster routed_members(const model::Cluster& cluster, std::string scope);
+
+// In that configuration, where take-over is on.
+std::optional<model::Milliseconds> takeover_after_in(const boost::json::object& dynamic);
+
+// As GET /cluster tells them, for read_members().
+std::string members_document(const RoutedCluster& cluster);
 
 // From a text instead: what GET /cluster answers, as JSON or YAML, or the configuration of one node. `name` is the
 // file, for the error.

@@ -9,7 +9,6 @@
 #include <filesystem>
 
 #include "ctl/failure.hpp"
-#include "ctl/routing/run_tool.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
@@ -51,7 +50,7 @@ system::SystemResult<void> replace_content(const std::string& path, const std::s
 
 }  // namespace
 
-WrittenFile::WrittenFile(std::string path, std::string reload, mode_t mode)
+WrittenFile::WrittenFile(std::string path, std::function<void()> reload, mode_t mode)
     : path_(std::move(path)), reload_(std::move(reload)), mode_(mode) {
   if (struct stat status{}; ::stat(path_.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
     throw Failure{fmt::format("{} is no regular file: name one, or leave --output out to print the text", path_)};
@@ -64,7 +63,7 @@ bool WrittenFile::update(const std::string& text) {
     const auto written = replace_content(path_, text, mode_);
     if (!written) throw Failure{written.error().message()};
     content_ = text;
-    is_told_ = reload_.empty();
+    is_told_ = !reload_;
     next_try_ = {};
   }
   if (!is_told_ && std::chrono::steady_clock::now() >= next_try_) tell();
@@ -73,8 +72,10 @@ bool WrittenFile::update(const std::string& text) {
 
 void WrittenFile::tell() {
   next_try_ = std::chrono::steady_clock::now() + kBetweenTries;
-  if (const auto wrong = run_tool({"/bin/sh", "-c", reload_})) {
-    throw Failure{fmt::format("{} is written, but `{}` failed: {}", path_, reload_, *wrong)};
+  try {
+    reload_();
+  } catch (const Failure& failure) {
+    throw Failure{fmt::format("{} is written, but {}", path_, failure.text)};
   }
   is_told_ = true;
 }

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -11,19 +12,20 @@ namespace matriarch::ctl {
 
 class WrittenFile {
  public:
-  // `reload`: a command for the shell that tells the program; empty: it notices by itself.
+  // `reload` tells the program, or throws Failure.
   // `mode`: of a new file. One that exists, also behind a link, keeps its owner and who may read it; but a text that
   // `mode` hides from others stays hidden from them.
-  WrittenFile(std::string path, std::string reload, mode_t mode);
+  WrittenFile(std::string path, std::function<void()> reload, mode_t mode);
 
-  // True: the file was replaced. Throws Failure when it could not be written, or when the command failed: then the
-  // command is run again by a later call, not more often than every five seconds.
+  // True: the file was replaced. Throws Failure when it could not be written, or when the reload failed: then that
+  // is tried again by a later call, not more often than every five seconds.
   bool update(const std::string& text);
 
  private:
   void tell();
 
-  std::string path_, reload_;
+  std::string path_;
+  std::function<void()> reload_;
   mode_t mode_;
   std::optional<std::string> content_;
   bool is_told_ = true;

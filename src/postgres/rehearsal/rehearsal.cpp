@@ -11,6 +11,7 @@
 #include "postgres/rehearsal/glance.hpp"
 #include "postgres/rehearsal/inventory.hpp"
 #include "postgres/rehearsal/logins.hpp"
+#include "postgres/rehearsal/routers.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -29,13 +30,13 @@ struct Trials {
   bool is_primary = false;
   Deadline in_role_since = steady_now();
   Glance glanced;  // the last that was answered
-  Trial glance, inventory;
+  Trial glance, inventory, routers;
   std::map<model::MemberName, std::shared_ptr<Trial>> logins;
   std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
 
   bool has_glanced() const { return !glanced.access_stamp.empty(); }
   bool is_any_under_way_since(Deadline since) const {
-    return inventory.is_under_way_since(since) ||
+    return inventory.is_under_way_since(since) || routers.is_under_way_since(since) ||
            std::ranges::any_of(logins, [&](const auto& one) { return one.second->is_under_way_since(since); });
   }
 };
@@ -108,6 +109,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     return !site_->closed && site_->is_running() && site_->board.now().state == model::PostgresState::kRunning &&
            site_->observed.status;
   }
+  bool looks_at_routers() const { return trials_->is_primary && has_routers(*site_->settings); }
   bool holds_lease() const {
     const model::LeaseState lease = board_.lease();
     return lease.armed && lease.holds(boot_now());
@@ -125,6 +127,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
       trials.in_role_since = steady_now();
     const auto in_role_for = std::chrono::duration_cast<std::chrono::seconds>(steady_now() - trials.in_role_since);
     const auto cluster = cluster_;
+    glanced_at_ = steady_now();
     trials.glance.begin({}, steady_now());
     const auto glanced = co_await glance_at_server(*site_, *cluster, in_role_for);
     if (glanced) trials.glanced = *glanced;
@@ -154,6 +157,10 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
         trials.inventory.is_due(occasion, steady_now())) {
       begin({trials_, &trials.inventory}, occasion, take_inventory(*site_, trials.memory, trials.inventory.is_retry()));
     }
+    // Nothing tells when a router changes: it is asked with a glance, at most once a second.
+    const auto second = std::chrono::floor<std::chrono::seconds>(glanced_at_.time_since_epoch()).count();
+    if (looks_at_routers() && trials.routers.is_due(own + std::to_string(second), steady_now()))
+      begin({trials_, &trials.routers}, own + std::to_string(second), look_at_routers(site_->settings, cluster_));
     auto before = std::exchange(trials.logins, {});
     for (const LoginTarget& target : targets()) {
       const auto& known = before[target.source.name];
@@ -178,6 +185,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     RehearsalReport report(steady_now());
     report.add(trials_->glance, kChecksAtAGlance);
     report.add(trials_->inventory, kChecksOfInventory);
+    report.mention(kChecksOfRouters);
+    if (looks_at_routers()) report.add(trials_->routers, kChecksOfRouters);
     report.mention(kChecksOfLogins);
     if (!trials_->has_glanced()) report.add(Trial(), kChecksOfLogins);
     for (const auto& [name, trial] : trials_->logins)
@@ -191,6 +200,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   std::shared_ptr<const model::Settings> settings_;
   std::string situation_;
   bool virtual_ip_waits_ = false;
+  Deadline glanced_at_;
   std::uint64_t round_ = 0;     // a new one makes everything due
   std::uint64_t answered_ = 0;  // the count of asked_ before the last glance
   Event stirred_, asked_, progressed_;

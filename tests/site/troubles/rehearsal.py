@@ -140,3 +140,7 @@ def address_added_by_a_reload(scene):
         restart_all()
         until(lambda: "virtual IP" not in scene.primary.type("matriarch status --events 0", may_fail=True), 30, "the restarts have mended it")
         assert "10.0.0.100" in scene.cluster.settle().type("cat /proc/net/fib_trie", quiet=True)
+
+
+for check in ("router_astray", "router_paused", "router_not_followed", "prepared_statements"):
+    NOT_AT_A_SITE[check] = "it needs a router's host: test_route.py"

@@ -1,0 +1,223 @@
+// route: a way in that follows the primary, set up on this host. Run again, it changes only what is missing.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+
+#include "ctl/commands/commands.hpp"
+#include "ctl/config_write.hpp"
+#include "ctl/new_node.hpp"
+#include "ctl/routing/members.hpp"
+#include "ctl/routing/pooler_setup.hpp"
+#include "ctl/routing/quoting.hpp"
+#include "model/json_merge.hpp"
+#include "model/member_view.hpp"
+#include "settings/reader.hpp"
+#include "setup/machine.hpp"
+#include "setup/slips.hpp"
+#include "setup/virtual_ip.hpp"
+#include "setup/yaml_edit.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+struct RouteOptions {
+  Words words;
+  std::optional<std::string> port, address, name, interface;
+  Words tls_names;
+  bool removes = false, is_dry_run = false, as_json = false;
+
+  const std::string& way() const { return words.front(); }
+  std::string host() const { return name.value_or(setup::host_name()); }
+};
+
+RouteOptions read_route_options(Context& context, Words words) {
+  RouteOptions options;
+  Arguments arguments(context.command("route"), "pgbouncer | haproxy | vip ADDRESS",
+                      "Set up a way in that follows the primary, on this host (docs/routing.md)");
+  arguments.rest(options.words)
+      .option("--port", options.port, "Where clients connect [default: 6432; for HAProxy 5000, and 5001 for reading]",
+              "INTEGER")
+      .option("--address", options.address,
+              "Where the nodes reach this host [default: of the interface that leads out]")
+      .option("--tls-name", options.tls_names, "pgbouncer: another name for its certificate; may be repeated")
+      .option("--interface", options.interface, "vip: the interface [default: that of the address's network]", "NAME")
+      .flag("--remove", options.removes, "Take it away again")
+      .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST")
+      .flag("--dry-run", options.is_dry_run, "Say what would change")
+      .flag("--json", options.as_json, "Print one JSON document");
+  arguments.parse(std::move(words));
+  constexpr std::string_view kWays = "'pgbouncer', 'haproxy', 'vip'";
+  if (options.words.empty()) arguments.fail(fmt::format("Missing argument: one of {}.", kWays));
+  const bool is_vip = options.way() == "vip";
+  if (!is_vip && options.way() != "pgbouncer" && options.way() != "haproxy")
+    arguments.fail_choice("'WAY'", options.way(), kWays);
+  const std::size_t expected = is_vip && !options.removes ? 2 : 1;
+  if (options.words.size() < expected) arguments.fail("Missing argument 'ADDRESS'.");
+  if (options.words.size() > expected)
+    arguments.fail(fmt::format("Got unexpected extra argument ({})", options.words[expected]));
+  const auto refuse = [&](const char* option, bool is_given, bool fits) {
+    if (is_given && !fits) arguments.fail(fmt::format("Option '{}' has no meaning here.", option));
+  };
+  refuse("--port", options.port.has_value(), !is_vip && !options.removes);
+  refuse("--address", options.address.has_value(), !is_vip && !options.removes);
+  refuse("--tls-name", !options.tls_names.empty(), options.way() == "pgbouncer" && !options.removes);
+  refuse("--interface", options.interface.has_value(), is_vip && !options.removes);
+  refuse("--name", options.name.has_value(), !is_vip);
+  if (!setup::is_plain_name(options.host()))
+    arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", options.host()));
+  if (options.as_json) context.answer_in_json(arguments.wrong("route asks nothing"));
+  return options;
+}
+
+// ---- the virtual IP ------------------------------------------------------------------------------------------------
+
+bool serves_again(const boost::json::object& status) {
+  return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
+}
+
+// The guardian gets its capabilities only from systemd. Its drop-in is written last and removed last, so that a
+// command which was broken off still knows of the restart.
+std::string route_by_virtual_ip(Context& context, const RouteOptions& options, Changes& changes) {
+  const std::string cluster = context.cluster_name(std::nullopt);
+  const setup::Files files(cluster);
+  if (!system::exists(files.configuration)) {
+    throw Failure{
+        fmt::format("{} does not exist: this is for nodes of `create` and `join`. For others see "
+                    "docs/routing.md, \"A virtual IP\"",
+                    files.configuration)};
+  }
+  context.load(files.configuration);
+  if (context.settings().postgresql.data_dir.empty()) throw Failure{"a witness never leads, and needs no virtual IP"};
+  boost::json::object wanted;
+  if (!options.removes) wanted = value_of(setup::place_virtual_ip(options.words[1], options.interface.value_or("")));
+  const std::string address = model::text_at(wanted, "address"), host = address.substr(0, address.find('/'));
+  const std::string unit = virtual_ip_unit_of(cluster);
+  const auto has = settings::mapping_at(settings::mapping_at(context.local_configuration().raw, "matriarch"), "vip");
+  if (has == wanted && system::exists(unit) != options.removes) return host;
+  if (!options.removes && !has.empty() && model::text_at(has, "address") != address)
+    throw Failure{
+        fmt::format("this node has {} already: take that away first, with --remove", model::text_at(has, "address"))};
+  const auto view = context.read(cluster);
+  for (const auto& member : routed_members(*view, cluster).members) {
+    if (member.postgres.host == host) throw Failure{fmt::format("{} is the address of {}", host, member.name)};
+  }
+  if (model::modes_of(*view).paused)
+    throw Failure{"the cluster is paused, and this restarts the node: resume it first"};
+
+  if (has != wanted) {
+    changes.make("write matriarch.vip in " + files.configuration, [&] {
+      const auto before = system::read_file(files.configuration, 1 << 20).map_error(&system::SystemError::message);
+      const auto text = setup::with_own_section(value_of(before), "vip", wanted);
+      if (!text) throw Failure{fmt::format("matriarch.vip cannot be changed line by line in {}", files.configuration)};
+      value_of(setup::write_for_service(files.configuration, *text));
+      context.load(files.configuration);
+    });
+  }
+  if (!options.removes && !context.settings().authority_keyfile.empty())
+    changes.make("renew the certificate, with that address", [&] { renew_certificates(context, {}); });
+  const bool leads = view->is_led_by(context.settings().name);
+  changes.make(fmt::format("restart {}{}", service_of(cluster), leads ? ", which hands the primary over" : ""), [&] {
+    value_of(options.removes ? system::remove_tree(unit).map_error(&system::SystemError::message)
+                             : setup::write_for_system(unit, setup::kVirtualIpUnit));
+    value_of(setup::run({"systemctl", "daemon-reload"}));
+    value_of(setup::run({"systemctl", "restart", service_of(cluster)}));
+    NewNode(context, cluster, {.name = context.settings().name.text}).follow(serves_again);
+  });
+  fmt::print(context.out(), "Run the same on each other node, and on the primary last.\n");
+  return host;
+}
+
+// ---- PgBouncer and HAProxy -----------------------------------------------------------------------------------------
+
+void patch_configuration(Context& context, const std::string& cluster, const boost::json::object& patch) {
+  const auto view = context.read(cluster);
+  boost::json::object wanted = view->config.value_or(model::ConfigKey()).document;
+  model::merge_patch(wanted, patch);
+  write_configuration(context, cluster, *view, wanted);
+}
+
+void set_up_haproxy(RouterService& service, const std::string& program, const model::Router& router) {
+  const std::string pid = service.run_directory() + "/pid";
+  service.run({.router = {program.empty() ? "haproxy" : program, "-W", "-f", service.followed_file(), "-p", pid},
+               .follower = {"--port", std::to_string(router.address.port), "--reload",
+                            fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
+               .reload_signal = "USR2"},
+              router.name);
+}
+
+void await_port(Context& context, const RouterService& service, std::uint16_t port) {
+  for (int look = 0; !setup::is_taken(port); ++look) {
+    if (look == 100) throw Failure{fmt::format("nobody listens on port {}: journalctl -u {}", port, service.name())};
+    context.sleep_for(model::Milliseconds(100));
+  }
+}
+
+std::string route_by_service(Context& context, const RouteOptions& options, Changes& changes) {
+  const std::string cluster = context.cluster_name(std::nullopt);
+  if (!setup::is_plain_name(cluster))
+    throw Failure{
+        fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, options.way())};
+  const Members members = Members::running(context, cluster);
+  const PoolerSetup pooler{members, changes, options.host()};
+  RouterService service(context, changes, cluster, options.way());
+  model::Router router{.name = options.host() + "-" + options.way(), .is_pooler = options.way() == "pgbouncer"};
+  const auto routers = model::routers_in(context.read(cluster)->config.value_or(model::ConfigKey()).document);
+  const auto found = std::ranges::find(routers, router.name, &model::Router::name);
+  const auto listed = found == routers.end() ? std::nullopt : std::optional(found->address);
+
+  if (options.removes) {
+    if (listed && router.is_pooler) pooler.unlist(*listed);
+    if (options.host() == setup::host_name()) service.remove();
+    if (router.is_pooler) pooler.drop_login();
+    boost::json::object patch = model::listing(router);
+    patch["matriarch"].at("routers").at(router.name) = nullptr;
+    if (listed) changes.make("take it out of matriarch.routers", [&] { patch_configuration(context, cluster, patch); });
+    return {};
+  }
+  router.address = listed.value_or(model::HostPort{"", router.is_pooler ? std::uint16_t{6432} : std::uint16_t{5000}});
+  if (options.port) router.address.port = value_of(setup::read_port(*options.port));
+  if (options.address || !listed) router.address.host = address_of_this_host(options.address);
+  if (listed && *listed != router.address)
+    throw Failure{
+        fmt::format("{} is set up at {}: to move it, --remove it first", router.name, host_and_port(*listed))};
+
+  if (!listed) {
+    if (!system::exists(service.followed_file())) service.require_free(router.address.port);
+    if (!system::exists(service.followed_file()) && !router.is_pooler) service.require_free(router.address.port + 1);
+  }
+  const std::string program = service.install();
+  if (router.is_pooler) {
+    const auto names = value_of(setup::parse_tls_names(options.tls_names));
+    pooler.set_up(service, program, router,
+                  setup::subject_of("", {{router.address.host}, setup::own_names(), names}).hosts);
+  } else {
+    set_up_haproxy(service, program, router);
+  }
+  if (!changes.is_dry_run()) await_port(context, service, router.address.port);
+  if (!listed)
+    changes.make("add it to matriarch.routers", [&] { patch_configuration(context, cluster, model::listing(router)); });
+  return fmt::format("{} port={}", router.address.host, router.address.port);
+}
+
+}  // namespace
+
+int run_route(Context& context, Words words) {
+  const RouteOptions options = read_route_options(context, std::move(words));
+  require_root(context.command("route"));
+  context.load();
+  Changes changes(context, options.is_dry_run);
+  const std::string way = (options.way() == "vip" ? route_by_virtual_ip : route_by_service)(context, options, changes);
+  if (changes.all().empty()) fmt::print(context.out(), "Nothing to change.\n");
+  if (!way.empty()) fmt::print(context.out(), "Clients connect to: host={}\n", way);
+  if (!options.as_json) return 0;
+  auto document = context.begin_document("route", context.cluster_name(std::nullopt));
+  document["changed"] = !changes.all().empty() && !options.is_dry_run;
+  document["changes"] = boost::json::array(changes.all().begin(), changes.all().end());
+  if (!way.empty()) document["dsn"] = "host=" + way;
+  context.print_json(document);
+  return 0;
+}
+
+}  // namespace matriarch::ctl

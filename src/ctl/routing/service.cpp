@@ -1,0 +1,245 @@
+#include "ctl/routing/service.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+#include <grp.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "ctl/new_node.hpp"
+#include "ctl/routing/members.hpp"
+#include "ctl/routing/quoting.hpp"
+#include "setup/machine.hpp"
+#include "system/file.hpp"
+#include "system/process.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Not postgres, as in Debian's package: on a node, whoever broke into the router would have the data.
+constexpr const char* kRouterUser = "matriarch-router";
+constexpr std::size_t kLongestRouterFile = 1 << 20;
+
+// Before= stops the node first, which pauses the pooler.
+constexpr std::string_view kRouterUnit = R"(# By `matriarch route {program}`. Changes of your own: systemctl edit
+[Unit]
+Description={description}
+After=network-online.target
+Wants=network-online.target
+Before=matriarch@{cluster}.service
+StartLimitIntervalSec=0
+
+[Service]
+User={user}
+ExecStart={command}
+{more}Restart=always
+RestartSec=1
+LimitNOFILE=65536
+NoNewPrivileges=yes
+ProtectSystem=strict
+ProtectHome=yes
+
+[Install]
+WantedBy=multi-user.target
+)";
+
+// systemd.service(5), "Command lines"
+std::string unit_line(const std::vector<std::string>& words) {
+  std::string line;
+  for (const std::string& word : words) {
+    std::string plain;
+    for (const char c : word) plain.append(c == '%' || c == '$' ? 2 : 1, c);
+    line += (line.empty() ? "" : " ") + (word.find_first_of(" \t\"'\\;") == word.npos ? plain : double_quoted(plain));
+  }
+  return line;
+}
+
+std::string unit_file(const std::string& unit) {
+  return "/etc/systemd/system/" + unit + ".service";
+}
+
+bool unit_is(const char* what, const std::string& unit) {
+  return setup::output_of({"systemctl", "--quiet", what, unit}).has_value();
+}
+
+void give_to_routers(const std::string& path) {
+  const group* readers = ::getgrnam(kRouterUser);
+  if (readers == nullptr || ::chown(path.c_str(), 0, readers->gr_gid) != 0)
+    throw Failure{fmt::format("{} cannot be given to the group {}", path, kRouterUser)};
+}
+
+std::string router_program(const std::string& name) {
+  for (const char* directory : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/"}) {
+    if (system::exists(directory + name)) return directory + name;
+  }
+  return {};
+}
+
+}  // namespace
+
+void Changes::make(const std::string& what, const std::function<void()>& work) {
+  if (!is_dry_run_) work();
+  note(what);
+}
+
+void Changes::note(const std::string& what) {
+  all_.push_back(what);
+  fmt::print(context_.progress(), "  {} {}\n", is_dry_run_ ? "would" : "done:", what);
+  context_.progress().flush();
+}
+
+RouterService::RouterService(Context& context, Changes& changes, std::string cluster, std::string program)
+    : context_(context), changes_(changes), cluster_(std::move(cluster)), program_(std::move(program)) {}
+
+std::string RouterService::name() const {
+  return fmt::format("matriarch-{}-{}", cluster_, program_);
+}
+std::string RouterService::file(std::string_view name) const {
+  return fmt::format("/etc/{}/{}", this->name(), name);
+}
+std::string RouterService::followed_file() const {
+  return fmt::format("/var/lib/{}/followed", name());
+}
+std::string RouterService::run_directory() const {
+  return "/run/" + name();
+}
+
+std::string RouterService::read(std::string_view name) const {
+  const auto text = system::read_file(file(name), kLongestRouterFile);
+  if (!text && text.error().code != ENOENT) throw Failure{text.error().message()};
+  return text.value_or("");
+}
+
+std::string RouterService::install() {
+  const bool is_debian = system::exists("/usr/bin/apt-get");
+  if (router_program(program_).empty()) {
+    changes_.make("install the package " + program_, [&] {
+      std::vector<std::string> command{"dnf", "install", "-q", "-y", program_, "iproute"};
+      if (is_debian)
+        command = {"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-qq", program_, "iproute2"};
+      if (const auto said = setup::output_of(command); !said && router_program(program_).empty())
+        throw Failure{fmt::format("{}. Install {}, and run this again", said.error(), program_)};
+      // Debian has started it with its sample.
+      if (is_debian) value_of(setup::output_of({"systemctl", "--quiet", "disable", "--now", program_}));
+    });
+  }
+  if (::getgrnam(kRouterUser) == nullptr) {
+    changes_.make(fmt::format("add the user {}", kRouterUser), [] {
+      value_of(setup::output_of({"useradd", "--system", "--user-group", "--no-create-home", "--home-dir", "/",
+                                 "--shell", "/usr/sbin/nologin", kRouterUser}));
+    });
+  }
+  return router_program(program_);
+}
+
+void RouterService::require_free(std::uint16_t port) const {
+  if (!setup::is_taken(port)) return;
+  throw Failure{
+      fmt::format("port {} is taken on this host. Choose another with --port; or, if that is the service of the "
+                  "package and nobody uses it: systemctl disable --now {}",
+                  port, program_)};
+}
+
+bool RouterService::put(const std::string& path, const std::string& text, mode_t mode) {
+  if (system::read_file(path, kLongestRouterFile) == text) return false;
+  changes_.make("write " + path, [&] {
+    const fs::path directory = fs::path(path).parent_path();
+    std::error_code shown_below;
+    if (fs::create_directory(directory, shown_below)) fs::permissions(directory, fs::perms(0755), shown_below);
+    value_of(system::write_atomically(path, text, mode).map_error(&system::SystemError::message));
+    if ((mode & S_IROTH) == 0) give_to_routers(path);
+  });
+  return true;
+}
+
+bool RouterService::write(std::string_view name, const std::string& text) {
+  const bool is_new = put(file(name), text, 0640);
+  has_new_files_ = has_new_files_ || is_new;
+  return is_new;
+}
+
+// It needs no login, and no file of a node.
+std::vector<std::string> RouterService::follower_line(const Units& units, const std::string& listed_as) {
+  const RoutedCluster cluster = routed_members(*context_.read(cluster_), cluster_);
+  if (cluster.members.empty()) throw Failure{"no member has told its addresses: does a node run?"};
+  if (read("members.json").empty()) write("members.json", members_document(cluster));
+  const auto first = read_members(read("members.json"), file("members.json")).value_or(cluster).members;
+  const model::Settings& settings = context_.settings();
+  const std::string authority = settings.ctl.cacert.empty() ? settings.restapi.tls.cafile : settings.ctl.cacert;
+  std::vector<std::string> line;
+  if (!authority.empty()) {
+    write("api.crt",
+          value_of(system::read_file(authority, kLongestRouterFile).map_error(&system::SystemError::message)));
+    line = {"/usr/bin/env", fmt::format("PATRONI_CTL_CACERT={}", file("api.crt"))};
+  }
+  line.push_back(fs::read_symlink("/proc/self/exe"));
+  if (settings.ctl.insecure) line.emplace_back("-k");
+  line.insert(line.end(), {"-d", (first.empty() ? cluster.members : first).front().api_url(), "generate", program_,
+                           "--follow", "--output", followed_file(), "--from", file("members.json"), "--remember",
+                           fmt::format("/var/lib/{}/members.json", name()), "--router", listed_as});
+  line.insert(line.end(), units.follower.begin(), units.follower.end());
+  return line;
+}
+
+void RouterService::bring_up(const std::string& unit, bool is_outdated) {
+  const bool runs = unit_is("is-active", unit);
+  if (runs && !is_outdated && unit_is("is-enabled", unit)) return;
+  changes_.make(fmt::format("{} {}", runs && is_outdated ? "restart" : "start", unit), [&] {
+    value_of(setup::output_of({"systemctl", "--quiet", "enable", unit}));  // that also reads the units again
+    value_of(setup::output_of({"systemctl", is_outdated ? "restart" : "start", unit}));
+  });
+}
+
+void RouterService::run(const Units& units, const std::string& listed_as) {
+  const auto put_unit = [&](const std::string& unit, const std::string& description,
+                            const std::vector<std::string>& command, const std::string& more) {
+    return put(unit_file(unit),
+               fmt::format(kRouterUnit, fmt::arg("program", program_), fmt::arg("description", description),
+                           fmt::arg("cluster", cluster_), fmt::arg("user", kRouterUser),
+                           fmt::arg("command", unit_line(command)), fmt::arg("more", more)),
+               0644);
+  };
+  const std::string follower = name() + "-follower";
+  const bool has_new_follower = put_unit(
+      follower, fmt::format("Keeps {} true to cluster {}", program_, cluster_), follower_line(units, listed_as),
+      fmt::format("StateDirectory={}\n{}", name(),
+                  units.follower_ends_connections ? "AmbientCapabilities=CAP_NET_ADMIN\n" : ""));
+  const bool has_new_router =
+      put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
+               fmt::format("ExecReload=/bin/kill -{} $MAINPID\nRuntimeDirectory={}\nKillMode=mixed\n",
+                           units.reload_signal, name()));
+  bring_up(follower, has_new_follower || has_new_files_);
+  const auto patience = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  while (!changes_.is_dry_run() && !system::exists(followed_file())) {
+    if (std::chrono::steady_clock::now() > patience)
+      throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", follower)};
+    context_.sleep_for(model::Milliseconds(100));
+  }
+  if (has_new_files_ && !has_new_router && unit_is("is-active", name()))
+    changes_.make("reload " + name(), [&] { value_of(setup::output_of({"systemctl", "reload", name()})); });
+  bring_up(name(), has_new_router);
+}
+
+void RouterService::remove() {
+  for (const std::string& unit : {name() + "-follower", name()}) {
+    if (!system::exists(unit_file(unit))) continue;
+    changes_.make("stop and remove " + unit, [&] {
+      value_of(setup::output_of({"systemctl", "--quiet", "disable", "--now", unit}));
+      value_of(system::remove_tree(unit_file(unit)).map_error(&system::SystemError::message));
+      value_of(setup::output_of({"systemctl", "daemon-reload"}));
+    });
+  }
+  // Settings of the site's own stay.
+  for (const std::string& path :
+       {fs::path(followed_file()).parent_path().string(), file("members.json"), file("api.crt"), file("pgbouncer.ini"),
+        file("users"), file("server.key"), file("server.crt"), file("authority.crt")}) {
+    if (system::exists(path))
+      changes_.make("remove " + path,
+                    [&] { value_of(system::remove_tree(path).map_error(&system::SystemError::message)); });
+  }
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,67 @@
+// A router and its follower as two services of this host. Everything throws Failure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ctl/context.hpp"
+
+namespace matriarch::ctl {
+
+// What a command that can be repeated has changed, or would. Each is said when it is done.
+class Changes {
+ public:
+  Changes(Context& context, bool is_dry_run) : context_(context), is_dry_run_(is_dry_run) {}
+  bool is_dry_run() const { return is_dry_run_; }
+  // `what` is imperative: "write FILE".
+  void make(const std::string& what, const std::function<void()>& work);
+  void note(const std::string& what);  // of one that is made already
+  const std::vector<std::string>& all() const { return all_; }
+
+ private:
+  Context& context_;
+  bool is_dry_run_;
+  std::vector<std::string> all_;
+};
+
+class RouterService {
+ public:
+  // `program` is also the name of its package, and of the unit that comes with that.
+  RouterService(Context& context, Changes& changes, std::string cluster, std::string program);
+
+  std::string name() const;  // matriarch-main-pgbouncer
+  // Written by root, and read by the service.
+  std::string file(std::string_view name) const;
+  // Written by the follower.
+  std::string followed_file() const;
+  std::string run_directory() const;
+  // Empty: there is none.
+  std::string read(std::string_view name) const;
+
+  // The package, and the user of the services. Returns the path of the program; in a dry run perhaps none.
+  std::string install();
+  void require_free(std::uint16_t port) const;
+  // Returns whether its text has changed.
+  bool write(std::string_view name, const std::string& text);
+
+  struct Units {
+    std::vector<std::string> router, follower;  // command lines; the follower's are options of `generate`
+    std::string reload_signal;
+    bool follower_ends_connections = false;
+  };
+  // Both run afterwards, with the files as they are now. A router is reloaded; it restarts only for another unit.
+  void run(const Units& units, const std::string& listed_as);
+  void remove();
+
+ private:
+  bool put(const std::string& path, const std::string& text, mode_t mode);
+  std::vector<std::string> follower_line(const Units& units, const std::string& listed_as);
+  void bring_up(const std::string& unit, bool is_outdated);
+
+  Context& context_;
+  Changes& changes_;
+  std::string cluster_, program_;
+  bool has_new_files_ = false;
+};
+
+}  // namespace matriarch::ctl

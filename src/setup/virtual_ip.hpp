@@ -1,0 +1,18 @@
+// Where a virtual IP belongs on this host, and what the service needs for it.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+
+#include "setup/certificates.hpp"
+
+namespace matriarch::setup {
+
+// The section `matriarch.vip` for ADDRESS or ADDRESS/PREFIX. Interface and prefix are those of this host's own address
+// in the same network, unless they are named.
+Result<boost::json::object> place_virtual_ip(const std::string& wanted, const std::string& interface = {});
+
+// A drop-in for the node's service.
+inline constexpr const char* kVirtualIpUnit = "[Service]\nAmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW\n";
+
+}  // namespace matriarch::setup

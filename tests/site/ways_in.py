@@ -1,0 +1,22 @@
+"""The ways in of `matriarch route`, set up by the commands of docs/routing.md."""
+import yaml
+from cluster import AUTHORITY
+from manual import blocks
+
+VIP = "10.0.0.100"
+
+
+def route(host, cluster, words, **options):
+    """On a host without a node."""
+    login = yaml.safe_load(cluster.running()[0].read("/etc/matriarch/main.yml"))["restapi"]["authentication"]
+    host.write("/root/authority.crt", cluster.running()[0].read(AUTHORITY))
+    [commands] = blocks("docs/routing.md", "### On an application's host", "\n#")
+    line = " && ".join(commands).replace("PASSWORD=...", f"PASSWORD={login['password']}").replace("pgbouncer", words)
+    return host.type(f"cd /root && {line.replace('db1', cluster.running()[0].name)}", **options)
+
+
+def add_virtual_ip(cluster):
+    primary = cluster.settle()
+    for host in sorted(cluster.hosts, key=lambda host: host is primary):
+        host.type(f"matriarch route vip {VIP}")
+        cluster.settle()
