@@ -29,6 +29,7 @@ class StopWatch {
   // Returns those who were told to end and have had their time.
   asio::awaitable<std::vector<model::ClientSession>> look(Backends backends) {
     checkpoint_moved_at_ = note(backends.checkpointer).moved_at;
+    end_silent_callers(backends.unnamed);
     bool member_catches_up = false;
     for (const Backend& sender : backends.senders)
       member_catches_up |= age_of(note(sender).moved_at) < kForReceiver && is_of_member(sender);
@@ -116,6 +117,16 @@ class StopWatch {
     if (age_of(since) >= kForReceiverAtMost) return true;
     return stage_ == StopStage::kCheckpointIsSent ? silence >= kForReceiver
                                                   : client.is_behind && silence >= kForConsumer;
+  }
+
+  // The postmaster signals no connection that came after the stop began, but waits for it: for authentication_timeout,
+  // if it came by a virtual IP that has moved since.
+  void end_silent_callers(const std::vector<Backend>& unnamed) {
+    for (const Backend& backend : unnamed) {
+      if (age_of(note(backend).moved_at) < kForReceiver) continue;
+      if (const auto pidfd = system::open_pidfd_of(backend.process))
+        (void)system::send_signal(*pidfd, SIGTERM);  // ESRCH: it has ended
+    }
   }
 
   // No session is left by now, so no commit waits for any of them. The signal is repeated, for one that cannot send its

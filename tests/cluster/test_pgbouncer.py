@@ -1,6 +1,9 @@
 """With `matriarch.pgbouncer` a switchover is a delay, and no fault leaves PgBouncer paused."""
+import contextlib
 import signal
+import socket
 import threading
+import time
 
 import psycopg2
 import pytest
@@ -59,6 +62,18 @@ def test_nor_when_the_primary_or_its_service_restarts(way):
         bench.wait_for_commits(100)
     leader.start()
     assert bench.failed + bench.refused == []
+
+
+def test_a_connection_that_says_nothing_holds_up_no_stop(way):
+    leader = way.herd.wait_healthy(60)
+    asking = threading.Thread(target=switch_over, args=(way.herd,))
+    asking.start()
+    with contextlib.ExitStack() as silent:
+        while asking.is_alive():
+            with contextlib.suppress(ConnectionError):
+                silent.enter_context(socket.create_connection((leader.host, leader.postgres_port)))
+            time.sleep(0.05)
+        assert way.herd.wait_healthy(30) is not leader
 
 
 @pytest.mark.long

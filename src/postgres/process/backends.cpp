@@ -91,6 +91,8 @@ Backends backends_of(pid_t postmaster) {
       backends.sessions.push_back({child, title});
     else if (is(": walsender "))
       backends.senders.push_back({child, title + file_traffic_of(child.pid)});
+    else if (!title.starts_with("postgres: "))
+      backends.unnamed.push_back({child, title});
     else if (is(": checkpointer"))
       backends.checkpointer = {child, file_traffic_of(child.pid)};
   }

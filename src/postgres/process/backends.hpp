@@ -21,6 +21,7 @@ struct Backend {
 struct Backends {
   std::vector<Backend> sessions;  // of clients, and workers that run their code
   std::vector<Backend> senders;
+  std::vector<Backend> unnamed;  // their clients have not said yet who they are
   Backend checkpointer;
 };
 Backends backends_of(pid_t postmaster);
