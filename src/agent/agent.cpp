@@ -110,7 +110,7 @@ void Agent::look() {
   }
   memory_ = decision.memory;
   wake_at_ = decision.wake_at;
-  world_.guardian.publish_doubt(memory_.primary.may_be_replaced);
+  world_.guardian.publish_doubt(memory_.primary.may_be_replaced && seen.lease.holds(seen.now));
   report(decision, seen);
   carry_out(decision, seen);
   observer_.satisfy(decision.needs);

@@ -124,7 +124,9 @@ asio::awaitable<guardian::LastResort::Outcome> GuardianClient::guardian_lost() {
 
 void GuardianClient::publish_writable(bool may_write) {
   guardian::Posture posture = posture_;
-  posture.may_write = may_write ? std::max(posture.may_write, 1U) : 0;
+  // A stop does not end the doubt: with 0 the guardian would take the virtual IP back from the successor.
+  if (posture.may_write == guardian::Posture::kMayBeReplaced) return;
+  posture.may_write = may_write ? 1 : 0;
   write_posture(posture);
 }
 
