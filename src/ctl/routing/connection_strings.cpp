@@ -18,7 +18,7 @@ std::string_view timeouts_for(Use use) {
     case Use::kBulk:
       return "connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=4";
     case Use::kJdbc:  // the driver sets no time of the kernel's
-      return "connectTimeout=2&socketTimeout=30&tcpKeepAlive=true&hostRecheckSeconds=0";
+      return "connectTimeout=2&socketTimeout=10&tcpKeepAlive=true&hostRecheckSeconds=0";
   }
   return {};
 }
