@@ -1,4 +1,4 @@
-"""Routers keep up with a take-over. `pytest -s -m ""` prints the table of docs/benchmarks.md."""
+"""Routers keep up with a take-over."""
 import contextlib
 import statistics
 import time
