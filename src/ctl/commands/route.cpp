@@ -92,7 +92,8 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   if (context.settings().postgresql.data_dir.empty()) throw Failure{"a witness never leads, and needs no virtual IP"};
   boost::json::object wanted;
   if (!options.removes) wanted = value_of(setup::place_virtual_ip(options.words[1], options.interface.value_or("")));
-  const std::string address = model::text_at(wanted, "address"), host = address.substr(0, address.find('/'));
+  const std::string address = model::text_at(wanted, "address");
+  std::string host = address.substr(0, address.find('/'));
   const std::string unit = virtual_ip_unit_of(cluster);
   const auto has = settings::mapping_at(settings::mapping_at(context.local_configuration().raw, "matriarch"), "vip");
   if (has == wanted && system::exists(unit) != options.removes) return host;
