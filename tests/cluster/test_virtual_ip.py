@@ -136,6 +136,7 @@ def test_the_hosts_own_address_stays_when_the_virtual_one_came_first(way, fault)
 
 
 def test_status_names_an_address_that_was_left_on_a_standby(way):
+    way.herd.wait_healthy(90)  # a node that finds the address at its start refuses to run
     herd, standby = way.herd, way.herd.replicas()[0]
     address = standby.extra["matriarch"]["vip"]["address"]
     ip("-n", standby.place.name, "address", "add", address, "dev", "eth0")
