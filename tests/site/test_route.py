@@ -2,6 +2,7 @@
 import json
 
 import pytest
+from cluster import AUTHORITY
 from manual import join_lines, streams, until
 from ways_in import VIP, add_virtual_ip, route
 
@@ -13,6 +14,7 @@ POOLER = "matriarch-main-pgbouncer"
 def gate(cluster):
     cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")
     [host] = cluster.site.begin("app")
+    host.write("/root/authority.crt", cluster.hosts[0].read(AUTHORITY))
     return host
 
 
