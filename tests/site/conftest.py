@@ -40,10 +40,10 @@ def app(cluster):
 
 
 @pytest.fixture(scope="module")
-def residents(request, cluster, repository, app):
+def residents(cluster, repository, app):
     """They come after the first backup, so all that they write must come back from the archive."""
     [warehouse] = cluster.site.begin("warehouse")
-    return Residents(app, warehouse, cluster, without=getattr(request.module, "WITHOUT", ()))
+    return Residents(app, warehouse, cluster)
 
 
 @pytest.fixture(scope="session")

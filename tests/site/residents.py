@@ -11,11 +11,11 @@ from writers import Maintenance, Pgbench, Writer
 
 
 class Residents:
-    """Services on the applications' host, and a subscriber on `warehouse`. `without` names those that stay away."""
+    """Services on the applications' host, and a subscriber on `warehouse`."""
 
     SETTINGS = "-p wal_level=logical -p output_plugin_libraries=pgoutput,test_decoding,wal2json"
 
-    def __init__(self, host, warehouse, cluster, without=()):
+    def __init__(self, host, warehouse, cluster):
         self.cluster = cluster
         # With a session on every node, so that its stops are the cluster's own and no client's timeouts.
         self.direct = Writer(host, "direct", [f"host={node.name}.example.org {VERIFIED} {LOGIN}" for node in cluster.hosts])
@@ -23,10 +23,8 @@ class Residents:
         self.readers, self.receivewal = Readers(host, cluster), ReceiveWal(host, cluster)
         tables = [*(writer.name for writer in self.writers), *Pgbench.AMOUNTS]
         receivers = [Subscriber(warehouse, cluster, tables), LateConsumer(host, cluster, self.writers), JsonStream(host, cluster, self.writers), self.receivewal]
-        optional = [Maintenance(host, cluster), *receivers, self.readers]
-        assert set(without) <= {one.name for one in optional}, f"not all of {without} can stay away"
-        self.all = [*self.writers, Pgbench(host, cluster), *(one for one in optional if one.name not in without)]
-        admit([one for one in receivers if one in self.all], cluster)
+        self.all = [*self.writers, Pgbench(host, cluster), Maintenance(host, cluster), *receivers, self.readers]
+        admit(receivers, cluster)
         primary = cluster.settle()
         primary.ask("GRANT CREATE ON SCHEMA public TO app")
         for resident in self.all:
