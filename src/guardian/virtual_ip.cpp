@@ -18,6 +18,11 @@ constexpr int kAddressPriority = 20;  // below all that keeps the lease
 constexpr std::uint64_t kFirstAnnouncements = 6;
 // For neighbours that were cut off when it moved.
 constexpr std::uint64_t kRenewalsPerAnnouncement = 10;
+// Without the address this host can end no connection, and a client that waits for an answer would wait for ever. The
+// first tickle comes when a successor has the address after a switchover. Linux answers two a second at most.
+constexpr Duration kBeforeFirstTickle = std::chrono::milliseconds(100),
+                   kBetweenTickles = std::chrono::milliseconds(550);
+constexpr int kTickles = 20;
 
 }  // namespace
 
@@ -55,23 +60,30 @@ void VirtualIp::run() {
   (void)system::request_realtime(kAddressPriority);
   report(address_.spare_other_addresses());
   if (end_.load() <= Instant(system::boot_time())) report(address_.remove());  // the last guardian may have left it
-  for (Instant renew_at{}; !stopping_;) {
+  for (Instant due{}; !stopping_;) {
     const Instant end = end_, now(system::boot_time());
-    if (now >= end) {
-      report(give_up());
-      renew_at = {};
-    } else if (now >= renew_at) {
+    const bool holds = now<end, is_here = renewals_> 0;
+    if (holds && (!is_here || now >= due)) {
       // Each time: the interface may have been made anew, and the kernel may be the one to remove the address.
       report(renew().and_then([this] { return address_.spare_other_addresses(); }));
-      renew_at = now + kBetweenRenewals;
+      due = now + kBetweenRenewals;
+    } else if (!holds && is_here) {
+      report(give_up());
+      due = now + kBeforeFirstTickle;
+    } else if (!holds && tickles_left_ > 0 && now >= due) {
+      --tickles_left_;
+      report(address_.tickle_peers());
+      due = now + kBetweenTickles;
     }
-    const Duration left = std::max(std::min(end, renew_at) - Instant(system::boot_time()), Duration::zero());
+    const Duration left = std::max((holds ? std::min(end, due) : due) - Instant(system::boot_time()), Duration::zero());
     pollfd rung{.fd = bell_.get(), .events = POLLIN, .revents = 0};
-    ::poll(&rung, 1, now >= end ? -1 : static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
+    const bool rests = !holds && tickles_left_ == 0;
+    ::poll(&rung, 1, rests ? -1 : static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
     eventfd_t times = 0;
     ::eventfd_read(bell_.get(), &times);
   }
   report(give_up());
+  if (tickles_left_ > 0) report(address_.tickle_peers());
 }
 
 system::SystemResult<void> VirtualIp::renew() {
@@ -83,6 +95,7 @@ system::SystemResult<void> VirtualIp::renew() {
 
 system::SystemResult<void> VirtualIp::give_up() {
   if (std::exchange(renewals_, 0) == 0) return {};
+  tickles_left_ = kTickles;
   auto removed = address_.remove();
   if (removed) journal_.say("virtual IP %s: removed", address_.text().c_str());
   return removed;

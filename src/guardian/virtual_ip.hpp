@@ -46,6 +46,7 @@ class VirtualIp {
   std::atomic<bool> stopping_{false};
   // Of the thread.
   std::uint64_t renewals_ = 0;  // 0: it is not here
+  int tickles_left_ = 0;
   std::string complaint_;
 };
 

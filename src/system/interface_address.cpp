@@ -2,12 +2,16 @@
 
 #include <arpa/inet.h>
 #include <linux/capability.h>
+#include <linux/inet_diag.h>
 #include <linux/ip.h>
 #include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
 #include <net/ethernet.h>
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <netinet/icmp6.h>
+#include <netinet/ip6.h>
+#include <netinet/tcp.h>
 #include <netpacket/packet.h>
 #include <pthread.h>
 #include <sys/ioctl.h>
@@ -58,10 +62,11 @@ std::string_view attribute_in(std::string_view attributes, std::uint16_t type) {
   return {};
 }
 
-// One request of rtnetlink(7), and the bodies of its answers. The kernel answers within the call, so nothing is
+// One request of netlink(7), and the bodies of its answers. The kernel answers within the call, so nothing is
 // awaited.
-SystemResult<std::vector<std::string>> ask_kernel(std::uint16_t type, int flags, const std::string& body) {
-  const Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
+SystemResult<std::vector<std::string>> ask_kernel(std::uint16_t type, int flags, const std::string& body,
+                                                  int protocol = NETLINK_ROUTE) {
+  const Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol));
   nlmsghdr head{.nlmsg_len = static_cast<std::uint32_t>(sizeof head + body.size()),
                 .nlmsg_type = type,
                 .nlmsg_flags = static_cast<std::uint16_t>(flags | NLM_F_REQUEST)};
@@ -89,6 +94,50 @@ SystemResult<void> send_packet(const Fd& socket, const std::string& packet, cons
   const auto* address = reinterpret_cast<const sockaddr*>(&to);
   if (::sendto(socket.get(), packet.data(), packet.size(), MSG_DONTWAIT, address, sizeof to) >= 0) return {};
   return failed("tell the neighbours");
+}
+
+// RFC 1071. REQUIRES: an even size.
+std::uint16_t internet_checksum(std::string_view bytes) {
+  std::uint32_t sum = 0;
+  for (; !bytes.empty(); bytes.remove_prefix(2)) sum += from_bytes<std::uint16_t>(bytes);
+  while (sum > 0xFFFF) sum = (sum & 0xFFFFU) + (sum >> 16U);
+  return static_cast<std::uint16_t>(~sum);
+}
+
+// Its sequence number lies outside the peer's window, which makes that say where it stands (RFC 9293, 3.10.7.4).
+SystemResult<void> send_tickle(const Fd& socket, const inet_diag_msg& connection) {
+  const inet_diag_sockid& id = connection.id;
+  const bool is_v4 = connection.idiag_family == AF_INET;
+  const std::size_t size = is_v4 ? sizeof(in_addr) : sizeof(in6_addr);
+  const std::string from = as_bytes(id.idiag_src).substr(0, size), to = as_bytes(id.idiag_dst).substr(0, size);
+  tcphdr segment{};
+  segment.th_sport = id.idiag_sport;
+  segment.th_dport = id.idiag_dport;
+  segment.th_off = sizeof segment / 4;
+  segment.th_flags = TH_ACK;
+  segment.th_win = htons(1024);
+  segment.th_sum =
+      internet_checksum(from + to + as_bytes(htons(IPPROTO_TCP)) + as_bytes(htons(sizeof segment)) + as_bytes(segment));
+  if (is_v4) {  // the kernel adds length and checksum
+    iphdr head{};
+    head.version = 4;
+    head.ihl = sizeof head / 4;
+    head.ttl = IPDEFTTL;
+    head.protocol = IPPROTO_TCP;
+    head.saddr = id.idiag_src[0];
+    head.daddr = id.idiag_dst[0];
+    return send_packet(socket, as_bytes(head) + as_bytes(segment),
+                       sockaddr_in{.sin_family = AF_INET, .sin_addr = from_bytes<in_addr>(to)});
+  }
+  ip6_hdr head{};
+  head.ip6_vfc = 6U << 4U;
+  head.ip6_plen = htons(sizeof segment);
+  head.ip6_nxt = IPPROTO_TCP;
+  head.ip6_hlim = IPDEFTTL;
+  head.ip6_src = from_bytes<in6_addr>(from);
+  head.ip6_dst = from_bytes<in6_addr>(to);
+  return send_packet(socket, as_bytes(head) + as_bytes(segment),
+                     sockaddr_in6{.sin6_family = AF_INET6, .sin6_addr = head.ip6_dst});
 }
 
 }  // namespace
@@ -178,6 +227,24 @@ SystemResult<void> InterfaceAddress::announce() const {
   if (link.ifr_hwaddr.sa_family != ARPHRD_ETHER) return {};  // a tunnel has no neighbours
   const auto mac = from_bytes<Mac>({link.ifr_hwaddr.sa_data, sizeof(Mac)});
   return family_ == AF_INET ? send_arp(*interface, mac) : send_advertisement(*interface, mac);
+}
+
+SystemResult<void> InterfaceAddress::tickle_peers() const {
+  const inet_diag_req_v2 open{.sdiag_family = family_,
+                              .sdiag_protocol = IPPROTO_TCP,
+                              .idiag_states = ~(1U << TCP_LISTEN | 1U << TCP_TIME_WAIT)};
+  const auto all = ask_kernel(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, as_bytes(open), NETLINK_SOCK_DIAG);
+  if (!all) return failed_with(all.error().code, "list its connections");
+  const Fd socket(::socket(family_, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW));
+  if (!socket) return failed("open a raw socket");
+  SystemResult<void> outcome;
+  for (const std::string& one : *all) {
+    const auto connection = from_bytes<inet_diag_msg>(one);
+    if (!as_bytes(connection.id.idiag_src).starts_with(bytes())) continue;
+    if (const auto sent = send_tickle(socket, connection); !sent)
+      outcome = failed_with(sent.error().code, "tell its clients");
+  }
+  return outcome;
 }
 
 SystemResult<void> InterfaceAddress::send_arp(unsigned index, const Mac& mac) const {

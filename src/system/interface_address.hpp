@@ -28,6 +28,10 @@ class InterfaceAddress {
   SystemResult<void> spare_other_addresses() const;
   // A gratuitous ARP (RFC 5227) or an unsolicited neighbour advertisement (RFC 4861, 7.2.6). Needs CAP_NET_RAW.
   SystemResult<void> announce() const;
+  // After remove(): has the peer of each TCP connection that this host has at the address send a packet, by a "tickle
+  // ACK" as in CTDB. If another host has the address now, it answers with a reset; else nothing comes of it. Needs
+  // CAP_NET_RAW.
+  SystemResult<void> tickle_peers() const;
   // Some interface of this host has it for longer than `life`.
   SystemResult<bool> outlives(std::chrono::seconds life) const;
 

@@ -4,6 +4,7 @@ import re
 import signal
 import socket
 import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
@@ -189,6 +190,23 @@ def test_a_node_that_could_not_hold_it_says_why(way):
 
 
 @pytest.mark.long
+@pytest.mark.long
+def test_who_waits_at_the_former_holder_is_told(way):
+    """As a client in its login, whose server can send nothing once the address is gone."""
+    leader = way.herd.wait_healthy(90)
+    way.wait_for_holder(leader)
+    listen = f"import socket, time; s = socket.create_server(('{way.host}', 7777), family=socket.getaddrinfo('{way.host}', 0)[0][0]); print(flush=True); time.sleep(60)"
+    with subprocess.Popen([*leader.place.command_prefix, sys.executable, "-c", listen], stdout=subprocess.PIPE) as silent:
+        try:
+            silent.stdout.readline()
+            with socket.create_connection((way.host, 7777), timeout=3) as waiting:
+                switch_over(leader)
+                with pytest.raises(ConnectionResetError):
+                    waiting.recv(1)
+        finally:
+            silent.kill()
+
+
 def test_ipv6(way):
     """The last one here: it leaves the herd with another address."""
     herd = way.herd
@@ -202,3 +220,4 @@ def test_ipv6(way):
     address = VirtualIp(herd, "fd17::100", 64)
     herd.start(90)
     test_the_address_follows_the_lease(address, switch_over)
+    test_who_waits_at_the_former_holder_is_told(address)
