@@ -44,6 +44,7 @@ constexpr Silence kExpected[] = {
     {"diverged-for-good", "diverged data is rewound or replaced at every simulated site"},
     {"repair-failed-lately", "after a failed repair the server is down, where start-failed-lately waits"},
     {"candidate-without-watchdog", kInAStory},
+    {"cut-off", "its five seconds outlast nearly every simulated lease; stories/17-cut-off.txt gets there"},
     {"lags-after-all", kInAStory},
     {"no-longer-in-failsafe", kInAStory},
     {"not-a-running-standby", kInAStory},
