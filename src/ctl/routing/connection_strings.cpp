@@ -12,13 +12,13 @@ namespace {
 std::string_view timeouts_for(Use use) {
   switch (use) {
     case Use::kApp:  // two keep-alives fit in
-      return "connect_timeout=2 tcp_user_timeout=2500 keepalives_idle=1 keepalives_interval=1";
+      return "connect_timeout=2 tcp_user_timeout=2200 keepalives_idle=1 keepalives_interval=1";
     case Use::kSubscription:  // it goes on where it was, so a needless end costs nothing
       return "connect_timeout=2 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1";
     case Use::kBulk:
       return "connect_timeout=5 keepalives_idle=10 keepalives_interval=5 keepalives_count=4";
     case Use::kJdbc:  // the driver sets no time of the kernel's
-      return "connectTimeout=2&socketTimeout=10&tcpKeepAlive=true&hostRecheckSeconds=0";
+      return "connectTimeout=2&sslResponseTimeout=2000&socketTimeout=10&tcpKeepAlive=true&hostRecheckSeconds=0";
   }
   return {};
 }

@@ -53,7 +53,7 @@ export function showConsumers(report) {
 export function showConnectionString(report) {
   const members = report.members.filter((member) => member.host), all = (key) => members.map((member) => member[key]).join(",");
   byId("connect").hidden = members.length === 0;
-  draw("dsn", `host=${all("host")} port=${all("port")} target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=2500 keepalives_idle=1 keepalives_interval=1`,
+  draw("dsn", `host=${all("host")} port=${all("port")} target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=2200 keepalives_idle=1 keepalives_interval=1`,
     (text) => copyable(text, "copy-dsn"));
 }
 

@@ -155,7 +155,7 @@ TEST_F(Commands, PrintsConnectionStrings) {
 TEST_F(Commands, PrintsAConnectionStringForEachUse) {
   EXPECT_EQ(desk.run({"dsn", "--for", "app"}), 0);
   EXPECT_THAT(desk.out, StartsWith("host=192.0.2.11,192.0.2.12,"));
-  EXPECT_THAT(desk.out, HasSubstr("read-write connect_timeout=2 tcp_user_timeout=2500"));
+  EXPECT_THAT(desk.out, HasSubstr("read-write connect_timeout=2 tcp_user_timeout=2200"));
   EXPECT_EQ(desk.run({"dsn", "--for", "bulk", "-m", "pg-d"}), 0);
   EXPECT_THAT(desk.out, StartsWith("host=192.0.2.14 port=5432 target_session_attrs=any"));
   EXPECT_THAT(desk.out, testing::Not(HasSubstr("tcp_user_timeout")));
