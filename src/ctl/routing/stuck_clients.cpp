@@ -13,6 +13,7 @@
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"
 #include "model/quantity.hpp"
+#include "setup/machine.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -66,6 +67,10 @@ void PgbouncerConsole::free_stuck_clients(const std::vector<std::string>& reader
 
 void end_connections_to(Context& context, const model::HostPort& server) {
   const std::string address = host_and_port(server);
+  // A server that has stopped in order has left none.
+  const auto open =
+      setup::output_of({"ss", "--tcp", "--numeric", "--no-header", "state", "established", "dst", address});
+  if (open && open->empty()) return;
   // Without it ss complains, and exits with 0.
   if (::geteuid() != 0 && ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_NET_ADMIN, 0, 0) != 1) {
     throw Failure{fmt::format(
