@@ -84,8 +84,11 @@ def test_status_names_a_pause_and_doctor_prepared_statements(cluster, gate):
     gate.type(f"{console} PAUSE")
     gate.serve("waiting", "psql -c SELECT 'host=app port=6432 user=app password=secret dbname=postgres'")
     wait_for(cluster, "router_paused")
-    gate.type(f"{console} RESUME")
+    gate.type(f"{console} RESUME; {console} 'PAUSE postgres'; systemctl restart waiting")
+    until(lambda: "database postgres is paused" in causes(cluster).get("router_paused", ""), 30, lambda: causes(cluster))
+    gate.type(f"{console} 'RESUME postgres'")
     wait_for(cluster)
+    assert "invalid command" not in gate.journal()
 
 
 def test_status_names_a_router_that_is_not_followed_and_then_astray(cluster, gate):

@@ -49,13 +49,20 @@ std::string value_in(const Rows& rows, std::string_view key) {
   return found == rows.end() ? "" : (*found)[1].value_or("");
 }
 
-// Before 1.19 nothing tells of a PAUSE but its effect: clients wait, and there is no connection to a server.
-asio::awaitable<bool> is_paused(Connection& console, Deadline deadline) {
-  std::string command = "SHOW STATE";
+// The last two columns of SHOW DATABASES are `paused` and `disabled`.
+std::string paused_database(const Rows& databases) {
+  const auto found =
+      std::ranges::find_if(databases, [](const Row& row) { return row.size() > 2 && row.end()[-2] == "1"; });
+  return found == databases.end() ? "" : found->front().value_or("");
+}
+
+// Before 1.19, which brought `peer_id` too, nothing tells of a PAUSE but its effect: clients wait, and there is no
+// connection to a server. To try SHOW STATE there would fill its log.
+asio::awaitable<bool> is_paused(Connection& console, const Rows& config, Deadline deadline) {
+  const bool tells = !value_in(config, "peer_id").empty();
+  std::string command = tells ? "SHOW STATE" : "SHOW LISTS";
   auto rows = co_await console.query(command, deadline);
-  if (rows || !console.usable()) co_return rows&& value_in(*rows, "paused") == "yes";
-  command = "SHOW LISTS";
-  rows = co_await console.query(command, deadline);
+  if (tells) co_return rows&& value_in(*rows, "paused") == "yes";
   if (!rows || value_in(*rows, "used_servers") != "0") co_return false;
   command = "SHOW POOLS";  // database, user, cl_active, cl_waiting
   rows = co_await console.query(command, deadline);
@@ -86,9 +93,11 @@ asio::awaitable<Probed> look_at_pooler(std::shared_ptr<const model::Settings> se
     probed.findings["prepared_statements"].push_back(
         {.says = fmt::format("is behind {}, where the prepared statements of drivers fail", name)});
   }
-  const bool is_held = co_await is_paused(**console, deadline);
-  if (is_held)
-    probed.findings["router_paused"].push_back({.says = fmt::format("gets no clients from {}: it is paused", name)});
+  const bool is_held = co_await is_paused(**console, *config, deadline);
+  if (const std::string database = paused_database(*databases); is_held || !database.empty()) {
+    probed.findings["router_paused"].push_back({.says = fmt::format("gets no clients from {}: {} is paused", name,
+                                                                    is_held ? "it" : "its database " + database)});
+  }
   co_return probed;
 }
 
