@@ -120,8 +120,11 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
       service.write("server.key", key);
       service.write("server.crt", text_at(given, "certificate"));
     }
-    more += fmt::format("client_tls_sslmode = require\nclient_tls_key_file = {}\nclient_tls_cert_file = {}\n",
-                        service.file("server.key"), service.file("server.crt"));
+    // Without an authority named, each RELOAD reads all of the system's, while clients wait for the new primary.
+    more += fmt::format(
+        "client_tls_sslmode = require\nclient_tls_key_file = {0}\nclient_tls_cert_file = {1}\nclient_tls_ca_file = "
+        "{1}\n",
+        service.file("server.key"), service.file("server.crt"));
   } else if (service.read("site.ini").find("\nclient_tls_cert_file") == std::string::npos) {
     fmt::print(members.context.streams().err,
                "Warning: this cluster has no authority of its own. Clients get TLS once {} has client_tls_sslmode, "
