@@ -236,6 +236,10 @@ boost::json::object NewNode::document() const {
           {"service", service_of(cluster_)}};
 }
 
+bool streams_or_leads(const boost::json::object& status) {
+  return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
+}
+
 std::string service_of(const std::string& cluster) {
   return "matriarch@" + cluster;
 }

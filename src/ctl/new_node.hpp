@@ -59,6 +59,9 @@ class NewNode {
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
 };
 
+// For NewNode::follow.
+bool streams_or_leads(const boost::json::object& status);
+
 std::string service_of(const std::string& cluster);
 // What makes that service one of a witness.
 std::string witness_unit_of(const std::string& cluster);

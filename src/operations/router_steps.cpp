@@ -1,5 +1,5 @@
 // The cluster's part in `matriarch route pgbouncer`: a login for its auth_query, a certificate, and its place in each
-// member's file. Each step says whether it has changed anything.
+// member's file. Each step says whether it has changed anything, or with `only_looks` whether it would.
 #include <algorithm>
 
 #include "operations/session.hpp"
@@ -42,10 +42,12 @@ bool has_role(Session& session, const std::string& name) {
 
 bool make_pooler_role(const Node& node, const json::object& arguments) {
   Session session(node.login());
-  if (!has_role(session, "matriarch_pgbouncer")) session.ask("CREATE ROLE matriarch_pgbouncer");
   const std::string name = role_of_pooler(arguments), role = session.connection().identifier(name);
   const bool is_there = has_role(session, name);
-  if (is_there && !is_asked(arguments, "is_new_password")) return false;
+  const bool has_group = has_role(session, "matriarch_pgbouncer");
+  if (is_there && has_group && !is_asked(arguments, "is_new_password")) return false;
+  if (is_asked(arguments, "only_looks")) return true;
+  if (!has_group) session.ask("CREATE ROLE matriarch_pgbouncer");
   const auto verifier = session.connection().encrypt_password(name, text_at(arguments, "password"), "scram-sha-256");
   if (!verifier) throw Failed("the password of " + name + " could not be encrypted");
   session.ask(fmt::format("{} ROLE {} LOGIN PASSWORD {}; GRANT matriarch_pgbouncer TO {}",
@@ -53,7 +55,7 @@ bool make_pooler_role(const Node& node, const json::object& arguments) {
   return true;
 }
 
-bool make_login_function(const Node& node, const std::string& database) {
+bool make_login_function(const Node& node, const std::string& database, bool only_looks) {
   Session session(node.login(database));
   const auto found = session.ask(
       "SELECT rolsuper, pg_catalog.to_regprocedure('matriarch_pgbouncer.login(name)') IS NOT NULL FROM "
@@ -61,7 +63,7 @@ bool make_login_function(const Node& node, const std::string& database) {
   if (!found.empty() && found[0][0] != "t")
     throw Failed(fmt::format("the schema matriarch_pgbouncer in {} belongs to no superuser: drop it", database));
   if (!found.empty() && found[0][1] == "t") return false;
-  session.ask(kLoginFunction);
+  if (!only_looks) session.ask(kLoginFunction);
   return true;
 }
 
@@ -77,7 +79,7 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
   bool has_changed = make_pooler_role(node, arguments);
   const std::string home = settings.postgresql.database;
   for (const std::string& database : is_asked(arguments, "in_each_database") ? node.databases() : Words{home})
-    has_changed = make_login_function(node, database) || has_changed;
+    has_changed = make_login_function(node, database, is_asked(arguments, "only_looks")) || has_changed;
   json::object answer{{"changed", has_changed}, {"role", role_of_pooler(arguments)}, {"database", home}};
   if (!settings.pgbouncer.hosts.empty()) {
     answer["console_user"] = settings.pgbouncer.username;
@@ -100,7 +102,7 @@ json::object dismiss_pooler(const Node& node, const json::object& arguments) {
   Session session(node.login());
   const std::string name = role_of_pooler(arguments);
   const bool is_there = has_role(session, name);
-  if (is_there) session.ask("DROP ROLE " + session.connection().identifier(name));
+  if (is_there && !is_asked(arguments, "only_looks")) session.ask("DROP ROLE " + session.connection().identifier(name));
   return {{"changed", is_there}};
 }
 
@@ -131,7 +133,7 @@ json::object list_pooler(const Node& node, const json::object& arguments) {
   const auto text = setup::with_own_section(must(setup::read_own_configuration(node.source, path)), "pgbouncer",
                                             listed.empty() ? json::object() : section);
   if (!text) throw Failed(fmt::format("matriarch.pgbouncer cannot be changed line by line in {}", path));
-  must(setup::rewrite({{path, *text}}));
+  if (!is_asked(arguments, "only_looks")) must(setup::rewrite({{path, *text}}));
   return {{"changed", true}};
 }
 

@@ -55,6 +55,13 @@ def test_it_lets_no_superuser_in_and_its_certificate_opens_no_store(cluster, gat
     assert gate.type(f"openssl x509 -noout -ext extendedKeyUsage -in /etc/{POOLER}/server.crt").split("\n")[1].strip() == "TLS Web Server Authentication"
 
 
+def test_haproxy_that_reaches_no_primary_is_no_success(cluster, gate):
+    gate.type("ip rule add dport 5432 blackhole")
+    said = route(gate, cluster, "haproxy 2>&1", may_fail=True)
+    gate.type("ip rule del dport 5432 blackhole")
+    assert "leads to no primary" in said and "-haproxy" not in cluster.type("matriarch show-config")
+
+
 def test_haproxy_leads_to_the_primary_and_to_a_standby(cluster, gate):
     route(gate, cluster, "haproxy")
     for port, in_recovery in ((5000, "f"), (5001, "t")):
@@ -65,8 +72,17 @@ def test_haproxy_leads_to_the_primary_and_to_a_standby(cluster, gate):
 @pytest.mark.parametrize("program", ["pgbouncer", "haproxy"])
 def test_a_second_run_changes_nothing(cluster, gate, program):
     before = [files(host) for host in (gate, *cluster.hosts)]
-    assert json.loads(route(gate, cluster, f"{program} --json"))["changes"] == []
+    for options in ("--dry-run", ""):
+        assert json.loads(route(gate, cluster, f"{program} --json {options}"))["changes"] == []
     assert [files(host) for host in (gate, *cluster.hosts)] == before
+
+
+def test_a_dry_run_sees_what_is_missing(cluster, gate):
+    primary = cluster.settle()
+    primary.ask("DROP SCHEMA matriarch_pgbouncer CASCADE")
+    gate.type(f"rm /etc/{POOLER}/pgbouncer.ini")
+    planned, made = (json.loads(route(gate, cluster, f"pgbouncer --json {options}"))["changes"] for options in ("--dry-run", ""))
+    assert planned == made and "matriarch_pgbouncer.login" in made[0] and made[1].endswith("pgbouncer.ini")
 
 
 def test_a_node_takes_a_second_pgbouncer(cluster, gate):

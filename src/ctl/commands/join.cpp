@@ -65,10 +65,6 @@ boost::json::object ask_to_join(Context& context, const std::string& member, con
   return document->get_object();
 }
 
-bool streams(const boost::json::object& status) {
-  return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
-}
-
 boost::json::array installed_versions(const setup::Place& place) {
   if (!place.bin_dir.empty()) return boost::json::array(1, major_version_of(place));
   boost::json::array versions;
@@ -112,7 +108,7 @@ std::string fit_virtual_ip(boost::json::object& configuration) {
 void begin(NewNode& node, Context& context, bool is_witness) {
   node.start_service();
   context.load(node.files().configuration);
-  if (!is_witness) node.follow(streams);
+  if (!is_witness) node.follow(streams_or_leads);
   fmt::print(context.out(), "{} is a {}. See: {} {}\n", node.place().name,
              is_witness ? "witness, which votes once the others have let it in" : "standby", context.program(),
              is_witness ? "store status" : "list");

@@ -1,8 +1,12 @@
 // route: a way in that follows the primary, set up on this host. Run again, it changes only what is missing.
 #include <fmt/format.h>
 #include <fmt/ostream.h>
+#include <linux/capability.h>
+#include <poll.h>
 
 #include <algorithm>
+#include <boost/asio/ip/tcp.hpp>
+#include <sstream>
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/config_write.hpp"
@@ -73,12 +77,19 @@ RouteOptions read_route_options(Context& context, Words words) {
 
 // ---- the virtual IP ------------------------------------------------------------------------------------------------
 
-bool serves_again(const boost::json::object& status) {
-  return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
+// The guardian gets its capabilities only from systemd, when it starts. Nothing: it does not run.
+std::optional<bool> runs_with_network_rights(const std::string& service) {
+  std::istringstream said(value_of(setup::output_of({"systemctl", "show", "--value", "--property=MainPID", service})));
+  pid_t guardian = 0;
+  said >> guardian;
+  const std::string status = system::read_file(fmt::format("/proc/{}/status", guardian), 64 << 10).value_or("");
+  constexpr std::string_view kKey = "CapAmb:";
+  const std::size_t at = status.find(kKey);
+  if (at == std::string::npos) return std::nullopt;
+  return (std::stoull(status.substr(at + kKey.size()), nullptr, 16) >> CAP_NET_ADMIN & 1U) != 0;
 }
 
-// The guardian gets its capabilities only from systemd. Its drop-in is written last and removed last, so that a
-// command which was broken off still knows of the restart.
+// The drop-in is written last and removed last, so that a command which was broken off still knows of the restart.
 std::string route_by_virtual_ip(Context& context, const RouteOptions& options, Changes& changes) {
   const std::string cluster = context.cluster_name(std::nullopt);
   const setup::Files files(cluster);
@@ -96,7 +107,8 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   std::string host = address.substr(0, address.find('/'));
   const std::string unit = virtual_ip_unit_of(cluster);
   const auto has = settings::mapping_at(settings::mapping_at(context.local_configuration().raw, "matriarch"), "vip");
-  if (has == wanted && system::exists(unit) != options.removes) return host;
+  const bool lacks_rights = !options.removes && runs_with_network_rights(service_of(cluster)) == false;
+  if (has == wanted && system::exists(unit) != options.removes && !lacks_rights) return host;
   if (!options.removes && !has.empty() && model::text_at(has, "address") != address)
     throw Failure{
         fmt::format("this node has {} already: take that away first, with --remove", model::text_at(has, "address"))};
@@ -124,9 +136,9 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
                              : setup::write_for_system(unit, setup::kVirtualIpUnit));
     value_of(setup::run({"systemctl", "daemon-reload"}));
     value_of(setup::run({"systemctl", "restart", service_of(cluster)}));
-    NewNode(context, cluster, {.name = context.settings().name.text}).follow(serves_again);
+    NewNode(context, cluster, {.name = context.settings().name.text}).follow(streams_or_leads);
   });
-  fmt::print(context.out(), "Run the same on each other node, and on the primary last.\n");
+  fmt::print(context.out(), "Each node needs this{}.\n", leads ? "" : ", the primary last");
   return host;
 }
 
@@ -148,11 +160,23 @@ void set_up_haproxy(RouterService& service, const std::string& program, const mo
               router.name);
 }
 
-void await_port(Context& context, const RouterService& service, std::uint16_t port) {
-  for (int look = 0; !setup::is_taken(port); ++look) {
-    if (look == 100) throw Failure{fmt::format("nobody listens on port {}: journalctl -u {}", port, service.name())};
-    context.sleep_for(model::Milliseconds(100));
+// HAProxy takes all servers for good until it has asked them, and hangs up when it has none.
+void await_primary_behind(Context& context, const RouterService& service, std::uint16_t port) {
+  using namespace std::chrono_literals;
+  constexpr auto kHeldFor = 1s, kPatience = 10s;
+  boost::asio::io_context io;
+  for (const auto end = std::chrono::steady_clock::now() + kPatience; std::chrono::steady_clock::now() < end;) {
+    boost::asio::ip::tcp::socket socket(io);
+    boost::system::error_code refused;
+    socket.connect({boost::asio::ip::address_v4::loopback(), port}, refused);
+    pollfd hung_up{.fd = socket.native_handle(), .events = POLLIN, .revents = 0};
+    if (!refused && ::poll(&hung_up, 1, std::chrono::milliseconds(kHeldFor).count()) == 0) return;
+    context.sleep_for(100ms);
   }
+  throw Failure{
+      fmt::format("port {} leads to no primary. This host must reach PostgreSQL and the REST API of each node. More: "
+                  "journalctl -u {}",
+                  port, service.name())};
 }
 
 std::string route_by_service(Context& context, const RouteOptions& options, Changes& changes) {
@@ -195,8 +219,8 @@ std::string route_by_service(Context& context, const RouteOptions& options, Chan
                   setup::subject_of("", {{router.address.host}, setup::own_names(), names}).hosts);
   } else {
     set_up_haproxy(service, program, router);
+    if (!changes.is_dry_run()) await_primary_behind(context, service, router.address.port);
   }
-  if (!changes.is_dry_run()) await_port(context, service, router.address.port);
   if (!listed)
     changes.make("add it to matriarch.routers", [&] { patch_configuration(context, cluster, model::listing(router)); });
   return fmt::format("{} port={}", router.address.host, router.address.port);

@@ -69,10 +69,12 @@ bool has_fitting_certificate(const RouterService& service, const setup::TlsNames
 }
 
 // Of those whose file has changed. A member has read it before it answers its next step.
-void change_lists(const PoolerSetup& setup, const json::object& arguments, const char* what) {
+void change_lists(const PoolerSetup& setup, json::object arguments, const char* what) {
   const Members& members = setup.members;
+  arguments["only_looks"] = setup.changes.is_dry_run();
   for (const auto& [name, result] : members.run(members.all(), "list-pooler", arguments)) {
     if (result.at("changed") == true) setup.changes.note(fmt::format("{} matriarch.pgbouncer of {}", what, name));
+    if (setup.changes.is_dry_run()) continue;
     // Always: an earlier command may have ended between the two.
     const auto answer =
         members.context.call({.api_url = text_at(members.api_urls, name), .method = "POST", .endpoint = "reload"});
@@ -85,13 +87,7 @@ void change_lists(const PoolerSetup& setup, const json::object& arguments, const
 
 void PoolerSetup::set_up(RouterService& service, const std::string& program, const model::Router& router,
                          const setup::TlsNames& names) const {
-  if (changes.is_dry_run()) {
-    if (!service.read("pgbouncer.ini").empty()) return;
-    changes.note("add a role and the function matriarch_pgbouncer.login, for its auth_query");
-    changes.note(fmt::format("write {} and start {} with its follower", service.file(""), service.name()));
-    return changes.note(fmt::format("add it to matriarch.pgbouncer of {}", fmt::join(members.all(), ", ")));
-  }
-  const int version = pooler_version(program);
+  const int version = program.empty() ? 0 : pooler_version(program);
   const std::string kept = password_in(service.read("users")), key = value_of(setup::make_key());
   const std::string password = kept.empty() ? value_of(setup::make_password()) : kept;
   auto all_names = setup::hosts_in(service.read("server.crt"));  // those of earlier commands stay
@@ -100,6 +96,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                                             {{"host", host},
                                              {"password", password},
                                              {"is_new_password", kept.empty()},
+                                             {"only_looks", changes.is_dry_run()},
                                              {"in_each_database", version < 120},  // then came auth_dbname
                                              {"request", value_of(setup::make_request(key))},
                                              {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}});
@@ -140,7 +137,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                             fmt::arg("admin", admin), fmt::arg("more", more)));
 
   RouterService::Units units{
-      .router = {program, service.file("pgbouncer.ini")},
+      .router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
       .follower = {"--port", std::to_string(router.address.port), "--console", service.run_directory()},
       .reload_signal = "HUP",
       .follower_ends_connections = version < 124};
@@ -156,6 +153,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                 {"password", admin_password}},
                "add it to");
 
+  if (changes.is_dry_run()) return;
   // The login on which all others depend.
   std::string failure;
   for (int attempt = 0; attempt < 25; ++attempt) {
@@ -177,14 +175,12 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
 }
 
 void PoolerSetup::unlist(const model::HostPort& address) const {
-  if (changes.is_dry_run()) return changes.note("take it out of matriarch.pgbouncer of each member");
   change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}}, "take it out of");
 }
 
 void PoolerSetup::drop_login() const {
-  if (!changes.is_dry_run() &&
-      members.run_on(members.primary, "dismiss-pooler", {{"host", host}}).at("changed") == true)
-    changes.note("drop its role");
+  const json::object arguments{{"host", host}, {"only_looks", changes.is_dry_run()}};
+  if (members.run_on(members.primary, "dismiss-pooler", arguments).at("changed") == true) changes.note("drop its role");
 }
 
 }  // namespace matriarch::ctl
