@@ -14,7 +14,7 @@ from manual import blocks, until
 
 HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
-DECODER = "postgresql-15-wal2json"  # for a resident
+DECODERS = {"bookworm": "postgresql-15-wal2json", "trixie": "postgresql-17-wal2json"}  # for a resident
 # db1 is 10.0.0.1, as in the manual and the packaged samples.
 NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "warehouse": 21, "image": 30}
 
@@ -138,7 +138,7 @@ class Site:
     They see `nfs` as /mnt/nfs, and can write there. Disks `in_memory` are quicker, and say nothing about times on real ones."""
 
     def __init__(self, suite="bookworm", in_memory=False):
-        self.layers, self.hosts, self.in_memory = [base_root(suite)], [], in_memory
+        self.layers, self.hosts, self.in_memory, self.decoder = [base_root(suite)], [], in_memory, DECODERS[suite]
         self.work = Path(tempfile.mkdtemp(prefix="site-", dir="/tmp"))
         self.shared, self.nfs, self.network = self.work / "shared", self.work / "nfs", f"site{uuid.uuid4().hex[:6]}"
         self.cgroup = Path(output("findmnt", "--first-only", "-n", "-t", "cgroup2", "-o", "TARGET")) / self.network
@@ -158,10 +158,10 @@ class Site:
         shutil.copytree(HERE / "programs", self.shared / "programs")
         [package] = self.shared.glob("build/packages/matriarch_*.deb")
         download_for(self.layers[0], package)
-        download(self.layers[0], DECODER)
+        download(self.layers[0], self.decoder)
         [image] = self.begin("image")
         image.type(f"cd /src && {blocks('README.md')[1][1]}", "y\n", quiet=True)
-        image.type(f"apt-get install -qq {DECODER}", quiet=True)
+        image.type(f"apt-get install -qq {self.decoder}", quiet=True)
         image.type("systemctl stop 'postgresql@*'", quiet=True)
         self.add_layer(image)
 
