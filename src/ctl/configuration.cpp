@@ -66,7 +66,7 @@ std::string find_file(const GlobalOptions& options, const settings::Environment&
 
 // Patroni's words first: scripts may look for them.
 std::string where_it_was_looked_for(const settings::Environment& environment, bool patroni_name) {
-  const char* beginning = patroni_name ? "" : "\nNo node on this host yet? `matriarch create` makes a cluster, `matriarch join` joins one";
+  const char* beginning = patroni_name ? "" : "\nNo node on this host yet? `matriarch create` makes a cluster, `matriarch join` joins one, and `-d https://HOST:8008` asks one";
   return fmt::format(" Name a file with -c FILE{}; looked at {} and PATRONI_* variables{}", patroni_name ? "" : " or MATRIARCH_CONFIG_FILE",
                      fmt::join(usual_files(environment, patroni_name), ", "), beginning);
 }

@@ -244,10 +244,17 @@ std::shared_ptr<const model::Cluster> Context::read(const std::string& cluster) 
   return *view;
 }
 
-CallResult Context::call(Call call) {
-  auto answer = wait(calls_->call(std::move(call)));
-  if (answer && answer->status == 401 && asks_member()) answer->body += ": run this as root or postgres, who may read the login";
+static CallResult with_advice(CallResult answer, bool asks_member) {
+  if (!asks_member) return answer;
+  if (answer && answer->status == 401)
+    answer->body += ": run this as root or postgres, who may read the login; without a node set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD";
+  if (!answer && answer.error().what.find("self-signed certificate") != std::string::npos)
+    answer.error().what += "; PATRONI_CTL_CACERT names the cluster's authority.crt";
   return answer;
+}
+
+CallResult Context::call(Call call) {
+  return with_advice(wait(calls_->call(std::move(call))), asks_member());
 }
 
 std::vector<CallResult> Context::call_all(std::vector<Call> calls) {
@@ -263,7 +270,7 @@ std::vector<CallResult> Context::call_all(std::vector<Call> calls) {
   io_.restart();
   while (missing > 0) io_.run_one();
   std::vector<CallResult> results;
-  for (auto& answer : answers) results.push_back(std::move(*answer));
+  for (auto& answer : answers) results.push_back(with_advice(std::move(*answer), asks_member()));
   return results;
 }
 
