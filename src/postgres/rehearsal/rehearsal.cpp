@@ -109,7 +109,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     return !site_->closed && site_->is_running() && site_->board.now().state == model::PostgresState::kRunning &&
            site_->observed.status;
   }
-  bool looks_at_routers() const { return trials_->is_primary && has_routers(*site_->settings); }
+  bool looks_at_routers() const { return has_routers(*site_->settings); }
   bool holds_lease() const {
     const model::LeaseState lease = board_.lease();
     return lease.armed && lease.holds(boot_now());
@@ -160,7 +160,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     // Nothing tells when a router changes: it is asked with a glance, at most once a second.
     const auto second = std::chrono::floor<std::chrono::seconds>(glanced_at_.time_since_epoch()).count();
     if (looks_at_routers() && trials.routers.is_due(own + std::to_string(second), steady_now()))
-      begin({trials_, &trials.routers}, own + std::to_string(second), look_at_routers(site_->settings, cluster_));
+      begin({trials_, &trials.routers}, own + std::to_string(second),
+            look_at_routers(site_->settings, cluster_, trials.is_primary));
     auto before = std::exchange(trials.logins, {});
     for (const LoginTarget& target : targets()) {
       const auto& known = before[target.source.name];

@@ -95,8 +95,9 @@ asio::awaitable<Probed> look_at_pooler(std::shared_ptr<const model::Settings> se
   }
   const bool is_held = co_await is_paused(**console, *config, deadline);
   if (const std::string database = paused_database(*databases); is_held || !database.empty()) {
-    probed.findings["router_paused"].push_back({.says = fmt::format("gets no clients from {}: {} is paused", name,
-                                                                    is_held ? "it" : "its database " + database)});
+    probed.findings["router_paused"].push_back(
+        {.says = fmt::format("gets no clients from {}: {} is paused", name,
+                             database.empty() ? "it" : "its database " + database)});
   }
   co_return probed;
 }
@@ -136,7 +137,7 @@ bool has_routers(const model::Settings& settings) {
 }
 
 asio::awaitable<Probed> look_at_routers(std::shared_ptr<const model::Settings> settings,
-                                        std::shared_ptr<const model::Cluster> cluster) {
+                                        std::shared_ptr<const model::Cluster> cluster, bool is_primary) {
   const auto all = std::make_shared<Probed>();
   const auto ended = std::make_shared<Event>();
   std::vector<asio::awaitable<Probed>> looks;
@@ -150,6 +151,7 @@ asio::awaitable<Probed> look_at_routers(std::shared_ptr<const model::Settings> s
            .next = "on the router's host, once more: {matriarch} route pgbouncer"});
     }
   }
+  if (!is_primary) co_return *all;
   const auto executor = co_await asio::this_coro::executor;
   for (auto& look : looks) {
     asio::co_spawn(executor, std::move(look), [all, ended](const std::exception_ptr& thrown, const Probed& one) {

@@ -15,8 +15,8 @@ inline constexpr std::array kChecksOfRouters{"router_astray", "router_paused", "
 
 bool has_routers(const model::Settings& settings);
 
-// For the primary. All at once: a silent one holds up no other.
+// The primary asks them, all at once: a silent one holds up no other. A standby only needs to know each PgBouncer.
 asio::awaitable<Probed> look_at_routers(std::shared_ptr<const model::Settings> settings,
-                                        std::shared_ptr<const model::Cluster> cluster);
+                                        std::shared_ptr<const model::Cluster> cluster, bool is_primary);
 
 }  // namespace matriarch::postgres
