@@ -11,7 +11,10 @@
 #include <span>
 #include <vector>
 
+#include "model/json_text.hpp"
 #include "model/quantity.hpp"
+#include "setup/machine.hpp"
+#include "system/interface_address.hpp"
 
 namespace matriarch::setup {
 namespace {
@@ -71,6 +74,22 @@ Result<boost::json::object> place_virtual_ip(const std::string& wanted, const st
         fmt::format("{} is no free address in a network of this host: a virtual IP moves only within one", host));
   }
   return boost::json::object{{"address", fmt::format("{}/{}", host, *prefix)}, {"interface", found}};
+}
+
+Result<void> require_unused(const boost::json::object& section) {
+  constexpr std::chrono::milliseconds kTwoQuestions{1'200};
+  const std::string address = model::text_at(section, "address"), host = address.substr(0, address.find('/'));
+  if (std::ranges::count(own_addresses(), host) > 0)
+    return tl::unexpected(host + " is an address of this host: take a free one");
+  const auto is_used =
+      system::InterfaceAddress::parse(address, model::text_at(section, "interface")).and_then([&](const auto& one) {
+        return one.is_answered(kTwoQuestions);
+      });
+  if (!is_used && is_used.error().code != EPERM)
+    return tl::unexpected(fmt::format("cannot ask whether {} is free: {}", host, is_used.error().message()));
+  if (is_used.value_or(false))
+    return tl::unexpected(fmt::format("another host answers at {}: take a free address", host));
+  return {};
 }
 
 }  // namespace matriarch::setup

@@ -12,6 +12,9 @@ namespace matriarch::setup {
 // in the same network, unless they are named.
 Result<boost::json::object> place_virtual_ip(const std::string& wanted, const std::string& interface = {});
 
+// Of such a section: no host has that address now. Only root can find out.
+Result<void> require_unused(const boost::json::object& section);
+
 // A drop-in for the node's service.
 inline constexpr const char* kVirtualIpUnit = "[Service]\nAmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW\n";
 

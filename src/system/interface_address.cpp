@@ -21,6 +21,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstring>
+#include <thread>
 #include <vector>
 
 #include "system/fd.hpp"
@@ -214,6 +215,27 @@ SystemResult<bool> InterfaceAddress::outlives(std::chrono::seconds life) const {
     const auto attributes = beyond(one, sizeof(ifaddrmsg));
     return attribute_in(attributes, family_ == AF_INET ? IFA_LOCAL : IFA_ADDRESS) == bytes() &&
            from_bytes<ifa_cacheinfo>(attribute_in(attributes, IFA_CACHEINFO)).ifa_valid > life.count();
+  });
+}
+
+// The kernel asks, once it has forgotten what it knew.
+SystemResult<bool> InterfaceAddress::is_answered(std::chrono::milliseconds patience) const {
+  const auto interface = index();
+  if (!interface) return tl::unexpected(interface.error());
+  const auto neighbour = [&](std::uint8_t flags) {
+    return as_bytes(ndmsg{.ndm_family = family_, .ndm_ifindex = static_cast<int>(*interface), .ndm_flags = flags}) +
+           attribute(NDA_DST, bytes());
+  };
+  auto done = ask_kernel(RTM_DELNEIGH, NLM_F_ACK, neighbour(0));
+  if (done || done.error().code == ENOENT)
+    done = ask_kernel(RTM_NEWNEIGH, NLM_F_ACK | NLM_F_CREATE, neighbour(NTF_USE));
+  if (!done) return tl::unexpected(done.error());
+  std::this_thread::sleep_for(patience);
+  const auto all = ask_kernel(RTM_GETNEIGH, NLM_F_DUMP, as_bytes(ndmsg{.ndm_family = family_}));
+  if (!all) return tl::unexpected(all.error());
+  return std::any_of(all->begin(), all->end(), [&](const std::string& one) {
+    return attribute_in(beyond(one, sizeof(ndmsg)), NDA_DST) == bytes() &&
+           (from_bytes<ndmsg>(one).ndm_state & NUD_REACHABLE) != 0;
   });
 }
 

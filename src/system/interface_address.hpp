@@ -32,6 +32,8 @@ class InterfaceAddress {
   // ACK" as in CTDB. If another host has the address now, it answers with a reset; else nothing comes of it. Needs
   // CAP_NET_RAW.
   SystemResult<void> tickle_peers() const;
+  // Another host has it, as a question by ARP or neighbour discovery shows. Takes `patience`. Needs CAP_NET_ADMIN.
+  SystemResult<bool> is_answered(std::chrono::milliseconds patience) const;
   // Some interface of this host has it for longer than `life`.
   SystemResult<bool> outlives(std::chrono::seconds life) const;
 

@@ -107,7 +107,7 @@ Findings virtual_ip_not_everywhere(const Look& look) {
     if (!model::text_at(inventory_of(*member), "virtual_ip").empty()) continue;
     findings.push_back({.member = member->name,
                         .text = "has no virtual IP to set as the leader, and other members have one",
-                        .next = Steps{{"on {member}: add matriarch.vip, and restart the service", "docs/routing.md"}}});
+                        .next = Steps{{"on {member}: {matriarch} route vip ADDRESS", "docs/routing.md"}}});
   }
   return findings.size() < members.size() ? findings : Findings{};
 }

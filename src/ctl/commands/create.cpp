@@ -117,6 +117,7 @@ CreateOptions read_options(Context& context, Words words) {
   if (superuser) options.target["superuser"] = *superuser;
   options.place = options.node.place(arguments);
   if (vip) options.vip = value_of(setup::place_virtual_ip(*vip));
+  if (vip) value_of(setup::require_unused(options.vip));
   return options;
 }
 

@@ -10,6 +10,7 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/config_write.hpp"
+#include "ctl/facts.hpp"
 #include "ctl/new_node.hpp"
 #include "ctl/routing/members.hpp"
 #include "ctl/routing/pooler_setup.hpp"
@@ -89,6 +90,34 @@ std::optional<bool> runs_with_network_rights(const std::string& service) {
   return (std::stoull(status.substr(at + kKey.size()), nullptr, 16) >> CAP_NET_ADMIN & 1U) != 0;
 }
 
+std::string without_prefix(const std::string& address) {
+  return address.substr(0, address.find('/'));
+}
+
+// By member, of the others that may lead. Empty: it has none.
+std::map<std::string, std::string> virtual_ips_of_others(Context& context, const std::string& cluster) {
+  std::map<std::string, std::string> all;
+  for (const MemberFacts& member : gather(context, cluster, std::chrono::seconds(3)).members) {
+    const auto& inventory = settings::mapping_at(member.live.own, "inventory");
+    if (member.name != context.settings().name.text && inventory.contains("virtual_ip"))
+      all[member.name] = without_prefix(model::text_at(inventory, "virtual_ip"));
+  }
+  return all;
+}
+
+// Members in different networks have different ones.
+void check_new_virtual_ip(const boost::json::object& wanted, const std::map<std::string, std::string>& others,
+                          const model::Cluster& view) {
+  const std::string host = without_prefix(model::text_at(wanted, "address"));
+  bool is_leaders = false;
+  for (const auto& [name, its] : others) {
+    is_leaders = is_leaders || (its == host && view.is_led_by(model::MemberName(name)));
+    if (!its.empty() && its != host && setup::place_virtual_ip(its))
+      throw Failure{fmt::format("{} has the virtual IP {} in this network: take the same", name, its)};
+  }
+  if (!is_leaders) value_of(setup::require_unused(wanted));
+}
+
 // The drop-in is written last and removed last, so that a command which was broken off still knows of the restart.
 std::string route_by_virtual_ip(Context& context, const RouteOptions& options, Changes& changes) {
   const std::string cluster = context.cluster_name(std::nullopt);
@@ -104,7 +133,7 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   boost::json::object wanted;
   if (!options.removes) wanted = value_of(setup::place_virtual_ip(options.words[1], options.interface.value_or("")));
   const std::string address = model::text_at(wanted, "address");
-  std::string host = address.substr(0, address.find('/'));
+  std::string host = without_prefix(address);
   const std::string unit = virtual_ip_unit_of(cluster);
   const auto has = settings::mapping_at(settings::mapping_at(context.local_configuration().raw, "matriarch"), "vip");
   const bool lacks_rights = !options.removes && runs_with_network_rights(service_of(cluster)) == false;
@@ -116,6 +145,8 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   for (const auto& member : routed_members(*view, cluster).members) {
     if (member.postgres.host == host) throw Failure{fmt::format("{} is the address of {}", host, member.name)};
   }
+  const auto others = virtual_ips_of_others(context, cluster);
+  if (!options.removes && has.empty()) check_new_virtual_ip(wanted, others, *view);
   if (model::modes_of(*view).paused)
     throw Failure{"the cluster is paused, and this restarts the node: resume it first"};
 
@@ -138,8 +169,14 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
     value_of(setup::run({"systemctl", "restart", service_of(cluster)}));
     NewNode(context, cluster, {.name = context.settings().name.text}).follow(streams_or_leads);
   });
-  fmt::print(context.out(), "Each node needs this{}.\n", leads ? "" : ", the primary last");
-  return host;
+  Words left;
+  for (const auto& [name, its] : others) {
+    if (its.empty() != options.removes) left.push_back(name);
+  }
+  std::ranges::stable_partition(left,
+                                [&](const std::string& name) { return !view->is_led_by(model::MemberName(name)); });
+  if (!left.empty()) fmt::print(context.out(), "Run the same on {}.\n", fmt::join(left, ", then on "));
+  return left.empty() ? host : "";
 }
 
 // ---- PgBouncer and HAProxy -----------------------------------------------------------------------------------------
