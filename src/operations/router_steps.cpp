@@ -6,6 +6,7 @@
 #include "operations/steps.hpp"
 #include "settings/reader.hpp"
 #include "setup/own_files.hpp"
+#include "setup/passwords.hpp"
 #include "setup/tls_names.hpp"
 #include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
@@ -13,18 +14,35 @@
 namespace matriarch::operations {
 namespace {
 
-// A pooler hides where a client comes from, and so gets past pg_hba: the logins that could read files stay outside.
-constexpr const char* kLoginFunction = R"(
-CREATE SCHEMA IF NOT EXISTS matriarch_pgbouncer;
-CREATE OR REPLACE FUNCTION matriarch_pgbouncer.login(name) RETURNS TABLE (usename name, passwd text)
-  LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-  SELECT rolname, rolpassword FROM pg_authid
+// A pooler hides where a client comes from, and so gets past pg_hba: who could reach the server's files, also by SET
+// ROLE, stays outside. It checks its caller too, for default privileges and restores grant it to others.
+constexpr std::string_view kLoginQuery = R"(
+  SELECT rolname, rolpassword FROM pg_authid asked
   WHERE rolname = $1 AND rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
-    AND NOT rolsuper AND NOT rolreplication AND NOT pg_has_role(oid, 'matriarch_pgbouncer', 'member')
-    AND NOT has_function_privilege(oid, 'pg_read_binary_file(text)', 'execute') $$;
-REVOKE ALL ON FUNCTION matriarch_pgbouncer.login FROM PUBLIC;
+    AND pg_has_role(session_user, 'matriarch_pgbouncer', 'member')
+    AND NOT EXISTS (
+      SELECT FROM pg_authid other WHERE pg_has_role(asked.oid, other.oid, 'member') AND (
+        other.rolsuper OR other.rolreplication OR has_function_privilege(other.oid, 'pg_read_binary_file(text)', 'execute')
+        OR other.rolname IN ('matriarch_pgbouncer', 'pg_read_server_files', 'pg_write_server_files', 'pg_execute_server_program')))
+)";
+constexpr std::string_view kLoginFunction = R"(
+CREATE SCHEMA IF NOT EXISTS matriarch_pgbouncer;
+DROP FUNCTION IF EXISTS matriarch_pgbouncer.login(name);
+CREATE FUNCTION matriarch_pgbouncer.login(name) RETURNS TABLE (usename name, passwd text)
+  LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS {query};
+REVOKE ALL ON FUNCTION matriarch_pgbouncer.login(name) FROM PUBLIC;
+GRANT CONNECT ON DATABASE {database} TO matriarch_pgbouncer;
 GRANT USAGE ON SCHEMA matriarch_pgbouncer TO matriarch_pgbouncer;
-GRANT EXECUTE ON FUNCTION matriarch_pgbouncer.login TO matriarch_pgbouncer)";
+GRANT EXECUTE ON FUNCTION matriarch_pgbouncer.login(name) TO matriarch_pgbouncer)";
+// Whether the schema is a superuser's, and whether the poolers can use the function as it is meant.
+constexpr std::string_view kStateOfFunction = R"(
+SELECT owner.rolsuper, prosrc = {query} AND prosecdef AND (SELECT rolsuper FROM pg_roles WHERE oid = proowner)
+  AND has_database_privilege(poolers.oid, current_database(), 'connect')
+  AND has_schema_privilege(poolers.oid, n.oid, 'usage') AND has_function_privilege(poolers.oid, f.oid, 'execute')
+FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner
+  LEFT JOIN pg_proc f ON f.oid = to_regprocedure('matriarch_pgbouncer.login(name)')
+  LEFT JOIN pg_roles poolers ON poolers.rolname = 'matriarch_pgbouncer'
+WHERE nspname = 'matriarch_pgbouncer')";
 
 bool is_asked(const json::object& arguments, std::string_view flag) {
   const auto* value = arguments.if_contains(flag);
@@ -40,30 +58,41 @@ bool has_role(Session& session, const std::string& name) {
   return !session.ask("SELECT FROM pg_catalog.pg_roles WHERE rolname = " + sql_literal(name)).empty();
 }
 
+// Its search_path wins over that which the owner of a database may set.
 bool make_pooler_role(const Node& node, const json::object& arguments) {
   Session session(node.login());
   const std::string name = role_of_pooler(arguments), role = session.connection().identifier(name);
-  const bool is_there = has_role(session, name);
-  const bool has_group = has_role(session, "matriarch_pgbouncer");
-  if (is_there && has_group && !is_asked(arguments, "is_new_password")) return false;
+  const std::string password = text_at(arguments, "password");
+  const bool has_group = has_role(session, "matriarch_pgbouncer"), is_there = has_role(session, name);
+  if (has_group && is_there) {
+    const std::string stored = session.ask_one(
+        "SELECT CASE WHEN rolcanlogin AND pg_catalog.pg_has_role(oid, 'matriarch_pgbouncer', 'usage') THEN rolpassword "
+        "END "
+        "FROM pg_catalog.pg_authid WHERE rolname = " +
+        sql_literal(name));
+    if (setup::verifies(stored, name, password)) return false;
+  }
   if (is_asked(arguments, "only_looks")) return true;
   if (!has_group) session.ask("CREATE ROLE matriarch_pgbouncer");
-  const auto verifier = session.connection().encrypt_password(name, text_at(arguments, "password"), "scram-sha-256");
+  const auto verifier = session.connection().encrypt_password(name, password, "scram-sha-256");
   if (!verifier) throw Failed("the password of " + name + " could not be encrypted");
-  session.ask(fmt::format("{} ROLE {} LOGIN PASSWORD {}; GRANT matriarch_pgbouncer TO {}",
-                          is_there ? "ALTER" : "CREATE", role, sql_literal(*verifier), role));
+  session.ask(fmt::format(
+      "{0} ROLE {1} LOGIN PASSWORD {2}; GRANT matriarch_pgbouncer TO {1}; ALTER ROLE {1} SET search_path = pg_catalog",
+      is_there ? "ALTER" : "CREATE", role, sql_literal(*verifier)));
   return true;
 }
 
 bool make_login_function(const Node& node, const std::string& database, bool only_looks) {
   Session session(node.login(database));
-  const auto found = session.ask(
-      "SELECT rolsuper, pg_catalog.to_regprocedure('matriarch_pgbouncer.login(name)') IS NOT NULL FROM "
-      "pg_catalog.pg_namespace JOIN pg_catalog.pg_roles r ON r.oid = nspowner WHERE nspname = 'matriarch_pgbouncer'");
+  session.ask("SET search_path = pg_catalog");
+  const std::string query = sql_literal(std::string(kLoginQuery));
+  const auto found = session.ask(fmt::format(kStateOfFunction, fmt::arg("query", query)));
   if (!found.empty() && found[0][0] != "t")
     throw Failed(fmt::format("the schema matriarch_pgbouncer in {} belongs to no superuser: drop it", database));
   if (!found.empty() && found[0][1] == "t") return false;
-  if (!only_looks) session.ask(kLoginFunction);
+  if (only_looks) return true;
+  session.ask(fmt::format(kLoginFunction, fmt::arg("query", query),
+                          fmt::arg("database", session.connection().identifier(database))));
   return true;
 }
 

@@ -34,10 +34,18 @@ unix_socket_dir = {run}
 auth_type = md5
 auth_file = {users}
 auth_user = {role}
-auth_query = SELECT * FROM matriarch_pgbouncer.login($1)
+auth_query = {query}
 admin_users = {admin}
 {more}%include {site}
 )";
+
+constexpr std::string_view kAuthQuery = "SELECT * FROM matriarch_pgbouncer.login($1)";
+// Without auth_dbname it runs in the client's database, whose owner may have made a function of that name. Planning
+// can run a function, so the call is only text until the schema is known to be a superuser's.
+constexpr std::string_view kAuthQueryOfAnyDatabase =
+    "SELECT * FROM xmltable('/table/row' PASSING query_to_xml((SELECT format('SELECT * FROM "
+    "matriarch_pgbouncer.login(%L)', $1::name) FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner WHERE nspname = "
+    "'matriarch_pgbouncer' AND rolsuper), false, false, '') COLUMNS usename text, passwd text)";
 
 // "PgBouncer 1.18.0" is 118.
 int pooler_version(const std::string& program) {
@@ -54,10 +62,21 @@ std::string line_of_users(const std::string& name, const std::string& password) 
                      boost::replace_all_copy(password, "\"", "\"\""));
 }
 
-// The first line is that of auth_user.
-std::string password_in(const std::string& users) {
-  const std::size_t from = users.find("\" \""), end = users.find("\"\n");
-  return from == std::string::npos || end < from + 3 ? "" : users.substr(from + 3, end - from - 3);
+// As line_of_users wrote it; empty if there is none.
+std::string password_in(const std::string& users, std::string_view name_begins) {
+  std::istringstream lines(users);
+  for (std::string line; std::getline(lines, line);) {
+    const std::size_t from = line.find("\" \"");
+    if (line.starts_with(fmt::format("\"{}", name_begins)) && from != std::string::npos && line.size() > from + 3)
+      return line.substr(from + 3, line.size() - from - 4);
+  }
+  return {};
+}
+
+// One that this host has already stays, for other poolers and members may have it too.
+std::string kept_or_new_password(const RouterService& service, std::string_view name_begins) {
+  const std::string kept = password_in(service.read("users"), name_begins);
+  return kept.empty() ? value_of(setup::make_password()) : kept;
 }
 
 bool has_fitting_certificate(const RouterService& service, const setup::TlsNames& names, model::WallTime now) {
@@ -88,16 +107,15 @@ void change_lists(const PoolerSetup& setup, json::object arguments, const char* 
 void PoolerSetup::set_up(RouterService& service, const std::string& program, const model::Router& router,
                          const setup::TlsNames& names) const {
   const int version = program.empty() ? 0 : pooler_version(program);
-  const std::string kept = password_in(service.read("users")), key = value_of(setup::make_key());
-  const std::string password = kept.empty() ? value_of(setup::make_password()) : kept;
+  const bool has_auth_dbname = version >= 120;
+  const std::string password = kept_or_new_password(service, "matriarch_pgbouncer_"), key = value_of(setup::make_key());
   auto all_names = setup::hosts_in(service.read("server.crt"));  // those of earlier commands stay
   all_names.insert(all_names.end(), names.begin(), names.end());
   const json::object given = members.run_on(members.primary, "admit-pooler",
                                             {{"host", host},
                                              {"password", password},
-                                             {"is_new_password", kept.empty()},
                                              {"only_looks", changes.is_dry_run()},
-                                             {"in_each_database", version < 120},  // then came auth_dbname
+                                             {"in_each_database", !has_auth_dbname},
                                              {"request", value_of(setup::make_request(key))},
                                              {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}});
   if (given.at("changed") == true)
@@ -106,7 +124,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
   const bool has_console = given.contains("console_user");
   const std::string admin = has_console ? text_at(given, "console_user") : "matriarch_console";
   const std::string admin_password =
-      has_console ? text_at(given, "console_password") : value_of(setup::make_password());
+      has_console ? text_at(given, "console_password") : kept_or_new_password(service, admin);
   if (admin_password.empty()) throw Failure{"matriarch.pgbouncer has no password: give it one on every member"};
   service.write("users", line_of_users(text_at(given, "role"), password) + line_of_users(admin, admin_password));
   std::string more;
@@ -134,6 +152,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                 fmt::format(kPoolerFile, fmt::arg("site", service.file("site.ini")),
                             fmt::arg("followed", service.followed_file()), fmt::arg("run", service.run_directory()),
                             fmt::arg("users", service.file("users")), fmt::arg("role", text_at(given, "role")),
+                            fmt::arg("query", has_auth_dbname ? kAuthQuery : kAuthQueryOfAnyDatabase),
                             fmt::arg("admin", admin), fmt::arg("more", more)));
 
   RouterService::Units units{
