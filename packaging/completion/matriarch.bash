@@ -82,7 +82,7 @@ _matriarch() {
     why-no-leader) options="--json" ;;
     what-if|hash-password) options="--json" ;;
     rules) options="--markdown --json" ;;
-    generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --remember --router --console --unprivileged --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
+    generate) options="haproxy pgbouncer pgpool vip-manager prometheus-alerts grafana --output --reload --follow --remember --router --console --auth-database --unprivileged --forget-after --from --port --lag --ca-file --cert-file --database --haproxy --address --interface" ;;
     run) options="--form-new-cluster" ;;
     create) options="--vip --failover --backup-repo --from-backup --drill --stanza --superuser --to --to-name --timeline --backup --backup-option --port --from --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;
     join) options="--token --replace --witness --port --tls-name --name --site --address --data-dir --bin-dir --no-start --dry-run --json" ;;

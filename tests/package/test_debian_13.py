@@ -70,6 +70,15 @@ def test_a_follower_without_capabilities_frees_stuck_clients_and_keeps_idle_ones
     until(lambda: gate.read("/root/idle").split() == ["1", "42"], 5, lambda: gate.read("/root/idle"))
 
 
+def test_logins_that_ask_a_lost_host_are_freed(cluster, gate):
+    primary = cluster.heal()
+    gate.type(f"pgbench -n -C -c 10 -j 10 -t 3 -f <(echo 'SELECT 1') '{POOLED}'")
+    primary.cut_power()
+    gate.type(f"for _ in $(seq 10); do timeout 8 psql -c '' '{POOLED}' || echo $? & done > /root/ended; wait")
+    assert "124" not in gate.read("/root/ended")
+    assert gate.type(f"psql -Atc 'SELECT pg_is_in_recovery()' '{POOLED}'") == "f\n"
+
+
 def test_status_names_a_pause_without_waiting_clients(cluster, gate):
     cluster.heal()
     gate.type(f"runuser -u matriarch-router -- psql -h /run/{POOLER} -p 6432 -U pgbouncer pgbouncer -c PAUSE")

@@ -37,7 +37,8 @@ constexpr std::array kPrograms{
     ProgramRow{"haproxy", Program::kHaproxy, 5000,
                "--from --follow --forget-after --remember --router --port --lag --ca-file --cert-file --unprivileged"},
     ProgramRow{"pgbouncer", Program::kPgbouncer, 6432,
-               "--from --follow --forget-after --remember --router --port --lag --database --ca-file --console"},
+               "--from --follow --forget-after --remember --router --port --lag --database --auth-database --ca-file "
+               "--console"},
     ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy --ca-file"},
     ProgramRow{"vip-manager", Program::kVipManager, 0, "--address --interface"},
     ProgramRow{"prometheus-alerts", Program::kAlerts, 0, "--from --follow --forget-after"},
@@ -53,7 +54,7 @@ constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
 struct Wishes {
   Words names, from, databases;
   std::optional<std::string> output, reload, forget_after, port, lag, ca_file, cert_file, haproxy, address, interface;
-  std::optional<std::string> remember, router, console;
+  std::optional<std::string> remember, router, console, auth_database;
   bool follow = false, is_unprivileged = false;
 };
 
@@ -75,6 +76,8 @@ void declare(Arguments& arguments, Wishes& wishes) {
       .option("--ca-file", wishes.ca_file, "The authority of the members' certificates", "FILE")
       .option("--cert-file", wishes.cert_file, "haproxy: certificate and key for members that ask for one", "FILE")
       .option("--database", wishes.databases, "pgbouncer: this database, and for reading NAME_ro; may be repeated",
+              "NAME")
+      .option("--auth-database", wishes.auth_database, "pgbouncer, from 1.20 on: the database in which auth_query runs",
               "NAME")
       .option("--haproxy", wishes.haproxy, "pgpool: where HAProxy serves the primary (default 127.0.0.1:5000)",
               "HOST:PORT")
@@ -108,6 +111,7 @@ void check_options(const Arguments& arguments, const Wishes& wishes, const Progr
       {"--ca-file", wishes.ca_file.has_value()},
       {"--cert-file", wishes.cert_file.has_value()},
       {"--database", !wishes.databases.empty()},
+      {"--auth-database", wishes.auth_database.has_value()},
       {"--haproxy", wishes.haproxy.has_value()},
       {"--address", wishes.address.has_value()},
       {"--interface", wishes.interface.has_value()},
@@ -244,7 +248,10 @@ Render render_for(const Context& context, const Arguments& arguments, const Wish
     const auto targets = lookout.targets(wishes.databases.empty() ? std::nullopt : std::optional(lag));
     if (!targets) throw Failure{"no member says that it is the primary: see `matriarch why-no-leader`"};
     return pgbouncer_file(lookout.cluster().scope, *targets,
-                          {.port = port, .databases = wishes.databases, .ca_file = wishes.ca_file.value_or("")});
+                          {.port = port,
+                           .databases = wishes.databases,
+                           .ca_file = wishes.ca_file.value_or(""),
+                           .auth_database = wishes.auth_database.value_or("")});
   };
 }
 
@@ -284,7 +291,7 @@ void deliver(Context& context, const Wishes& wishes, const std::string& text, mo
 }
 
 // Until somebody ends it. What is wrong is said once; the last good file stays.
-[[noreturn]] void follow(Context& context, const Wishes& wishes, std::uint16_t port, Lookout& lookout,
+[[noreturn]] void follow(Context& context, const Wishes& wishes, Program program, std::uint16_t port, Lookout& lookout,
                          const Render& render) {
   const PgbouncerConsole console{context, wishes.console.value_or(""), port};
   // One that does not run reads the file when it starts.
@@ -305,6 +312,8 @@ void deliver(Context& context, const Wishes& wishes, const std::string& text, mo
     try {
       lookout.refresh();
       if (file.update(render(lookout))) fmt::print(context.out(), "{} is written\n", *wishes.output);
+      // The processes from before a reload keep their clients, and make no more checks.
+      if (program == Program::kHaproxy && may_end_connections()) lookout.targets(std::nullopt);
       const auto former = lookout.take_former_primary();
       if (former && !wishes.console) end_connections_to(context, *former);
       if (former && wishes.console && has_console()) console.free_stuck_clients(readers);
@@ -320,6 +329,8 @@ void deliver(Context& context, const Wishes& wishes, const std::string& text, mo
 }
 
 void check_texts(const Arguments& arguments, const Wishes& wishes) {
+  if (wishes.auth_database && !is_pgbouncer_name(*wishes.auth_database))
+    arguments.fail("Invalid value for '--auth-database': letters, digits and _.- only.");
   for (const auto& name : wishes.databases) {
     if (is_pgbouncer_name(name)) continue;
     arguments.fail(
@@ -356,7 +367,8 @@ int run_generate(Context& context, Words words) {
   if (wishes.remember && system::exists(*wishes.remember)) wishes.from = {*wishes.remember};
   Lookout lookout(context, members_for(context, wishes, row.program), forget_after, wishes.router.value_or(""));
   if (wishes.follow)
-    follow(context, wishes, wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port, lookout, render);
+    follow(context, wishes, row.program, wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port, lookout,
+           render);
   deliver(context, wishes, render(lookout), 0644);
   return 0;
 }

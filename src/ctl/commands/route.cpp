@@ -193,7 +193,8 @@ void set_up_haproxy(RouterService& service, const std::string& program, const mo
   service.run({.router = {program.empty() ? "haproxy" : program, "-W", "-f", service.followed_file(), "-p", pid},
                .follower = {"--port", std::to_string(router.address.port), "--reload",
                             fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
-               .reload_signal = "USR2"},
+               .reload_signal = "USR2",
+               .follower_ends_connections = true},
               router.name);
 }
 

@@ -28,8 +28,10 @@ struct PgbouncerWishes {
   std::uint16_t port = 6432;
   // Each also as NAME_ro, for reading; none: every database, on the primary. REQUIRES: is_pgbouncer_name().
   std::vector<std::string> databases;
-  std::string ca_file;  // of the servers' certificates; none: TLS where it is offered, not verified
+  std::string ca_file;             // of the servers' certificates; none: TLS where it is offered, not verified
+  std::string auth_database = {};  // where auth_query runs, by the name kLoginsDatabase
 };
+inline constexpr std::string_view kLoginsDatabase = "matriarch_logins";
 // PgBouncer takes letters, digits and _.- in the name of a database; the quotes that its manual allows are an error.
 bool is_pgbouncer_name(std::string_view name);
 std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& targets, const PgbouncerWishes& wishes);

@@ -109,7 +109,8 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
   return fmt::format(
       "# PostgreSQL cluster {0}, by `matriarch generate haproxy`.\n"
       "# Port {1}: the primary. Port {2}: standbys that are at most {3} behind; while there is none, the "
-      "primary.\nglobal\n  log stderr format short daemon notice\n{10}{4}\n"
+      "primary.\nglobal\n  log stderr format short daemon notice\n"
+      "  # Until its first check every server counts as up.\n  max-spread-checks 5ms\n{10}{4}\n"
       "listen primary\n  bind {8}\n"
       "{5}{6}\n"
       "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"

@@ -128,7 +128,6 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
   if (admin_password.empty()) throw Failure{"matriarch.pgbouncer has no password: give it one on every member"};
   service.write("users", line_of_users(text_at(given, "role"), password) + line_of_users(admin, admin_password));
   std::string more;
-  if (version >= 120) more += fmt::format("auth_dbname = {}\n", text_at(given, "database"));
   if (version >= 121) more += "max_prepared_statements = 200\n";
   if (given.contains("certificate")) {
     if (!has_fitting_certificate(service, names, members.context.wall_now())) {
@@ -160,6 +159,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
       .follower = {"--port", std::to_string(router.address.port), "--console", service.run_directory()},
       .reload_signal = "HUP",
       .follower_ends_connections = version < 124};
+  if (has_auth_dbname) units.follower.insert(units.follower.end(), {"--auth-database", text_at(given, "database")});
   if (given.contains("authority_of_servers")) {
     service.write("authority.crt", text_at(given, "authority_of_servers"));
     units.follower.insert(units.follower.end(), {"--ca-file", service.file("authority.crt")});

@@ -97,12 +97,17 @@ std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& tar
     databases += fmt::format("{} = {} dbname={}\n", name, primary, name);
     databases += fmt::format("{}_ro = {} dbname={}\n", name, reading, name);
   }
+  std::string settings = pgbouncer_tls(wishes.ca_file);
+  if (!wishes.auth_database.empty()) {
+    databases += fmt::format("{} = {} dbname={}\n", kLoginsDatabase, primary, wishes.auth_database);
+    settings += fmt::format("auth_dbname = {}\n", kLoginsDatabase);
+  }
   return fmt::format(
       "; PostgreSQL cluster {}, by `matriarch generate pgbouncer`.\n"
       "; This names the primary of the moment: --output FILE --follow --reload COMMAND keeps it true. For settings of\n"
       "; your own make a file with the section [pgbouncer], in it first `%include` and this file, then the settings.\n"
       "[databases]\n{}{}{}listen_port = {}\n",
-      model::on_one_line(scope), databases, kPgbouncerSettings, pgbouncer_tls(wishes.ca_file), wishes.port);
+      model::on_one_line(scope), databases, kPgbouncerSettings, settings, wishes.port);
 }
 
 std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port,

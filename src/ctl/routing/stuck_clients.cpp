@@ -10,6 +10,7 @@
 #include <set>
 
 #include "ctl/failure.hpp"
+#include "ctl/routing/files.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"
 #include "model/quantity.hpp"
@@ -40,9 +41,11 @@ void PgbouncerConsole::free_stuck_clients(const std::vector<std::string>& reader
   const StatementAnswer servers = ask("SHOW SERVERS");
   std::set<std::string> stuck;
   std::set<std::pair<std::string, std::string>> addresses;
+  bool has_stuck_logins = false;
   for (const auto& row : servers.rows) {
     const auto of = [&](std::string_view column) { return cell(servers, row, column); };
     if (of("close_needed") != "1" || of("link").empty() || std::ranges::count(readers, of("database")) > 0) continue;
+    has_stuck_logins = has_stuck_logins || of("database") == kLoginsDatabase;
     stuck.insert(of("link"));
     addresses.emplace(of("addr"), of("port"));
   }
@@ -52,6 +55,10 @@ void PgbouncerConsole::free_stuck_clients(const std::vector<std::string>& reader
     for (const auto& [host, its_port] : addresses)
       end_connections_to(context, {host, static_cast<std::uint16_t>(model::parse_integer(its_port).value_or(0))});
     return;
+  }
+  if (has_stuck_logins) {  // KILL_CLIENT finds no client that is logging in
+    ask(fmt::format("KILL {}", kLoginsDatabase));
+    ask(fmt::format("RESUME {}", kLoginsDatabase));
   }
   std::string failure;
   for (const auto& row : clients.rows) {
@@ -65,6 +72,10 @@ void PgbouncerConsole::free_stuck_clients(const std::vector<std::string>& reader
   fmt::print(context.out(), "ended {} clients that were at the former primary\n", stuck.size());
 }
 
+bool may_end_connections() {
+  return ::geteuid() == 0 || ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_NET_ADMIN, 0, 0) == 1;
+}
+
 void end_connections_to(Context& context, const model::HostPort& server) {
   const std::string address = host_and_port(server);
   // A server that has stopped in order has left none.
@@ -72,7 +83,7 @@ void end_connections_to(Context& context, const model::HostPort& server) {
       setup::output_of({"ss", "--tcp", "--numeric", "--no-header", "state", "established", "dst", address});
   if (open && open->empty()) return;
   // Without it ss complains, and exits with 0.
-  if (::geteuid() != 0 && ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_NET_ADMIN, 0, 0) != 1) {
+  if (!may_end_connections()) {
     throw Failure{fmt::format(
         "clients may stay stuck at {}: freeing them needs CAP_NET_ADMIN, or --console and PgBouncer 1.24", address)};
   }

@@ -19,7 +19,9 @@ struct PgbouncerConsole {
   void free_stuck_clients(const std::vector<std::string>& readers) const;
 };
 
-// All of this host's, whoever has made them. Needs CAP_NET_ADMIN.
+// This process is root, or has CAP_NET_ADMIN.
+bool may_end_connections();
+// All of this host's, whoever has made them.
 void end_connections_to(Context& context, const model::HostPort& server);
 
 }  // namespace matriarch::ctl
