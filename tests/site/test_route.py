@@ -8,6 +8,7 @@ from ways_in import VIP, add_virtual_ip, route
 
 VERIFIED = "dbname=postgres sslmode=verify-full sslrootcert=/root/authority.crt"
 POOLER = "matriarch-main-pgbouncer"
+POOLED = "host=app port=6432 user=app password=secret connect_timeout=10"
 
 
 @pytest.fixture(scope="module")
@@ -48,10 +49,48 @@ def test_pgbouncer_lets_the_users_of_the_database_in_by_tls(cluster, gate):
     wait_for(cluster)
 
 
-def test_it_lets_no_superuser_in_and_its_certificate_opens_no_store(cluster, gate):
+@pytest.mark.parametrize("rights", ["SUPERUSER", "REPLICATION", "NOINHERIT IN ROLE postgres", "IN ROLE pg_read_server_files", "IN ROLE pg_execute_server_program"])
+def test_it_lets_nobody_in_who_could_reach_the_files(cluster, gate, rights):
+    user = "boss_" + "".join(filter(str.isalpha, rights.lower()))
+    cluster.settle().ask(f"CREATE USER {user} PASSWORD 'secret' {rights}")
+    assert "no such user" in answer(gate, f"host=app.example.org port=6432 user={user} password=secret {VERIFIED}")
+
+
+def test_the_function_tells_only_poolers_whatever_was_granted(cluster, gate):
+    cluster.settle().ask("GRANT USAGE ON SCHEMA matriarch_pgbouncer TO app; GRANT EXECUTE ON FUNCTION matriarch_pgbouncer.login TO app")
+    assert answer(gate, f"{POOLED} dbname=postgres", "SELECT count(*) FROM matriarch_pgbouncer.login($$app$$)") == "0"
+
+
+def test_it_runs_no_function_of_a_databases_owner(cluster, gate):
     primary = cluster.settle()
-    primary.ask("CREATE USER boss SUPERUSER PASSWORD 'secret'")
-    assert "failed" in answer(gate, f"host=app.example.org port=6432 user=boss password=secret {VERIFIED}")
+    primary.ask("CREATE DATABASE own OWNER app TEMPLATE template0")
+    direct = f"host={primary.address} user=app password=secret dbname=own"
+    gate.type(f"psql -v ON_ERROR_STOP=1 '{direct}'", """CREATE SCHEMA matriarch_pgbouncer; GRANT USAGE ON SCHEMA matriarch_pgbouncer TO PUBLIC;
+        CREATE SEQUENCE matriarch_pgbouncer.calls; GRANT ALL ON matriarch_pgbouncer.calls TO PUBLIC;
+        CREATE FUNCTION matriarch_pgbouncer.login(name, OUT usename name, OUT passwd text) IMMUTABLE LANGUAGE sql
+          AS $$ SELECT $1, nextval('matriarch_pgbouncer.calls')::text $$;""")
+    assert "failed" in answer(gate, f"{POOLED} dbname=own")
+    assert answer(gate, direct, "SELECT is_called FROM matriarch_pgbouncer.calls") == "f"
+    primary.ask("DROP DATABASE own (FORCE)")
+
+
+@pytest.mark.parametrize("slip", ["REVOKE CONNECT ON DATABASE {0} FROM PUBLIC", "REVOKE ALL ON SCHEMA matriarch_pgbouncer FROM matriarch_pgbouncer",
+                                  "ALTER ROLE matriarch_pgbouncer_app PASSWORD $$other$$"])
+def test_another_run_mends_what_keeps_it_out(cluster, gate, slip):
+    primary, database = cluster.settle(), f"shop{len(slip)}"
+    primary.ask(f"CREATE DATABASE {database} OWNER app")
+    primary.type(f"runuser -u postgres -- psql {database} -c '{slip.format(database)}'")
+    route(gate, cluster, "pgbouncer")
+    assert answer(gate, f"{POOLED} dbname={database}") == "f"
+
+
+def test_another_host_of_the_same_name_takes_nothing_from_it(cluster, gate):
+    node = cluster.hosts[1]
+    assert f"app-pgbouncer is the router at {gate.address}" in node.type("matriarch route pgbouncer --name app 2>&1", may_fail=True)
+    assert json.loads(route(gate, cluster, "pgbouncer --json --dry-run"))["changes"] == []
+
+
+def test_its_certificate_opens_no_store(gate):
     assert gate.type(f"openssl x509 -noout -ext extendedKeyUsage -in /etc/{POOLER}/server.crt").split("\n")[1].strip() == "TLS Web Server Authentication"
 
 
@@ -87,10 +126,11 @@ def test_a_dry_run_sees_what_is_missing(cluster, gate):
 
 def test_a_node_takes_a_second_pgbouncer(cluster, gate):
     node = cluster.hosts[2]
-    node.type("matriarch route pgbouncer")
+    node.type("matriarch route pgbouncer --name second")
     assert answer(node, "host=localhost port=6432 user=app password=secret dbname=postgres") == "f"
     wait_for(cluster)
     node.type("matriarch route pgbouncer --remove")
+    assert "second" not in cluster.type("matriarch show-config") and f"{POOLER}.service" not in files(node)
     wait_for(cluster)
 
 
@@ -122,7 +162,32 @@ def test_status_names_a_router_that_is_not_followed_and_then_astray(cluster, gat
     wait_for(cluster)
 
 
+def test_a_member_that_was_down_is_named(cluster, gate):
+    route(gate, cluster, "pgbouncer --remove")
+    primary = cluster.settle()
+    absent = next(host for host in cluster.hosts[1:] if host is not primary)
+    absent.type("systemctl stop matriarch@main")
+    assert f"{absent.name} does not run" in route(gate, cluster, "pgbouncer 2>&1")
+    absent.type("systemctl start matriarch@main")
+    until(lambda: "lacks app-pgbouncer" in causes(cluster).get("router_astray", ""), 40, lambda: causes(cluster))
+    route(gate, cluster, "pgbouncer")
+    wait_for(cluster)
+
+
+def test_clients_from_before_a_reload_of_haproxy_are_freed(cluster, gate):
+    gate.type(f"systemctl stop {POOLER}-follower")  # it would free them too
+    primary = cluster.settle()
+    gate.type("echo 'SELECT 1 \\watch 0.1' | psql 'host=app port=5000 user=app password=secret dbname=postgres' > /root/watched 2>&1 &")
+    until(lambda: gate.read("/root/watched"), 10, "it is in")
+    gate.type("systemctl reload matriarch-main-haproxy; sleep 1")
+    primary.cut_power()
+    until(lambda: "lost" in gate.read("/root/watched"), 8, "it is told")
+    gate.type(f"systemctl start {POOLER}-follower")
+    cluster.heal()
+
+
 def test_a_running_cluster_gets_a_virtual_ip(cluster, gate):
+    assert "another host answers" in cluster.type(f"matriarch route vip {gate.address} 2>&1", may_fail=True)
     add_virtual_ip(cluster)
     assert "Nothing to change" in cluster.type(f"matriarch route vip {VIP}")
     dsn = cluster.type("matriarch dsn --for app").strip()
@@ -143,6 +208,7 @@ def test_create_and_join_bring_the_virtual_ip_along(site):
     site.clear()
     first, second = site.begin("db1", "db2")
     assert "no free address in a network of this host" in first.type("matriarch create --vip 192.0.2.1 2>&1", may_fail=True)
+    assert "another host answers" in first.type(f"matriarch create --vip {second.address} 2>&1", may_fail=True)
     second.type(join_lines(first.type(f"matriarch create --vip {VIP}"))[0])
     until(lambda: streams(first, 1) and "Sync Standby" in first.type("matriarch list"), 30, "the standby streams")
     first.ask("CREATE USER app PASSWORD 'secret'")

@@ -18,6 +18,7 @@
 #include "model/json_merge.hpp"
 #include "model/member_view.hpp"
 #include "settings/reader.hpp"
+#include "settings/values.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/virtual_ip.hpp"
@@ -34,7 +35,6 @@ struct RouteOptions {
   bool removes = false, is_dry_run = false, as_json = false;
 
   const std::string& way() const { return words.front(); }
-  std::string host() const { return name.value_or(setup::host_name()); }
 };
 
 RouteOptions read_route_options(Context& context, Words words) {
@@ -70,8 +70,8 @@ RouteOptions read_route_options(Context& context, Words words) {
   refuse("--tls-name", !options.tls_names.empty(), options.way() == "pgbouncer" && !options.removes);
   refuse("--interface", options.interface.has_value(), is_vip && !options.removes);
   refuse("--name", options.name.has_value(), !is_vip);
-  if (!setup::is_plain_name(options.host()))
-    arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", options.host()));
+  if (const std::string host = options.name.value_or(setup::host_name()); !is_vip && !setup::is_plain_name(host))
+    arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", host));
   if (options.as_json) context.answer_in_json(arguments.wrong("route asks nothing"));
   return options;
 }
@@ -223,16 +223,29 @@ std::string route_by_service(Context& context, const RouteOptions& options, Chan
     throw Failure{
         fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, options.way())};
   const Members members = Members::running(context, cluster);
-  const PoolerSetup pooler{members, changes, options.host()};
   RouterService service(context, changes, cluster, options.way());
-  model::Router router{.name = options.host() + "-" + options.way(), .is_pooler = options.way() == "pgbouncer"};
+  const std::string own_name(settings::trimmed(service.read("name")));
+  const std::string host = options.name.value_or(own_name.empty() ? setup::host_name() : own_name);
+  const PoolerSetup pooler{members, changes, host};
+  model::Router router{.name = host + "-" + options.way(), .is_pooler = options.way() == "pgbouncer"};
   const auto routers = model::routers_in(context.read(cluster)->config.value_or(model::ConfigKey()).document);
   const auto found = std::ranges::find(routers, router.name, &model::Router::name);
   const auto listed = found == routers.end() ? std::nullopt : std::optional(found->address);
 
+  // Two hosts may have one short name, and would take each other's login.
+  const bool is_here = host == own_name ||
+                       (own_name.empty() && (!listed || std::ranges::count(setup::own_addresses(), listed->host) > 0));
+  if (!is_here && !(options.removes && options.name)) {
+    if (!own_name.empty())
+      throw Failure{fmt::format("the router of this host is named {}: leave --name out", own_name)};
+    throw Failure{fmt::format(
+        "{} is the router at {}. Give this host another --name; or, if that one is gone: route {} --remove --name {}",
+        router.name, host_and_port(listed.value_or(router.address)), options.way(), host)};
+  }
+
   if (options.removes) {
     if (listed && router.is_pooler) pooler.unlist(*listed);
-    if (options.host() == setup::host_name()) service.remove();
+    if (is_here) service.remove();
     if (router.is_pooler) pooler.drop_login();
     boost::json::object patch = model::listing(router);
     patch["matriarch"].at("routers").at(router.name) = nullptr;
@@ -251,6 +264,7 @@ std::string route_by_service(Context& context, const RouteOptions& options, Chan
     if (!system::exists(service.followed_file()) && !router.is_pooler) service.require_free(router.address.port + 1);
   }
   const std::string program = service.install();
+  service.write("name", host + "\n");
   if (router.is_pooler) {
     const auto names = value_of(setup::parse_tls_names(options.tls_names));
     pooler.set_up(service, program, router,

@@ -100,6 +100,12 @@ void change_lists(const PoolerSetup& setup, json::object arguments, const char* 
     if (!answer || answer->status >= 300)
       throw Failure{fmt::format("{} has not read its file again: {}", name, describe(answer))};
   }
+  const auto view = members.context.read(members.cluster);
+  for (const auto& [name, entry] : view->roster.entries) {
+    if (entry.is_removed() || entry.conn_url.empty() || members.api_urls.contains(name.text)) continue;
+    fmt::print(members.context.streams().err, "Warning: {} does not run: repeat this command when it is back\n",
+               name.text);
+  }
 }
 
 }  // namespace

@@ -235,7 +235,7 @@ void RouterService::remove() {
   // Settings of the site's own stay.
   for (const std::string& path :
        {fs::path(followed_file()).parent_path().string(), file("members.json"), file("api.crt"), file("pgbouncer.ini"),
-        file("users"), file("server.key"), file("server.crt"), file("authority.crt")}) {
+        file("users"), file("server.key"), file("server.crt"), file("authority.crt"), file("name")}) {
     if (system::exists(path))
       changes_.make("remove " + path,
                     [&] { value_of(system::remove_tree(path).map_error(&system::SystemError::message)); });
