@@ -84,6 +84,15 @@ def test_another_run_mends_what_keeps_it_out(cluster, gate, slip):
     assert answer(gate, f"{POOLED} dbname={database}") == "f"
 
 
+def test_status_names_a_pooler_that_has_lost_its_login(cluster, gate):
+    """As after a restore to a time before `route`."""
+    cluster.settle().ask("DROP ROLE matriarch_pgbouncer_app")
+    gate.type(f"systemctl restart {POOLER}")
+    until(lambda: "logins through" in causes(cluster).get("router_astray", ""), 30, lambda: causes(cluster))
+    route(gate, cluster, "pgbouncer")
+    wait_for(cluster)
+
+
 def test_another_host_of_the_same_name_takes_nothing_from_it(cluster, gate):
     node = cluster.hosts[1]
     assert f"app-pgbouncer is the router at {gate.address}" in node.type("matriarch route pgbouncer --name app 2>&1", may_fail=True)

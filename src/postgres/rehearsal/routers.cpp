@@ -56,10 +56,14 @@ std::string paused_database(const Rows& databases) {
   return found == databases.end() ? "" : found->front().value_or("");
 }
 
-// Before 1.19, which brought `peer_id` too, nothing tells of a PAUSE but its effect: clients wait, and there is no
-// connection to a server. To try SHOW STATE there would fill its log.
+// SHOW STATE came with `peer_id`, in 1.19. To try it before would fill the log.
+bool tells_of_pause(const Rows& config) {
+  return !value_in(config, "peer_id").empty();
+}
+
+// Else only its effect tells: clients wait, and there is no connection to a server.
 asio::awaitable<bool> is_paused(Connection& console, const Rows& config, Deadline deadline) {
-  const bool tells = !value_in(config, "peer_id").empty();
+  const bool tells = tells_of_pause(config);
   std::string command = tells ? "SHOW STATE" : "SHOW LISTS";
   auto rows = co_await console.query(command, deadline);
   if (tells) co_return rows&& value_in(*rows, "paused") == "yes";
@@ -67,6 +71,19 @@ asio::awaitable<bool> is_paused(Connection& console, const Rows& config, Deadlin
   command = "SHOW POOLS";  // database, user, cl_active, cl_waiting
   rows = co_await console.query(command, deadline);
   co_return rows&& std::ranges::any_of(*rows, [](const Row& pool) { return pool.size() > 3 && pool[3] != "0"; });
+}
+
+// As a user who does not exist: PgBouncer can only say so once it has got into the server and run its auth_query.
+asio::awaitable<std::string> trouble_with_logins(const model::Settings& settings, const model::HostPort& address,
+                                                 Deadline deadline) {
+  Conninfo to = console_conninfo(settings.pgbouncer, address);
+  to["user"] = "matriarch_status_is_no_user";
+  to["password"] = "none";
+  to["dbname"] = settings.postgresql.database;
+  const auto opened = co_await Connection::open(std::move(to), deadline);
+  const std::string said = opened ? "" : opened.error().what;
+  const auto says = [&](std::string_view words) { return said.find(words) != std::string::npos; };
+  co_return says("no such user") || (says("authentication failed") && !says("matriarch_pgbouncer")) ? "" : said;
 }
 
 asio::awaitable<Probed> look_at_pooler(std::shared_ptr<const model::Settings> settings,
@@ -95,9 +112,17 @@ asio::awaitable<Probed> look_at_pooler(std::shared_ptr<const model::Settings> se
   }
   const bool is_held = co_await is_paused(**console, *config, deadline);
   if (const std::string database = paused_database(*databases); is_held || !database.empty()) {
+    const char* doubt = database.empty() && !tells_of_pause(*config) ? ", or cannot log in to the server" : "";
     probed.findings["router_paused"].push_back(
-        {.says = fmt::format("gets no clients from {}: {} is paused", name,
-                             database.empty() ? "it" : "its database " + database)});
+        {.says = fmt::format("gets no clients from {}: {} is paused{}", name,
+                             database.empty() ? "it" : "its database " + database, doubt)});
+  } else if (is_listed) {
+    const std::string trouble = co_await trouble_with_logins(*settings, address, deadline);
+    if (!trouble.empty()) {
+      probed.findings["router_astray"].push_back(
+          {.says = fmt::format("is the primary, but logins through {} fail: {}", name, trouble),
+           .next = "on the router's host, once more: {matriarch} route pgbouncer"});
+    }
   }
   co_return probed;
 }
