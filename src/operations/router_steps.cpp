@@ -15,14 +15,16 @@ namespace matriarch::operations {
 namespace {
 
 // A pooler hides where a client comes from, and so gets past pg_hba: who could reach the server's files, also by SET
-// ROLE, stays outside. It checks its caller too, for default privileges and restores grant it to others.
+// ROLE or before 16 by CREATEROLE, stays outside. It checks its caller too, for default privileges and restores grant
+// it to others.
 constexpr std::string_view kLoginQuery = R"(
   SELECT rolname, rolpassword FROM pg_authid asked
   WHERE rolname = $1 AND rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
     AND pg_has_role(session_user, 'matriarch_pgbouncer', 'member')
     AND NOT EXISTS (
       SELECT FROM pg_authid other WHERE pg_has_role(asked.oid, other.oid, 'member') AND (
-        other.rolsuper OR other.rolreplication OR has_function_privilege(other.oid, 'pg_read_binary_file(text)', 'execute')
+        other.rolsuper OR other.rolreplication OR other.rolcreaterole AND current_setting('server_version_num')::int < 160000
+        OR has_function_privilege(other.oid, 'pg_read_binary_file(text)', 'execute')
         OR other.rolname IN ('matriarch_pgbouncer', 'pg_read_server_files', 'pg_write_server_files', 'pg_execute_server_program')))
 )";
 constexpr std::string_view kLoginFunction = R"(

@@ -49,7 +49,8 @@ def test_pgbouncer_lets_the_users_of_the_database_in_by_tls(cluster, gate):
     wait_for(cluster)
 
 
-@pytest.mark.parametrize("rights", ["SUPERUSER", "REPLICATION", "NOINHERIT IN ROLE postgres", "IN ROLE pg_read_server_files", "IN ROLE pg_execute_server_program"])
+@pytest.mark.parametrize("rights", ["SUPERUSER", "REPLICATION", "CREATEROLE", "NOINHERIT IN ROLE postgres",
+                                    "IN ROLE pg_read_server_files", "IN ROLE pg_execute_server_program"])
 def test_it_lets_nobody_in_who_could_reach_the_files(cluster, gate, rights):
     user = "boss_" + "".join(filter(str.isalpha, rights.lower()))
     cluster.settle().ask(f"CREATE USER {user} PASSWORD 'secret' {rights}")
