@@ -173,9 +173,14 @@ def test_status_names_a_router_that_is_not_followed_and_then_astray(cluster, gat
 
 
 def test_a_member_that_was_down_is_named(cluster, gate):
-    route(gate, cluster, "pgbouncer --remove")
     primary = cluster.settle()
     absent = next(host for host in cluster.hosts[1:] if host is not primary)
+    absent.type("systemctl stop matriarch@main")
+    assert f"{absent.name} does not run" in route(gate, cluster, "pgbouncer --remove 2>&1")
+    absent.type("systemctl start matriarch@main")
+    cluster.settle()
+    route(gate, cluster, "pgbouncer --remove")
+    assert "pgbouncer" not in absent.read("/etc/matriarch/main.yml") + cluster.type("matriarch show-config")
     absent.type("systemctl stop matriarch@main")
     assert f"{absent.name} does not run" in route(gate, cluster, "pgbouncer 2>&1")
     absent.type("systemctl start matriarch@main")

@@ -217,6 +217,30 @@ void await_primary_behind(Context& context, const RouterService& service, std::u
                   port, service.name())};
 }
 
+// While a member that is down still has the pooler in its file, its address is kept as `leaving`, for the next run.
+void remove_router(const PoolerSetup& pooler, model::Router router, const std::optional<model::HostPort>& listed) {
+  Context& context = pooler.members.context;
+  const auto dynamic = context.read(pooler.members.cluster)->config.value_or(model::ConfigKey()).document;
+  const auto entry =
+      settings::mapping_at(settings::mapping_at(settings::mapping_at(dynamic, "matriarch"), "routers"), router.name);
+  if (entry.empty()) return;
+  const auto leaving = settings::mapping_at(entry, "leaving");
+  router.address = listed.value_or(model::HostPort{model::text_at(leaving, "host"), 0});
+  if (!listed && leaving.contains("port")) router.address.port = leaving.at("port").to_number<std::uint16_t>();
+  const bool is_forgotten = !router.is_pooler || pooler.unlist(router.address);
+  if (!is_forgotten && !listed) return;
+  boost::json::object patch = model::listing(router);
+  boost::json::value& rest = patch["matriarch"].at("routers").at(router.name);
+  rest = is_forgotten
+             ? boost::json::value()
+             : boost::json::object{
+                   {"host", nullptr},
+                   {"port", nullptr},
+                   {"leaving", boost::json::object{{"host", router.address.host}, {"port", router.address.port}}}};
+  pooler.changes.make("take it out of matriarch.routers",
+                      [&] { patch_configuration(context, pooler.members.cluster, patch); });
+}
+
 std::string route_by_service(Context& context, const RouteOptions& options, Changes& changes) {
   const std::string cluster = context.cluster_name(std::nullopt);
   if (!setup::is_plain_name(cluster))
@@ -244,12 +268,9 @@ std::string route_by_service(Context& context, const RouteOptions& options, Chan
   }
 
   if (options.removes) {
-    if (listed && router.is_pooler) pooler.unlist(*listed);
+    remove_router(pooler, router, listed);
     if (is_here) service.remove();
     if (router.is_pooler) pooler.drop_login();
-    boost::json::object patch = model::listing(router);
-    patch["matriarch"].at("routers").at(router.name) = nullptr;
-    if (listed) changes.make("take it out of matriarch.routers", [&] { patch_configuration(context, cluster, patch); });
     return {};
   }
   router.address = listed.value_or(model::HostPort{"", router.is_pooler ? std::uint16_t{6432} : std::uint16_t{5000}});

@@ -87,8 +87,8 @@ bool has_fitting_certificate(const RouterService& service, const setup::TlsNames
          !service.read("server.key").empty();
 }
 
-// Of those whose file has changed. A member has read it before it answers its next step.
-void change_lists(const PoolerSetup& setup, json::object arguments, const char* what) {
+// Of those whose file has changed. A member has read it before it answers its next step. False: one is down.
+bool change_lists(const PoolerSetup& setup, json::object arguments, const char* what) {
   const Members& members = setup.members;
   arguments["only_looks"] = setup.changes.is_dry_run();
   for (const auto& [name, result] : members.run(members.all(), "list-pooler", arguments)) {
@@ -101,11 +101,14 @@ void change_lists(const PoolerSetup& setup, json::object arguments, const char* 
       throw Failure{fmt::format("{} has not read its file again: {}", name, describe(answer))};
   }
   const auto view = members.context.read(members.cluster);
+  bool are_all_told = true;
   for (const auto& [name, entry] : view->roster.entries) {
     if (entry.is_removed() || entry.conn_url.empty() || members.api_urls.contains(name.text)) continue;
     fmt::print(members.context.streams().err, "Warning: {} does not run: repeat this command when it is back\n",
                name.text);
+    are_all_told = false;
   }
+  return are_all_told;
 }
 
 }  // namespace
@@ -199,8 +202,8 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                   failure, members.context.invocation(), "ADDRESS/32", service.name())};
 }
 
-void PoolerSetup::unlist(const model::HostPort& address) const {
-  change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}}, "take it out of");
+bool PoolerSetup::unlist(const model::HostPort& address) const {
+  return change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}}, "take it out of");
 }
 
 void PoolerSetup::drop_login() const {

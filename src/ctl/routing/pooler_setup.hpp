@@ -17,7 +17,8 @@ struct PoolerSetup {
   void set_up(RouterService& service, const std::string& program, const model::Router& router,
               const setup::TlsNames& names) const;
   // The members no longer pause it.
-  void unlist(const model::HostPort& address) const;
+  // False: a member is down, and still has it.
+  bool unlist(const model::HostPort& address) const;
   void drop_login() const;
 };
 
