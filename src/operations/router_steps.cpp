@@ -112,6 +112,7 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
   for (const std::string& database : is_asked(arguments, "in_each_database") ? node.databases() : Words{home})
     has_changed = make_login_function(node, database, is_asked(arguments, "only_looks")) || has_changed;
   json::object answer{{"changed", has_changed}, {"role", role_of_pooler(arguments)}, {"database", home}};
+  answer["max_connections"] = std::stoi(Session(node.login()).ask_one("SHOW max_connections"));
   if (!settings.pgbouncer.hosts.empty()) {
     answer["console_user"] = settings.pgbouncer.username;
     answer["console_password"] = settings.pgbouncer.password;

@@ -94,6 +94,14 @@ def test_status_names_a_pooler_that_has_lost_its_login(cluster, gate):
     wait_for(cluster)
 
 
+def test_the_idle_pools_of_many_users_lock_nobody_out(cluster, gate):
+    primary = cluster.settle()
+    for user in (f"clerk{number}" for number in range(6)):
+        primary.ask(f"CREATE USER {user} PASSWORD 'secret'")
+        gate.type(f"pgbench -n -c 20 -t 1 -f <(echo 'SELECT pg_sleep(1.5)') '{POOLED} user={user} dbname=postgres'", quiet=True)
+    assert answer(gate, f"host={primary.address} user=app password=secret dbname=postgres") == "f"
+
+
 def test_another_host_of_the_same_name_takes_nothing_from_it(cluster, gate):
     node = cluster.hosts[1]
     assert f"app-pgbouncer is the router at {gate.address}" in node.type("matriarch route pgbouncer --name app 2>&1", may_fail=True)

@@ -18,13 +18,16 @@ namespace {
 namespace json = boost::json;
 using model::text_at;
 
-// md5 means SCRAM for a user who has such a password. JDBC sends extra_float_digits.
+// md5 means SCRAM for a user who has such a password. JDBC sends extra_float_digits. Each pair of user and
+// database has a pool, and without a bound their idle connections would take all that the server has.
 constexpr std::string_view kPoolerFile =
     R"(; By `matriarch route pgbouncer`, which writes it anew. Settings of your own: {site}
 [pgbouncer]
 %include {followed}
 pool_mode = transaction
 max_client_conn = 2000
+max_db_connections = {share}
+server_idle_timeout = 30
 ignore_startup_parameters = extra_float_digits
 logfile =
 pidfile =
@@ -161,6 +164,7 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                             fmt::arg("followed", service.followed_file()), fmt::arg("run", service.run_directory()),
                             fmt::arg("users", service.file("users")), fmt::arg("role", text_at(given, "role")),
                             fmt::arg("query", has_auth_dbname ? kAuthQuery : kAuthQueryOfAnyDatabase),
+                            fmt::arg("share", given.at("max_connections").to_number<int>() / 2),
                             fmt::arg("admin", admin), fmt::arg("more", more)));
 
   RouterService::Units units{
