@@ -4,9 +4,11 @@
 #include <net/if.h>
 
 #include <boost/algorithm/string/replace.hpp>
+#include <filesystem>
 
 #include "postgres/formats/held_wal.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/formats/version.hpp"
 #include "postgres/source_server.hpp"
 #include "system/find_program.hpp"
 #include "system/interface_address.hpp"
@@ -132,6 +134,24 @@ asio::awaitable<ProbeFindings> look_for_scripts(Site& site) {
     return findings;
   };
   co_return co_await on_file_thread(site.files, std::move(look));
+}
+
+asio::awaitable<ProbeFindings> look_for_newer_program(Site& site) {
+  std::error_code has_ended;
+  const auto running = std::filesystem::read_symlink(
+      fmt::format("/proc/{}/exe", site.postmaster.process.value_or(ProcessId()).pid), has_ended);
+  if (!running.native().ends_with(" (deleted)")) co_return ProbeFindings();
+  std::vector<std::string> arguments{"--version"}, environment;
+  const auto said =
+      co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+  const int installed = said ? parse_version_output(said->output).value_or(0) : 0;
+  const auto text_of = [](int version) { return fmt::format("{}.{}", version / 10000, version % 10000); };
+  ProbeFinding finding{.says = "runs a PostgreSQL whose program has been replaced since its start"};
+  if (installed > site.version() && installed / 10000 == site.version() / 10000) {
+    finding.says = fmt::format("runs PostgreSQL {}, and {} is installed", text_of(site.version()), text_of(installed));
+    finding.next = "{matriarch} upgrade-minor {cluster} --to " + text_of(installed);
+  }
+  co_return ProbeFindings(1, finding);
 }
 
 }  // namespace matriarch::postgres

@@ -10,8 +10,8 @@
 namespace matriarch::postgres {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost",
-                                             "health_command", "script_missing", "virtual_ip"};
+inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost",  "health_command",
+                                             "script_missing", "virtual_ip",     "old_program"};
 
 struct Glance {
   Probed probed;
@@ -29,5 +29,8 @@ asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads);
 
 // Whether the site's own programs, which a failover would run, could be started.
 asio::awaitable<ProbeFindings> look_for_scripts(Site& site);
+
+// Whether the server was started from a program that has been replaced since.
+asio::awaitable<ProbeFindings> look_for_newer_program(Site& site);
 
 }  // namespace matriarch::postgres

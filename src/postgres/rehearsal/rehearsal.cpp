@@ -138,6 +138,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     probed.findings["virtual_ip"] = std::move(of_address);
     ProbeFindings of_scripts = co_await look_for_scripts(*site_);
     probed.findings["script_missing"] = std::move(of_scripts);
+    ProbeFindings of_program = co_await look_for_newer_program(*site_);
+    probed.findings["old_program"] = std::move(of_program);
     probed.inventory["virtual_ip"] = site_->settings->vip.address;
     trials.glance.end(std::move(probed), steady_now());
     if (glanced) publish(glanced->access_stamp);

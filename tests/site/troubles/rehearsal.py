@@ -88,6 +88,13 @@ def script_that_was_not_installed(scene):
         yield
 
 
+@trouble("old_program")
+def package_was_installed_again(scene):
+    scene.standby.type("cd /usr/lib/postgresql/15/bin && cp -p postgres new && mv new postgres")
+    yield
+    scene.standby.type(f"matriarch restart --force {scene.standby.name}")
+
+
 @trouble("archive_behind")
 def archive_hangs(scene):
     with scene.repository.hanging():
