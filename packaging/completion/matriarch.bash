@@ -16,7 +16,7 @@ _matriarch() {
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
     demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
-  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls route upgrade-minor upgrade-major backup restore"
+  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls route drain upgrade-minor upgrade-major backup restore"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
       -c|--config-file|-d|--dcs|--dcs-url) i=$((i + 1)) ;;
@@ -31,7 +31,7 @@ _matriarch() {
     --candidate|--leader|--primary|--member) [ -z "$command" ] || _matriarch_members "$word" "$i"; return ;;
     --for) [ "$command" != dsn ] || COMPREPLY=($(compgen -W "app bulk subscription jdbc" -- "$word"))
       [ "$command" = wait ] || return
-      COMPREPLY=($(compgen -W "primary writable leader= streaming= streaming=all sync no-pending-restart timeline>= paused resumed verdict=ok" -- "$word")); return ;;
+      COMPREPLY=($(compgen -W "primary writable leader= streaming= streaming=all protected sync no-pending-restart timeline>= paused resumed verdict=ok" -- "$word")); return ;;
   esac
   if [ -z "$command" ]; then
     case $word in
@@ -70,6 +70,7 @@ _matriarch() {
     reinit) options="--force --from-leader --wait --timeout --dry-run --json" ;;
     pause) options="--wait --for --reason --dry-run --json" ;;
     resume) options="--wait --dry-run --json" ;;
+    drain) options="--timeout --end --for --reason --dry-run --json" ;;
     maintenance) options="--for --reason --dry-run --json on off" ;;
     flush) options="--role --force --dry-run --json restart switchover" ;;
     demote-cluster) options="--host --port --restore-command --primary-slot-name --timeout --force --dry-run --json" ;;

@@ -27,6 +27,7 @@ int run_failover(Context& context, Words words);
 int run_pause(Context& context, Words words);
 int run_resume(Context& context, Words words);
 int run_maintenance(Context& context, Words words);
+int run_drain(Context& context, Words words);
 int run_reload(Context& context, Words words);
 int run_restart(Context& context, Words words);
 int run_reinit(Context& context, Words words);

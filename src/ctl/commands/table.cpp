@@ -37,6 +37,7 @@ constexpr std::array kCommands{
     Command{"pause", kChange, "Disable automatic failover", run_pause},
     Command{"resume", kChange, "Enable automatic failover again", run_resume},
     Command{"maintenance", kChange, "Work on one member while the others go on", run_maintenance},
+    Command{"drain", kChange, "Wait until this host may go down, and hand over its roles", run_drain},
     Command{"flush", kChange, "Discard scheduled restarts or a scheduled switchover", run_flush},
     Command{"demote-cluster", kChange, "Turn a cluster into a standby cluster", run_demote_cluster},
     Command{"promote-cluster", kChange, "Turn a standby cluster into one of its own", run_promote_cluster},

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "checks/judgement.hpp"
+#include "checks/protection.hpp"
 #include "ctl/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/durations.hpp"
@@ -37,6 +37,7 @@ bool holds(const Facts& facts, const checks::Judgement& judgement, const std::st
     return leader && facts.lost.empty() && !somebody_is_missing(facts.cluster) && std::all_of(facts.members.begin(), facts.members.end(), [&](const MemberFacts& member) { return &member == leader || streams(member); });
   }
   if (name == "streaming") return facts.find(value) && streams(*facts.find(value));
+  if (name == "protected") return checks::why_unprotected(facts, judgement).empty();
   if (name == "sync") return facts.cluster.sync.active() && !facts.cluster.sync.voters.empty();
   if (name == "no-pending-restart") return std::none_of(facts.members.begin(), facts.members.end(), [](const MemberFacts& member) { return member.live.pending_restart; });
   if (name == "timeline>") {  // "timeline>=8"
@@ -49,7 +50,7 @@ bool holds(const Facts& facts, const checks::Judgement& judgement, const std::st
     return model::lower(std::string(to_text(judgement.verdict))) == value;
   }
   arguments.fail_choice("'--for'", condition,
-                        "'primary', 'writable', 'leader=NAME', 'streaming=NAME', 'streaming=all', 'sync', 'no-pending-restart', 'timeline>=N', 'paused', 'resumed', 'verdict=ok'");
+                        "'primary', 'writable', 'leader=NAME', 'streaming=NAME', 'streaming=all', 'protected', 'sync', 'no-pending-restart', 'timeline>=N', 'paused', 'resumed', 'verdict=ok'");
 }
 
 struct Patience {
@@ -68,7 +69,7 @@ void wait_for(Context& context, const Arguments& arguments, const std::string& c
     for (const auto& condition : conditions) {
       const bool is_so = holds(facts, judgement, condition, arguments);
       looked.push_back({{"condition", condition}, {"holds", is_so}});
-      if (!is_so) missing = condition;
+      if (!is_so) missing = condition == "protected" ? "protected (" + checks::why_unprotected(facts, judgement) + ")" : condition;
     }
     const auto now = std::chrono::steady_clock::now();
     if (!missing.empty()) since.reset();
@@ -93,7 +94,7 @@ int run_wait(Context& context, Words words) {
   bool as_json = false;
   std::optional<std::string> timeout_text, stable_text;
   Arguments arguments(context.command("wait"), "[CLUSTER_NAME]", "Wait until every condition holds. Exit code: 0 met, 4 not in time");
-  arguments.option("--for", conditions, "primary, writable, leader=NAME, streaming=NAME, streaming=all, sync, no-pending-restart, timeline>=N, paused, resumed, verdict=ok", "CONDITION")
+  arguments.option("--for", conditions, "primary, writable, leader=NAME, streaming=NAME, streaming=all, protected, sync, no-pending-restart, timeline>=N, paused, resumed, verdict=ok", "CONDITION")
       .option("--timeout", timeout_text, "How long to wait (default 60s)").option("--stable", stable_text, "It must hold that long")
       .flag("--json", as_json, "As JSON (schema matriarch.wait/1)").rest(names);
   arguments.parse(std::move(words));

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <fmt/format.h>
 
+#include "model/json_text.hpp"
 #include "model/member_view.hpp"
+#include "model/timestamp.hpp"
 #include "rules/engine/facts.hpp"
 
 namespace matriarch::rules {
@@ -22,10 +24,25 @@ WallTime judged_at(const Situation& s) {
 // Patroni's tool ended the pause: its note must not end the next one.
 bool pause_note_is_left_over(const Situation& s) { return !s.seen.dynamic().pause && s.seen.dynamic().pause_note != MaintenanceNote{}; }
 
+// Copies: erasing from an object moves what else is in it.
+boost::json::object section(const boost::json::object& in, std::string_view key) {
+  const auto* found = in.if_contains(key);
+  return found && found->is_object() ? found->get_object() : boost::json::object();
+}
+
+// `drain` notes when this host booted. A clock that is set moves that a little, a reboot by the whole uptime.
+bool drained_host_has_booted(const Situation& s) {
+  constexpr std::chrono::seconds kClockMayBeSet{30};
+  if (!is_in_maintenance(s)) return false;
+  const auto note = section(section(section(s.seen.dynamic().document, "matriarch"), "maintenance"), me(s).text);
+  const auto noted = model::parse_timestamp(model::text_at(note, "booted_at"));
+  return noted && s.seen.wall_now - s.seen.now.time_since_epoch() > *noted + kClockMayBeSet;
+}
+
 bool something_is_over(const Situation& s) {
   const auto& settings = s.seen.dynamic();
   const WallTime now = judged_at(s);
-  return (settings.pause && settings.pause_note.is_over(now)) || pause_note_is_left_over(s) ||
+  return (settings.pause && settings.pause_note.is_over(now)) || pause_note_is_left_over(s) || drained_host_has_booted(s) ||
          std::any_of(settings.maintenance.begin(), settings.maintenance.end(), [&](const auto& member) { return member.second.is_over(now); });
 }
 
@@ -36,11 +53,6 @@ bool can_be_written(const Situation& s) {
 
 bool maintenance_is_over(const Situation& s) { return something_is_over(s) && can_be_written(s); }
 
-// Copies: erasing from an object moves what else is in it.
-boost::json::object section(const boost::json::object& in, std::string_view key) {
-  const auto* found = in.if_contains(key);
-  return found && found->is_object() ? found->get_object() : boost::json::object();
-}
 void put_back(boost::json::object& in, std::string_view key, boost::json::object section) {
   if (section.empty()) in.erase(key);
   else in[key] = std::move(section);
@@ -60,7 +72,7 @@ Plan end_maintenance(const Situation& s) {
     plan.notes.push_back("the maintenance" + to_text(settings.pause_note) + " is over: automatic failover is on again");
   }
   for (const auto& [name, note] : settings.maintenance) {
-    if (!note.is_over(now)) continue;
+    if (!note.is_over(now) && !(name == me(s) && drained_host_has_booted(s))) continue;
     members.erase(name.text);
     plan.notes.push_back(fmt::format("the maintenance of {}{} is over", name, to_text(note)));
   }
@@ -174,7 +186,7 @@ bool stays_down_for_manual_work(const Situation& s) {
 bool stays_down(const Situation& s) { return stays_down_in_pause(s) || stays_down_in_maintenance(s) || stays_down_for_manual_work(s); }
 
 std::vector<Rule> maintenance_duties() {
-  return {{"maintenance-over", maintenance_is_over, end_maintenance, "The time that was announced for a maintenance has come: end it in the configuration."},
+  return {{"maintenance-over", maintenance_is_over, end_maintenance, "The time that was announced for a maintenance has come, or this host has booted since `drain`: end it in the configuration."},
           {"start-owed", owed_start_changed, note_owed_start, "Remember whether the agent itself stopped the server, for a switchover or a rewind: only that one is started in a pause."},
           {"primary-lost-in-pause", primary_is_lost_in_pause, remember_paused_primary, "The leader of a pause has gone without a word: name it in the configuration, for agents that are restarted (S13)."},
           {"paused-primary-replaced", somebody_leads_again, forget_paused_primary, "Somebody serves as primary again: the one that was lost in a pause is forgotten."}};

@@ -1,3 +1,4 @@
+#include "model/timestamp.hpp"
 #include "unit/rules/observations.hpp"
 
 namespace matriarch::rules::testing {
@@ -117,6 +118,27 @@ TEST(Maintenance, OfThisMemberLeavesWhatIsStopped) {
   EXPECT_FALSE(has<StartTask>(decided(scene)));
   scene.seen.postgres.data_directory = DataDirectory::kEmpty;
   EXPECT_THAT(decided(scene), FiredRule("empty-in-maintenance"));
+}
+
+TEST(Maintenance, OfADrainedMemberEndsWithItsBootAndNotWithASetClock) {
+  auto scene = a_streaming_replica();
+  auto& dynamic = scene.settings.dynamic;
+  const auto drained = [&](const char* member, std::chrono::seconds before_this_boot) {
+    const auto booted_at = std::chrono::floor<std::chrono::seconds>(
+        scene.seen.wall_now - scene.seen.now.time_since_epoch() - before_this_boot);
+    dynamic.document.clear();
+    dynamic.document["matriarch"]
+        .emplace_object()["maintenance"]
+        .emplace_object()[member]
+        .emplace_object()["booted_at"] = format_timestamp(booted_at);
+    dynamic.maintenance = {{MemberName(member), {}}};
+    scene.cluster.config = ConfigKey{.document = dynamic.document, .valid = true, .revision = {8}};
+    return actions_of<WriteConfig>(decided(scene));
+  };
+  EXPECT_TRUE(drained("n1", 10s).empty());
+  EXPECT_TRUE(drained("n2", 3600s).empty()) << "this host's boot says nothing of another's";
+  ASSERT_EQ(drained("n1", 3600s).size(), 1u);
+  EXPECT_TRUE(drained("n1", 3600s).front().document.empty());
 }
 
 TEST(Maintenance, EndsWhenItsTimeIsOver) {

@@ -1,0 +1,66 @@
+#include "checks/protection.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <span>
+
+namespace matriarch::checks {
+namespace {
+
+constexpr std::array<std::string_view, 17> kAgainstWholeness{
+    "store_unreachable",    "store_ended",         "store_takes_no_writes", "store_voter_silent", "store_member_silent",
+    "member_without_store", "failsafe_active",     "agent_stuck",           "diverged",           "timeline_differs",
+    "replay_paused",        "standby_behind",      "commits_blocked",       "commits_wait",       "paused",
+    "maintenance",          "operation_unfinished"};
+constexpr std::array<std::string_view, 5> kAgainstFailover{"no_candidate", "no_sync_standby", "sync_overridden",
+                                                           "no_takeover", "replication_login"};
+
+std::string first_cause(const Judgement& judgement, std::span<const std::string_view> checks,
+                        const std::string& apart_from) {
+  for (const Cause& cause : judgement.causes) {
+    const bool is_excused = !cause.member.empty() && cause.member == apart_from;
+    if (cause.weight <= Verdict::kDown || (std::ranges::count(checks, cause.code) > 0 && !is_excused))
+      return cause.member.empty() ? cause.text : fmt::format("{}: {}", cause.member, cause.text);
+  }
+  return {};
+}
+
+}  // namespace
+
+// The checks bear with a member for a while, so the facts are asked too.
+std::string why_not_whole(const Facts& facts, const Judgement& judgement, const std::string& apart_from) {
+  if (std::string why = first_cause(judgement, kAgainstWholeness, apart_from); !why.empty()) return why;
+  if (facts.leader() == nullptr) return "nobody leads";
+  for (const LostMember& member : facts.lost) {
+    if (member.name != apart_from) return member.name + " is away";
+  }
+  for (const MemberFacts& member : facts.members) {
+    if (member.name == apart_from) continue;
+    if (!member.live.there) return member.name + " does not answer";
+    if (&member != facts.leader() && !member.follows_as_meant()) return member.name + " does not stream";
+  }
+  return {};
+}
+
+std::string why_unprotected(const Facts& facts, const Judgement& judgement) {
+  std::string why = why_not_whole(facts, judgement);
+  if (why.empty()) why = first_cause(judgement, kAgainstFailover, {});
+  return why.empty() && !judgement.failover_is_ready ? "no standby could take over" : why;
+}
+
+std::string why_indispensable(const Facts& facts, const std::string& name) {
+  const auto others = std::ssize(facts.members) + std::ssize(facts.lost) -
+                      std::ranges::count(facts.members, name, &MemberFacts::name) -
+                      std::ranges::count(facts.lost, name, &LostMember::name);
+  if (others == 0) return "it is the only member";
+  const StoreMember* in_store = facts.store_members ? facts.store_members->find(name) : nullptr;
+  if (in_store != nullptr && in_store->votes && facts.store_members->voters < 3)
+    return "the embedded store has no majority without it: add a third member or a witness";
+  if (const auto dynamic = dynamic_of(facts); dynamic.synchronous() && dynamic.synchronous_mode_strict && others == 1)
+    return "synchronous_mode_strict wants a standby, and none would be left";
+  return {};
+}
+
+}  // namespace matriarch::checks

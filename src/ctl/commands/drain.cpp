@@ -1,0 +1,211 @@
+// drain: this host waits for its turn, and hands over what it does for the cluster, so that it may go down.
+//
+// The turn is the member's maintenance. It is written only over a configuration in which nobody else has one, so two
+// hosts never have it together. It lasts through the reboot, and the member ends it itself (rules/modes/maintenance).
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+
+#include "checks/protection.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/config_write.hpp"
+#include "ctl/durations.hpp"
+#include "ctl/facts.hpp"
+#include "ctl/interrupt.hpp"
+#include "ctl/maintenance_note.hpp"
+#include "ctl/operations/members.hpp"
+#include "model/json_merge.hpp"
+#include "model/timestamp.hpp"
+#include "settings/reader.hpp"
+#include "system/clock.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Drain {
+ public:
+  Drain(Context& context, Tally& tally, std::string cluster, model::Milliseconds patience)
+      : context_(context),
+        tally_(tally),
+        cluster_(std::move(cluster)),
+        name_(context.settings().name.text),
+        deadline_(now() + patience) {}
+
+  void begin(const std::function<boost::json::object()>& note) {
+    const Facts facts = look();
+    if (!facts.store_answered()) throw Failure{"cannot read the cluster: " + facts.store_error};
+    if (const std::string why = checks::why_indispensable(facts, name_); !why.empty())
+      throw Failure{fmt::format("writes would stop without {}: {}", name_, why)};
+    if (tally_.is_dry_run()) return say_what_would_be(facts);
+    const boost::json::object had = own_note(facts.cluster);
+    const bool is_operators = !had.empty() && !had.contains("booted_at");  // only they end it
+    if (!is_operators) take_turn(note);
+    say_on_interrupt("This member stays in maintenance until its host boots, or: drain --end\n");
+    try {
+      await([this](const Facts& seen) { return hand_over(seen); });
+    } catch (const Failure&) {
+      if (had.empty()) say(failure_in([this] { end(); }));
+      throw;
+    }
+    tally_.details["may_go_down"] = true;
+    fmt::print(context_.out(), "{} may go down now. It takes part again {}after `{} drain --end`.\n", name_,
+               facts.find(name_) != nullptr && !is_operators ? "when its host has booted, or " : "",
+               context_.invocation());
+  }
+
+  void end() {
+    const auto view = context_.read(cluster_);
+    if (own_note(*view).empty()) return say(name_ + " is not drained");
+    if (tally_.only_says("PUT", "config")) return;
+    write_configuration(context_, cluster_, *view, with_note(*view, nullptr));
+    say(name_ + " takes part again");
+  }
+
+ private:
+  using Moment = std::chrono::steady_clock::time_point;
+  static Moment now() { return std::chrono::steady_clock::now(); }
+  Facts look() { return gather(context_, cluster_, kProbe); }
+  bool leads(const Facts& facts) const { return facts.cluster.is_led_by(model::MemberName(name_)); }
+
+  void say(const std::string& text) {
+    if (!text.empty() && std::exchange(said_, text) != text) (context_.progress() << text << '\n').flush();
+  }
+
+  boost::json::object own_note(const model::Cluster& view) const {
+    const auto document = view.config.value_or(model::ConfigKey()).document;
+    return settings::mapping_at(settings::mapping_at(settings::mapping_at(document, "matriarch"), "maintenance"),
+                                name_);
+  }
+
+  boost::json::object with_note(const model::Cluster& view, const boost::json::value& note) const {
+    boost::json::object document = view.config.value_or(model::ConfigKey()).document, patch;
+    patch["matriarch"].emplace_object()["maintenance"].emplace_object()[name_] = note;
+    model::merge_patch(document, patch);
+    boost::json::object& ours = document.at("matriarch").as_object();
+    if (settings::mapping_at(ours, "maintenance").empty()) ours.erase("maintenance");
+    if (ours.empty()) document.erase("matriarch");
+    return document;
+  }
+
+  // `step` does what can be done, and names what it waits for.
+  void await(const std::function<std::string(const Facts&)>& step) {
+    for (std::string why; !(why = step(look())).empty(); context_.sleep_for(500ms)) {
+      if (now() >= deadline_) throw Failure{fmt::format("{} may not go down: {}", name_, why), 4};
+      say("waiting: " + why);
+    }
+  }
+
+  std::string obstacle(const Facts& facts) const {
+    const checks::Judgement judgement = checks::judge(facts, context_.invocation());
+    const std::string why = checks::why_not_whole(facts, judgement, name_);
+    return why.empty() && leads(facts) && !judgement.failover_is_ready ? "no standby could take over" : why;
+  }
+
+  void say_what_would_be(const Facts& facts) {
+    const std::string why = obstacle(facts);
+    tally_.details["waits_for"] = why.empty() ? boost::json::value() : boost::json::value(why);
+    if (!why.empty()) throw Failure{fmt::format("{} would wait: {}", name_, why), 4};
+    fmt::print(context_.out(), "{} would {}be free to go down. Nothing was changed.\n", name_,
+               leads(facts) ? "hand the primary over, and " : "");
+  }
+
+  // A primary lets every standby that waits go first. So it moves once, and to a host that is done.
+  void take_turn(const std::function<boost::json::object()>& note) {
+    constexpr auto kStandbysFirst = 3s;
+    Moment hindered_at = now();
+    await([&](const Facts& facts) -> std::string {
+      if (std::string why = obstacle(facts); !why.empty()) return hindered_at = now(), why;
+      if (leads(facts) && now() < std::min(hindered_at + kStandbysFirst, deadline_))
+        return "standbys that ask go first";
+      return failure_in(
+          [&] { write_configuration(context_, cluster_, facts.cluster, with_note(facts.cluster, note())); });
+    });
+  }
+
+  std::string hand_over(const Facts& facts) {
+    if (facts.store_answered() && own_note(facts.cluster).empty())
+      throw Failure{"the maintenance of " + name_ + " has ended meanwhile"};
+    if (std::string why = obstacle(facts); !why.empty()) return why;
+    if (leads(facts)) {
+      say("handing the primary over");
+      const std::string body = model::write_json(boost::json::object{{"leader", name_}});
+      const auto answer = tally_.send(facts.leader()->stored,
+                                      {.method = "POST", .endpoint = "switchover", .body = body, .timeout = 120s});
+      if (answer && (!*answer || (*answer)->status != 200))
+        throw Failure{"the switchover failed: " + describe(*answer)};
+      return "the others follow the new primary";
+    }
+    const auto& confirming = facts.cluster.sync.voters;
+    if (confirming.contains(model::MemberName(name_))) return "commits still wait for this member";
+    const bool another_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
+      return member.name != name_ && !facts.leads(member) && member.live.streams() && !member.stored.tags.nosync() &&
+             !member.stored.tags.nofailover();
+    });
+    if (facts.cluster.sync.active() && confirming.empty() && another_could)
+      return "no other standby is synchronous yet";
+    return leads_store() ? "this member still leads the store" : "";
+  }
+
+  // That follows the primary by itself. Where it cannot, the store hands it over when it stops.
+  bool leads_store() {
+    constexpr auto kFollowsWithin = 5s;
+    if (!context_.settings().uses_embedded_store()) return false;
+    if (!store_is_awaited_since_) store_is_awaited_since_ = now();
+    const auto status = context_.embedded_store().status();
+    const auto* members = status && status->is_object() ? status->get_object().if_contains("members") : nullptr;
+    return members != nullptr && now() < *store_is_awaited_since_ + kFollowsWithin &&
+           std::ranges::any_of(members->as_array(), [&](const boost::json::value& member) {
+             return model::text_at(member.as_object(), "name") == name_ && member.at("leader") == true;
+           });
+  }
+
+  Context& context_;
+  Tally& tally_;
+  std::string cluster_, name_, said_;
+  Moment deadline_;
+  std::optional<Moment> store_is_awaited_since_;
+};
+
+}  // namespace
+
+int run_drain(Context& context, Words words) {
+  bool ends = false;
+  std::optional<std::string> timeout;
+  AnnouncedMaintenance announced;
+  Tally tally(context, "drain");
+  Arguments arguments(context.command("drain"), "",
+                      "Wait until this host may go down, and hand over what it does for the cluster "
+                      "(docs/patch-night.md). Exit code: 0 it may, 1 refused, 4 not in time");
+  arguments.option("--timeout", timeout, "How long to wait for the others (default 1h)", "DURATION")
+      .flag("--end", ends, "Take part again without a reboot");
+  announced.add_to(arguments);
+  tally.add_to(arguments);
+  arguments.parse(std::move(words));
+  if (ends && (timeout || announced.duration || announced.reason))
+    arguments.fail("Option '--end' takes no time and no reason.");
+  if (context.asks_member() || context.settings().name.empty())
+    throw Failure{"run this on the node that is to go down, as root or postgres"};
+  if (!announced.duration) announced.duration = "1h";
+  if (!announced.reason) announced.reason = "drained for a reboot";
+  const auto note = [&] {
+    boost::json::object made = announced.note(context, arguments);
+    made["booted_at"] =
+        model::format_timestamp(std::chrono::floor<std::chrono::seconds>(context.wall_now() - system::boot_time()));
+    return made;
+  };
+  note();  // a slip is told before the wait
+  const std::string cluster = context.cluster_name(std::nullopt);
+  Drain drain(context, tally, cluster, duration_of(arguments, "--timeout", timeout, 1h));
+  return tally.carry_out(arguments, cluster, [&] {
+    if (ends)
+      drain.end();
+    else
+      drain.begin(note);
+    return 0;
+  });
+}
+
+}  // namespace matriarch::ctl
