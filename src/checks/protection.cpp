@@ -50,6 +50,11 @@ std::string why_unprotected(const Facts& facts, const Judgement& judgement) {
   return why.empty() && !judgement.failover_is_ready ? "no standby could take over" : why;
 }
 
+std::string why_primary_must_stay(const Judgement& judgement) {
+  constexpr std::array<std::string_view, 2> kAgainstConsumers{"slot_not_kept", "lacks_slots"};
+  return judgement.failover_is_ready ? first_cause(judgement, kAgainstConsumers, {}) : "no standby could take over";
+}
+
 std::string why_indispensable(const Facts& facts, const std::string& name) {
   const auto others = std::ssize(facts.members) + std::ssize(facts.lost) -
                       std::ranges::count(facts.members, name, &MemberFacts::name) -

@@ -12,6 +12,8 @@ namespace matriarch::checks {
 std::string why_not_whole(const Facts& facts, const Judgement& judgement, const std::string& apart_from = {});
 // That, and the primary would be replaced as the configuration promises.
 std::string why_unprotected(const Facts& facts, const Judgement& judgement);
+// Nobody could lead in the primary's place, or a consumer would lose its logical slot by that.
+std::string why_primary_must_stay(const Judgement& judgement);
 // Writes would stop without that member or witness, however long one waits for the others.
 std::string why_indispensable(const Facts& facts, const std::string& name);
 

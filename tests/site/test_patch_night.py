@@ -49,6 +49,17 @@ def test_it_waits_for_a_lost_host_and_warnings_do_not_count(cluster):
     primary.type(AFTERWARDS)
 
 
+def test_the_primary_stays_while_a_consumer_would_lose_its_slot(cluster):
+    cluster.configure("-p wal_level=logical")
+    primary = cluster.settle()
+    primary.ask("SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
+    primary.serve("feed", "pg_recvlogical -d postgres -S feed --start -f /dev/null", user="postgres")
+    until(lambda: "feed" in primary.type("matriarch drain --dry-run 2>&1", may_fail=True), 20, "the slot is named")
+    assert exit_code(primary, "matriarch drain --timeout 5s") == 4 and cluster.settle() is primary
+    primary.type("systemctl disable --now feed")
+    primary.ask("SELECT pg_drop_replication_slot('feed')")
+
+
 def test_needrestart_leaves_the_primary_and_status_names_its_old_program(cluster):
     primary = cluster.settle()
     primary.type("apt-get install -qq needrestart", quiet=True)

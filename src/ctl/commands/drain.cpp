@@ -101,7 +101,7 @@ class Drain {
   std::string obstacle(const Facts& facts) const {
     const checks::Judgement judgement = checks::judge(facts, context_.invocation());
     const std::string why = checks::why_not_whole(facts, judgement, name_);
-    return why.empty() && leads(facts) && !judgement.failover_is_ready ? "no standby could take over" : why;
+    return why.empty() && leads(facts) ? checks::why_primary_must_stay(judgement) : why;
   }
 
   void say_what_would_be(const Facts& facts) {
