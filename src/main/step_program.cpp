@@ -4,7 +4,7 @@
 #include "ctl/member_calls.hpp"
 #include "main/logins.hpp"
 #include "main/steps.hpp"
-#include "operations/steps.hpp"
+#include "operations/steps/steps.hpp"
 #include "postgres/process/libpq_environment.hpp"
 #include "system/file.hpp"
 

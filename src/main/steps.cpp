@@ -9,7 +9,7 @@
 #include "main/own_commands.hpp"
 #include "main/programs.hpp"
 #include "model/quantity.hpp"
-#include "operations/steps.hpp"
+#include "operations/steps/steps.hpp"
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/process/child.hpp"
 #include "rest/bodies.hpp"

@@ -1,4 +1,4 @@
-#include "operations/catalogs.hpp"
+#include "operations/steps/catalogs.hpp"
 
 #include <gtest/gtest.h>
 

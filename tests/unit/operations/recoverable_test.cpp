@@ -1,4 +1,4 @@
-#include "operations/recoverable.hpp"
+#include "operations/steps/recoverable.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "operations/recovery_plan.hpp"
+#include "operations/steps/recovery_plan.hpp"
 
 #include <gmock/gmock.h>
 

@@ -3,8 +3,8 @@
 #include <random>
 
 #include "model/timestamp.hpp"
-#include "operations/archived_wal.hpp"
-#include "operations/pgbackrest_output.hpp"
+#include "operations/steps/archived_wal.hpp"
+#include "operations/steps/pgbackrest_output.hpp"
 
 namespace matriarch::operations {
 namespace {

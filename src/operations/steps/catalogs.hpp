@@ -1,0 +1,19 @@
+// What `pg_upgrade --link` has made, without the tables: from it a standby makes the same directory of its own files.
+//
+// A line of JSON for each entry: {"path"} is a directory; with "size" and "from" a hard link to an old file; with
+// "size" and "bytes" a file, of which so many bytes follow, and the rest is zeros. {} is the end.
+#pragma once
+
+#include <iosfwd>
+
+#include "operations/steps/node.hpp"
+
+namespace matriarch::operations {
+
+// The files that both have, by their paths in the new directory and in the old.
+std::map<fs::path, fs::path> linked_files(const fs::path& old_data, const fs::path& new_data);
+void pack_catalogs(const fs::path& old_data, const fs::path& new_data, std::ostream& out);
+// No file that exists is written to. REQUIRES: `new_data` has nothing but its links to WAL and tablespaces.
+void unpack_catalogs(std::istream& in, const fs::path& old_data, const fs::path& new_data);
+
+}  // namespace matriarch::operations

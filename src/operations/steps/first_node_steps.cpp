@@ -1,0 +1,152 @@
+// What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
+#include "model/timestamp.hpp"
+#include "operations/steps/data_files.hpp"
+#include "operations/steps/places.hpp"
+#include "operations/steps/recovered.hpp"
+#include "operations/steps/recovery.hpp"
+#include "operations/steps/steps.hpp"
+#include "postgres/files/config_files.hpp"
+#include "postgres/formats/config_text.hpp"
+#include "setup/backup_repository.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+void require_tool_for_version(const Node& node, BackupTool& tool) {
+  const Scratch scratch;
+  run({node.bin_dir() / "initdb", "-D", scratch.path() / "data", "--no-sync", "--auth=reject", "--locale=C"});
+  const std::string failure = failure_of([&] { tool.try_on(scratch.path() / "data", scratch.path() / "repository"); });
+  if (!failure.empty())
+    throw Failed(fmt::format("pgBackRest does not know PostgreSQL {}: install a newer one ({})",
+                             major_version_in(scratch.path() / "data"), failure.substr(0, failure.find('\n'))));
+}
+
+// The system that the target lies in, if the repository has a backup: "system_id", "version", and its last "members".
+json::object look(const Node& node, const json::object& arguments) {
+  const auto tool = backup_tool(node);
+  const Stanza stanza = tool->stanza();
+  if (stanza.backups.empty() && !node.settings.postgresql.bin_dir.empty()) require_tool_for_version(node, *tool);
+  if (stanza.backups.empty()) return {};
+  const auto time =
+      text_at(arguments, "kind") == "time" ? model::parse_timestamp(text_at(arguments, "value")) : std::nullopt;
+  const std::string label = text_at(arguments, "of_backup");
+  const Backup* chosen = &stanza.backups.front();
+  Words members;
+  for (const Backup& one : stanza.backups) {
+    if (label.empty() ? !time || one.ended <= time : one.label == label) chosen = &one;
+    if (!one.members.empty()) members = one.members;
+  }
+  const auto system = std::ranges::find(stanza.systems, chosen->system_id, &System::id);
+  if (system == stanza.systems.end()) throw Failed("the repository does not tell which system its backups are of");
+  return {{"system_id", system->id},
+          {"version", system->version},
+          {"members", json::value_from(members)},
+          {"upgraded_to", stanza.systems.back().id == system->id ? "" : stanza.systems.back().version}};
+}
+
+// The last file of each timeline.
+json::value ends_of(const Contents& contents) {
+  json::object ends;
+  for (const std::string& file : contents.wal_files) ends[file.substr(0, 8)] = file;
+  return ends;
+}
+
+json::object plan_first(const Node& node, const json::object& arguments) {
+  Recovery recovery(node, arguments);
+  if (const std::string failure = failure_of([&] { recovery.plan(); }); !failure.empty()) {
+    require_tool_for_version(node, recovery.tool());  // then that is the cause
+    throw Failed(failure);
+  }
+  return {{"plan", to_json(recovery.plan())}, {"ends", ends_of(recovery.archive().contents)}};
+}
+
+// Returns the "settings" that the data was written with, further "parameters" that it needs, and "warnings".
+json::object recover(const Node& node, const json::object& arguments) {
+  const bool is_drill = arguments.at("is_drill") == true;
+  PrivateServer server{
+      node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
+      arguments.contains("superuser") ? text_at(arguments, "superuser") : node.settings.postgresql.superuser.username};
+  Recovery recovery(node, arguments);
+  server.stop("immediate");  // of a command that was interrupted
+  if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
+  if (const std::string failure = failure_of([&] { recovery.fetch(server.data, {}); }); !failure.empty()) {
+    const bool is_occupied = failure.find("[040]") != std::string::npos;  // pgBackRest's code
+    const std::string advice = is_occupied
+                                   ? "a tablespace's directory has files, of an earlier drill or of a server "
+                                     "on this host: use another host, or move them away if no server runs on them. "
+                                   : "";
+    throw Failed(advice + failure);
+  }
+  const postgres::ConfigPaths paths{.data_directory = server.data};
+  std::string libraries;
+  for (const char* file : {"postgresql.conf", "postgresql.auto.conf"}) {
+    const std::string named =
+        postgres::written_parameter(postgres::read_config(server.data / file), "shared_preload_libraries");
+    if (!named.empty()) libraries = named;
+  }
+  // These name things of the lost host, and would win over the new node's own.
+  must(postgres::remove_from_auto_conf(
+      paths,
+      {"archive_mode", "archive_command", "archive_library", "ssl", "ssl_cert_file", "ssl_key_file", "ssl_ca_file",
+       "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", "ssl_passphrase_command", "hba_file", "ident_file",
+       "data_directory", "external_pid_file", "log_directory", "unix_socket_directories", "shared_preload_libraries"}));
+  if (is_drill) must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers"}));
+  model::ControlData control;
+  Words warnings;
+  const std::string failure = failure_of([&] {
+    recovery.replay(server, !is_drill);
+    control = control_of(server.bin_dir, server.data);
+    require_locales(server);
+    if (!is_drill && ends_of(recovery.tool().contents(control.system_id.text)) != arguments.at("ends"))
+      throw Failed(
+          "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
+          "--drill");
+    recovery.promote(server);
+    make_own_roles(node, server, {});
+    warnings = review_former_logins(server);
+    if (is_drill)
+      deactivate_cron_jobs(server);
+    else
+      std::ranges::copy(disable_subscriptions(server), std::back_inserter(warnings));
+  });
+  server.stop();
+  if (!failure.empty()) throw Failed(failure);
+  if (!is_drill && !text_at(arguments, "upgraded_to").empty()) recovery.tool().enrol_stopped(server.data);
+  // The agent would take it for this cluster's own.
+  if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
+    fs::rename(cached, server.data / setup::kFormerConfiguration);
+  // One that is missing here would keep the server from starting, and a drill's workers could reach the living cluster.
+  if (!libraries.empty())
+    warnings.push_back(
+        fmt::format("the former servers loaded {}, and the new one does not. If your tables or programs need them: "
+                    "install them, set shared_preload_libraries with `edit-config`, and restart",
+                    libraries));
+  return {{"settings", json::value_from(control.settings)},
+          {"parameters", json::value_from(room_for_wal_files_of(server.bin_dir, server.data))},
+          {"warnings", json::value_from(warnings)}};
+}
+
+json::object adopt(const Node& node, const json::object& /*arguments*/) {
+  const fs::path recovered = node.data() / setup::kRecoveredData;
+  if (!fs::exists(recovered))
+    throw Failed("nothing has been recovered here: run `create --from-backup` on a host without a node");
+  if (control_of(node.bin_dir(), recovered).cluster_state != "shut down")
+    throw Failed("the recovery in " + recovered.string() + " has not ended");
+  fs::permissions(node.data(), fs::status(recovered).permissions());
+  move_entries(recovered, node.data(), [](const fs::path&) { return true; });
+  fs::remove(recovered);
+  return {};
+}
+
+}  // namespace
+
+json::object run_step_of_first_node(std::string_view name, const Node& node, const json::object& arguments) {
+  for (const auto& [its_name, step] :
+       {std::pair("look", &look), {"plan", &plan_first}, {"recover", &recover}, {"adopt", &adopt}}) {
+    if (name == its_name) return step(node, arguments);
+  }
+  throw Failed("there is no such step");
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,225 @@
+#include "operations/steps/node.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/wait.h>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <csignal>
+#include <thread>
+
+#include "operations/steps/session.hpp"
+#include "postgres/files/data_directory.hpp"
+#include "postgres/formats/control_data.hpp"
+#include "postgres/formats/local_address.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/postmaster.hpp"
+#include "postgres/process/child.hpp"
+#include "system/file.hpp"
+#include "system/find_program.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// Of a log with levels: the error and its hints first, then the warnings, which often have the cause.
+std::string complaint_in(const std::string& said) {
+  std::string errors, warnings;
+  for (const auto written : postgres::lines_of(said)) {
+    const auto line = postgres::trim(written);
+    if (line.starts_with("ERROR: ") || (!errors.empty() && line.starts_with("HINT: "))) errors.append(line) += '\n';
+    if (line.starts_with("WARN: ")) warnings.append(line) += '\n';
+  }
+  return last_lines(errors.empty() ? said : errors + last_lines(warnings, 3), 10);
+}
+
+boost::asio::awaitable<bool> passes(const std::function<void()>* watch, std::string* objection) {
+  *objection = failure_of(*watch);
+  const bool has_passed = objection->empty();
+  co_return has_passed;
+}
+
+}  // namespace
+
+std::string failure_of(const std::function<void()>& work) {
+  try {
+    work();
+    return {};
+  } catch (const std::exception& failure) {
+    return failure.what();
+  }
+}
+
+std::string last_lines(std::string_view text, std::size_t count) {
+  Words lines;
+  for (const auto line : postgres::lines_of(text)) {
+    if (!postgres::trim(line).empty()) lines.emplace_back(postgres::trim(line));
+  }
+  if (lines.size() > count) lines.erase(lines.begin(), lines.end() - static_cast<std::ptrdiff_t>(count));
+  return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+std::string run(Words command, const Running& how) {
+  const std::string name = fs::path(command.front()).filename();
+  boost::asio::io_context io;
+  postgres::FileThreads threads(1);
+  postgres::ChildRequest request{.argv = std::move(command),
+                                 .environment = how.environment,
+                                 .working_directory = how.directory,
+                                 .on_error_line = how.on_error_line};
+  request.environment.emplace_back("LC_ALL=C");
+  std::string objection;
+  if (how.watch) request.may_go_on = [&](pid_t) { return passes(&how.watch, &objection); };
+  auto outcome = result_of(io, postgres::run_child(threads, std::move(request), postgres::deadline_in(how.limit)));
+  if (!outcome) throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error()));
+  if (!objection.empty()) throw Failed(objection);
+  if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
+  if (outcome->success()) return std::move(outcome->output);
+  throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status),
+                           complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
+}
+
+void run_into(const fs::path& file, Words command, const Running& how) {
+  const std::string name = fs::path(command.front()).filename(), complaints = file.string() + ".errors";
+  constexpr int kAnew = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC;
+  const system::Fd output(::open(file.c_str(), kAnew, 0600)), errors(::open(complaints.c_str(), kAnew, 0600));
+  if (!output || !errors) throw Failed("cannot write " + file.string());
+  Words environment = how.environment;
+  environment.emplace_back("LC_ALL=C");
+  const auto child = system::spawn({.argv = std::move(command),
+                                    .environment = postgres::environment_with(environment),
+                                    .working_directory = how.directory,
+                                    .redirections = {{1, output.get()}, {2, errors.get()}}});
+  if (!child)
+    throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, child.error().message()));
+  if (!must(system::wait_for_end(child->pidfd, how.limit))) {
+    must(system::send_signal(child->pidfd, SIGKILL));
+    throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
+  }
+  if (const system::ExitStatus status = must(system::try_reap(child->pidfd)).value(); !status.success())
+    throw Failed(fmt::format("{} {}: {}", name, system::describe(status),
+                             complaint_in(must(system::read_file(complaints, 1U << 24U)))));
+}
+
+Scratch::Scratch() {
+  std::string name = fs::temp_directory_path() / "matriarch-XXXXXX";
+  if (::mkdtemp(name.data()) == nullptr) throw Failed("cannot make " + name);
+  path_ = name;
+}
+
+Scratch::~Scratch() {
+  std::error_code left_to_the_system;
+  fs::remove_all(path_, left_to_the_system);
+}
+
+std::string shell_quoted(const std::string& word) {
+  return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
+}
+
+std::string sql_literal(const std::string& text) {
+  return "'" + boost::replace_all_copy(text, "'", "''") + "'";
+}
+
+std::vector<Words> ask(const Login& login, const std::string& sql, model::Milliseconds limit) {
+  return Session(login).ask(sql, limit);
+}
+
+void tell_progress(const std::string& text) {
+  static std::string told;
+  if (std::exchange(told, text) != text) fmt::print(stderr, "{}\n", postgres::one_line(text));
+}
+
+// A link is followed also while its target is moved aside.
+fs::path real_path(const fs::path& path) {
+  fs::path real = fs::weakly_canonical(path);
+  if (!real.has_filename()) real = real.parent_path();
+  return fs::is_symlink(real) ? real_path(real.parent_path() / fs::read_symlink(real)) : real;
+}
+
+fs::path work_directory(const model::Settings& settings) {
+  return real_path(settings.postgresql.data_dir) += ".operation";
+}
+
+// Data that cannot be looked at is not started either, and the agent says why.
+bool is_held(const model::Settings& settings) {
+  bool is_marked = false;
+  return failure_of([&] { is_marked = fs::exists(work_directory(settings) / "held"); }).empty() && is_marked;
+}
+
+std::string major_version_in(const fs::path& data) {
+  return std::string(postgres::trim(system::read_file(data / "PG_VERSION", 64).value_or("")));
+}
+
+fs::path Node::bin_dir() const {
+  if (!settings.postgresql.bin_dir.empty()) return settings.postgresql.bin_dir;
+  const auto found = system::find_program("postgres");
+  if (!found) throw Failed("postgres is not in the service's PATH: set postgresql.bin_dir");
+  return fs::canonical(*found).parent_path();
+}
+
+Login Node::login(const std::string& database) const {
+  postgres::PostmasterFile file = postgres::find_postmaster(data(), bin_dir() / "postgres").file;
+  file.major_version = postgres::look_at(data()).major_version;  // some options of a session depend on it
+  return postgres::unhurried_conninfo(settings, file, database);
+}
+
+Words Node::environment() const {
+  const Login variables{
+      {"host", "PGHOST"},       {"port", "PGPORT"},       {"user", "PGUSER"},     {"password", "PGPASSWORD"},
+      {"sslmode", "PGSSLMODE"}, {"sslcert", "PGSSLCERT"}, {"sslkey", "PGSSLKEY"}, {"sslrootcert", "PGSSLROOTCERT"},
+      {"options", "PGOPTIONS"}};
+  Words environment;
+  for (const auto& [keyword, value] : login()) {
+    if (variables.contains(keyword)) environment.push_back(variables.at(keyword) + "=" + value);
+  }
+  return environment;
+}
+
+Words Node::databases() const {
+  Words names;
+  for (const Words& row : ask(login(), "SELECT datname FROM pg_database WHERE datallowconn")) names.push_back(row[0]);
+  return names;
+}
+
+system::Fd Node::lock(const std::string& name) const {
+  system::Fd file(::open((run_directory / (name + ".lock")).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0) tell_progress("waiting for an earlier " + name + " to end");
+  if (::flock(file.get(), LOCK_EX) != 0) throw Failed("the run directory cannot be locked");
+  return file;
+}
+
+model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {
+  const auto control = postgres::parse_control_data(run({bin_dir / "pg_controldata", data}));
+  if (!control) throw Failed("pg_controldata cannot read " + data.string());
+  return *control;
+}
+
+Login labelled_lines(const std::string& text) {
+  Login lines;
+  for (const auto line : postgres::lines_of(text)) {
+    if (const auto colon = line.find(':'); colon != std::string_view::npos)
+      lines.emplace(line.substr(0, colon), postgres::trim(line.substr(colon + 1)));
+  }
+  return lines;
+}
+
+Login control_lines(const fs::path& bin_dir, const fs::path& data) {
+  return labelled_lines(run({bin_dir / "pg_controldata", data}));
+}
+
+bool server_runs(const fs::path& bin_dir, const fs::path& data) {
+  return postgres::find_postmaster(data, bin_dir / "postgres").postmaster.has_value();
+}
+
+void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode) {
+  if (server_runs(bin_dir, data)) run({bin_dir / "pg_ctl", "stop", "-D", data, "-m", mode, "-t", "120"});
+  // PostgreSQL takes any process of that number for a server: one that is not reaped yet, or another after a boot.
+  const auto is_stale = [&] {
+    const auto stale = postgres::find_postmaster(data, bin_dir / "postgres").stale;
+    if (stale && ::waitpid(*stale, nullptr, WNOHANG) == *stale) fs::remove(data / "postmaster.pid");  // our own child
+    return stale.has_value();
+  };
+  for (int looks = 0; looks < 100 && is_stale(); ++looks) std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  if (is_stale()) fs::remove(data / "postmaster.pid");
+}
+
+}  // namespace matriarch::operations

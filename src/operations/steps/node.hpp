@@ -1,0 +1,112 @@
+// This member, as a step sees it.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+#include <functional>
+
+#include "model/json_text.hpp"
+#include "model/postgres.hpp"
+#include "model/settings.hpp"
+#include "operations/model/vocabulary.hpp"
+#include "settings/local.hpp"
+#include "system/error.hpp"
+#include "system/fd.hpp"
+
+namespace matriarch::operations {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+using model::text_at;
+
+template <typename T, typename Error>
+T must(tl::expected<T, Error> result) {
+  if (!result) {
+    if constexpr (std::is_same_v<Error, std::string>)
+      throw Failed(result.error());
+    else
+      throw Failed(result.error().message());
+  }
+  if constexpr (!std::is_void_v<T>) return std::move(*result);
+}
+
+// Why `work` has failed; empty if it has not.
+std::string failure_of(const std::function<void()>& work);
+
+inline constexpr std::chrono::hours kLongestStep{24 * 7};
+
+struct Running {
+  Words environment = {};
+  std::string directory = "/";
+  model::Milliseconds limit = kLongestStep;
+  std::function<void(std::string_view)> on_error_line = {};
+  std::function<void()> watch = {};  // run() calls it every second; if it throws, the program is killed
+};
+// Returns its output. Throws Failed, with its last words.
+std::string run(Words command, const Running& how = {});
+// The same for output of any length.
+void run_into(const fs::path& file, Words command, const Running& how);
+std::string shell_quoted(const std::string& word);
+std::string last_lines(std::string_view text, std::size_t count);
+
+// NULL is an empty text.
+std::vector<Words> ask(const Login& login, const std::string& sql,
+                       model::Milliseconds limit = std::chrono::minutes(10));
+inline std::string ask_one(const Login& login, const std::string& sql) {
+  return ask(login, sql).at(0).at(0);
+}
+std::string sql_literal(const std::string& text);
+
+// The operator sees the latest.
+void tell_progress(const std::string& text);
+
+// A new directory among the temporary files, which goes with this object.
+class Scratch {
+ public:
+  Scratch();
+  Scratch(const Scratch&) = delete;
+  Scratch& operator=(const Scratch&) = delete;
+  ~Scratch();
+  const fs::path& path() const { return path_; }
+
+ private:
+  fs::path path_;
+};
+
+fs::path real_path(const fs::path& path);
+// Beside the data directory, on its file system.
+fs::path work_directory(const model::Settings& settings);
+bool is_held(const model::Settings& settings);
+// Of the data in that directory; empty: there is none.
+std::string major_version_in(const fs::path& data);
+
+struct Node {
+  model::Settings settings;
+  settings::LocalSource source;
+  fs::path run_directory;
+  std::function<std::string(std::uint64_t offset)> read_catalogs;  // of the primary; empty at their end
+  std::string why_files_are_closed = {};                           // to the API; empty: they are not
+
+  fs::path data() const { return real_path(settings.postgresql.data_dir); }
+  fs::path work() const { return work_directory(settings); }
+  fs::path bin_dir() const;
+  // At its own server, as the superuser.
+  Login login(const std::string& database = {}) const;
+  // The same for PostgreSQL's programs.
+  Words environment() const;
+  Words databases() const;
+  // Waits until no other step on this member has the lock of that name.
+  system::Fd lock(const std::string& name) const;
+};
+
+model::ControlData control_of(const fs::path& bin_dir, const fs::path& data);
+// All lines of pg_controldata, or of a program that prints like it, by their labels.
+Login control_lines(const fs::path& bin_dir, const fs::path& data);
+Login labelled_lines(const std::string& text);
+bool server_runs(const fs::path& bin_dir, const fs::path& data);
+// If one runs.
+void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode = "fast");
+
+}  // namespace matriarch::operations

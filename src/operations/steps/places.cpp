@@ -1,0 +1,223 @@
+#include "operations/steps/places.hpp"
+
+#include <unistd.h>
+
+#include "operations/steps/data_files.hpp"
+#include "postgres/files/data_directory.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// The note "aside" in the work directory is written before anything moves. It has the "version" of the data, the
+// "phase" that the moves are in, and "places": for each link, the directory that it leads to and where that one's
+// content goes.
+class Aside {
+ public:
+  Aside(const Node& node, const std::string& suffix)
+      : data_(node.data()), kept_(node.data() += suffix), file_(node.work() / "aside") {
+    if (fs::exists(file_)) note_ = json::parse(must(system::read_file(file_, 1U << 20U))).as_object();
+    if (text_at(note_, "suffix") == suffix) return;
+    auto links = links_of(data_);
+    if (is_anchored(data_ / "pg_wal")) links["pg_wal"] = real_path(data_ / "pg_wal");
+    json::object places;
+    for (const auto& [link, place] : links) {
+      const bool has_room_beside =
+          share_a_mount(place, place.parent_path()) && ::access(place.parent_path().c_str(), W_OK) == 0;
+      places[link] =
+          json::array{place.native(), has_room_beside ? place.native() + suffix : (place / suffix.substr(1)).native()};
+    }
+    note_ = {{"suffix", suffix}, {"version", major_version_in(data_)}, {"places", places}};
+  }
+
+  std::vector<fs::path> directories() const {
+    std::vector<fs::path> all{kept_};
+    for (const Place& place : places()) all.push_back(place.aside);
+    return all;
+  }
+
+  void move_out() {
+    if (phase() == "out") return;
+    enter("leaving");
+    if (!fs::exists(kept_)) fs::create_directory(kept_, data_);
+    for (const Place& place : places()) {
+      if (!fs::exists(place.home)) continue;  // of data that is damaged
+      must(system::make_private_directory(place.aside));
+      must(system::sync_path(place.aside.parent_path()));
+      move_entries(place.home, place.aside, [&](const fs::path& entry) { return is_of_server(place, entry); });
+    }
+    move_server_state(data_, kept_);
+    for (const Place& place : places()) point(kept_ / place.link, place.aside);
+    for (const fs::path& file : configuration_in(data_))
+      fs::copy_file(file, kept_ / file.filename(), fs::copy_options::overwrite_existing);
+    must(system::sync_path(kept_.parent_path()));
+    enter("out");
+  }
+
+  void move_back() {
+    if (phase().empty()) return;
+    if (phase() == "out") remove_newcomer();
+    enter("returning");
+    for (const Place& place : places()) {
+      move_entries(place.aside, place.home, [](const fs::path&) { return true; });
+      fs::remove(place.aside);
+      if (place.link == "pg_wal")
+        fs::remove(kept_ / place.link);
+      else if (fs::is_symlink(kept_ / place.link))
+        point(kept_ / place.link, place.home);
+    }
+    move_server_state(kept_, data_);
+    if (fs::exists(kept_)) {
+      for (const fs::path& file : configuration_in(kept_)) fs::remove(file);
+    }
+    std::error_code somebody_uses_it;
+    fs::remove(kept_, somebody_uses_it);
+    fs::remove(file_);
+  }
+
+ private:
+  struct Place {
+    std::string link;
+    fs::path home, aside;
+  };
+
+  std::vector<Place> places() const {
+    std::vector<Place> all;
+    for (const auto& [link, two] : note_.at("places").as_object())
+      all.push_back({link, two.at(0).as_string().c_str(), two.at(1).as_string().c_str()});
+    return all;
+  }
+
+  std::string phase() const { return text_at(note_, "phase"); }
+  void enter(const char* phase) {
+    note_["phase"] = phase;
+    must(system::write_atomically(file_, json::serialize(note_)));
+  }
+
+  bool is_of_server(const Place& place, const fs::path& entry) const {
+    return place.link == "pg_wal" ? is_wal_entry(entry.filename().native())
+                                  : is_tablespace_of(text_at(note_, "version"), entry.filename().native());
+  }
+
+  // All of ours has left, so whatever has one of its names came afterwards.
+  void remove_newcomer() const {
+    remove_tablespaces(data_);
+    for (const Place& place : places()) {
+      if (!fs::exists(place.aside)) continue;
+      for (const auto& entry : fs::directory_iterator(place.aside)) remove_ours(place.home / entry.path().filename());
+    }
+    remove_server_state(data_);
+  }
+
+  static std::vector<fs::path> configuration_in(const fs::path& directory) {
+    std::vector<fs::path> files;
+    for (const auto& entry : fs::directory_iterator(directory)) {
+      if (entry.path().extension() == ".conf" && entry.is_regular_file() && ::access(entry.path().c_str(), R_OK) == 0)
+        files.push_back(entry.path());
+    }
+    return files;
+  }
+
+  static void point(const fs::path& link, const fs::path& target) {
+    fs::remove(link);
+    fs::create_symlink(target, link);
+    must(system::sync_path(link.parent_path()));
+  }
+
+  fs::path data_, kept_, file_;
+  json::object note_;
+};
+
+// Release 0.2.0 renamed whole directories, and noted them in "places". The data directory has the empty name.
+void move_whole_directories_back(const Node& node, const std::string& suffix) {
+  const json::object places = json::parse(must(system::read_file(node.work() / "places", 1U << 20U))).as_object();
+  for (const auto& entry : places) {
+    const std::string place = text_at(places, entry.key());
+    if (!fs::exists(place + suffix)) continue;
+    remove_ours(place);
+    must(system::rename_durably(place + suffix, place));
+  }
+  for (const auto& [name, place] : places) {
+    if (name.empty()) continue;
+    const fs::path link = node.data() / std::string(name);
+    fs::remove(link);
+    fs::create_symlink(text_at(places, name), link);
+    must(system::sync_path(link.parent_path()));
+  }
+  fs::remove(node.work() / "places");
+}
+
+}  // namespace
+
+std::map<std::string, fs::path> links_of(const fs::path& data) {
+  std::map<std::string, fs::path> links;
+  if (fs::is_symlink(data / "pg_wal")) links["pg_wal"] = real_path(data / "pg_wal");
+  if (!fs::exists(data / "pg_tblspc")) return links;
+  for (const auto& entry : fs::directory_iterator(data / "pg_tblspc")) {
+    if (entry.is_symlink()) links[entry.path().lexically_relative(data)] = real_path(entry.path());
+  }
+  return links;
+}
+
+void require_renamable(const fs::path& directory) {
+  if (postgres::is_mount_point(directory))
+    throw Failed(directory.string() +
+                 " is a mount point, and cannot be renamed: move its content into a directory below it");
+  if (::access(directory.parent_path().c_str(), W_OK) != 0)
+    throw Failed(fmt::format("{} cannot be renamed: let PostgreSQL's user write to {}", directory.string(),
+                             directory.parent_path().string()));
+}
+
+void require_room(const fs::path& place, std::uint64_t bytes) {
+  constexpr std::uint64_t kForWal = 256U << 20U;
+  const std::uint64_t free = must(system::free_space(place));
+  if (free < bytes + kForWal)
+    throw Failed(fmt::format("{} has {} MB free, and {} MB are needed: make room", place.string(), free >> 20U,
+                             (bytes + kForWal) >> 20U));
+}
+
+std::uint64_t bytes_in(const fs::path& directory) {
+  std::uint64_t bytes = 0;
+  for (const auto& entry : fs::recursive_directory_iterator(directory, fs::directory_options::skip_permission_denied)) {
+    std::error_code is_no_file;
+    const auto size = entry.file_size(is_no_file);
+    if (!is_no_file) bytes += size;
+  }
+  return bytes;
+}
+
+void require_movable(const fs::path& data) {
+  if (!share_a_mount(data, data.parent_path()))
+    throw Failed(data.string() +
+                 " is a mount point: move its content into a directory below it, and name that as postgresql.data_dir");
+  if (::access(data.parent_path().c_str(), W_OK) != 0)
+    throw Failed(fmt::format("directories beside {} are needed: let PostgreSQL's user write to {}", data.string(),
+                             data.parent_path().string()));
+  require_no_mount_in_state(data);
+}
+
+std::vector<fs::path> places_aside(const Node& node, const std::string& suffix) {
+  return Aside(node, suffix).directories();
+}
+
+void move_aside(const Node& node, const std::string& suffix) {
+  if (fs::exists(node.work() / "places")) move_whole_directories_back(node, suffix);
+  Aside(node, suffix).move_out();
+}
+
+void move_back(const Node& node, const std::string& suffix) {
+  if (fs::exists(node.work() / "places")) move_whole_directories_back(node, suffix);
+  Aside(node, suffix).move_back();
+}
+
+void remove_tablespaces(const fs::path& data, const fs::path& spared) {
+  const std::string version = major_version_in(data);
+  for (const auto& [link, place] : links_of(data)) {
+    if (link == "pg_wal" || !fs::exists(place) || (!spared.empty() && fs::exists(spared / link))) continue;
+    for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(place), {})) {
+      if (is_tablespace_of(version, entry.filename().native())) remove_ours(entry);
+    }
+  }
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,30 @@
+// A server with a configuration of its own, which only PostgreSQL's user on this host can reach.
+#pragma once
+
+#include "operations/steps/backup_tool.hpp"
+
+namespace matriarch::operations {
+
+struct PrivateServer {
+  fs::path bin_dir, data;
+  fs::path home;  // for its socket, configuration and log
+  std::string user;
+
+  Login login(const std::string& database = "template1") const;
+  std::string psql_command() const;
+  // Its settings as a file, whose path is returned.
+  fs::path configure(Login settings) const;
+  // Returns its pidfd at once. These settings win over ALTER SYSTEM.
+  system::Fd launch(Login settings, const Words& environment = {}) const;
+  // Returns when it takes connections.
+  void start(Login settings) const;
+  std::string end_of_log() const;
+  void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
+};
+
+// With large WAL files, a server does not start on its defaults. These are the settings that initdb would write.
+Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data);
+// Reaps it then.
+bool has_ended(const system::Fd& child, model::Milliseconds within);
+
+}  // namespace matriarch::operations

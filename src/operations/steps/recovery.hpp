@@ -1,0 +1,60 @@
+// The one way from a repository to data: for `restore`, `--beside`, `verify`, `reinit` and `create --from-backup`.
+//
+// A recovery runs as a standby, which never ends by itself. It pauses at the planned end, and is promoted only after it
+// has been measured to stand there.
+#pragma once
+
+#include "operations/steps/backup_tool.hpp"
+#include "operations/steps/private_server.hpp"
+#include "operations/steps/recovery_plan.hpp"
+
+namespace matriarch::operations {
+
+class Recovery {
+ public:
+  // `aim` has the "system_id"; the target as "kind", "value", "on_timeline" and "of_backup"; if a cluster could be
+  // asked, its "timeline", "segment_size", "settings" and first "superuser"; and, once there is one, the "plan".
+  // Everything throws Failed.
+  Recovery(const Node& node, json::object aim);
+
+  // Reads the repository at the first call.
+  const Archive& archive();
+  const RecoveryPlan& plan();
+  BackupTool& tool() { return *tool_; }
+
+  // Into a directory of its own. With `tablespaces`, they go below that one.
+  void fetch(const fs::path& data, const fs::path& tablespaces) { tool_->restore(plan().backup, data, tablespaces); }
+  // Leaves the server paused at the end. It waits for as long as the recovery moves. With `keeps_wal`, what the server
+  // writes after its promotion waits for an archiver. Data that has been promoted is only started.
+  void replay(PrivateServer& server, bool keeps_wal);
+  // Whether a server runs there, and has come to the end and no further.
+  bool is_at_end(PrivateServer& server);
+  void promote(PrivateServer& server);
+
+  std::uint64_t room_for_others = 0;  // the replay is given up when its disk has fewer bytes free
+
+ private:
+  // Data of before the cluster's own superuser is opened as the first one: that changes `server.user`.
+  Words ask_as_superuser(PrivateServer& server, const std::string& sql) const;
+  Login settings_for(const PrivateServer& server, bool keeps_wal);
+
+  const Node& node_;
+  json::object aim_;
+  std::unique_ptr<BackupTool> tool_;
+  std::optional<Archive> archive_;
+  std::optional<RecoveryPlan> plan_;
+};
+
+bool has_been_promoted(const PrivateServer& server);
+// Makes the member's own data a standby's out of that backup. Files that are right stay, and so do the site's.
+void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup);
+// Without the history of the cluster's timeline, a restored standby would replay the archive past the place where that
+// has branched off. It asks for none before it has the primary or the archive.
+void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,
+                     model::Timeline timeline);
+// Takes back what a killed restore_own_data() has left, so that the state is in the data directory again.
+void give_up_restoring(const Node& node);
+// Sends what waits for the archiver in that stopped copy of the member's data.
+void push_waiting_wal(const Node& node, BackupTool& tool, const fs::path& copy);
+
+}  // namespace matriarch::operations

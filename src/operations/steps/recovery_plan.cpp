@@ -1,0 +1,444 @@
+#include "operations/steps/recovery_plan.hpp"
+
+#include <algorithm>
+#include <ranges>
+
+#include "model/timestamp.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+using model::Lsn;
+using model::WallTime;
+
+std::string time_text(WallTime time) {
+  return model::format_timestamp(time, {}, ' ');
+}
+
+// The commits next to a time.
+struct Around {
+  std::optional<Mark> before, after;
+};
+
+// The archive, along one timeline and its history.
+class Way {
+ public:
+  Way(const Archive& archive, Line line, const Target& target)
+      : archive_(&archive), target_(&target), line_(std::move(line)), end_(end_of_archive(archive.contents, line_)) {}
+
+  const Line& line() const { return line_; }
+  model::Timeline timeline() const { return line_.timeline; }
+  Lsn end() const { return end_; }
+  std::string file(Lsn start) const { return file_at(contents(), line_, start); }
+  bool has_file(Lsn start) const { return contents().wal_files.contains(file(start)); }
+  // Whether the other has all that this one has.
+  bool is_part_of(const Way& other) const { return timeline_before(line_, end_) == timeline_before(other.line_, end_); }
+
+  std::vector<Mark> marks(Lsn start, Mark::Kind kind) const {
+    if (!has_file(start)) return {};
+    Words files{file(start)};
+    if (has_file(contents().after(start))) files.push_back(file(contents().after(start)));
+    return archive_->read(files, kind);
+  }
+
+  // The last that `fits`, in the files from `low` to `high`.
+  std::optional<Mark> last(Mark::Kind kind, Lsn low, Lsn high, const std::function<bool(const Mark&)>& fits) const {
+    for (Lsn at = contents().start_of({high.value + contents().segment_size - 1}); at > contents().start_of(low);) {
+      at.value -= contents().segment_size;
+      for (const std::vector<Mark> found = marks(at, kind); const Mark& mark : found | std::views::reverse) {
+        if (fits(mark)) return mark;
+      }
+    }
+    return {};
+  }
+
+  std::optional<Mark> last_commit(Lsn low, Lsn high) const {
+    return last(Mark::Kind::kCommit, low, high, [&](const Mark& mark) { return mark.lsn >= low && mark.lsn < high; });
+  }
+
+  std::optional<Mark> first_commit(Lsn from) const {
+    for (Lsn at = contents().start_of(from); at < end_; at = contents().after(at)) {
+      for (const Mark& mark : marks(at, Mark::Kind::kCommit)) {
+        if (mark.lsn >= from) return mark;
+      }
+    }
+    return {};
+  }
+
+  // By halving, over the files between the two positions. Files without a commit are passed over.
+  Around around(WallTime time, Lsn from, Lsn to) const {
+    const std::uint64_t size = contents().segment_size;
+    Around found;
+    for (std::uint64_t low = from.value / size, high = to.value / size; low < high;) {
+      const std::uint64_t middle = (low + high) / 2;
+      std::uint64_t next = middle;
+      std::vector<Mark> commits;
+      while (commits.empty() && next < high) commits = marks({size * next++}, Mark::Kind::kCommit);
+      const auto later = std::ranges::find_if(commits, [&](const Mark& mark) { return mark.time > time; });
+      if (later != commits.end()) found.after = *later;
+      if (later != commits.begin()) found.before = *std::prev(later);
+      if (later == commits.begin())
+        high = middle;
+      else if (later == commits.end())
+        low = next;
+      else
+        break;
+    }
+    return found;
+  }
+
+  // Whether a restore has begun a timeline between the two. Only such a one follows after a leap in time.
+  bool has_restore_between(Lsn from, Lsn to) const {
+    Lsn lowest{UINT64_MAX};
+    for (const model::HistoryLine& entry : line_.history | std::views::reverse) {
+      if (entry.lsn > lowest) continue;  // was given up itself
+      lowest = entry.lsn;
+      if (entry.lsn >= from && entry.lsn <= to && !entry.reason.starts_with("no recovery target")) return true;
+    }
+    return false;
+  }
+
+  // Those that may be used, the oldest first.
+  std::vector<Backup> backups() const {
+    std::vector<Backup> fit = contents().backups;
+    std::erase_if(fit, [&](const Backup& one) {
+      const bool is_wanted =
+          target_->backup.empty() ? one.flaw().empty() : one.label == target_->backup && one.lacks.empty();
+      return !is_wanted || !is_on_the_way(line_, one);
+    });
+    return fit;
+  }
+
+  Backup newest_backup(const std::function<bool(const Backup&)>& precedes) const {
+    const std::vector<Backup> fit = backups();
+    for (const Backup& one : fit | std::views::reverse) {
+      if (precedes(one)) return one;
+    }
+    for (const Backup& one : contents().backups | std::views::reverse) {
+      if (!is_on_the_way(line_, one) || !precedes(one) || one.flaw().empty()) continue;
+      throw Failed(
+          fmt::format("the backup {} would be needed, but {}{}", one.label, one.flaw(),
+                      one.lacks.empty() ? fmt::format(". To use it all the same: --backup {}", one.label) : ""));
+    }
+    if (fit.empty())
+      throw Failed(fmt::format("the repository has no backup{} that leads to timeline {}: see `backup list`",
+                               target_->backup.empty() ? "" : " " + target_->backup, timeline()));
+    throw Failed(fmt::format("{} is before the {} backup, which ended at {} ({})", target_->value,
+                             target_->backup.empty() ? "oldest" : "named", time_text(fit.front().ended),
+                             fit.front().stop));
+  }
+
+  // The archive has stopped short of the target, at `reach`.
+  [[noreturn]] void refuse(const Backup& backup, Lsn reach) const {
+    if (reach < backup.stop)
+      throw Failed(fmt::format("the archive lacks {}, without which the backup {} is of no use: name an earlier target",
+                               file(reach), backup.label));
+    const auto commit = last_commit(backup.start, reach);
+    const std::string instead =
+        fmt::format("{}To go as far as it leads: --to {}",
+                    commit ? "The last commit before that is of " + time_text(commit->time) + ". " : "", reach);
+    if (reach < end_)
+      throw Failed(fmt::format("the archive lacks {}, which is needed after the backup {}. {}", file(reach),
+                               backup.label, instead));
+    throw BeyondArchive(fmt::format("the archive ends before {}, and may lack commits up to {}. {}", file(reach),
+                                    target_->value, instead));
+  }
+
+  RecoveryPlan plan(const Backup& backup, const std::optional<Mark>& last_record) const {
+    RecoveryPlan plan{backup, line_, {}, {}, std::max(contents().highest_number(), archive_->present)};
+    if (last_record && last_record->lsn >= backup.stop) plan.last_record = last_record->lsn;
+    if (const auto commit = last_commit(backup.stop, {plan.last_record.value + 1})) plan.last_commit = commit->time;
+    if (backup.has_damaged_pages)
+      plan.remarks.emplace_back("That backup has damaged pages, and the data will have them too.");
+    return plan;
+  }
+
+  // With every record that begins before `position`, as far as the file with its last byte has them whole.
+  RecoveryPlan up_to(Lsn position) const {
+    const Backup backup = newest_backup([&](const Backup& one) { return one.stop <= position; });
+    if (const Lsn reach = reach_from(contents(), line_, backup.start); reach < position) refuse(backup, reach);
+    return plan(backup,
+                last(Mark::Kind::kAny, backup.stop, position, [&](const Mark& mark) { return mark.lsn < position; }));
+  }
+
+  const Contents& contents() const { return archive_->contents; }
+
+ private:
+  const Archive* archive_;
+  const Target* target_;
+  Line line_;
+  Lsn end_;
+};
+
+// Where a time lies on one way.
+struct Place {
+  Place(Way on, WallTime time)
+      : way(std::move(on)),
+        backup(way.newest_backup([&](const Backup& one) { return one.ended <= time; })),
+        reach(reach_from(way.contents(), way.line(), backup.start)),
+        commits(way.around(time, backup.start, reach)) {
+    // A backup's end is known to the second.
+    const auto is_later = [&](const Backup& one) {
+      return one.ended - std::chrono::seconds(1) > time && one.stop <= reach;
+    };
+    is_passed = commits.after || (commits.before && commits.before->time == time) ||
+                std::ranges::any_of(way.backups(), is_later);
+  }
+
+  // Behind what the recovery replays.
+  Lsn position() const { return std::max(backup.stop, {commits.before.value_or(Mark{}).lsn.value + 1}); }
+  WallTime time() const {
+    return commits.before && commits.before->lsn >= backup.stop ? commits.before->time : backup.ended;
+  }
+  bool is_in_a_leap() const {
+    return way.has_restore_between(position(), commits.after ? commits.after->lsn : Lsn{UINT64_MAX});
+  }
+
+  RecoveryPlan plan() const {
+    if (reach < backup.stop || !is_passed) way.refuse(backup, reach);
+    return way.plan(backup, commits.before);
+  }
+
+  Way way;
+  Backup backup;
+  Lsn reach;
+  Around commits;
+  bool is_passed = false;  // the archive shows that no commit is missing up to that time
+};
+
+class Planner {
+ public:
+  Planner(const Archive& archive, const Target& target) : archive_(archive), target_(target) {
+    std::vector<Way> all;
+    for (const Line& line : archive.lines) {
+      // One above the cluster's own is somebody else's.
+      if (archive.present.value == 0 || line.timeline <= archive.present) all.emplace_back(archive, line, target);
+    }
+    for (const Way& way : all) {
+      const bool has_own_wal = way.end().known() && timeline_before(way.line(), way.end()) == way.timeline();
+      const auto goes_on = [&](const Way& other) {
+        return other.timeline() > way.timeline() && other.end() >= way.end() && way.is_part_of(other);
+      };
+      if (has_own_wal && std::ranges::none_of(all, goes_on)) branches_.push_back(way);
+    }
+    // No recovery leads to a former one without a backup, as to that of before there was an archive.
+    const auto is_out_of_reach = [&, newest = branches_.empty() ? model::Timeline{}
+                                                                : branches_.back().timeline()](const Way& way) {
+      return way.timeline() != newest && std::ranges::none_of(archive.contents.backups, [&](const Backup& one) {
+               return is_on_the_way(way.line(), one);
+             });
+    };
+    std::erase_if(branches_, is_out_of_reach);
+  }
+
+  RecoveryPlan plan() const {
+    const Way way = chosen_way();
+    RecoveryPlan plan = target_.kind == "time"
+                            ? to_time_of_this_system(way, model::parse_timestamp(target_.value).value())
+                        : target_.kind == "lsn"  ? way.up_to(model::parse_lsn(target_.value).value())
+                        : target_.kind == "name" ? to_name(way)
+                                                 : to_the_end(way);
+    if (archive_.present.value != 0 || target_.timeline.value != 0) return plan;
+    for (const Way& other : branches_) {
+      if (other.timeline() != plan.line.timeline)
+        plan.remarks.push_back(
+            fmt::format("It leaves out {}. For that one: --timeline {}", describe(other), other.timeline()));
+    }
+    return plan;
+  }
+
+  Way way_of(model::Timeline timeline) const {
+    const auto line = std::ranges::find(archive_.lines, timeline, &Line::timeline);
+    return {archive_, line == archive_.lines.end() ? Line{timeline, {}} : *line, target_};
+  }
+
+ private:
+  Lsn oldest() const { return archive_.contents.backups.empty() ? Lsn{} : archive_.contents.backups.front().start; }
+
+  std::string describe(const Way& way) const {
+    const auto commit = way.last_commit(oldest(), way.end());
+    return fmt::format("timeline {}{}", way.timeline(),
+                       commit ? ", whose last commit is of " + time_text(commit->time) : "");
+  }
+
+  [[noreturn]] void ask_for_timeline(const std::string& why, const Way& one, const Way& other) const {
+    throw Failed(
+        fmt::format("{}, as when somebody has tried a restore with archiving on. Choose with --timeline:\n  {}\n  {}",
+                    why, describe(one), describe(other)));
+  }
+
+  Way chosen_way() const {
+    const auto is_there = [&](model::Timeline timeline) { return archive_.contents.timelines().contains(timeline); };
+    if (target_.timeline.value == 0) return is_there(archive_.present) ? way_of(archive_.present) : newest_way();
+    if (!is_there(target_.timeline))
+      throw Failed(fmt::format("the repository has no timeline {}: it has {}", target_.timeline,
+                               fmt::join(archive_.contents.timelines(), ", ")));
+    return way_of(target_.timeline);
+  }
+
+  // A failover or restore begins its timeline when the one before has ended. Two that were written to at the same time
+  // are of two clusters, and only the operator knows which is the real one.
+  Way newest_way() const {
+    if (branches_.empty()) throw Failed("the repository has no WAL of this cluster");
+    const Way& newest = branches_.back();
+    for (const Way& other : branches_) {
+      if (&other == &newest) continue;
+      const Lsn fork = fork_of(other.line(), newest.line());
+      const auto its_last = other.last_commit(fork, other.end());
+      const auto our_first = its_last ? newest.first_commit(fork) : std::nullopt;
+      if (its_last && (!our_first || its_last->time > our_first->time))
+        ask_for_timeline("two servers have archived at the same time", other, newest);
+    }
+    return newest;
+  }
+
+  static Lsn fork_of(const Line& one, const Line& other) {
+    Lsn fork{UINT64_MAX};
+    for (const Line* line : {&one, &other}) {
+      for (const model::HistoryLine& entry : line->history) {
+        const Lsn beyond{entry.lsn.value + 1};
+        if (timeline_before(one, beyond) != timeline_before(other, beyond)) fork = std::min(fork, entry.lsn);
+      }
+    }
+    return fork.value == UINT64_MAX ? Lsn{} : fork;
+  }
+
+  static RecoveryPlan to_the_end(const Way& way) {
+    return way.up_to(std::max(way.end(), way.newest_backup([](const Backup&) { return true; }).stop));
+  }
+
+  RecoveryPlan to_name(const Way& way) const {
+    const auto is_it = [&](const Mark& mark) { return mark.name == target_.value; };
+    const auto find_on = [&](const Way& one, Lsn from) {
+      return one.last(Mark::Kind::kRestorePoint, from, one.end(), is_it);
+    };
+    if (const auto point = find_on(way, oldest())) return way.up_to({point->lsn.value + 1});
+    for (const Way& other : branches_) {
+      if (other.timeline() != way.timeline() && find_on(other, std::max(oldest(), fork_of(way.line(), other.line()))))
+        throw Failed(
+            fmt::format("the restore point '{0}' is not on timeline {1}, but on {2}. To go there: --timeline {2}",
+                        target_.value, way.timeline(), other.timeline()));
+    }
+    throw Failed(
+        fmt::format("the archive has no restore point named '{}'. A time is written as in '2030-05-29 14:32:00+02'",
+                    target_.value));
+  }
+
+  // An upgrade begins another system, and its rollback returns to this one as it was before.
+  void refuse_other_system(WallTime after, WallTime time) const {
+    const auto is_between = [&](WallTime ended) { return after < ended && ended <= time; };
+    if (target_.backup.empty() && std::ranges::any_of(archive_.contents.ends_of_other_systems_backups, is_between))
+      throw Failed(fmt::format(
+          "at {} the cluster ran another major version of PostgreSQL. For that data, use `create --from-backup --drill "
+          "--to` on a host that has those programs",
+          target_.value));
+  }
+
+  RecoveryPlan to_time_of_this_system(const Way& way, WallTime time) const {
+    const std::vector<Backup>& own = archive_.contents.backups;
+    if (own.empty() || own.front().ended > time) refuse_other_system(WallTime::min(), time);
+    RecoveryPlan plan = to_time(way, time);
+    refuse_other_system(plan.last_commit.value_or(plan.backup.ended), time);
+    return plan;
+  }
+
+  // Between the last commit that a restore has kept and the first after it lies the time of what it gave up.
+  RecoveryPlan to_time(const Way& way, WallTime time) const {
+    const auto has_backup = [&](const Way& one) {
+      return std::ranges::any_of(one.backups(), [&](const Backup& backup) { return backup.ended <= time; });
+    };
+    const std::optional<Place> own = has_backup(way) ? std::optional<Place>(std::in_place, way, time) : std::nullopt;
+    const bool is_in_a_leap = own ? own->is_in_a_leap() : way.has_restore_between({}, way.end());
+    std::optional<Place> best;
+    for (const Way& other : branches_) {
+      if (target_.timeline.value != 0 || !is_in_a_leap || other.timeline() >= way.timeline() || !has_backup(other))
+        continue;
+      Place place(other, time);
+      if (place.is_in_a_leap() || (own && place.time() <= own->time())) continue;
+      if (best && best->is_passed && place.is_passed && best->time() != place.time())
+        ask_for_timeline("two timelines were written to at that time", best->way, other);
+      if (!best || std::pair(place.is_passed, place.time()) > std::pair(best->is_passed, best->time()))
+        best = std::move(place);
+    }
+    if (!best) return (own ? *own : Place(way, time)).plan();
+    // It has ended, so nothing more will come.
+    const bool has_ended = !best->is_passed && best->reach >= best->way.end();
+    best->is_passed = best->is_passed || has_ended;
+    RecoveryPlan plan = best->plan();
+    plan.remarks.push_back(fmt::format("An earlier restore had given that timeline up{}.",
+                                       has_ended ? ", and the archive has no later commit of it" : ""));
+    return plan;
+  }
+
+  const Archive& archive_;
+  const Target& target_;
+  std::vector<Way> branches_;  // the ways that no other continues, the oldest first
+};
+
+}  // namespace
+
+std::string RecoveryPlan::says() const {
+  const std::string end = !last_record.known()
+                              ? fmt::format("the end of that backup, at {}", time_text(backup.ended))
+                              : fmt::format("{}, {}", last_record,
+                                            last_commit ? "with the last commit at " + time_text(*last_commit)
+                                                        : "with no commit after the backup");
+  return fmt::format("The recovery takes the backup {} and timeline {}, up to {}.{}{}", backup.label, line.timeline,
+                     end, remarks.empty() ? "" : "\n", fmt::join(remarks, "\n"));
+}
+
+RecoveryPlan plan_recovery(const Archive& archive, const Target& target) {
+  return Planner(archive, target).plan();
+}
+
+Backup backup_for_standby(const Archive& archive) {
+  const Target present;
+  const Way way = Planner(archive, present).way_of(archive.present);
+  Backup backup = way.newest_backup([](const Backup&) { return true; });
+  if (const std::string gap = gap_after(archive.contents, way.line(), backup); !gap.empty())
+    throw Failed(fmt::format("the archive lacks {}, which is needed after the backup {}", gap, backup.label));
+  return backup;
+}
+
+bool makes_a_tablespace(const Archive& archive, const RecoveryPlan& plan) {
+  const Target any;
+  const Lsn end = std::max(plan.backup.stop, {plan.last_record.value + 1});
+  return Way(archive, plan.line, any)
+      .last(Mark::Kind::kNewTablespace, plan.backup.start, end,
+            [&](const Mark& mark) { return mark.lsn >= plan.backup.start && mark.lsn < end; })
+      .has_value();
+}
+
+json::object to_json(const RecoveryPlan& plan) {
+  json::array history;
+  for (const model::HistoryLine& entry : plan.line.history)
+    history.push_back(json::array{entry.timeline.value, entry.lsn.value});
+  return {{"backup", plan.backup.label},
+          {"bytes", plan.backup.bytes},
+          {"backup_start", plan.backup.start.value},
+          {"backup_stop", plan.backup.stop.value},
+          {"timeline", plan.line.timeline.value},
+          {"history", history},
+          {"last_record", plan.last_record.value},
+          {"last_commit", plan.last_commit ? time_text(*plan.last_commit) : ""},
+          {"highest_number", plan.highest_number.value},
+          {"says", plan.says()}};
+}
+
+RecoveryPlan plan_from(const json::object& document) {
+  const auto number = [&](const char* key) { return document.at(key).to_number<std::uint64_t>(); };
+  const auto timeline = [](const json::value& value) { return model::Timeline{value.to_number<std::uint32_t>()}; };
+  RecoveryPlan plan{{.label = text_at(document, "backup"),
+                     .start = {number("backup_start")},
+                     .stop = {number("backup_stop")},
+                     .bytes = number("bytes")},
+                    {timeline(document.at("timeline")), {}},
+                    {number("last_record")},
+                    model::parse_timestamp(text_at(document, "last_commit")),
+                    timeline(document.at("highest_number"))};
+  for (const json::value& entry : document.at("history").as_array())
+    plan.line.history.push_back({.timeline = timeline(entry.at(0)), .lsn = {entry.at(1).to_number<std::uint64_t>()}});
+  return plan;
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,65 @@
+// Which backup, which timeline and which end a recovery takes. Pure, but for the WAL that it asks to have read.
+//
+// The end is always one record of WAL, or the backup's own end. PostgreSQL's own targets would not do: for a time it
+// replays up to the next commit, which may be that of the DROP DATABASE, and for the rest it cannot tell the end of an
+// archive from its failure.
+#pragma once
+
+#include "operations/steps/node.hpp"
+#include "operations/steps/recoverable.hpp"
+
+namespace matriarch::operations {
+
+// As the operator has asked for it.
+struct Target {
+  std::string kind;  // "time", "lsn", "name"; empty: the end of the archive
+  std::string value;
+  model::Timeline timeline = {};  // 0: that of the cluster at the target
+  std::string backup = {};        // empty: the newest sound one before the target
+};
+
+// A record of WAL.
+struct Mark {
+  enum class Kind { kAny, kCommit, kRestorePoint, kNewTablespace };
+  model::Lsn lsn;
+  model::WallTime time = {};  // of a commit
+  std::string name = {};      // of a restore point
+};
+// The records of that kind which begin in the first file. The second, if any, is the next: the last may end there.
+using WalReader = std::function<std::vector<Mark>(const Words& files, Mark::Kind kind)>;
+
+struct Archive {
+  Contents contents;
+  std::vector<Line> lines;  // of its timelines
+  model::Timeline present;  // of the cluster; 0: there is none to ask
+  WalReader read;
+};
+
+struct RecoveryPlan {
+  Backup backup;
+  Line line;
+  model::Lsn last_record;  // 0: it ends with the backup
+  std::optional<model::WallTime> last_commit;
+  model::Timeline highest_number;  // a new timeline gets one above it
+  Words remarks = {};
+
+  // For the operator, in whole sentences.
+  std::string says() const;
+};
+
+// The target may lie in WAL that a primary has not archived yet.
+struct BeyondArchive : Failed {
+  using Failed::Failed;
+};
+
+// Throws Failed, with what else could be asked for.
+RecoveryPlan plan_recovery(const Archive& archive, const Target& target);
+// For a standby of `archive.present`, which goes on by streaming. Reads no WAL.
+Backup backup_for_standby(const Archive& archive);
+bool makes_a_tablespace(const Archive& archive, const RecoveryPlan& plan);
+
+// As steps pass it on.
+json::object to_json(const RecoveryPlan& plan);
+RecoveryPlan plan_from(const json::object& document);
+
+}  // namespace matriarch::operations

@@ -1,0 +1,34 @@
+#include "operations/steps/session.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+template <typename T>
+T answer_to(boost::asio::io_context& io, boost::asio::awaitable<postgres::QueryResult<T>> work) {
+  postgres::QueryResult<T> answer = result_of(io, std::move(work));
+  if (!answer) throw QueryFailed(answer.error().what, answer.error().sqlstate);
+  return std::move(*answer);
+}
+
+}  // namespace
+
+Session::Session(const Login& login)
+    : connection_(answer_to(io_, postgres::Connection::open(login, postgres::deadline_in(std::chrono::seconds(10))))) {}
+
+std::vector<Words> Session::ask(const std::string& sql, model::Milliseconds limit) {
+  std::vector<Words> texts;
+  for (const auto& row : answer_to(io_, connection_->query(sql, postgres::deadline_in(limit)))) {
+    Words& cells = texts.emplace_back();
+    for (const auto& cell : row) cells.push_back(cell.value_or(""));
+  }
+  return texts;
+}
+
+Words column_of(const std::vector<Words>& rows) {
+  Words values;
+  values.reserve(rows.size());
+  for (const Words& row : rows) values.push_back(row.at(0));
+  return values;
+}
+
+}  // namespace matriarch::operations

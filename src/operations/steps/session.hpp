@@ -1,0 +1,52 @@
+// A connection that outlasts one statement: for locks, temporary slots, and where the kind of an error matters.
+#pragma once
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+
+#include "operations/model/vocabulary.hpp"
+#include "postgres/connection/connection.hpp"
+
+namespace matriarch::operations {
+
+// Blocks until it has ended.
+template <typename T>
+T result_of(boost::asio::io_context& io, boost::asio::awaitable<T> work) {
+  T result;
+  boost::asio::co_spawn(io, std::move(work), [&](const std::exception_ptr& thrown, T given) {
+    if (thrown) std::rethrow_exception(thrown);
+    result = std::move(given);
+  });
+  io.restart();
+  io.run();
+  return result;
+}
+
+struct QueryFailed : Failed {
+  QueryFailed(const std::string& what, std::string state) : Failed(what), sqlstate(std::move(state)) {}
+  std::string sqlstate;  // empty: it was not the server that refused
+};
+
+class Session {
+ public:
+  explicit Session(const Login& login);
+
+  // NULL is an empty text. Throws QueryFailed.
+  std::vector<Words> ask(const std::string& sql, model::Milliseconds limit = std::chrono::minutes(10));
+  std::string ask_one(const std::string& sql) { return ask(sql).at(0).at(0); }
+  // For what the agent does on a connection of its own. Throws Failed.
+  postgres::Connection& connection() { return *connection_; }
+  template <typename Outcome>
+  void await(boost::asio::awaitable<Outcome> work) {
+    if (const Outcome outcome = result_of(io_, std::move(work)); !outcome) throw Failed(outcome.error().what);
+  }
+
+ private:
+  boost::asio::io_context io_;
+  std::unique_ptr<postgres::Connection> connection_;
+};
+
+// The first value of each row.
+Words column_of(const std::vector<Words>& rows);
+
+}  // namespace matriarch::operations

@@ -1,0 +1,49 @@
+#include "operations/steps/stopping.hpp"
+
+#include "operations/steps/local_site.hpp"
+#include "postgres/formats/local_address.hpp"
+#include "postgres/observe.hpp"
+#include "postgres/postmaster.hpp"
+#include "postgres/stop.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// False: no server runs.
+boost::asio::awaitable<bool> watch_server(std::shared_ptr<postgres::Site> site) {
+  co_await postgres::look_at_directory(*site);
+  postgres::Found found = co_await postgres::look_for_postmaster(*site);
+  if (!found.postmaster || !postgres::follow_postmaster(site, *found.postmaster)) co_return false;
+  found.file.major_version = site->major_version();
+  site->session.point_to(postgres::local_conninfo(*site->settings, found.file, "stop"));
+  const auto answered = co_await postgres::query_status(site, postgres::deadline_in(std::chrono::seconds(2)));
+  if (!answered) site->warn("the server is stopped without knowing its clients: " + answered.error().what);
+  co_return true;
+}
+
+}  // namespace
+
+void stop_promptly(const Node& node, const Words& members, const std::function<void()>& last_act) {
+  LocalSite local(node);
+  const auto cluster = std::make_shared<model::Cluster>();
+  for (const std::string& name : members) cluster->members.try_emplace(model::MemberName(name));
+  local.site()->cluster = cluster;
+  if (local.finish(watch_server(local.site()))) {
+    last_act();
+    postgres::StopOptions options;
+    options.request.leaves_archiving = true;
+    const auto stopped = local.finish(postgres::stop_server(local.site(), std::move(options)));
+    if (!stopped) throw Failed(stopped.error().what);
+  }
+  stop_server(node.bin_dir(), node.data());  // only clears what a killed server has left
+}
+
+json::object where_it_stopped(const Node& node) {
+  if (!fs::exists(node.data() / "global/pg_control")) return {{"state", "without data"}, {"checkpoint", ""}};
+  model::ControlData control;
+  const std::string failure = failure_of([&] { control = control_of(node.bin_dir(), node.data()); });
+  if (!failure.empty()) return {{"state", failure}, {"checkpoint", ""}};
+  return {{"state", control.cluster_state}, {"checkpoint", model::format_lsn(control.checkpoint_lsn)}};
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,170 @@
+// A member's file during `store move`: it gets the next store beside the one in use, and loses one of them at the end.
+#include <algorithm>
+#include <set>
+
+#include "model/json_merge.hpp"
+#include "operations/steps/steps.hpp"
+#include "settings/effective.hpp"
+#include "settings/store_section.hpp"
+#include "setup/own_files.hpp"
+#include "setup/yaml_edit.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// A comment keeps the section of a store that was left, for the way back.
+std::string former_mark(const std::string& section) {
+  return fmt::format("# before `store move`, {}: ", section);
+}
+
+std::string former_line(const std::string& text, const std::string& section) {
+  const std::size_t at = text.find(former_mark(section));
+  return at == std::string::npos ? "" : text.substr(at, text.find('\n', at) - at);
+}
+
+json::object former_section(const std::string& text, const std::string& section) {
+  const auto former = model::read_json(former_line(text, section).erase(0, former_mark(section).size()));
+  return former && former->is_object() ? former->get_object() : json::object();
+}
+
+struct StoreFile {
+  std::string path;
+  setup::Result<std::string> text;  // the error: why it is not ours to write
+};
+
+StoreFile store_file(const Node& node, const settings::Loaded& loaded) {
+  const std::string in_use = settings::store_section_of(loaded.raw), path = setup::home_of(node.source, loaded, in_use);
+  if (!node.why_files_are_closed.empty()) return {path, tl::unexpected(node.why_files_are_closed)};
+  for (const auto& [key, origin] : loaded.origins) {
+    const std::string top = key.substr(0, key.find('.'));
+    const bool is_of_a_store =
+        top == in_use || top == settings::store_section_of(loaded.other) || top == settings::kNextStore;
+    if (is_of_a_store && setup::home_of(node.source, loaded, key) != path)
+      return {path, tl::unexpected(fmt::format("{} is set in {}", key, origin))};
+  }
+  auto text = setup::read_own_configuration(node.source, path);
+  if (text && !setup::without_section(setup::with_sections(*text, {{"trial", 1}}).value_or(""), in_use))
+    return {path, tl::unexpected(std::string("its YAML cannot be changed line by line"))};
+  return {path, std::move(text)};
+}
+
+json::array readers_of_stores() {
+  std::set<std::string> found;
+  for (const auto& process : fs::directory_iterator("/proc")) {
+    const std::string name = system::read_file(process.path() / "comm", 64).value_or("");
+    for (const std::string reader : {"vip-manager", "confd", "consul-template"}) {
+      if (name == reader + "\n") found.insert(reader);
+    }
+  }
+  return json::array(found.begin(), found.end());
+}
+
+// As it was, where this member has had one.
+std::string embedded_address(const Node& node, const StoreFile& file, json::object tree) {
+  tree.erase(settings::store_section_of(tree));
+  tree["embedded"] = former_section(file.text.value_or(""), "embedded");
+  const auto made = settings::make_settings(tree, {.store = node.settings.dynamic.document});
+  const auto& [host, port] = std::get<model::EmbeddedStoreSettings>(made.settings.store).advertise;
+  return fmt::format("{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", port);
+}
+
+// Anybody may ask: no secrets.
+json::object describe_stores(const Node& node, const json::object& /*arguments*/) {
+  const settings::Loaded loaded = settings::load(node.source);
+  const StoreFile file = store_file(node, loaded);
+  return {{"in_use", settings::store_section_of(loaded.raw)},
+          {"other", settings::store_section_of(loaded.other)},
+          {"file", file.path},
+          {"not_ours", file.text ? "" : file.text.error()},
+          {"address", embedded_address(node, file, loaded.raw)},
+          {"readers", readers_of_stores()}};
+}
+
+void check_next_store(const Node& node, const json::object& tree) {
+  const auto made = settings::make_settings(tree, {.store = node.settings.dynamic.document});
+  for (const auto& complaint : made.complaints) {
+    const bool is_a_slip = complaint.about == settings::Complaint::About::kUnknownKey &&
+                           complaint.path.starts_with(settings::store_section_of(tree) + ".");
+    if (is_a_slip)
+      throw Failed(fmt::format("{} is not a known key; {}", complaint.path,
+                               complaint.right.empty() ? "see docs/configuration.md" : complaint.right));
+    if (complaint.severity == settings::Severity::kError)
+      throw Failed(settings::to_sentence(complaint) + " (--set KEY=VALUE gives the new section a key)");
+  }
+  const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&made.settings.store);
+  if (embedded != nullptr && fs::exists(embedded->data_dir) && !fs::is_empty(embedded->data_dir))
+    throw Failed(embedded->data_dir + " is left from an earlier store: move it away");
+}
+
+// Several keys can name the servers, and one hides another.
+void set_keys(json::object& section, const json::object& keys) {
+  constexpr std::array kOfServers{"host",          "hosts",      "url",   "proxy",     "srv",
+                                  "discovery_srv", "srv_domain", "peers", "peers_file"};
+  if (std::ranges::any_of(kOfServers, [&](const char* key) { return keys.contains(key); })) {
+    for (const char* key : kOfServers) section.erase(key);
+  }
+  model::merge_patch(section, keys);
+}
+
+// What "set" says counts above what this file had for that store before. Certificates of then need no secret.
+json::object next_section(const Node& node, const settings::Loaded& loaded, const json::object& arguments) {
+  const std::string to = text_at(arguments, "to"), from = settings::store_section_of(loaded.raw);
+  json::object section = former_section(must(store_file(node, loaded).text), to);
+  if (section.empty() && from == "etcd" && to == "etcd3") section = loaded.raw.at(from).as_object();
+  set_keys(section, arguments.at("set").as_object());
+  if (section.contains("certfile")) section.erase("secret");
+  json::object tree = loaded.raw;
+  tree.erase(from);
+  tree[to] = section;
+  check_next_store(node, tree);
+  return section;
+}
+
+json::object try_next_store(const Node& node, const json::object& arguments) {
+  return settings::without_secret_values(
+      {{text_at(arguments, "to"), next_section(node, settings::load(node.source), arguments)}});
+}
+
+json::object add_next_store(const Node& node, const json::object& arguments) {
+  const settings::Loaded loaded = settings::load(node.source);
+  if (!loaded.other.empty()) return {};
+  const StoreFile file = store_file(node, loaded);
+  const std::string to = text_at(arguments, "to"), text = must(file.text);
+  const auto changed =
+      setup::with_sections(setup::without_section(text, std::string(settings::kNextStore)).value_or(text),
+                           {{settings::kNextStore, to}, {to, next_section(node, loaded, arguments)}});
+  if (!changed) throw Failed("no section can be appended to its file");
+  must(setup::rewrite({{file.path, *changed}}));
+  return {};
+}
+
+// The former store after a move; the next one after a rollback.
+json::object drop_other_store(const Node& node, const json::object& arguments) {
+  const settings::Loaded loaded = settings::load(node.source);
+  const std::string other = settings::store_section_of(loaded.other);
+  if (settings::store_section_of(loaded.raw) != text_at(arguments, "keep"))
+    throw Failed("this member does not use " + text_at(arguments, "keep"));
+  if (other.empty()) return {};
+  const StoreFile file = store_file(node, loaded);
+  std::string before = must(file.text);
+  const std::string outdated = former_line(before, text_at(arguments, "keep"));
+  if (!outdated.empty()) before.erase(before.find(outdated), outdated.size() + 1);
+  auto text = setup::without_section(
+      before, other, loaded.has_moved ? former_mark(other) + model::write_json(loaded.other.at(other)) : "");
+  if (text) text = setup::without_section(*text, std::string(settings::kNextStore));
+  if (!text) throw Failed(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
+  must(setup::rewrite({{file.path, *text}}));
+  return {};
+}
+
+}  // namespace
+
+std::vector<Step> store_steps() {
+  return {{"describe-stores", Step::Kind::kRoutine, describe_stores},
+          {"try-next-store", Step::Kind::kOnFiles, try_next_store},
+          {"add-next-store", Step::Kind::kOfOperation, add_next_store},
+          {"drop-other-store", Step::Kind::kOfOperation, drop_other_store}};
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,103 @@
+#include "operations/steps/upgrade.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+#include <fstream>
+
+#include "operations/steps/places.hpp"
+#include "postgres/formats/text.hpp"
+#include "settings/reader.hpp"
+#include "setup/layout.hpp"
+#include "setup/yaml_edit.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// Beside the old ones if they are there. Red Hat's have no version in their path.
+fs::path programs_after(const fs::path& old_bin, const std::string& from, const std::string& to) {
+  fs::path beside = boost::replace_all_copy(old_bin.string(), from, to);
+  if (beside != old_bin && fs::exists(beside)) return beside;
+  const bool is_red_hats = old_bin == "/usr/bin" && setup::has_rpm_layout();
+  return setup::programs_of(std::stoi(to))
+      .value_or(is_red_hats ? fmt::format("/usr/pgsql-{}/bin", to) : beside.string());
+}
+
+}  // namespace
+
+Upgrade::Upgrade(const Node& of, const json::object& arguments)
+    : node(of), old(arguments.at("old").as_object()), from(text_at(old, "version")), to(text_at(arguments, "to")) {
+  const json::object& known =
+      settings::mapping_at(settings::mapping_at(arguments, "bin_dirs"), node.settings.name.text);
+  old_bin = known.empty() ? node.bin_dir() : fs::path(text_at(known, "old"));
+  new_bin = known.empty() ? text_at(arguments, "bin_dir") : text_at(known, "new");
+  if (new_bin.empty()) new_bin = programs_after(old_bin, from, to);
+}
+
+fs::path Upgrade::config_file() const {
+  const model::PostgresSettings& own = node.settings.postgresql;
+  return fs::path(own.config_dir.empty() ? own.data_dir : own.config_dir) / (own.config_base_name + ".conf");
+}
+
+void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
+  Words command{new_bin / "initdb", "-D", data, "--no-sync", "--auth=reject", "--locale=C"};
+  for (const char* option : {"username", "encoding", "lc-collate", "lc-ctype", "wal-segsize"})
+    command.push_back(fmt::format("--{}={}", option, text_at(old, option)));
+  if (text_at(old, "checksums") == "on")
+    command.emplace_back("--data-checksums");
+  else if (std::stoi(to) >= 18)
+    command.emplace_back("--no-data-checksums");
+  if ((fs::status(node.data()).permissions() & fs::perms::group_read) != fs::perms::none)
+    command.emplace_back("--allow-group-access");
+  if (!wal.empty()) command.push_back("--waldir=" + wal.string());
+  run(command);
+}
+
+// Only pg_resetwal tells the version of the catalogs without a cluster: it shows what it would make of an empty one.
+std::string Upgrade::name_in_tablespaces(const std::string& version) const {
+  const Scratch scratch;
+  const fs::path& empty = scratch.path();
+  for (const char* directory : {"global", "pg_wal"}) must(system::make_private_directory(empty / directory));
+  std::ofstream(empty / "PG_VERSION") << version << '\n';
+  std::ofstream(empty / "global/pg_control").flush();
+  const Login lines = labelled_lines(run({(version == to ? new_bin : old_bin) / "pg_resetwal", "--dry-run", empty}));
+  return fmt::format("PG_{}_{}", version, lines.at("Catalog version number"));
+}
+
+std::vector<fs::path> Upgrade::in_tablespaces(const fs::path& data, const std::string& version) const {
+  auto links = links_of(data);
+  links.erase("pg_wal");
+  if (links.empty()) return {};
+  const std::string name = name_in_tablespaces(version);
+  std::vector<fs::path> directories;
+  directories.reserve(links.size());
+  for (const auto& [link, place] : links) directories.push_back(place / name);
+  return directories;
+}
+
+fs::path Upgrade::with_old_control_file(const fs::path& data) const {
+  fs::path stand_in = node.work() / "old-control";
+  must(system::make_private_directory(stand_in / "global"));
+  fs::copy_file(data / "global/pg_control.old", stand_in / "global/pg_control", fs::copy_options::overwrite_existing);
+  return stand_in;
+}
+
+setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
+  const bool has_key = !node.settings.postgresql.bin_dir.empty();
+  const std::string key = has_key ? "postgresql.bin_dir" : "postgresql.data_dir";
+  const std::string path = setup::home_of(node.source, settings::load(node.source), key);
+  const auto text = setup::read_own_configuration(node.source, path);
+  if (!text)
+    throw Failed("postgresql.bin_dir has to change, but " + text.error() +
+                 ": let the service write it for the time of the upgrade");
+  const auto changed = has_key ? setup::with_value(*text, key, json::value(bin_dir.string()))
+                               : setup::with_key_beside(*text, key, "bin_dir", bin_dir);
+  if (!changed)
+    throw Failed("postgresql.bin_dir cannot be changed in " + path + ": write it as a plain line of its own");
+  return {{path, *changed}};
+}
+
+void refuse_for(const Words& reasons) {
+  if (!reasons.empty()) throw Failed(fmt::format("{}", fmt::join(reasons, "\n")));
+}
+
+}  // namespace matriarch::operations

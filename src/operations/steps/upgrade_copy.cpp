@@ -1,0 +1,134 @@
+#include "operations/steps/upgrade_copy.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+
+#include "operations/steps/data_files.hpp"
+#include "operations/steps/local_site.hpp"
+#include "operations/steps/places.hpp"
+#include "operations/steps/upgrade_files.hpp"
+#include "postgres/handed_conninfo.hpp"
+#include "postgres/source_server.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// pg_basebackup wants empty directories, so it gets one of this name inside each tablespace.
+constexpr const char* kScratchInTablespace = "matriarch.copy";
+
+fs::path note_of_tablespaces(const Upgrade& upgrade) {
+  return upgrade.node.work() / "tablespaces";
+}
+
+// The directory of the present data in each, by OID.
+Login remembered_tablespaces(const Upgrade& upgrade) {
+  return json::value_to<Login>(json::parse(must(system::read_file(note_of_tablespaces(upgrade), 1U << 20U))));
+}
+
+void remove_present_state(const Upgrade& upgrade) {
+  const fs::path data = upgrade.node.data();
+  fs::remove(data / "global/pg_control");  // first: what is left after a kill cannot be started
+  for (const auto& [oid, directory] : remembered_tablespaces(upgrade)) remove_ours(directory);
+  remove_wal(data / "pg_wal");
+  for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(data), {})) {
+    if (is_exchanged(entry)) remove_ours(entry);
+  }
+  if (!fs::exists(data / "pg_wal")) fs::create_directory(data / "pg_wal", data);
+}
+
+void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const CopySource& source, const Login& places,
+                      const fs::path& into) {
+  const model::Settings& settings = upgrade.node.settings;
+  const auto login =
+      postgres::source_conninfo(settings, {.conn_url = source.conn_url}, settings.postgresql.replication);
+  if (!login) throw Failed("there is no primary to copy from: see `status`");
+  LocalSite local(upgrade.node);
+  const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.site(), *login)));
+  remove_ours(into);
+  remove_ours(upgrade.new_wal());
+  Words command{bin_dir / "pg_basebackup",
+                "--pgdata=" + into.string(),
+                "--waldir=" + upgrade.new_wal().string(),
+                "--dbname=" + handed.text,
+                "--wal-method=stream",
+                "--checkpoint=fast",
+                "--progress",
+                "--no-password"};
+  const auto escaped = [](const std::string& path) { return boost::replace_all_copy(path, "=", "\\="); };
+  for (const auto& [oid, there] : source.tablespaces) {
+    const fs::path scratch = fs::path(places.at(oid)) / kScratchInTablespace;
+    remove_ours(scratch);
+    command.push_back(fmt::format("--tablespace-mapping={}={}", escaped(there), escaped(scratch)));
+  }
+  if (fs::exists(bin_dir / "pg_verifybackup")) command.emplace_back("--no-manifest");  // both came with version 13
+  for (const std::string& option : settings.postgresql.basebackup) {
+    if (option.starts_with("--max-rate=")) command.push_back(option);
+  }
+  run(command,
+      {.environment = handed.environment, .on_error_line = [](auto line) { tell_progress(std::string(line)); }});
+}
+
+void move_copy_in(const Upgrade& upgrade, const Login& places, const fs::path& copy) {
+  const fs::path data = upgrade.node.data();
+  if (fs::exists(copy / "pg_tblspc")) {
+    for (const auto& [oid, place] : places) {
+      const fs::path scratch = fs::path(place) / kScratchInTablespace, link = copy / "pg_tblspc" / oid;
+      move_entries(scratch, place, [](const fs::path&) { return true; });
+      fs::remove(scratch);
+      fs::remove(link);
+      fs::create_symlink(place, link);
+    }
+    must(system::sync_path(copy / "pg_tblspc"));
+  }
+  must(system::write_atomically(data / "standby.signal", ""));
+  // An earlier release has emptied the whole directory: then the primary's configuration is better than none.
+  if (!fs::exists(data / "postgresql.auto.conf")) {
+    move_entries(copy, data, [&](const fs::path& entry) {
+      return !is_server_state(entry.filename().native()) && !fs::exists(fs::symlink_status(data / entry.filename()));
+    });
+  }
+  move_state_in(upgrade.node, copy);
+}
+
+bool is_fresh_copy_of(const CopySource& source, const fs::path& bin_dir, const Upgrade& upgrade) {
+  const fs::path data = upgrade.node.data();
+  return !fs::exists(note_of_tablespaces(upgrade)) && fs::exists(data / "backup_label") &&
+         major_version_in(data) == (bin_dir == upgrade.new_bin ? upgrade.to : upgrade.from) &&
+         control_of(bin_dir, data).system_id.text == source.system_id;
+}
+
+}  // namespace
+
+void remember_tablespaces(const Upgrade& upgrade) {
+  if (fs::exists(note_of_tablespaces(upgrade))) return;
+  const fs::path data = upgrade.node.data();
+  const std::string version = major_version_in(data);
+  json::object directories;
+  for (const auto& [link, place] : links_of(data)) {
+    if (link != "pg_wal" && !version.empty())
+      directories[fs::path(link).filename().native()] = (place / upgrade.name_in_tablespaces(version)).native();
+  }
+  must(system::write_atomically(note_of_tablespaces(upgrade), json::serialize(directories)));
+}
+
+void copy_anew(const Upgrade& upgrade, const fs::path& bin_dir, const CopySource& source) {
+  const fs::path work = upgrade.node.work(), growing = work / "copying", complete = work / "copy";
+  if (is_fresh_copy_of(source, bin_dir, upgrade)) return;
+  remember_tablespaces(upgrade);
+  Login places = source.tablespaces;
+  for (const auto& [oid, directory] : remembered_tablespaces(upgrade)) {
+    if (places.contains(oid)) places[oid] = fs::path(directory).parent_path();
+  }
+  if (!fs::exists(complete)) {
+    remove_present_state(upgrade);
+    take_base_backup(upgrade, bin_dir, source, places, growing);
+    must(system::rename_durably(growing, complete));
+  }
+  move_copy_in(upgrade, places, complete);
+  remove_ours(upgrade.new_wal());
+  must(system::rename_durably(complete, growing));
+  remove_ours(growing);
+  fs::remove(note_of_tablespaces(upgrade));
+}
+
+}  // namespace matriarch::operations

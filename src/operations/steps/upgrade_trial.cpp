@@ -1,0 +1,229 @@
+#include "operations/steps/upgrade_trial.hpp"
+
+#include <fstream>
+
+#include "operations/steps/data_files.hpp"
+#include "operations/steps/pg_upgrade.hpp"
+#include "operations/steps/session.hpp"
+#include "postgres/formats/text.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// The agent writes it for PostgreSQL 12, and its successor for later versions.
+constexpr std::string_view kTranslatedParameter = "wal_keep_segments";
+
+Login collation_versions(const Login& login) {
+  std::string sql =
+      "SELECT format('the collation %I', collname), pg_collation_actual_version(oid) FROM pg_collation "
+      "WHERE collprovider <> 'd' AND oid IN (SELECT unnest(indcollation::oid[]) FROM pg_index)";
+  if (std::stoi(ask_one(login, "SHOW server_version_num")) >= 150000)
+    sql +=
+        " UNION SELECT 'the default collation', pg_database_collation_actual_version(oid) FROM pg_database WHERE "
+        "datname = current_database()";
+  Login versions;
+  for (const Words& row : ask(login, sql)) {
+    if (!row[1].empty()) versions[row[0]] = row[1];
+  }
+  return versions;
+}
+
+// Relative paths in the configuration begin at the data directory. A link shows the owner and mode of its target.
+void link_files_of_site(const Node& node, const fs::path& trial_data) {
+  for (const auto& entry : fs::directory_iterator(node.data())) {
+    const fs::path name = entry.path().filename();
+    if (is_server_state(name.native())) continue;
+    fs::remove(trial_data / name);
+    fs::create_symlink(entry.path(), trial_data / name);
+  }
+}
+
+// Beside the original, because its includes are relative to it.
+fs::path configuration_without_translated_parameter(const Upgrade& upgrade) {
+  const std::string original = must(system::read_file(upgrade.config_file(), 16U << 20U));
+  std::string text;
+  for (const auto line : postgres::lines_of(original)) {
+    if (!line.starts_with(kTranslatedParameter)) text.append(line) += '\n';
+  }
+  fs::path copy = upgrade.config_file().parent_path() / "matriarch.trial.conf";
+  must(system::write_atomically(copy, text));
+  return copy;
+}
+
+// A dump creates each extension in its newest version. pg_upgrade keeps the present one, which the site's views may
+// need.
+void keep_versions_of_extensions(const Upgrade& upgrade, const PrivateServer& trial, const fs::path& dump,
+                                 const fs::path& to) {
+  const auto offered = ask(trial.login(), "SELECT name, version FROM pg_available_extension_versions");
+  std::map<std::string, Login> versions;  // by the line that begins a database, and that of the statement
+  for (const std::string& database : upgrade.node.databases()) {
+    Login& of_database = versions[fmt::format("-- Database \"{}\" dump", database)];
+    for (const Words& row : ask(upgrade.node.login(database), R"(
+SELECT extname, extversion, format('CREATE EXTENSION IF NOT EXISTS %I WITH SCHEMA %s;', extname, extnamespace::regnamespace)
+FROM pg_extension)")) {
+      if (std::ranges::count(offered, Words{row[0], row[1]}) > 0) of_database[row[2]] = row[1];
+    }
+  }
+  std::ifstream lines(dump);
+  std::ofstream changed(to);
+  Login here;
+  for (std::string line; std::getline(lines, line); changed << line << '\n') {
+    if (versions.contains(line)) here = versions.at(line);
+    if (here.contains(line)) line.insert(line.size() - 1, " VERSION " + sql_literal(here.at(line)));
+  }
+  if (!changed.flush()) throw Failed("cannot write " + to.string());
+}
+
+// The libraries that ALTER DATABASE and ALTER ROLE ask for are tried one by one.
+void log_in_as_ordinary_user(const Upgrade& upgrade, const PrivateServer& trial) {
+  ask(trial.login(), "CREATE ROLE matriarch_trial LOGIN");
+  ask(trial.login(), "CREATE DATABASE matriarch_trial TEMPLATE template0");  // the site's may be closed to that role
+  Login ordinary = trial.login("matriarch_trial");
+  ordinary["user"] = "matriarch_trial";
+  ordinary["options"] = "-c application_name=trial";
+  Words settings = column_of(ask(upgrade.node.login(), R"(
+SELECT DISTINCT format('%I = %s', split_part(setting, '=', 1), (SELECT string_agg(quote_literal(btrim(name, ' "')), ', ')
+  FROM unnest(string_to_array(substr(setting, strpos(setting, '=') + 1), ',')) name))
+FROM pg_db_role_setting, unnest(setconfig) setting WHERE setting ~ '^(session|local)_preload_libraries=(?!("")?$)')"));
+  settings.insert(settings.begin(), "application_name = 'trial'");
+  for (const std::string& setting : settings) {
+    ask(trial.login(), "ALTER ROLE matriarch_trial RESET ALL; ALTER ROLE matriarch_trial SET " + setting);
+    if (const std::string failure = failure_of([&] { ask(ordinary, "SELECT"); }); !failure.empty())
+      throw Failed(
+          fmt::format("an ordinary user could not log in to PostgreSQL {}; install what is missing, or change "
+                      "the setting that names it: {}",
+                      upgrade.to, failure));
+  }
+}
+
+}  // namespace
+
+void try_parameters(const Upgrade& upgrade, const PrivateServer& trial) {
+  json::object files;
+  for (const Words& row :
+       ask(upgrade.node.login(), "SELECT name, sourcefile FROM pg_file_settings WHERE name !~ '\\.'")) {
+    if (row[0] != kTranslatedParameter || !fs::equivalent(row[1], upgrade.config_file())) files[row[0]] = row[1];
+  }
+  refuse_for(column_of(
+      ask(trial.login(),
+          fmt::format("SELECT format('PostgreSQL {} has no parameter %s, which stands in %s: remove it where it is "
+                      "configured', key, value) FROM json_each_text({}) WHERE current_setting(key, true) IS NULL",
+                      upgrade.to, sql_literal(json::serialize(files))))));
+}
+
+void try_extensions(const Upgrade& upgrade, const PrivateServer& trial) {
+  const Words available = column_of(ask(trial.login(), "SELECT name FROM pg_available_extensions"));
+  Words reasons;
+  for (const std::string& database : upgrade.node.databases()) {
+    for (const std::string& name : column_of(ask(upgrade.node.login(database), "SELECT extname FROM pg_extension"))) {
+      if (std::ranges::count(available, name) == 0)
+        reasons.push_back(
+            fmt::format("PostgreSQL {} lacks the extension {} of the database {}: install its package, or drop it",
+                        upgrade.to, name, database));
+    }
+  }
+  refuse_for(reasons);
+}
+
+std::string why_schema_is_not_tried(const Upgrade& upgrade) {
+  for (const std::string& database : upgrade.node.databases()) {
+    const Words row = ask(upgrade.node.login(database), R"(
+SELECT needed > current_setting('max_locks_per_transaction')::int, needed + 64
+FROM (SELECT count(*) / (current_setting('max_connections')::int + current_setting('max_prepared_transactions')::int)
+  FROM pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384) locks (needed))")
+                          .at(0);
+    if (row[0] == "t")
+      return fmt::format(
+          "the schema was not tried: a dump of {} could use up the server's locks, and fail your clients' statements. "
+          "pg_upgrade may fail for the same reason, and the upgrade then goes back: raise max_locks_per_transaction to "
+          "{}",
+          database, row[1]);
+  }
+  return {};
+}
+
+// pg_upgrade --check restores nothing: a view on a catalog that has changed would fail only when all is stopped.
+void try_schema(const Upgrade& upgrade, const PrivateServer& trial) {
+  const fs::path dump = trial.data.parent_path() / "dump.sql", schema = trial.data.parent_path() / "schema.sql";
+  run({upgrade.new_bin / "pg_dumpall", "--schema-only", "--no-tablespaces", "--no-subscriptions", "--no-role-passwords",
+       "--no-sync", "--lock-wait-timeout=60s", "-f", dump},
+      {.environment = upgrade.node.environment()});
+  keep_versions_of_extensions(upgrade, trial, dump, schema);
+  Words reasons;
+  const auto note = [&](std::string_view line) {
+    const auto error = line.find("ERROR:");
+    if (error != std::string_view::npos && !line.ends_with("already exists") && reasons.size() < 10)
+      reasons.push_back(
+          fmt::format("the schema does not load: {}; install the newest minor version, or change that object",
+                      postgres::trim(line.substr(error + 6))));
+  };
+  run({upgrade.new_bin / "psql", "-Xq", "-h", trial.home, "-p", "5432", "-U", trial.user, "-d", "postgres", "-f",
+       schema},
+      {.environment = {"PGOPTIONS=" + trial.login().at("options")}, .on_error_line = note});
+  reasons.erase(std::unique(reasons.begin(), reasons.end()), reasons.end());
+  refuse_for(reasons);
+}
+
+Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& trial) {
+  Words stuck;
+  for (const std::string& database : upgrade.node.databases()) {
+    for (const Words& extension : ask(upgrade.node.login(database), "SELECT extname, extversion FROM pg_extension")) {
+      for (const std::string& version :
+           column_of(ask(trial.login(), fmt::format("SELECT default_version FROM pg_available_extensions WHERE name = "
+                                                    "{0} AND default_version <> {1} AND NOT EXISTS "
+                                                    "(SELECT FROM pg_extension_update_paths({0}) WHERE source = {1} "
+                                                    "AND target = default_version AND path IS NOT NULL)",
+                                                    sql_literal(extension[0]), sql_literal(extension[1])))))
+        stuck.push_back(
+            fmt::format("the extension {} of the database {} has no update from {} to {}, and may not work until it is "
+                        "created anew",
+                        extension[0], database, extension[1], version));
+    }
+  }
+  return stuck;
+}
+
+Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
+  Words changes;
+  for (const std::string& database : upgrade.node.databases()) {
+    const Login later = collation_versions(trial.login(database));
+    for (const auto& [name, version] : collation_versions(upgrade.node.login(database))) {
+      if (later.contains(name) && later.at(name) != version)
+        changes.push_back(fmt::format(
+            "{} of the database {} changes from version {} to {}. Its indexes may give wrong answers until you REINDEX "
+            "them after the upgrade; then refresh its version",
+            name, database, version, later.at(name)));
+    }
+  }
+  return changes;
+}
+
+void try_files_of_site(const Upgrade& upgrade, const PrivateServer& trial) {
+  const Login own = upgrade.node.login();
+  link_files_of_site(upgrade.node, trial.data);
+  const fs::path file =
+      upgrade.from == "12" ? configuration_without_translated_parameter(upgrade) : upgrade.config_file();
+  // Beyond what makes any server private: whatever would reach the files, or do the work, of the one that serves.
+  Login settings{{"config_file", file},
+                 {"data_directory", trial.data},
+                 {"external_pid_file", trial.home / "pid"},
+                 {"fsync", "off"},
+                 {"ssl", ask_one(own, "SHOW ssl")}};
+  settings.merge(silence_of(upgrade.to));
+  if (std::stoi(upgrade.to) < 15) settings["stats_temp_directory"] = "pg_stat_tmp";
+  Login with_access = settings;
+  for (const std::string name : {"hba_file", "ident_file"}) with_access[name] = ask_one(own, "SHOW " + name);
+  const std::string failure = failure_of([&] {
+    trial.start(with_access);
+    trial.stop();
+    trial.start(settings);  // now it trusts us
+  });
+  if (file != upgrade.config_file()) fs::remove(file);
+  if (!failure.empty())
+    throw Failed(fmt::format("PostgreSQL {} refuses this node's files; change them so that both versions take them: {}",
+                             upgrade.to, failure));
+  log_in_as_ordinary_user(upgrade, trial);
+}
+
+}  // namespace matriarch::operations
