@@ -17,6 +17,7 @@
 #include "settings/support.hpp"
 #include "settings/timing.hpp"
 #include "setup/node_card.hpp"
+#include "setup/noted_programs.hpp"
 #include "system/file.hpp"
 
 extern char** environ;  // POSIX: not declared by a header
@@ -121,6 +122,8 @@ tl::expected<std::shared_ptr<const model::Settings>, std::string> Configuration:
   auto effective = settings::make_settings(loaded, dynamic, circumstances_);
   if (!effective.usable()) return tl::make_unexpected(lines_of(effective.complaints));
   if (!effective.rejected.empty()) return tl::make_unexpected(lines_of(effective.rejected));
+  if (reread) noted_programs_ = setup::noted_programs(effective.settings.postgresql.data_dir, loaded.raw);
+  if (noted_programs_) effective.settings.postgresql.bin_dir = *noted_programs_;
   loaded_ = std::move(loaded);
   dynamic_ = std::move(dynamic);
   if (reread) {

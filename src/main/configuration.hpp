@@ -50,6 +50,7 @@ class Configuration {
 
   settings::LocalSource source_;
   settings::Loaded loaded_;
+  std::optional<std::string> noted_programs_;
   settings::Circumstances circumstances_;
   settings::DynamicSources dynamic_;
   std::shared_ptr<const model::Settings> settings_, other_;
