@@ -156,10 +156,13 @@ class Drain {
     if (!store_is_awaited_since_) store_is_awaited_since_ = now();
     const auto status = context_.embedded_store().status();
     const auto* members = status && status->is_object() ? status->get_object().if_contains("members") : nullptr;
-    return members != nullptr && now() < *store_is_awaited_since_ + kFollowsWithin &&
-           std::ranges::any_of(members->as_array(), [&](const boost::json::value& member) {
-             return model::text_at(member.as_object(), "name") == name_ && member.at("leader") == true;
-           });
+    const bool leads =
+        members != nullptr && std::ranges::any_of(members->as_array(), [&](const boost::json::value& member) {
+          return model::text_at(member.as_object(), "name") == name_ && member.at("leader") == true;
+        });
+    if (!leads || now() < *store_is_awaited_since_ + kFollowsWithin) return leads;
+    say("This member still leads the store, and hands that over when its service stops.");
+    return false;
   }
 
   Context& context_;
