@@ -12,6 +12,20 @@ function(matriarch_in_batches target size)
   endif()
 endfunction()
 
+# No batch has sources of two folders.
+function(matriarch_batches_by_folder target size)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  get_target_property(sources ${target} SOURCES)
+  foreach(source IN LISTS sources)
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME name)
+    list(LENGTH in_${name} before)
+    list(APPEND in_${name} ${source})
+    math(EXPR batch "${before} / ${size}")
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${name}_${batch})
+  endforeach()
+endfunction()
+
 # A room of the house: all sources of its folder in one static library, which may use only the rooms it names.
 # matriarch_room(NAME [ROOMS room...] [LIBRARIES target...] [BARE] [ALONE])
 #   BARE: without the vocabulary libraries   ALONE: each source is compiled by itself

@@ -20,9 +20,10 @@ add_custom_command(OUTPUT dashboard_files.cpp DEPENDS ${dashboard} ${PROJECT_SOU
 target_sources(matriarch_rest PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/dashboard_files.cpp)
 matriarch_room(settings  ROOMS model LIBRARIES yaml-cpp)
 matriarch_room(setup     ROOMS model settings net system LIBRARIES OpenSSL::Crypto)
-matriarch_room(operations ROOMS model settings setup postgres system)
 matriarch_room(checks    ROOMS model succession rules settings)
-matriarch_room(ctl       ROOMS model ports rules checks store peers settings setup net system LIBRARIES CLI11::CLI11)
+matriarch_room(operations ROOMS model ports agent checks settings setup net postgres system)
+matriarch_batches_by_folder(matriarch_operations 12)  # the simulator links the tables without the steps
+matriarch_room(ctl       ROOMS model ports rules checks operations store peers settings setup net system LIBRARIES CLI11::CLI11)
 matriarch_room(tools     ROOMS model net postgres system LIBRARIES CLI11::CLI11 OpenSSL::Crypto)
 matriarch_optimise_for_size(matriarch_operations matriarch_ctl matriarch_checks matriarch_tools matriarch_setup matriarch_settings matriarch_postgres matriarch_store matriarch_peers)
 

@@ -16,7 +16,7 @@ _matriarch() {
   local word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} command= i
   local commands="status list topology history events dsn version query switchover failover restart rolling-restart reload reinit pause resume maintenance flush
     demote-cluster promote-cluster remove wait show-config edit-config generate hash-password why why-no-leader what-if rules"
-  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls route drain upgrade-minor upgrade-major backup restore"
+  [ "${1##*/}" = patronictl ] || commands="$commands run witness store create invite join leave member doctor checks config report hba rotate-password tls route drain upgrade-minor upgrade-major backup restore operation"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case ${COMP_WORDS[i]} in
       -c|--config-file|-d|--dcs|--dcs-url) i=$((i + 1)) ;;
@@ -93,20 +93,21 @@ _matriarch() {
     config) options="--force --dry-run --strict --json" ;;
     report) options="-o --output --json" ;;
     hba) options="--before --first --allow-lock-out --cluster --force --dry-run --json" ;;
-    rotate-password) options="--password-file --without --timeout --allow-plain-http --cluster --force --dry-run --json" ;;
+    rotate-password) options="--password-file --without --timeout --allow-plain-http --cluster --force --dry-run --json --attached" ;;
     doctor) options="--cluster --json" ;;
     leave) options="--force --json" ;;
     tls) options="status renew --tls-name --json" ;;
     route) options="pgbouncer haproxy vip --port --address --tls-name --interface --remove --name --dry-run --json" ;;
-    rolling-restart) options="--since --force --dry-run --json" ;;
+    operation) options="show follow stop resume tables --json" ;;
+    rolling-restart) options="--since --force --dry-run --json --attached" ;;
     backup) options="setup now list verify --repo --option --stanza --type --member --force --json" ;;
-    restore) options="--to --to-name --timeline --backup --beside --member --finish --rollback --without --dry-run --force" ;;
-    upgrade-major) options="--to --bin-dir --check --keep-back --finish --rollback --without --dry-run --force" ;;
-    upgrade-minor) options="--to --force --dry-run --json" ;;
+    restore) options="--to --to-name --timeline --backup --beside --member --finish --rollback --without --dry-run --force --attached" ;;
+    upgrade-major) options="--to --bin-dir --check --keep-back --finish --rollback --without --dry-run --force --attached" ;;
+    upgrade-minor) options="--to --force --dry-run --json --attached" ;;
     store)
       case $step in
         "") options="status add remove move snapshot restore recover force-new-cluster" ;;
-        move) options="--to --set --finish --rollback --without --dry-run --force" ;;
+        move) options="--to --set --finish --rollback --without --dry-run --force --attached" ;;
         status|add) options="--json" ;;
         restore) options="--all-keys --force --json" ;;
         remove|snapshot) options="--force --json" ;;

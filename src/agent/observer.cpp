@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "agent/unexpected.hpp"
+#include "model/held.hpp"
 
 namespace matriarch::agent {
 
@@ -19,7 +20,7 @@ model::Observation Observer::observe(Tasks& tasks, const Writer& writer, const D
   seen.wall_now = world_.clock.wall_now();
   seen.started_at = started_at_;
   seen.settings = settings_;
-  seen.store.cluster = world_.store.view();
+  seen.store.cluster = model::without_held_members(world_.store.view());
   if (started_on_.absent() && seen.store.cluster) started_on_ = seen.store.cluster->revision;
   seen.started_on = started_on_;
   seen.former_name = world_.guardian.former_name();

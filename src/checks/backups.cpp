@@ -69,8 +69,10 @@ std::string occasion_for_survey(const model::Cluster& cluster) {
 
 bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, model::WallTime now) {
   const boost::json::object &ledger = cluster.backups.document, &operation = cluster.operation.document;
-  // One that waits for the operator must not stop the backups for days.
-  if (settings.stanza.empty() || !is_older_than(operation, "beat_at", std::chrono::minutes(1), now)) return false;
+  // One that waits for the operator or a member must not stop the backups for days.
+  if (settings.stanza.empty()) return false;
+  if (!is_older_than(operation, "beat_at", std::chrono::minutes(1), now) && !operation.contains("missing"))
+    return false;
   if (has_backup_under_way(ledger, now)) return false;
   const bool is_well = text_at(ledger, "trouble").empty() && text_at(ledger, "gap").empty();
   return is_older_than(ledger, "looked_at", std::chrono::minutes(is_well ? 10 : 1), now) ||

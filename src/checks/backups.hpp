@@ -15,7 +15,7 @@ bool backup_is_due(const boost::json::object& ledger, const model::BackupSetting
 bool verification_is_due(const boost::json::object& ledger, const model::BackupSettings& settings, model::WallTime now);
 // Since the last trial restore, or else since the setup.
 bool is_unverified_for(const boost::json::object& ledger, model::Milliseconds age, model::WallTime now);
-// Or a setup: a command has the turn, and lives.
+// Or a setup, and its driver lives.
 bool has_backup_under_way(const boost::json::object& ledger, model::WallTime now);
 // A new member needs the repository's configuration, and a new primary may have left a gap.
 std::string occasion_for_survey(const model::Cluster& cluster);

@@ -72,6 +72,7 @@ struct Facts {
   std::vector<MemberFacts> members;  // sorted by name
   std::vector<LostMember> lost;      // not among them
   std::vector<MemberFacts> strays;   // those of the lost that answer all the same; only `name` and `live` are known
+  std::vector<std::string> held;     // by an operation. Their keys are not in `cluster`
   // Without a leader: members whose PostgreSQL takes connections although no agent tells of a running one.
   std::vector<std::string> unattended;
   bool lacks_records = false;  // it was read through Patroni or an earlier version, which show no backups

@@ -9,6 +9,8 @@
 #include "checks/times.hpp"
 #include "model/json_text.hpp"
 
+#include "checks/operation.hpp"
+
 namespace matriarch::checks {
 namespace {
 
@@ -32,11 +34,11 @@ Cause cause_of(const Check& check, const Finding& finding, std::string_view prog
 
 // What a restore or upgrade has stopped on purpose must not be mended by a failover or a new copy.
 void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& causes) {
-  const boost::json::object& operation = cluster.operation.document;
-  if (!operation.contains("primary")) return;
+  const OperationNote note = read_operation(cluster.operation.document);
+  if (note.primary.empty() || !cluster.operation.document.contains("members")) return;
   std::erase_if(causes, [&](const Cause& cause) {
     return !cause.member.empty() && cause.weight != Verdict::kSplit &&
-           (!cluster.leader || cause.member == model::text_at(operation, "keep_back"));
+           (!cluster.leader || cause.member == note.kept_back || std::ranges::count(note.missing, cause.member) > 0);
   });
   for (Cause& cause : causes) {
     if (!cluster.leader && cause.code != "operation_unfinished") cause.next.clear();

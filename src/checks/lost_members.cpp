@@ -24,6 +24,16 @@ std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::o
   return lost;
 }
 
+std::vector<std::string> members_away(const model::Cluster& cluster) {
+  std::vector<std::string> names = cluster.status.retain_slots;
+  for (const auto& [name, member] : cluster.members) std::erase(names, model::slot_name_of(name));
+  for (const auto& lost : lost_members(cluster, std::nullopt)) {
+    std::erase(names, model::slot_name_of(model::MemberName(lost.name)));
+    names.push_back(lost.name);
+  }
+  return names;
+}
+
 std::string last_seen_text(const LostMember& member) {
   if (!member.last_seen) return "last seen at an unknown time";
   return "last seen " + time_text(*member.last_seen);

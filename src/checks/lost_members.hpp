@@ -20,6 +20,9 @@ struct LostMember {
 // Sorted by name, without witnesses.
 std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::optional<StoreMembers>& store);
 
+// The names of those, and the slots' of members that the roster does not have yet.
+std::vector<std::string> members_away(const model::Cluster& cluster);
+
 // "last seen 2030-03-04 10:52:27 UTC".
 std::string last_seen_text(const LostMember& member);
 

@@ -118,12 +118,19 @@ ports::Store& Context::store(const std::string& cluster) {
 
 ports::Store& Context::next_store() {
   if (next_store_) return *next_store_;
-  next_settings_ = load_configuration(options_, world_.environment, is_patroni_name(program_)).next;
+  look_for_next_store();
   if (!next_settings_) throw Failure{"this command's configuration has no next_store: run it with the file of a member, on its host"};
   auto opened = world_.open_store(io_.get_executor(), *next_settings_);
   if (!opened) throw Failure{opened.error()};
   next_store_ = std::move(*opened);
   return *next_store_;
+}
+
+// An agent may have added it to the file since that was read, and even have taken the former one out.
+void Context::look_for_next_store() {
+  auto now = load_configuration(options_, world_.environment, is_patroni_name(program_));
+  if (now.settings.store_kind() != settings_.store_kind()) next_settings_ = std::move(now.settings);
+  else next_settings_ = std::move(now.next);
 }
 
 // As an agent does (agent/mover.hpp). Null: the cluster is not there.
@@ -226,6 +233,7 @@ void Context::check_known(const std::string& cluster, const model::Cluster& foun
 ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::try_read(const std::string& cluster) {
   if (!api_url_.empty()) return ask_member(cluster);
   auto view = wait(store(cluster).read(store_timeout()));
+  if (view && (*view)->is_closed() && !next_settings_ && cluster == settings_.scope) look_for_next_store();
   if ((!view || (*view)->is_closed()) && next_settings_ && cluster == settings_.scope) {
     if (auto moved = follow_move(view.has_value())) return moved;
   }
@@ -253,9 +261,12 @@ static CallResult with_advice(CallResult answer, bool asks_member) {
   return answer;
 }
 
-CallResult Context::call(Call call) {
-  return with_advice(wait(calls_->call(std::move(call))), asks_member());
+asio::awaitable<CallResult> Context::begin_call(Call call) {
+  auto answer = co_await calls_->call(std::move(call));
+  co_return with_advice(std::move(answer), asks_member());
 }
+
+CallResult Context::call(Call call) { return wait(begin_call(std::move(call))); }
 
 std::vector<CallResult> Context::call_all(std::vector<Call> calls) {
   std::vector<std::optional<CallResult>> answers(calls.size());

@@ -81,6 +81,8 @@ class Context {
   std::optional<StoreMembers> store_members() const;
 
   CallResult call(Call call);
+  // For a coroutine.
+  boost::asio::awaitable<CallResult> begin_call(Call call);
   // All at once; results in the order of the calls.
   std::vector<CallResult> call_all(std::vector<Call> calls);
   // Throws Failure where a cluster of that name is not in the store, and names the one that is.
@@ -110,6 +112,7 @@ class Context {
  private:
   std::string scope_told_by_member();
   std::string why_node_ended() const;
+  void look_for_next_store();
   std::shared_ptr<const model::Cluster> follow_move(bool is_closed);
   ports::StoreResult<std::shared_ptr<const model::Cluster>> ask_member(const std::string& cluster);
 

@@ -70,6 +70,9 @@ constexpr EventRow kEventRows[] = {
     {"override_removed", "warning", "undid ALTER SYSTEM for {settings}: {reason}"},
     {"reload_refused", "error", "refused a reload: {reason}"},
     {"store_moved", "info", "followed the cluster to the store {to}"},
+    {"operation_taken_over", "warning", "goes on with {operation}, because {from} has fallen silent"},
+    {"operation_ended", "info", "has driven {operation}: {outcome}"},
+    {"operation_failed", "error", "has driven {operation}, which has failed: {outcome}"},
     {"reload_incomplete", "warning", "reloaded only in part: {reason}"},
 
     {"config_changed", "info", "applied a new configuration: {*}", ShownIn::kBoth},

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "ctl/output.hpp"
+#include "model/held.hpp"
 #include "model/json_text.hpp"
 #include "settings/reader.hpp"
 #include "store/layout/roster.hpp"
@@ -152,6 +153,10 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
     add_remembered_members(context, facts.cluster, probe_timeout);
   }
   for (const auto& view_of_member : model::describe_members(facts.cluster)) {
+    if (model::is_held(*view_of_member.member)) {
+      facts.held.push_back(view_of_member.member->name.text);
+      continue;
+    }
     facts.members.push_back({view_of_member.member->name.text, *view_of_member.member, view_of_member, {}});
     facts.members.back().view.member = nullptr;
   }
@@ -162,6 +167,7 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
     if (member.live.is_matriarch && member.live.reaches_store) agents.push_back(member.stored.api_url);
   }
   gather_membership(context, facts, agents, probe_timeout);
+  for (const auto& name : facts.held) facts.cluster.members.erase(model::MemberName(name));
   facts.at = context.wall_now();
   return facts;
 }

@@ -11,6 +11,17 @@ struct Failure {
   int exit_code = 1;
 };
 
+// Why `work` has failed; empty if it has not.
+template <typename Work>
+std::string failure_in(const Work& work) {
+  try {
+    work();
+    return {};
+  } catch (const Failure& failure) {
+    return failure.text;
+  }
+}
+
 // Ctrl-C, or the end of the input at a prompt: "Aborted!".
 struct Aborted {};
 

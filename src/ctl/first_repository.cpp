@@ -7,9 +7,12 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
-#include "ctl/operations/recovery.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/operations/command_world.hpp"
 #include "model/json_merge.hpp"
+#include "model/json_text.hpp"
 #include "model/quantity.hpp"
+#include "operations/tables/kinds.hpp"
 #include "settings/reader.hpp"
 #include "setup/layout.hpp"
 #include "setup/machine.hpp"
@@ -141,7 +144,9 @@ void FirstRepository::plan(const setup::Place& place) {
   const bool is_drill = aim_.at("is_drill") == true;
   if (!is_drill) require_silence();
   for (const auto& [key, value] : run("plan", place)) aim_[key] = value;
-  fmt::print(context_.progress(), "The data is that of {}. {}\n", target_text(aim_), plan_text(aim_));
+  fmt::print(context_.progress(), "The data is that of {}. {}\n",
+             operations::target_text(operations::decode<operations::RecoveryTarget>(aim_)),
+             text_at(aim_.at("plan").as_object(), "says"));
   if (const std::string later = text_at(aim_, "upgraded_to"); !later.empty())
     fmt::print(context_.progress(),
                "That is before the cluster went to PostgreSQL {}: nothing of the time after that is recovered.\n",

@@ -4,20 +4,6 @@
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {
-namespace {
-
-// Until the roster has a member, its slot tells of it.
-std::vector<std::string> members_away(const model::Cluster& cluster) {
-  std::vector<std::string> names = cluster.status.retain_slots;
-  for (const auto& [name, member] : cluster.members) std::erase(names, model::slot_name_of(name));
-  for (const auto& lost : checks::lost_members(cluster, std::nullopt)) {
-    std::erase(names, model::slot_name_of(model::MemberName(lost.name)));
-    names.push_back(lost.name);
-  }
-  return names;
-}
-
-}  // namespace
 
 MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, std::string_view about,
                               const std::vector<std::string>& lines) {
@@ -45,7 +31,7 @@ MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, s
     else
       logins.silent[name.text] = is_other ? "it runs Patroni or an earlier Matriarch" : describe(answer);
   }
-  for (const auto& name : members_away(cluster)) logins.silent[name] = "it is away";
+  for (const auto& name : checks::members_away(cluster)) logins.silent[name] = "it is away";
   return logins;
 }
 

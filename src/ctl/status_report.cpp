@@ -5,6 +5,7 @@
 
 #include "checks/backups.hpp"
 #include "checks/consumers.hpp"
+#include "checks/operation.hpp"
 #include "checks/outlook.hpp"
 #include "checks/reach.hpp"
 #include "checks/takeover_time.hpp"
@@ -29,6 +30,16 @@ std::string postgres_text(const Facts& facts) {
     }
   }
   return "?";
+}
+
+checks::OperationNote operation_of(const Facts& facts) { return checks::read_operation(facts.cluster.operation.document); }
+
+std::vector<std::string> operation_lines(const Facts& facts) {
+  const checks::OperationNote note = operation_of(facts);
+  if (!note.is_under_way()) return {};
+  std::vector<std::string> lines = checks::detail_lines(note, facts.at);
+  lines.insert(lines.begin(), checks::position_text(note));
+  return lines;
 }
 
 // When the present leader took over: its last line in the history.
@@ -211,6 +222,7 @@ std::string member_rows(const Facts& facts, const Judgement& judgement) {
     if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
     else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "answers, outside of this store: PostgreSQL is " + stray->live.state});
   }
+  for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", "by " + operation_of(facts).kind});
   std::sort(rows.begin() + 1, rows.end());
   for (auto& row : rows) {
     for (auto& cell : row) cell = model::on_one_line(cell);
@@ -287,6 +299,7 @@ std::string duration_text(std::chrono::seconds duration) {
 
 std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service) {
   std::string text = head_line(facts, judgement);
+  text += labelled("doing", operation_lines(facts));
   if (tells_of_service) text += labelled("writes", {writes_line(facts)});
   if (const std::string line = change_line(facts); tells_of_service && !line.empty()) text += labelled("changed", {line});
   std::vector<std::string> because;
@@ -331,7 +344,7 @@ std::string status_text(const Facts& facts, const Judgement& judgement, const st
   }
   if (const auto line = checks::backups_line(facts.cluster.backups.document); !line.empty()) text += labelled("backups", {checks::with_plain_times(line)});
   text += labelled("planned", planned_lines(facts));
-  if (!facts.members.empty() || !facts.lost.empty()) text += member_rows(facts, judgement);
+  if (!facts.members.empty() || !facts.lost.empty() || !facts.held.empty()) text += member_rows(facts, judgement);
   std::vector<std::string> last;
   for (const auto& event : events) last.push_back(fmt::format("{}  {}  {}  {}", event.at, event.member, event.kind, event.text));
   return text + labelled("events", last);
@@ -371,6 +384,7 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["scheduled_switchover"] = scheduled ? json::value(model::format_timestamp(*facts.cluster.failover->scheduled_at)) : json::value(nullptr);
   document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff ? "off" : modes.synchronous == model::SynchronousMode::kOn ? "on" : "quorum";
   document["backups"] = or_null(checks::backups_line(facts.cluster.backups.document));
+  document["operation"] = operation_of(facts).is_under_way() ? json::value(checks::to_json(operation_of(facts))) : json::value(nullptr);
   document["writes"] = writes_line(facts);
   document["changed"] = or_null(change_line(facts));
   document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
@@ -389,6 +403,7 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   json::array members;
   for (const auto& member : facts.members) members.push_back(member_json(facts, member, judgement));
   for (const auto& member : facts.lost) members.push_back(lost_member_json(facts, member, judgement));
+  for (const auto& name : facts.held) members.push_back(member_json(facts, {.name = name, .view = {.state = "held"}}, judgement));
   document["members"] = std::move(members);
   return document;
 }

@@ -42,7 +42,12 @@ std::optional<CallResult> Tally::send(const Member& member, Call call) {
   context_.out().flush();
   call.api_url = member.api_url;
   const auto answer = context_.call(std::move(call));
-  json::object result{{"name", member.name.text}, {"ok", answer && answer->status < 300}, {"http_status", nullptr}, {"answer", nullptr}, {"error", nullptr}};
+  note(member.name.text, answer);
+  return answer;
+}
+
+void Tally::note(const std::string& member, const CallResult& answer) {
+  json::object result{{"name", member}, {"ok", answer && answer->status < 300}, {"http_status", nullptr}, {"answer", nullptr}, {"error", nullptr}};
   if (answer) {
     result["http_status"] = answer->status;
     result["answer"] = answer->body;
@@ -50,8 +55,7 @@ std::optional<CallResult> Tally::send(const Member& member, Call call) {
     result["error"] = answer.error().what;
     everybody_answered_ = false;
   }
-  results_[member.name.text] = std::move(result);
-  return answer;
+  results_[member] = std::move(result);
 }
 
 bool Tally::only_says(const std::string& method, const std::string& key) {

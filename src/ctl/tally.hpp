@@ -31,7 +31,9 @@ class Tally {
   bool as_json() const { return as_json_; }
   // Nothing in a dry run, which only says what it would send. `call` needs no address.
   std::optional<CallResult> send(const model::Member& member, Call call);
-  // The same for what is written to the store under this key: true in a dry run.
+  // What a member has answered to somebody else's request for this command.
+  void note(const std::string& member, const CallResult& answer);
+  // As `send`, for what is written to the store under this key: true in a dry run.
   bool only_says(const std::string& method, const std::string& key);
   // Prints "Failed: ACTION for member NAME, ...".
   void report(const std::string& action, const model::Member& member, const CallResult& answer);

@@ -19,6 +19,7 @@
 #include "agent/agent.hpp"
 #include "agent/judge.hpp"
 #include "agent/keeper.hpp"
+#include "agent/unexpected.hpp"
 #include "guardian/marks.hpp"
 #include "main/admission.hpp"
 #include "main/configuration.hpp"
@@ -37,6 +38,7 @@
 #include "main/steps.hpp"
 #include "main/store_disk.hpp"
 #include "main/this_machine.hpp"
+#include "operations/driver/held_key.hpp"
 #include "peers/http_peers.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/instance.hpp"
@@ -171,8 +173,10 @@ class AgentProgram {
     if (!opened) return opened.error();
     store_ = std::move(*opened);
     write_check_.emplace(main_.get_executor(), store_->records());
-    steps_.emplace(main_.get_executor(), configuration_, run_directory_, store_->records(), journal_);
+    steps_.emplace(StepsPlace{main_.get_executor(), api_loop_.executor(), configuration_, run_directory_, store_->records(), main_clock_, journal_,
+                              [this] { return second_store_ ? second_store_->records() : nullptr; }});
     board_.on_publish([this] { steps_->follow(*board_.latest()); });
+    board_.on_publish([this] { steps_->note_change_of_store(); });
     registrar_.emplace(main_.get_executor(), store_->records(), board_, main_clock_, journal_);
     board_.on_publish([this] { registrar_->follow_board(); });
     return std::nullopt;
@@ -203,7 +207,8 @@ class AgentProgram {
                       .doctor = [this] { return inquiries_.doctor(); },
                       .cluster = [this] { return asio::co_spawn(main_, show_cluster(), asio::use_awaitable); },
                       .logins = [this](net::HttpRequest request) { return asio::co_spawn(main_, logins_.answer(std::move(request)), asio::use_awaitable); },
-                      .steps = [this](net::HttpRequest request) { return asio::co_spawn(main_, steps_->answer(std::move(request)), asio::use_awaitable); },
+                      .steps = [this](net::HttpRequest request, std::string actor) { return asio::co_spawn(main_, steps_->answer(std::move(request), std::move(actor)), asio::use_awaitable); },
+                      .is_held = steps_->is_held(),
                       .admission = {.invite = [this] { return admission_.invite(); },
                                     .admit = [this](boost::json::object guest) { return admission_.admit(std::move(guest)); }},
                       .read_peers = std::bind_front(&peers::HttpPeers::read_all, api_peers_.get()),
@@ -368,11 +373,13 @@ class AgentProgram {
     return exit_code_;
   }
 
-  // Neither rules nor a lease: only the API, for the steps of the operation.
+  // Neither rules nor a lease: only the API, the steps of the operation, and a key that says so.
   int run_held() {
     journal_.log(Level::kWarning, "this member is held for a restore or an upgrade: `matriarch status` tells how it goes on");
     inbox_.on_request([](const ports::Request&, const std::function<void(ports::Reply)>& answer) { answer({.status = 503, .text = "this member is held for a restore or an upgrade"}); });
     steps_->may_start(*postgres_, *guardian_);
+    store_->records().on_change([this] { steps_->note_change_of_store(); });
+    asio::co_spawn(main_, operations::keep_held_key({store_->records(), store_->leases(), keeping_.executor(), main_clock_, settings_}), agent::EndsTheAgent{});
     keeper_ended_ = true;
     exit_code_ = 0;
     asio::co_spawn(keeping_.executor(), guardian_->guardian_lost(), [](std::exception_ptr, auto) { std::_Exit(guardian::LastResort::kGuardianGone); });

@@ -17,6 +17,8 @@ class SecondStore {
 
   // After the configuration was made anew.
   void follow_configuration();
+  // Of the next store; null: there is none.
+  ports::Store* records() { return mover_ ? &opened_.back()->records() : nullptr; }
 
  private:
   boost::asio::awaitable<void> run();

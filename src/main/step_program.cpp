@@ -65,12 +65,13 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
     operations::Node node{
         *must(configuration.make(request.at("dynamic").as_object(), false)), configuration.source(), run_directory, {}};
     node.why_files_are_closed = why_files_are_closed(node.settings);
+    node.store = operations::decode<operations::StoreSeen>(request.at("store").as_object());
     boost::asio::io_context io;
     const auto calls = ctl::make_member_calls(io.get_executor(), node.settings, node.settings.ctl.insecure);
     node.read_catalogs = [&](std::uint64_t offset) {
       return catalogs_of_primary(io, *calls, request.at("operation").as_object(), offset);
     };
-    const operations::Step* step = operations::find_step(model::text_at(request, "step"));
+    const operations::StepWork* step = operations::find_step(model::text_at(request, "step"));
     if (step == nullptr) throw operations::Failed("there is no such step");
     news.emplace("result", operations::run_step(*step, node, request.at("arguments").as_object()));
     news["is_held"] = operations::is_held(node.settings);

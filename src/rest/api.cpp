@@ -257,6 +257,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kNotSupported) co_return not_supported(request.method);
     if (routed.is_unsafe) co_return co_await act(routed.route, std::move(request), std::move(peer));
     if (routed.route == Route::kAdmit) co_return co_await admit(std::move(request), std::move(peer));
+    if (routed.route == Route::kLiveness && world_.is_held) co_return status_only(200);
     if (routed.route == Route::kProcess) co_return document(200, process_document(*settings_, world_.process));
     if (routed.route == Route::kDashboard) co_return co_await part_of_dashboard(std::move(target));
     if (routed.route == Route::kMembers && !world_.members) co_return not_supported(request.method);
@@ -341,11 +342,11 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kDoctor && !world_.doctor) co_return not_supported(request.method);
     if (action == Route::kDoctor) co_return co_await world_.doctor();
     if (world_.logins && (action == Route::kLookAtLogins || action == Route::kChangeLogins)) co_return co_await world_.logins(std::move(request));
-    if (world_.steps && (action == Route::kStep || action == Route::kLookAtStep)) co_return co_await world_.steps(std::move(request));
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
     const std::string author = model::author_of(event_of({}, request, peer));
+    if (world_.steps && (action == Route::kStep || action == Route::kLookAtStep)) co_return co_await world_.steps(std::move(request), author);
     if (action == Route::kPostRecords && parse_target(request.target).path.ends_with("/unmasked") && is_unguarded(settings_->restapi) && !peer.is_unix) {
       co_return text(403, "nothing guards this API, so it tells no former secrets: run this on a node, or set restapi.authentication");
     }

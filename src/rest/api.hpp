@@ -49,7 +49,8 @@ struct World {
   std::string process = {};  // names this run of the program
   std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {}, cluster = {};  // of these routes; empty: not supported
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logins = {};  // pg_hba and passwords of this node
-  std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> steps = {};   // its part in long operations
+  std::function<boost::asio::awaitable<Answer>(net::HttpRequest, std::string actor)> steps = {};   // its part in long operations
+  bool is_held = false;  // by one of them: its agent makes no decisions
   Admission admission = {};
   ReadPeers read_peers = {};    // empty: the dashboard plots this member alone
   RunCommand run_command = {};  // for the dashboard

@@ -51,6 +51,9 @@ Route own_route(std::string_view path) {
   return Route::kHealth;
 }
 
+constexpr std::array<std::string_view, 5> kWordsInOperation{"/matriarch/operation", "/matriarch/operation/finish", "/matriarch/operation/rollback",
+                                                            "/matriarch/operation/stop", "/matriarch/operation/resume"};
+
 const Row* find(std::string_view method, std::string_view segment) {
   const auto found = std::find_if(kRows.begin(), kRows.end(), [&](const Row& row) { return row.method == method && row.segment == segment; });
   return found == kRows.end() ? nullptr : &*found;
@@ -68,6 +71,8 @@ Routed route(std::string_view method, const Target& target) {
   if (method == "POST" && (target.path == "/matriarch/hba" || target.path == "/matriarch/passwords")) return {.route = Route::kChangeLogins, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/steps") return {.route = Route::kStep, .is_unsafe = true};
   if (method == "POST" && (target.path == "/matriarch/steps/progress" || target.path == "/matriarch/steps/catalogs")) return {.route = Route::kLookAtStep, .is_unsafe = true};
+  if (method == "POST" && std::ranges::count(kWordsInOperation, target.path) > 0) return {.route = Route::kStep, .is_unsafe = true};
+  if (method == "POST" && target.path == "/matriarch/operation/follow") return {.route = Route::kLookAtStep, .is_unsafe = true};
   if (method == "POST" && target.path == "/matriarch/join") return {.route = Route::kAdmit};
   if (method == "POST" && (target.path == "/matriarch/history/unmasked" || target.path == "/matriarch/history/author")) return {.route = Route::kPostRecords, .is_unsafe = true};
   if (method != "GET" && !asks_for_status) return {};

@@ -109,15 +109,22 @@ RecordStore::Written RecordStore::write_ledger(model::Ledger::Kind kind, model::
 RecordStore::Written RecordStore::begin_anew(std::string system_id, Milliseconds timeout) {
   const auto before = co_await read(timeout);
   if (!before) co_return tl::unexpected(before.error());
-  std::vector names{layout::kSync,    layout::kStatus,   layout::kLegacyOptime,
-                    layout::kHistory, layout::kFailover, layout::kFailsafe};
+  // A request that has timed out may arrive when the cluster serves again. So this and the last write name their
+  // versions.
+  if (const Revision sync = (*before)->sync.revision; !sync.absent()) {
+    auto erased = co_await delete_sync(sync, timeout);
+    if (!erased) co_return erased;
+  }
+  std::vector names{layout::kStatus, layout::kLegacyOptime, layout::kHistory, layout::kFailover, layout::kFailsafe};
   if ((*before)->initialize != system_id) names.push_back(layout::kTimeline);
   for (const std::string_view name : names) {
     Change change{.name = std::string(name)};
     auto erased = co_await make(std::move(change), timeout);
     if (!erased) co_return erased;
   }
-  co_return co_await set_initialize(std::move(system_id), timeout);
+  const auto now = co_await read(timeout);  // in Kubernetes, the history shares its version
+  if (!now) co_return tl::unexpected(now.error());
+  co_return co_await replace_initialize(std::move(system_id), (*now)->initialize_revision, timeout);
 }
 
 boost::asio::awaitable<StoreResult<void>> RecordStore::copy_records(std::shared_ptr<const model::Cluster> from,

@@ -39,7 +39,7 @@ def undisturbed(build, *arguments, members_stay=True, **options):
         assert herd.wait_ready(30) is primary is client.wait_for_acks(20) and [node.postmaster() for node in herd.nodes] == servers
         assert not client.writers[primary].errors and not client.lost(primary)
         assert not members_stay or "Assigning synchronous_standby_names" not in primary.log.read_text()[said:]
-        assert all("next_store" not in node.file.read_text() for node in herd.nodes) and "store move" not in herd.ctl("status").stdout
+        assert all("next_store" not in node.file.read_text() for node in herd.nodes) and "store move is at" not in herd.ctl("status").stdout
 
 
 def begin(node, *words):
@@ -65,7 +65,8 @@ def move(node, *words, code=0):
 
 
 def kill_in_step(number, node, *words):
-    command = begin(node, *words)
+    """The move stands still there: no agent drives it."""
+    command = begin(node, *words, "--attached")
     read_until(command, f" {number}/5 ")
     command.kill()
     command.wait()
@@ -120,6 +121,16 @@ def test_files_that_are_not_ours_are_waited_for(build):
         primary.file.write_text(re.sub(r"etcd3:\n( .*\n)*|next_store.*\n", "", before + lines))
         assert command.wait(60) == 0, command.stdout.read()
         herd.wait_for_lease_of(30)
+
+
+def test_a_move_goes_on_without_its_command(build):
+    with undisturbed(build) as (herd, primary):
+        command = begin(herd.replicas()[0], "--to", "embedded")
+        read_until(command, " 2/5 ")
+        command.kill()
+        command.wait()
+        wait_for_store(herd.nodes, "embedded")
+        assert "The cluster is in embedded" in move(primary, "--finish")
 
 
 @pytest.mark.long

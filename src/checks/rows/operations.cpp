@@ -1,5 +1,6 @@
 // What commands have noted in the store: a long operation, and the backups.
 #include "checks/backups.hpp"
+#include "checks/operation.hpp"
 #include "checks/rows/rows.hpp"
 #include "model/json_text.hpp"
 
@@ -14,17 +15,20 @@ Findings not_shown() {
 }
 
 Findings operation_unfinished(const Look& look) {
-  const boost::json::object& operation = look.facts.cluster.operation.document;
-  if (operation.empty()) return {};
-  const std::string text = fmt::format("{} is at: {}", text_at(operation, "kind"), text_at(operation, "says")),
-                    stopped = text_at(operation, "stopped");
-  if (stopped.empty() && !is_older_than(operation, "beat_at", std::chrono::seconds(15), look.facts.at))
-    return {{.text = text, .next = Steps{{"wait for the command on " + text_at(operation, "host")}}}};
-  Steps next{{"{matriarch} " + text_at(operation, "command"), "goes on with it"}};
-  if (const std::string back = text_at(operation, "way_back"); !back.empty())
-    next.push_back({"{matriarch} " + back, "takes it back"});
-  return {{.text = fmt::format("{}; {}", text, stopped.empty() ? "its command gives no sign of life" : stopped),
-           .next = next}};
+  const OperationNote note = read_operation(look.facts.cluster.operation.document);
+  if (!note.is_under_way()) return {};
+  std::string text = position_text(note);
+  if (note.lacks_driver(look.facts.at))
+    text += note.needs_command ? "; its command gives no sign of life" : "; no agent drives it";
+  else if (!note.stopped.empty())
+    text += "; " + note.stopped;
+  return {{.text = text, .next = decisions_in(note, look.facts.at)}};
+}
+
+Findings operation_failed(const Look& look) {
+  const OperationNote note = read_operation(look.facts.cluster.operation.document);
+  return finding_if(note.state == OperationNote::State::kEnded && !note.stopped.empty() && !note.was_seen,
+                    position_text(note));
 }
 
 // Where Matriarch looks after backups. `trouble` returns the text of a finding, or an empty one.
@@ -95,9 +99,15 @@ std::vector<Check> operation_rows() {
       {"operation_unfinished",
        Verdict::kWarn,
        "the store's record of long operations",
-       "A restore, upgrade, move of the store or rolling restart has not ended.",
-       {"give the same command again"},
+       "A restore, upgrade, rolling restart, rotation or move of the store has not ended.",
+       {"{matriarch} operation"},
        with_store(operation_unfinished)},
+      {"operation_failed",
+       Verdict::kWarn,
+       "the store's record of long operations",
+       "A long operation has failed, and no command has shown that yet.",
+       {"{matriarch} operation follow", "tells why"},
+       with_store(operation_failed)},
       {"archive_gap", Verdict::kRisk, "the archive's files since the last backup", "The present cannot be restored.",
        back_up, of_backups(archive_gap)},
       {"damaged_pages",

@@ -2,22 +2,37 @@
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
 #include "ctl/new_node.hpp"
-#include "ctl/operations/backup_setup.hpp"
-#include "ctl/operations/backups.hpp"
+#include "ctl/operations/console.hpp"
 #include "ctl/output.hpp"
 #include "ctl/table.hpp"
+#include "model/json_text.hpp"
+#include "operations/tables/repository.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/slips.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
-Members running_members(Context& context) {
-  return Members::running(context, context.cluster_name(std::nullopt));
+using operations::BackupPurpose;
+
+model::BackupSettings backup_settings(Context& context) {
+  return checks::dynamic_of(
+             {.store_kind = context.store_kind(), .cluster = *context.read(context.cluster_name(std::nullopt))})
+      .backup;
 }
 
-Members present_members(Context& context) {
-  return Members::present(context, context.cluster_name(std::nullopt));
+// Only a backup needs the turn, and is left to an agent. Throws Failure.
+Operation run_backup_for(Context& context, BackupPurpose purpose, const std::string& member = {},
+                         const std::string& type = {}) {
+  operations::BackupRun backup;
+  backup.purpose = purpose;
+  backup.member = member;
+  backup.type = type;
+  Console console(context, context.cluster_name(std::nullopt), operations::Lane::kBackups);
+  const bool takes = purpose == BackupPurpose::kTake || purpose == BackupPurpose::kTakeIfDue;
+  Operation ended = takes ? console.submit(Operation(backup)) : console.run_here(Operation(backup));
+  console.exit_code(ended);
+  return ended;
 }
 
 void backup_setup(Context& context, Arguments& arguments, Words words) {
@@ -40,15 +55,12 @@ void backup_setup(Context& context, Arguments& arguments, Words words) {
   if (!repository && !more.empty()) arguments.fail("--option needs --repo");
   const auto place = repository ? std::optional(setup::Repository{*repository, more}) : std::nullopt;
   if (place) value_of(setup::repository_options(*place, context.environment()));
-  const Members members = running_members(context);
-  if (!stanza) stanza = backup_settings(members).stanza;
-  if (stanza->empty()) stanza = members.cluster;
+  const std::string cluster = context.cluster_name(std::nullopt);
+  if (!stanza) stanza = backup_settings(context).stanza;
+  if (stanza->empty()) stanza = cluster;
   if (!setup::is_plain_name(*stanza))
     arguments.fail(fmt::format("'{}' is no --stanza: letters, digits, '_', '.' and '-'", *stanza));
-  set_up_backups(context, members.cluster, *stanza, place, force);
-  members.say(backup_settings(members).every.count() > 0
-                  ? "Backups are set up. `show-config` has their schedule, under matriarch.backup"
-                  : "Backups are set up. For a schedule, set matriarch.backup.every");
+  set_up_backups(context, cluster, *stanza, repository.value_or(""), more, force);
 }
 
 void backup_now(Context& context, Arguments& arguments, Words words) {
@@ -58,22 +70,16 @@ void backup_now(Context& context, Arguments& arguments, Words words) {
       .parse(std::move(words));
   if (type && type != "full" && type != "diff" && type != "incr")
     arguments.fail_choice("'--type'", *type, "'full', 'diff', 'incr'");
-  const BackupTurn turn(running_members(context));
-  const Members& members = turn.members;
-  const boost::json::object found = survey_backups(members);
-  // The others build on the newest full one, whether it is sound or not.
-  if (found.at("last_full_at") == "") type = "full";
-  if (type == "incr" && cell_at(found, "flaw") != "") type = "diff";
-  take_backup(turn, type.value_or(checks::type_of_next_backup(found, backup_settings(members), context.wall_now())),
-              member.value_or(""));
+  run_backup_for(context, BackupPurpose::kTake, member.value_or(""), type.value_or(""));
 }
 
 void backup_list(Context& context, Arguments& arguments, Words words) {
   bool as_json = false;
   arguments.flag("--json", as_json, "As JSON (schema matriarch.backups/1)").parse(std::move(words));
   if (as_json) context.answer_in_json(arguments.wrong("backup list asks nothing"));
-  const Members members = present_members(context);
-  const boost::json::object found = survey_backups(members);
+  const operations::Survey survey = run_backup_for(context, BackupPurpose::kList).unwritten.survey;
+  boost::json::object found = operations::encode(survey);
+  for (const auto& [key, text] : operations::summary_of(survey)) found[key] = text;
   Table table{.columns = {{"Backup"}, {"Type"}, {"Ended"}, {"TL", true}, {"Size", true}, {"Note"}}};
   for (const auto& entry : found.at("backups").as_array()) {
     const auto& one = entry.as_object();
@@ -90,12 +96,10 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
                         ? "The present cannot be restored: take a backup\n"
                         : fmt::format("Any time from {} on can be restored; without the primary, up to about {}\n",
                                       from, std::max(cell_at(found, "last_at"), cell_at(found, "archived_at"))));
-  if (const auto* foreign = found.if_contains("foreign_timelines")) {
-    for (const auto& timeline : foreign->as_array())
-      context.out() << fmt::format("Another server has archived here, on timeline {}: stop it, and see `status`\n",
-                                   boost::json::serialize(timeline));
-  }
-  auto document = context.begin_document("backups", members.cluster);
+  for (const std::uint32_t timeline : survey.foreign_timelines)
+    context.out() << fmt::format("Another server has archived here, on timeline {}: stop it, and see `status`\n",
+                                 timeline);
+  auto document = context.begin_document("backups", context.cluster_name(std::nullopt));
   document.insert(found.begin(), found.end());
   if (as_json) context.print_json(document);
 }
@@ -103,25 +107,19 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
 void backup_verify(Context& context, Arguments& arguments, Words words) {
   std::optional<std::string> member;
   arguments.option("--member", member, "On this member's host (default: a standby's)", "NAME").parse(std::move(words));
-  const Members members = present_members(context);
-  survey_backups(members);
-  verify_backup(members, member.value_or(""));
+  run_backup_for(context, BackupPurpose::kVerify, member.value_or(""));
 }
 
 // By the repository, not by the store: a primary that was lost may have ended a backup without a note.
 void backup_due(Context& context, Arguments& arguments, Words words) {
   arguments.parse(std::move(words));
   context.answer_in_json(arguments.wrong("backup due asks nothing"));
-  const Members members = running_members(context);
-  survey_backups(members);
-  const auto ledger = [&] { return context.read(members.cluster)->backups.document; };
-  const model::BackupSettings settings = backup_settings(members);
-  const auto is_due = [&] { return checks::backup_is_due(ledger(), settings, context.wall_now()); };
-  if (is_due()) {
-    const BackupTurn turn(members);
-    if (is_due()) take_backup(turn, checks::type_of_next_backup(ledger(), settings, context.wall_now()));
-  }
-  if (checks::verification_is_due(ledger(), settings, context.wall_now())) verify_backup(members, "");
+  run_backup_for(context, BackupPurpose::kList);
+  const auto ledger = [&] { return context.read(context.cluster_name(std::nullopt))->backups.document; };
+  const model::BackupSettings settings = backup_settings(context);
+  if (checks::backup_is_due(ledger(), settings, context.wall_now())) run_backup_for(context, BackupPurpose::kTakeIfDue);
+  if (checks::verification_is_due(ledger(), settings, context.wall_now()))
+    run_backup_for(context, BackupPurpose::kVerify);
   context.print_json(ledger());
 }
 

@@ -60,6 +60,7 @@ int run_upgrade_minor(Context& context, Words words);
 int run_upgrade_major(Context& context, Words words);
 int run_backup(Context& context, Words words);
 int run_restore(Context& context, Words words);
+int run_operation(Context& context, Words words);
 int run_generate(Context& context, Words words);
 int run_route(Context& context, Words words);
 

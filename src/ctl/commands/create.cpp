@@ -9,8 +9,8 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/first_repository.hpp"
 #include "ctl/new_node.hpp"
-#include "ctl/operations/backup_setup.hpp"
-#include "ctl/operations/recovery.hpp"
+#include "ctl/operations/console.hpp"
+#include "ctl/operations/target_options.hpp"
 #include "ctl/takeover.hpp"
 #include "ctl/vacancy.hpp"
 #include "model/json_text.hpp"
@@ -113,7 +113,7 @@ CreateOptions read_options(Context& context, Words words) {
     arguments.fail("--drill, --superuser, --to, --to-name, --timeline and --backup need --from-backup");
   if (repository) options.repository = {*repository, more};
   options.stanza = stanza.value_or(options.cluster);
-  options.target = target.read(context.wall_now(), arguments);
+  options.target = operations::encode(target.read(context.wall_now(), arguments));
   if (superuser) options.target["superuser"] = *superuser;
   options.place = options.node.place(arguments);
   if (vip) options.vip = value_of(setup::place_virtual_ip(*vip));
@@ -200,11 +200,16 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
   node.start_service();
   if (options.repository && !options.is_drill) {
     node.follow(leads);
-    Members{context, options.cluster}.await(60s, [](const model::Cluster& now) {
-      return now.config && now.leader_member() && leads(now.leader_member()->data);
+    for (const auto until = std::chrono::steady_clock::now() + 60s; std::chrono::steady_clock::now() < until;
+         context.sleep_for(50ms)) {
+      const auto view = context.try_read(options.cluster);
+      if (view && (*view)->config && (*view)->leader_member() != nullptr && leads((*view)->leader_member()->data))
+        break;
+    }
+    const std::string failure = failure_in([&] {
+      set_up_backups(context, options.cluster, options.stanza, options.repository->place, options.repository->more,
+                     true);
     });
-    const std::string failure =
-        failure_in([&] { set_up_backups(context, options.cluster, options.stanza, options.repository, true); });
     if (!failure.empty())
       throw Failure{failure + "\nThe cluster runs. When that is mended, go on with `backup setup --repo` and `invite`"};
   }

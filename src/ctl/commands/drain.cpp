@@ -14,7 +14,6 @@
 #include "ctl/facts.hpp"
 #include "ctl/interrupt.hpp"
 #include "ctl/maintenance_note.hpp"
-#include "ctl/operations/members.hpp"
 #include "model/json_merge.hpp"
 #include "model/timestamp.hpp"
 #include "settings/reader.hpp"

@@ -246,7 +246,7 @@ std::string route_by_service(Context& context, const RouteOptions& options, Chan
   if (!setup::is_plain_name(cluster))
     throw Failure{
         fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, options.way())};
-  const Members members = Members::running(context, cluster);
+  const MemberSteps members = MemberSteps::running(context, cluster);
   RouterService service(context, changes, cluster, options.way());
   const std::string own_name(settings::trimmed(service.read("name")));
   const std::string host = options.name.value_or(own_name.empty() ? setup::host_name() : own_name);

@@ -32,6 +32,7 @@ constexpr std::array kCommands{
     Command{"upgrade-major", kChange, "Take the cluster to a new major version of PostgreSQL, in place", run_upgrade_major},
     Command{"backup", kChange, "setup, now, list, verify: backups by pgBackRest", run_backup},
     Command{"restore", kChange, "Bring back the data of an earlier time, beside the cluster or in its place", run_restore},
+    Command{"operation", kChange, "Show, follow or stop the restore, upgrade or other long operation under way", run_operation, false},
     Command{"reload", kChange, "Reload the configuration of members", run_reload},
     Command{"reinit", kChange, "Build a replica anew", run_reinit},
     Command{"pause", kChange, "Disable automatic failover", run_pause},

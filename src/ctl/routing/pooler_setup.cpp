@@ -92,14 +92,14 @@ bool has_fitting_certificate(const RouterService& service, const setup::TlsNames
 
 // Of those whose file has changed. A member has read it before it answers its next step. False: one is down.
 bool change_lists(const PoolerSetup& setup, json::object arguments, const char* what) {
-  const Members& members = setup.members;
+  const MemberSteps& members = setup.members;
   arguments["only_looks"] = setup.changes.is_dry_run();
-  for (const auto& [name, result] : members.run(members.all(), "list-pooler", arguments)) {
+  for (const auto& [name, api_url] : members.api_urls) {
+    const json::object result = members.run_on(name, "list-pooler", arguments);
     if (result.at("changed") == true) setup.changes.note(fmt::format("{} matriarch.pgbouncer of {}", what, name));
     if (setup.changes.is_dry_run()) continue;
     // Always: an earlier command may have ended between the two.
-    const auto answer =
-        members.context.call({.api_url = text_at(members.api_urls, name), .method = "POST", .endpoint = "reload"});
+    const auto answer = members.context.call({.api_url = api_url, .method = "POST", .endpoint = "reload"});
     if (!answer || answer->status >= 300)
       throw Failure{fmt::format("{} has not read its file again: {}", name, describe(answer))};
   }

@@ -2,7 +2,7 @@
 // Everything throws Failure.
 #pragma once
 
-#include "ctl/operations/members.hpp"
+#include "ctl/routing/member_steps.hpp"
 #include "ctl/routing/service.hpp"
 #include "model/routers.hpp"
 #include "setup/tls_names.hpp"
@@ -10,7 +10,7 @@
 namespace matriarch::ctl {
 
 struct PoolerSetup {
-  const Members& members;
+  const MemberSteps& members;
   Changes& changes;
   std::string host;  // by which the cluster knows it
 

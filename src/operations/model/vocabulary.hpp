@@ -1,6 +1,7 @@
 // The types that all of this module speaks in.
 #pragma once
 
+#include <boost/json.hpp>
 #include <map>
 #include <stdexcept>
 #include <string>
@@ -8,8 +9,13 @@
 
 namespace matriarch::operations {
 
+namespace json = boost::json;
+
 using Words = std::vector<std::string>;
-using Login = std::map<std::string, std::string>;  // libpq's keywords
+using Texts = std::map<std::string, std::string>;
+using Login = Texts;  // libpq's keywords
+// A part of a configuration file, which is only passed on.
+using Options = json::object;
 
 // Its text is for the operator.
 struct Failed : std::runtime_error {

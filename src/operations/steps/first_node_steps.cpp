@@ -53,12 +53,12 @@ json::value ends_of(const Contents& contents) {
 }
 
 json::object plan_first(const Node& node, const json::object& arguments) {
-  Recovery recovery(node, arguments);
+  Recovery recovery(node, decode<Aim>(arguments));
   if (const std::string failure = failure_of([&] { recovery.plan(); }); !failure.empty()) {
     require_tool_for_version(node, recovery.tool());  // then that is the cause
     throw Failed(failure);
   }
-  return {{"plan", to_json(recovery.plan())}, {"ends", ends_of(recovery.archive().contents)}};
+  return {{"plan", encode(written(recovery.plan()))}, {"ends", ends_of(recovery.archive().contents)}};
 }
 
 // Returns the "settings" that the data was written with, further "parameters" that it needs, and "warnings".
@@ -67,7 +67,7 @@ json::object recover(const Node& node, const json::object& arguments) {
   PrivateServer server{
       node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
       arguments.contains("superuser") ? text_at(arguments, "superuser") : node.settings.postgresql.superuser.username};
-  Recovery recovery(node, arguments);
+  Recovery recovery(node, decode<Aim>(arguments));
   server.stop("immediate");  // of a command that was interrupted
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
   if (const std::string failure = failure_of([&] { recovery.fetch(server.data, {}); }); !failure.empty()) {

@@ -10,7 +10,7 @@
 #include "model/json_text.hpp"
 #include "model/postgres.hpp"
 #include "model/settings.hpp"
-#include "operations/model/vocabulary.hpp"
+#include "operations/model/step.hpp"
 #include "settings/local.hpp"
 #include "system/error.hpp"
 #include "system/fd.hpp"
@@ -18,7 +18,6 @@
 namespace matriarch::operations {
 
 namespace fs = std::filesystem;
-namespace json = boost::json;
 using model::text_at;
 
 template <typename T, typename Error>
@@ -88,6 +87,7 @@ struct Node {
   fs::path run_directory;
   std::function<std::string(std::uint64_t offset)> read_catalogs;  // of the primary; empty at their end
   std::string why_files_are_closed = {};                           // to the API; empty: they are not
+  StoreSeen store = {};
 
   fs::path data() const { return real_path(settings.postgresql.data_dir); }
   fs::path work() const { return work_directory(settings); }

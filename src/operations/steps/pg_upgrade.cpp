@@ -129,7 +129,7 @@ UNION ALL SELECT 'output_plugin_libraries', string_agg(DISTINCT quote_ident(plug
 }
 
 PrivateServer new_server_on(const Upgrade& upgrade, const fs::path& data) {
-  return {upgrade.new_bin, data, upgrade.node.run_directory / "upgrade", text_at(upgrade.old, "username")};
+  return {upgrade.new_bin, data, upgrade.node.run_directory / "upgrade", upgrade.old.username};
 }
 
 void require_plain_paths(const Upgrade& upgrade) {
@@ -167,7 +167,7 @@ std::string counters_of(const fs::path& bin_dir, const fs::path& data) {
   return fmt::format("{}", fmt::join(counters, ", "));
 }
 
-void prove_that_nothing_wrote(const Upgrade& upgrade, const json::object& stopped) {
+void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stopped) {
   const fs::path old_data = upgrade.node.data(), new_data = upgrade.new_data();
   const fs::path stand_in = upgrade.with_old_control_file(old_data);
   const model::ControlData old_end = control_of(upgrade.old_bin, stand_in),
@@ -175,7 +175,7 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const json::object& stoppe
   if (old_end.cluster_state != "shut down" || new_end.cluster_state != "shut down")
     throw Failed("a server of pg_upgrade has not stopped cleanly: try again");
   // The stop of an earlier release has not noted them. Each transaction that writes also shows in the WAL.
-  const std::string before = text_at(stopped, "counters"), after = counters_of(upgrade.old_bin, stand_in);
+  const std::string before = stopped.counters, after = counters_of(upgrade.old_bin, stand_in);
   if (!before.empty() && before != after)
     throw Failed(
         fmt::format("something has written to the old cluster while pg_upgrade ran ({}; then {}). Look for a "
@@ -186,8 +186,8 @@ void prove_that_nothing_wrote(const Upgrade& upgrade, const json::object& stoppe
     in_new.insert(relation_of(new_file));
     in_old.insert(relation_of(old_file));
   }
-  for_each_record(upgrade.old_bin, old_data / "pg_wal", model::parse_lsn(text_at(stopped, "checkpoint")).value(),
-                  old_end, stand_in / "records", [&](const std::string& line) {
+  for_each_record(upgrade.old_bin, old_data / "pg_wal", stopped.checkpoint, old_end, stand_in / "records",
+                  [&](const std::string& line) {
                     if (line.starts_with("rmgr: Transaction"))
                       throw Failed("a transaction has written to the old cluster while pg_upgrade ran: " + line);
                     refuse_change_of(in_old, line, upgrade.from);

@@ -25,6 +25,6 @@ void run_pg_upgrade(const Upgrade& upgrade, const Login& settings);
 std::string counters_of(const fs::path& bin_dir, const fs::path& data);
 // From the control files and the WAL of both clusters. `stopped` has "checkpoint" and "counters" of the clean stop.
 // REQUIRES: pg_upgrade has ended, and both servers are stopped.
-void prove_that_nothing_wrote(const Upgrade& upgrade, const json::object& stopped);
+void prove_that_nothing_wrote(const Upgrade& upgrade, const UpgradeOrder& stopped);
 
 }  // namespace matriarch::operations

@@ -42,7 +42,7 @@ void read_every_row(const PrivateServer& server) {
   }
 }
 
-void make_own_roles(const Node& node, const PrivateServer& server, const json::object& expiries) {
+void make_own_roles(const Node& node, const PrivateServer& server, const Texts& expiries) {
   const model::PostgresSettings& own = node.settings.postgresql;
   // pg_rewind's rights are those of one database.
   Session session(
@@ -56,7 +56,7 @@ void make_own_roles(const Node& node, const PrivateServer& server, const json::o
        column_of(session.ask(fmt::format("SELECT format('ALTER ROLE %I VALID UNTIL %L', key, value) FROM "
                                          "json_each_text({}) JOIN pg_roles ON rolname = key "
                                          "WHERE coalesce(rolvaliduntil, 'infinity') <> value::timestamptz",
-                                         sql_literal(json::serialize(expiries))))))
+                                         sql_literal(json::serialize(encode(expiries)))))))
     session.ask(statement);
 }
 

@@ -13,7 +13,7 @@ void read_every_row(const PrivateServer& server);
 
 // The roles of the node's file, with today's passwords and `expiries`: they may have been made or changed since the
 // target.
-void make_own_roles(const Node& node, const PrivateServer& server, const json::object& expiries);
+void make_own_roles(const Node& node, const PrivateServer& server, const Texts& expiries);
 
 // These return warnings for the operator.
 // A publisher does not send again what its subscriber has confirmed since the target, and nothing would show the gap.

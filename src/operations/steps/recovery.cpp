@@ -124,25 +124,21 @@ bool lacks_role(std::string_view refusal) {
   return refusal.find("FATAL:  role \"") != std::string_view::npos;
 }
 
-model::Timeline timeline_at(const json::object& aim, const char* key) {
-  return {aim.contains(key) ? aim.at(key).to_number<std::uint32_t>() : 0};
-}
-
 }  // namespace
 
 bool has_been_promoted(const PrivateServer& server) {
   return !postgres::look_at(server.data).has_recovery_signal && control_of(server.bin_dir, server.data).was_primary();
 }
 
-Recovery::Recovery(const Node& node, json::object aim) : node_(node), aim_(std::move(aim)), tool_(backup_tool(node)) {
-  if (aim_.contains("plan")) plan_ = plan_from(aim_.at("plan").as_object());
+Recovery::Recovery(const Node& node, Aim aim) : node_(node), aim_(std::move(aim)), tool_(backup_tool(node)) {
+  if (aim_.plan) plan_ = plan_from(*aim_.plan);
 }
 
 const Archive& Recovery::archive() {
   if (archive_) return *archive_;
   tell_progress("looking at the repository");
-  Archive archive{.contents = tool_->contents(text_at(aim_, "system_id")), .present = timeline_at(aim_, "timeline")};
-  if (aim_.contains("segment_size")) archive.contents.segment_size = aim_.at("segment_size").to_number<std::uint64_t>();
+  Archive archive{.contents = tool_->contents(aim_.system_id), .present = {aim_.timeline}};
+  if (aim_.segment_size != 0) archive.contents.segment_size = aim_.segment_size;
   for (const model::Timeline timeline : archive.contents.timelines()) {
     // Histories stay for ever, and most lead to WAL that has expired.
     const auto file = archive.contents.wal_files.lower_bound(fmt::format("{:08X}", timeline.value));
@@ -155,9 +151,7 @@ const Archive& Recovery::archive() {
 }
 
 const RecoveryPlan& Recovery::plan() {
-  if (!plan_)
-    plan_ = plan_recovery(archive(), {text_at(aim_, "kind"), text_at(aim_, "value"), timeline_at(aim_, "on_timeline"),
-                                      text_at(aim_, "of_backup")});
+  if (!plan_) plan_ = plan_recovery(archive(), {aim_.kind, aim_.value, {aim_.on_timeline}, aim_.of_backup});
   return *plan_;
 }
 
@@ -187,11 +181,9 @@ Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
   const auto version = model::parse_integer(major_version_in(server.data));
   if (version >= 15) settings["archive_library"] = "";
   if (version >= 17) settings["event_triggers"] = "off";  // one on logins would write, or keep us out where it cannot
-  const json::object& of_cluster = settings::mapping_at(aim_, "settings");
-  for (const auto& entry : of_cluster) {
-    const std::string name = entry.key();
+  for (const auto& [name, value] : aim_.settings) {
     if (name.starts_with("max_") || name.starts_with("wal_") || name.starts_with("track_"))
-      settings.emplace(name, text_at(of_cluster, name));
+      settings.emplace(name, value);
   }
   // What the data was written with must not be lost at the promotion.
   for (const auto& [name, value] : control_of(server.bin_dir, server.data).settings) {
@@ -243,7 +235,7 @@ Words Recovery::ask_as_superuser(PrivateServer& server, const std::string& sql) 
   try {
     return ask(server.login(), sql).at(0);
   } catch (const Failed& failure) {
-    const std::string first = text_at(aim_, "superuser");
+    const std::string& first = aim_.superuser;
     if (first.empty() || first == server.user || !lacks_role(failure.what())) throw;
     server.user = first;
     return ask(server.login(), sql).at(0);
@@ -262,8 +254,7 @@ bool Recovery::is_at_end(PrivateServer& server) {
   if (silence.find("FATAL:") != std::string::npos && silence.find("the database system is") == std::string::npos)
     throw Failed(fmt::format(
         "the recovered server refuses our login{}: {}",
-        lacks_role(silence) && !aim_.contains("timeline") ? "; name a superuser of that data with --superuser" : "",
-        silence));
+        lacks_role(silence) && aim_.timeline == 0 ? "; name a superuser of that data with --superuser" : "", silence));
   const RecoveryPlan& planned = plan();
   const std::string log = server.end_of_log();
   const auto told = log.rfind("recovery stopping");

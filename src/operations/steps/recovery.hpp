@@ -12,10 +12,8 @@ namespace matriarch::operations {
 
 class Recovery {
  public:
-  // `aim` has the "system_id"; the target as "kind", "value", "on_timeline" and "of_backup"; if a cluster could be
-  // asked, its "timeline", "segment_size", "settings" and first "superuser"; and, once there is one, the "plan".
   // Everything throws Failed.
-  Recovery(const Node& node, json::object aim);
+  Recovery(const Node& node, Aim aim);
 
   // Reads the repository at the first call.
   const Archive& archive();
@@ -39,7 +37,7 @@ class Recovery {
   Login settings_for(const PrivateServer& server, bool keeps_wal);
 
   const Node& node_;
-  json::object aim_;
+  Aim aim_;
   std::unique_ptr<BackupTool> tool_;
   std::optional<Archive> archive_;
   std::optional<RecoveryPlan> plan_;

@@ -409,35 +409,30 @@ bool makes_a_tablespace(const Archive& archive, const RecoveryPlan& plan) {
       .has_value();
 }
 
-json::object to_json(const RecoveryPlan& plan) {
-  json::array history;
+WrittenPlan written(const RecoveryPlan& plan) {
+  WrittenPlan passed{.backup = plan.backup.label,
+                     .bytes = plan.backup.bytes,
+                     .backup_start = plan.backup.start.value,
+                     .backup_stop = plan.backup.stop.value,
+                     .timeline = plan.line.timeline.value,
+                     .last_record = plan.last_record.value,
+                     .last_commit = plan.last_commit ? time_text(*plan.last_commit) : "",
+                     .highest_number = plan.highest_number.value,
+                     .says = plan.says()};
   for (const model::HistoryLine& entry : plan.line.history)
-    history.push_back(json::array{entry.timeline.value, entry.lsn.value});
-  return {{"backup", plan.backup.label},
-          {"bytes", plan.backup.bytes},
-          {"backup_start", plan.backup.start.value},
-          {"backup_stop", plan.backup.stop.value},
-          {"timeline", plan.line.timeline.value},
-          {"history", history},
-          {"last_record", plan.last_record.value},
-          {"last_commit", plan.last_commit ? time_text(*plan.last_commit) : ""},
-          {"highest_number", plan.highest_number.value},
-          {"says", plan.says()}};
+    passed.history.push_back({entry.timeline.value, entry.lsn.value});
+  return passed;
 }
 
-RecoveryPlan plan_from(const json::object& document) {
-  const auto number = [&](const char* key) { return document.at(key).to_number<std::uint64_t>(); };
-  const auto timeline = [](const json::value& value) { return model::Timeline{value.to_number<std::uint32_t>()}; };
-  RecoveryPlan plan{{.label = text_at(document, "backup"),
-                     .start = {number("backup_start")},
-                     .stop = {number("backup_stop")},
-                     .bytes = number("bytes")},
-                    {timeline(document.at("timeline")), {}},
-                    {number("last_record")},
-                    model::parse_timestamp(text_at(document, "last_commit")),
-                    timeline(document.at("highest_number"))};
-  for (const json::value& entry : document.at("history").as_array())
-    plan.line.history.push_back({.timeline = timeline(entry.at(0)), .lsn = {entry.at(1).to_number<std::uint64_t>()}});
+RecoveryPlan plan_from(const WrittenPlan& passed) {
+  RecoveryPlan plan{
+      {.label = passed.backup, .start = {passed.backup_start}, .stop = {passed.backup_stop}, .bytes = passed.bytes},
+      {{passed.timeline}, {}},
+      {passed.last_record},
+      model::parse_timestamp(passed.last_commit),
+      {passed.highest_number}};
+  for (const auto& entry : passed.history)
+    plan.line.history.push_back({.timeline = {static_cast<std::uint32_t>(entry.at(0))}, .lsn = {entry.at(1)}});
   return plan;
 }
 

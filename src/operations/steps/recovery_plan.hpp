@@ -5,6 +5,7 @@
 // archive from its failure.
 #pragma once
 
+#include "operations/model/backup_steps.hpp"
 #include "operations/steps/node.hpp"
 #include "operations/steps/recoverable.hpp"
 
@@ -59,7 +60,7 @@ Backup backup_for_standby(const Archive& archive);
 bool makes_a_tablespace(const Archive& archive, const RecoveryPlan& plan);
 
 // As steps pass it on.
-json::object to_json(const RecoveryPlan& plan);
-RecoveryPlan plan_from(const json::object& document);
+WrittenPlan written(const RecoveryPlan& plan);
+RecoveryPlan plan_from(const WrittenPlan& passed);
 
 }  // namespace matriarch::operations

@@ -1,4 +1,4 @@
-// Their arguments are the aim of a Recovery.
+// Recoveries: beside the cluster, on trial, and in its place.
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 #include "operations/steps/data_files.hpp"
@@ -8,26 +8,23 @@
 #include "operations/steps/steps.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/conninfo.hpp"
-#include "settings/reader.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {
 namespace {
 
-// Returns the "plan", or why the target is "beyond" the archive.
-json::object plan_step(const Node& node, const json::object& arguments) {
+Planned plan_step(const Node& node, const Aim& aim) {
   try {
-    return {{"plan", to_json(Recovery(node, arguments).plan())}};
+    return {.plan = written(Recovery(node, aim).plan())};
   } catch (const BeyondArchive& beyond) {
-    return {{"beyond", beyond.what()}};
+    return {.beyond = beyond.what()};
   }
 }
 
-json::object where_it_stands(const PrivateServer& server, const RecoveryPlan& plan) {
-  return {{"backup", plan.backup.label},
-          {"psql", server.psql_command()},
-          {"last_commit", plan.last_commit ? model::format_timestamp(*plan.last_commit, {}, ' ') : ""}};
+Reached where_it_stands(const PrivateServer& server, const RecoveryPlan& plan) {
+  return {plan.backup.label, server.psql_command(),
+          plan.last_commit ? model::format_timestamp(*plan.last_commit, {}, ' ') : ""};
 }
 
 // ---- beside the cluster ----
@@ -63,13 +60,13 @@ Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::pa
 }
 
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
-json::object recover_beside(const Node& node, Recovery& recovery, PrivateServer& server) {
+Reached recover_beside(const Node& node, Recovery& recovery, PrivateServer& server) {
   spare_own_tablespaces(node, server.data, recovery);
   // For whoever starts it by hand, with the cluster's configuration that it has in it.
   must(postgres::append_lines(server.data / "postgresql.auto.conf",
                               {"archive_mode = off", "max_logical_replication_workers = 0"}));
   recovery.replay(server, false);
-  json::object reached = where_it_stands(server, recovery.plan());
+  Reached reached = where_it_stands(server, recovery.plan());
   recovery.promote(server);
   return reached;
 }
@@ -83,19 +80,19 @@ void require_fit_for_socket(const fs::path& home) {
         home.string(), kLongest));
 }
 
-json::object restore_beside(const Node& node, const json::object& arguments) {
-  const fs::path home = real_path(text_at(arguments, "directory"));
+Reached restore_beside(const Node& node, const Aim& aim) {
+  const fs::path home = real_path(aim.directory);
   require_fit_for_socket(home);
   if (fs::exists(home) && !fs::is_empty(home)) throw Failed(home.string() + " is not empty: name a new directory");
   if ((home / "").string().starts_with((node.data() / "").string()))
     throw Failed(home.string() + " is inside the data directory");
-  Recovery recovery(node, arguments);
+  Recovery recovery(node, aim);
   if (const auto made = system::make_private_directory(home); !made)
     throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
   require_room(home, recovery.plan().backup.bytes);
   recovery.room_for_others = 128U << 20U;
   PrivateServer server{node.bin_dir(), home / "data", home, node.settings.postgresql.superuser.username};
-  json::object reached;
+  Reached reached;
   const std::string failure = failure_of([&] {
     recovery.fetch(server.data, home / "tablespaces");
     reached = recover_beside(node, recovery, server);
@@ -105,8 +102,8 @@ json::object restore_beside(const Node& node, const json::object& arguments) {
     for (const char* ours : {"data", "tablespaces", "log", "pg_hba.conf", "postgresql.conf"}) remove_ours(home / ours);
     throw Failed(failure);
   }
-  reached["elsewhere"] = fmt::format("{}", fmt::join(made_elsewhere(node, server, home), ", "));
-  reached["stop"] = fmt::format("{} stop -D {}", shell_quoted(server.bin_dir / "pg_ctl"), shell_quoted(server.data));
+  reached.elsewhere = fmt::format("{}", fmt::join(made_elsewhere(node, server, home), ", "));
+  reached.stop = fmt::format("{} stop -D {}", shell_quoted(server.bin_dir / "pg_ctl"), shell_quoted(server.data));
   return reached;
 }
 
@@ -141,7 +138,7 @@ bool blames_the_backup(const std::string& failure) {
   return has("invalid page") || has("could not read block") || has("could not open file");
 }
 
-json::object verify(const Node& node, const json::object& arguments) {
+Reached verify(const Node& node, const Aim& aim) {
   const system::Fd lock = node.lock("verification");
   const fs::path scratch = node.data() += ".verify";
   PrivateServer server{node.bin_dir(), scratch / "data", node.run_directory / "verify",
@@ -151,8 +148,8 @@ json::object verify(const Node& node, const json::object& arguments) {
     remove_ours(scratch);
   };
   clear();
-  json::object reached;
-  Recovery recovery(node, arguments);
+  Reached reached;
+  Recovery recovery(node, aim);
   const Backup backup = recovery.plan().backup;
   const std::string failure = failure_of([&] {
     // Nobody watches it, and the member's own server writes to the same disk.
@@ -164,7 +161,7 @@ json::object verify(const Node& node, const json::object& arguments) {
   });
   server.stop("immediate");
   // Not before the replay: then the links are the backup's, and lead to the places of then.
-  for (const std::string& directory : reached.empty() ? Words() : made_elsewhere(node, server, scratch))
+  for (const std::string& directory : reached.backup.empty() ? Words() : made_elsewhere(node, server, scratch))
     remove_ours(directory);
   clear();
   if (failure.empty()) return reached;
@@ -183,22 +180,22 @@ PrivateServer server_in_place(const Node& node) {
   return {node.bin_dir(), node.data(), node.run_directory / "restore", node.settings.postgresql.superuser.username};
 }
 
-std::string suffix_in(const json::object& arguments) {
-  return fmt::format(".before-restore-{}", arguments.at("began").to_number<std::uint64_t>());
+std::string suffix_in(const Aim& aim) {
+  return fmt::format(".before-restore-{}", aim.began);
 }
 
 // Without a primary nobody knows which member has the newest data.
-bool keeps_its_data(const Node& node, const json::object& arguments) {
-  return text_at(arguments, "primary") == node.settings.name.text || arguments.contains("without_primary");
+bool keeps_its_data(const Node& node, const Aim& aim) {
+  return aim.primary == node.settings.name.text || aim.without_primary;
 }
 
-json::object check_restore(const Node& node, const json::object& arguments) {
-  Recovery recovery(node, arguments);
+KeptData check_restore(const Node& node, const Aim& aim) {
+  Recovery recovery(node, aim);
   const Backup& backup = recovery.plan().backup;
   if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
     throw Failed("its repository lacks the backup " + backup.label + ": all members must reach the same one");
   require_no_mount_in_state(node.data());
-  if (!keeps_its_data(node, arguments)) return {};
+  if (!keeps_its_data(node, aim)) return {};
   require_movable(node.data());
   std::uint64_t left = backup.bytes;
   for (const auto& [link, place] : links_of(node.data())) {
@@ -209,78 +206,73 @@ json::object check_restore(const Node& node, const json::object& arguments) {
   }
   require_room(node.data(), left);
   Words kept;
-  for (const fs::path& place : places_aside(node, suffix_in(arguments))) kept.push_back(place);
-  return {{"kept_in", fmt::format("{}", fmt::join(kept, ", "))}};
+  for (const fs::path& place : places_aside(node, suffix_in(aim))) kept.push_back(place);
+  return {fmt::format("{}", fmt::join(kept, ", "))};
 }
 
-json::object restore_in_place(const Node& node, const json::object& arguments) {
+Reached restore_in_place(const Node& node, const Aim& aim) {
   PrivateServer server = server_in_place(node);
-  Recovery recovery(node, arguments);
+  Recovery recovery(node, aim);
   const RecoveryPlan& planned = recovery.plan();
   server.stop();
-  move_aside(node, suffix_in(arguments));
+  move_aside(node, suffix_in(aim));
   restore_own_data(node, recovery.tool(), planned.backup);
   recovery.replay(server, true);
   return where_it_stands(server, planned);
 }
 
-json::object undo_restore(const Node& node, const json::object& arguments) {
+Nothing undo_restore(const Node& node, const Aim& aim) {
   server_in_place(node).stop("immediate");
   give_up_restoring(node);
-  move_back(node, suffix_in(arguments));
+  move_back(node, suffix_in(aim));
   return {};
 }
 
 // After a kill the server may be gone, or on its way to the end again. Release 0.2.0 had no plan, and another end.
-void come_to_the_end(const Node& node, Recovery& recovery, const json::object& arguments) {
+void come_to_the_end(const Node& node, Recovery& recovery, const Aim& aim) {
   PrivateServer server = server_in_place(node);
-  if (arguments.contains("plan") && recovery.is_at_end(server)) return;
+  if (aim.plan && recovery.is_at_end(server)) return;
   server.stop();
-  if (!arguments.contains("plan") && !has_been_promoted(server))
-    restore_own_data(node, recovery.tool(), recovery.plan().backup);
+  if (!aim.plan && !has_been_promoted(server)) restore_own_data(node, recovery.tool(), recovery.plan().backup);
   recovery.replay(server, true);
 }
 
-json::object measure_end(const Node& node, const json::object& arguments) {
-  Recovery recovery(node, arguments);
-  come_to_the_end(node, recovery, arguments);
+Nothing measure_end(const Node& node, const Aim& aim) {
+  Recovery recovery(node, aim);
+  come_to_the_end(node, recovery, aim);
   return {};
 }
 
-json::object end_recovery(const Node& node, const json::object& arguments) {
+NewTimeline end_recovery(const Node& node, const Aim& aim) {
   PrivateServer server = server_in_place(node);
-  Recovery recovery(node, arguments);
-  come_to_the_end(node, recovery, arguments);
+  Recovery recovery(node, aim);
+  come_to_the_end(node, recovery, aim);
   recovery.promote(server);
   // There is no way back any more, so the cluster starts whatever fails here.
   Words warnings;
-  const std::string roleless =
-                        failure_of([&] { make_own_roles(node, server, settings::mapping_at(arguments, "expiries")); }),
+  const std::string roleless = failure_of([&] { make_own_roles(node, server, aim.expiries); }),
                     subscribed = failure_of([&] { warnings = disable_subscriptions(server); });
   if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
   if (!subscribed.empty()) warnings.push_back("a subscription still runs, and skips rows: " + subscribed);
   server.stop();
   // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
   tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));
-  return {{"warnings", json::value_from(warnings)},
-          {"timeline", control_of(server.bin_dir, server.data).checkpoint_timeline.value}};
+  return {warnings, control_of(server.bin_dir, server.data).checkpoint_timeline.value};
 }
 
-// "new_timeline": the one that the restore has begun. Release 0.2.0 has not noted it.
-json::object restore_standby(const Node& node, const json::object& arguments) {
+Nothing restore_standby(const Node& node, const Aim& aim) {
   stop_server(node.bin_dir(), node.data());
-  if (arguments.contains("without_primary")) move_aside(node, suffix_in(arguments));
+  if (aim.without_primary) move_aside(node, suffix_in(aim));
   const auto tool = backup_tool(node);
-  restore_own_data(node, *tool, {.label = text_at(arguments, "backup")});
-  if (const json::value* timeline = arguments.if_contains("new_timeline"))
-    put_on_timeline(node, *tool, tool->contents(text_at(arguments, "system_id")), text_at(arguments, "backup"),
-                    {timeline->to_number<std::uint32_t>()});
+  restore_own_data(node, *tool, {.label = aim.backup});
+  if (aim.new_timeline != 0)
+    put_on_timeline(node, *tool, tool->contents(aim.system_id), aim.backup, {aim.new_timeline});
   return {};
 }
 
 // So that a restore which went too far back can be followed by one to any later time.
-json::object archive_kept_wal(const Node& node, const json::object& arguments) {
-  push_waiting_wal(node, *backup_tool(node), node.data() += suffix_in(arguments));
+Nothing archive_kept_wal(const Node& node, const Aim& aim) {
+  push_waiting_wal(node, *backup_tool(node), node.data() += suffix_in(aim));
   return {};
 }
 
@@ -292,10 +284,12 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
   Login source = postgres::parse_conninfo(conninfo).value_or(Login());
   source["replication"] = "true";
   const Words identity = ask(source, "IDENTIFY_SYSTEM").at(0);
-  Recovery recovery(node,
-                    {{"system_id", identity.at(0)},
-                     {"timeline", std::stoul(identity.at(1))},
-                     {"segment_size", model::parse_integer(ask_one(source, "SHOW wal_segment_size"), "B").value()}});
+  Aim aim;
+  aim.system_id = identity.at(0);
+  aim.timeline = static_cast<std::uint32_t>(std::stoul(identity.at(1)));
+  aim.segment_size =
+      static_cast<std::uint64_t>(model::parse_integer(ask_one(source, "SHOW wal_segment_size"), "B").value());
+  Recovery recovery(node, aim);
   // A standby that reads the archive turns to the newest timeline there.
   if (const auto all = recovery.archive().contents.timelines();
       !all.empty() && *all.rbegin() > recovery.archive().present)
@@ -308,13 +302,12 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
   put_on_timeline(node, recovery.tool(), recovery.archive().contents, backup.label, recovery.archive().present);
 }
 
-std::vector<Step> restore_steps() {
-  using enum Step::Kind;
-  return {{"plan-recovery", kRoutine, plan_step},          {"verify-backup", kRoutine, verify},
-          {"restore-beside", kOnFiles, restore_beside},    {"check-restore", kOnFiles, check_restore},
-          {"restore-primary", kOnData, restore_in_place},  {"undo-restore", kOnData, undo_restore},
-          {"recover-with-archiver", kOnData, measure_end}, {"end-recovery", kOnData, end_recovery},
-          {"restore-standby", kOnData, restore_standby},   {"archive-kept-wal", kOfOperation, archive_kept_wal}};
+std::vector<StepWork> restore_steps() {
+  return {{step::kPlanRecovery, plan_step},          {step::kVerifyBackup, verify},
+          {step::kRestoreBeside, restore_beside},    {step::kCheckRestore, check_restore},
+          {step::kRestorePrimary, restore_in_place}, {step::kUndoRestore, undo_restore},
+          {step::kMeasureEnd, measure_end},          {step::kEndRecovery, end_recovery},
+          {step::kRestoreStandby, restore_standby},  {step::kArchiveKeptWal, archive_kept_wal}};
 }
 
 }  // namespace matriarch::operations

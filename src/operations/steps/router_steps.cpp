@@ -171,10 +171,11 @@ json::object list_pooler(const Node& node, const json::object& arguments) {
 
 }  // namespace
 
-std::vector<Step> router_steps() {
-  return {{"admit-pooler", Step::Kind::kOnFiles, admit_pooler},
-          {"dismiss-pooler", Step::Kind::kOnFiles, dismiss_pooler},
-          {"list-pooler", Step::Kind::kOnFiles, list_pooler}};
+std::vector<StepWork> router_steps() {
+  using RouterStep = Step<Options, Options>;
+  return {{RouterStep{"admit-pooler", Guard::kOnFiles}, admit_pooler},
+          {RouterStep{"dismiss-pooler", Guard::kOnFiles}, dismiss_pooler},
+          {RouterStep{"list-pooler", Guard::kOnFiles}, list_pooler}};
 }
 
 }  // namespace matriarch::operations

@@ -11,16 +11,18 @@
 namespace matriarch::operations {
 namespace {
 
-json::object checkpoint(const Node& node, const json::object& /*arguments*/) {
+Nothing answer(const Node& /*node*/, const Nothing& /*nothing*/) {
+  return {};
+}
+
+Nothing checkpoint(const Node& node, const Nothing& /*nothing*/) {
   if (server_runs(node.bin_dir(), node.data())) ask(node.login(), "CHECKPOINT", std::chrono::hours(1));
   return {};
 }
 
-// "tell": "PAUSE", "RESUME", or nothing to try the login.
-json::object tell_poolers(const Node& node, const json::object& arguments) {
+Nothing tell_poolers(const Node& node, const PoolerOrder& order) {
   const model::PgBouncerSettings& poolers = node.settings.pgbouncer;
-  const std::string asked = text_at(arguments, "tell"),
-                    command = asked == "PAUSE" || asked == "RESUME" ? asked : "SHOW VERSION";
+  const std::string asked = order.tell, command = asked == "PAUSE" || asked == "RESUME" ? asked : "SHOW VERSION";
   Words failures;
   for (const model::HostPort& address : poolers.hosts) {
     const Login console = postgres::console_conninfo(poolers, address);
@@ -48,15 +50,13 @@ void await_replay(const Node& node, model::Lsn beyond) {
   }));
 }
 
-// "after": a position that a standby is to replay first. "member_names": who is to get all the WAL.
-json::object stop(const Node& node, const json::object& arguments) {
-  if (const auto after = model::parse_lsn(text_at(arguments, "after"))) await_replay(node, *after);
-  const json::value* members = arguments.if_contains("member_names");
-  stop_promptly(node, members != nullptr ? json::value_to<Words>(*members) : Words());
+Stopped stop(const Node& node, const StopOrder& order) {
+  if (order.after.known()) await_replay(node, order.after);
+  stop_promptly(node, order.member_names);
   return where_it_stopped(node);
 }
 
-json::object hold(const Node& node, const json::object& /*arguments*/) {
+Nothing hold(const Node& node, const Nothing& /*nothing*/) {
   must(system::make_private_directory(node.work()));
   must(system::sync_path(node.work().parent_path()));
   must(system::write_atomically(node.work() / "held",
@@ -66,15 +66,13 @@ json::object hold(const Node& node, const json::object& /*arguments*/) {
 
 // A start as a standby empties the unlogged tables. So data that has stopped cleanly as the primary's starts as that,
 // as an operator may start it in a pause (S13). The agent does it, for the server must be its guardian's.
-json::object start_as_primary(const Node& node, const json::object& arguments) {
-  const json::object& store = arguments.at("store").as_object();
+Server start_as_primary(const Node& node, const Nothing& /*nothing*/) {
   if (!node.settings.dynamic.pause) return {};
-  if (server_runs(node.bin_dir(), node.data())) return {{"runs", true}};
-  if (!is_held(node.settings) || store.at("has_leader") == true) return {};
+  if (server_runs(node.bin_dir(), node.data())) return {.runs = true};
+  if (!is_held(node.settings) || node.store.has_leader) return {};
   const model::ControlData control = control_of(node.bin_dir(), node.data());
   if (control.cluster_state != "shut down" || postgres::look_at(node.data()).has_recovery_signal ||
-      control.system_id.text != text_at(store, "system_id") ||
-      control.checkpoint_timeline.value < store.at("timeline").to_number<std::uint32_t>())
+      control.system_id.text != node.store.system_id || control.checkpoint_timeline.value < node.store.timeline)
     return {};
   // Commits wait for the same standbys as before, which /sync may still promise.
   const model::PostgresSettings& own = node.settings.postgresql;
@@ -84,10 +82,10 @@ json::object start_as_primary(const Node& node, const json::object& arguments) {
       node.settings.dynamic.synchronous()
           ? postgres::written_parameter(must(system::read_file(file, 16U << 20U)), "synchronous_standby_names")
           : "";
-  return {{"runs", true}, {"agent_starts", json::object{{"bin_dir", own.bin_dir}, {"sync_names", names}}}};
+  return {.runs = true, .agent_starts = ServerStart{own.bin_dir, names}};
 }
 
-json::object release(const Node& node, const json::object& /*arguments*/) {
+Nothing release(const Node& node, const Nothing& /*nothing*/) {
   if (!is_held(node.settings)) return {};
   fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
   fs::remove(node.work() / "places");
@@ -100,13 +98,14 @@ json::object release(const Node& node, const json::object& /*arguments*/) {
 
 }  // namespace
 
-std::vector<Step> server_steps() {
-  return {{"checkpoint", Step::Kind::kRoutine, checkpoint},
-          {"tell-poolers", Step::Kind::kOnFiles, tell_poolers},
-          {"stop", Step::Kind::kOfOperation, stop},
-          {"hold", Step::Kind::kOfOperation, hold},
-          {"start-as-primary", Step::Kind::kOfOperation, start_as_primary},
-          {"release", Step::Kind::kOfOperation, release}};
+std::vector<StepWork> server_steps() {
+  return {{step::kAnswer, answer},
+          {step::kCheckpoint, checkpoint},
+          {step::kTellPoolers, tell_poolers},
+          {step::kStop, stop},
+          {step::kHold, hold},
+          {step::kStartAsPrimary, start_as_primary},
+          {step::kRelease, release}};
 }
 
 }  // namespace matriarch::operations

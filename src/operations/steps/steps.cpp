@@ -6,19 +6,19 @@
 
 namespace matriarch::operations {
 
-const Step* find_step(std::string_view name) {
+const StepWork* find_step(std::string_view name) {
   static const std::array tables{server_steps(),  backup_steps(), restore_steps(),
                                  upgrade_steps(), store_steps(),  router_steps()};
   for (const auto& table : tables) {
-    if (const auto found = std::ranges::find(table, name, &Step::name); found != table.end()) return &*found;
+    if (const auto found = std::ranges::find(table, name, &StepWork::name); found != table.end()) return &*found;
   }
   return nullptr;
 }
 
-json::object run_step(const Step& step, const Node& node, const json::object& arguments) {
-  if (step.kind < Step::Kind::kOfOperation) return step.run(node, arguments);
+json::object run_step(const StepWork& step, const Node& node, const json::object& arguments) {
+  if (step.guard < Guard::kOfOperation) return step.run(node, arguments);
   const system::Fd lock = node.lock("step");
-  if (step.kind == Step::Kind::kOnData && !is_held(node.settings))
+  if (step.guard == Guard::kOnData && !is_held(node.settings))
     throw Failed("this member is not held: its data stays as it is");
   return step.run(node, arguments);
 }

@@ -1,33 +1,33 @@
-// The steps that an agent runs when it is asked by name.
+// The work behind the steps' names, on this member.
 #pragma once
 
+#include "operations/model/step.hpp"
 #include "operations/steps/node.hpp"
 
 namespace matriarch::operations {
 
-struct Step {
-  // Each has the conditions of those before it.
-  enum class Kind {
-    kRoutine,      // of the schedule: changes nothing on this host
-    kOnFiles,      // not where the API is unguarded, or commands are locked
-    kOfOperation,  // for the command that the store names, one at a time
-    kOnData,       // while the member is held
-  };
+struct StepWork {
   std::string_view name;
-  Kind kind;
-  json::object (*run)(const Node& node, const json::object& arguments);
+  Guard guard;
+  std::function<json::object(const Node& node, const json::object& arguments)> run;
+
+  template <typename Request, typename Result>
+  StepWork(Step<Request, Result> step, Result (*work)(const Node&, const Request&))
+      : name(step.name), guard(step.guard), run([work](const Node& node, const json::object& arguments) {
+          return encode(work(node, decode<Request>(arguments)));
+        }) {}
 };
 
 // Null: there is none of that name.
-const Step* find_step(std::string_view name);
-json::object run_step(const Step& step, const Node& node, const json::object& arguments);
+const StepWork* find_step(std::string_view name);
+json::object run_step(const StepWork& step, const Node& node, const json::object& arguments);
 
-std::vector<Step> server_steps();
-std::vector<Step> backup_steps();
-std::vector<Step> restore_steps();
-std::vector<Step> upgrade_steps();
-std::vector<Step> store_steps();
-std::vector<Step> router_steps();
+std::vector<StepWork> server_steps();
+std::vector<StepWork> backup_steps();
+std::vector<StepWork> restore_steps();
+std::vector<StepWork> upgrade_steps();
+std::vector<StepWork> store_steps();
+std::vector<StepWork> router_steps();
 
 // The replica method: a delta restore, if the repository leads to where that server is.
 void restore_standby_of(const Node& node, const std::string& conninfo);

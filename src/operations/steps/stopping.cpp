@@ -38,12 +38,12 @@ void stop_promptly(const Node& node, const Words& members, const std::function<v
   stop_server(node.bin_dir(), node.data());  // only clears what a killed server has left
 }
 
-json::object where_it_stopped(const Node& node) {
-  if (!fs::exists(node.data() / "global/pg_control")) return {{"state", "without data"}, {"checkpoint", ""}};
+Stopped where_it_stopped(const Node& node) {
+  if (!fs::exists(node.data() / "global/pg_control")) return {"without data", {}};
   model::ControlData control;
   const std::string failure = failure_of([&] { control = control_of(node.bin_dir(), node.data()); });
-  if (!failure.empty()) return {{"state", failure}, {"checkpoint", ""}};
-  return {{"state", control.cluster_state}, {"checkpoint", model::format_lsn(control.checkpoint_lsn)}};
+  if (!failure.empty()) return {failure, {}};
+  return {control.cluster_state, control.checkpoint_lsn};
 }
 
 }  // namespace matriarch::operations

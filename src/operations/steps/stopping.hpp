@@ -1,6 +1,7 @@
 // Stopping this member's server as a switchover does (postgres/stop.hpp): no session, consumer or archive holds it up.
 #pragma once
 
+#include "operations/model/server_steps.hpp"
 #include "operations/steps/node.hpp"
 
 namespace matriarch::operations {
@@ -10,7 +11,6 @@ namespace matriarch::operations {
 void stop_promptly(
     const Node& node, const Words& members, const std::function<void()>& last_act = [] {});
 
-// "state" and "checkpoint" of the stopped data, as the step "stop" answers.
-json::object where_it_stopped(const Node& node);
+Stopped where_it_stopped(const Node& node);
 
 }  // namespace matriarch::operations

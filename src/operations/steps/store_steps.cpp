@@ -3,6 +3,7 @@
 #include <set>
 
 #include "model/json_merge.hpp"
+#include "operations/model/server_steps.hpp"
 #include "operations/steps/steps.hpp"
 #include "settings/effective.hpp"
 #include "settings/store_section.hpp"
@@ -49,7 +50,7 @@ StoreFile store_file(const Node& node, const settings::Loaded& loaded) {
   return {path, std::move(text)};
 }
 
-json::array readers_of_stores() {
+Words readers_of_stores() {
   std::set<std::string> found;
   for (const auto& process : fs::directory_iterator("/proc")) {
     const std::string name = system::read_file(process.path() / "comm", 64).value_or("");
@@ -57,7 +58,7 @@ json::array readers_of_stores() {
       if (name == reader + "\n") found.insert(reader);
     }
   }
-  return json::array(found.begin(), found.end());
+  return {found.begin(), found.end()};
 }
 
 // As it was, where this member has had one.
@@ -70,15 +71,15 @@ std::string embedded_address(const Node& node, const StoreFile& file, json::obje
 }
 
 // Anybody may ask: no secrets.
-json::object describe_stores(const Node& node, const json::object& /*arguments*/) {
+MemberStores describe_stores(const Node& node, const Nothing& /*nothing*/) {
   const settings::Loaded loaded = settings::load(node.source);
   const StoreFile file = store_file(node, loaded);
-  return {{"in_use", settings::store_section_of(loaded.raw)},
-          {"other", settings::store_section_of(loaded.other)},
-          {"file", file.path},
-          {"not_ours", file.text ? "" : file.text.error()},
-          {"address", embedded_address(node, file, loaded.raw)},
-          {"readers", readers_of_stores()}};
+  return {.in_use = settings::store_section_of(loaded.raw),
+          .other = settings::store_section_of(loaded.other),
+          .file = file.path,
+          .not_ours = file.text ? "" : file.text.error(),
+          .address = embedded_address(node, file, loaded.raw),
+          .readers = readers_of_stores()};
 }
 
 void check_next_store(const Node& node, const json::object& tree) {
@@ -107,12 +108,12 @@ void set_keys(json::object& section, const json::object& keys) {
   model::merge_patch(section, keys);
 }
 
-// What "set" says counts above what this file had for that store before. Certificates of then need no secret.
-json::object next_section(const Node& node, const settings::Loaded& loaded, const json::object& arguments) {
-  const std::string to = text_at(arguments, "to"), from = settings::store_section_of(loaded.raw);
+// What the operator sets counts above what this file had for that store before. Certificates of then need no secret.
+json::object next_section(const Node& node, const settings::Loaded& loaded, const NextStore& next) {
+  const std::string to = next.to, from = settings::store_section_of(loaded.raw);
   json::object section = former_section(must(store_file(node, loaded).text), to);
   if (section.empty() && from == "etcd" && to == "etcd3") section = loaded.raw.at(from).as_object();
-  set_keys(section, arguments.at("set").as_object());
+  set_keys(section, next.set);
   if (section.contains("certfile")) section.erase("secret");
   json::object tree = loaded.raw;
   tree.erase(from);
@@ -121,34 +122,32 @@ json::object next_section(const Node& node, const settings::Loaded& loaded, cons
   return section;
 }
 
-json::object try_next_store(const Node& node, const json::object& arguments) {
-  return settings::without_secret_values(
-      {{text_at(arguments, "to"), next_section(node, settings::load(node.source), arguments)}});
+Options try_next_store(const Node& node, const NextStore& next) {
+  return settings::without_secret_values({{next.to, next_section(node, settings::load(node.source), next)}});
 }
 
-json::object add_next_store(const Node& node, const json::object& arguments) {
+Nothing add_next_store(const Node& node, const NextStore& next) {
   const settings::Loaded loaded = settings::load(node.source);
   if (!loaded.other.empty()) return {};
   const StoreFile file = store_file(node, loaded);
-  const std::string to = text_at(arguments, "to"), text = must(file.text);
+  const std::string to = next.to, text = must(file.text);
   const auto changed =
       setup::with_sections(setup::without_section(text, std::string(settings::kNextStore)).value_or(text),
-                           {{settings::kNextStore, to}, {to, next_section(node, loaded, arguments)}});
+                           {{settings::kNextStore, to}, {to, next_section(node, loaded, next)}});
   if (!changed) throw Failed("no section can be appended to its file");
   must(setup::rewrite({{file.path, *changed}}));
   return {};
 }
 
 // The former store after a move; the next one after a rollback.
-json::object drop_other_store(const Node& node, const json::object& arguments) {
+Nothing drop_other_store(const Node& node, const KeptStore& kept) {
   const settings::Loaded loaded = settings::load(node.source);
   const std::string other = settings::store_section_of(loaded.other);
-  if (settings::store_section_of(loaded.raw) != text_at(arguments, "keep"))
-    throw Failed("this member does not use " + text_at(arguments, "keep"));
+  if (settings::store_section_of(loaded.raw) != kept.keep) throw Failed("this member does not use " + kept.keep);
   if (other.empty()) return {};
   const StoreFile file = store_file(node, loaded);
   std::string before = must(file.text);
-  const std::string outdated = former_line(before, text_at(arguments, "keep"));
+  const std::string outdated = former_line(before, kept.keep);
   if (!outdated.empty()) before.erase(before.find(outdated), outdated.size() + 1);
   auto text = setup::without_section(
       before, other, loaded.has_moved ? former_mark(other) + model::write_json(loaded.other.at(other)) : "");
@@ -160,11 +159,11 @@ json::object drop_other_store(const Node& node, const json::object& arguments) {
 
 }  // namespace
 
-std::vector<Step> store_steps() {
-  return {{"describe-stores", Step::Kind::kRoutine, describe_stores},
-          {"try-next-store", Step::Kind::kOnFiles, try_next_store},
-          {"add-next-store", Step::Kind::kOfOperation, add_next_store},
-          {"drop-other-store", Step::Kind::kOfOperation, drop_other_store}};
+std::vector<StepWork> store_steps() {
+  return {{step::kDescribeStores, describe_stores},
+          {step::kTryNextStore, try_next_store},
+          {step::kAddNextStore, add_next_store},
+          {step::kDropOtherStore, drop_other_store}};
 }
 
 }  // namespace matriarch::operations

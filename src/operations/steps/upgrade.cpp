@@ -7,6 +7,7 @@
 #include "postgres/formats/text.hpp"
 #include "settings/reader.hpp"
 #include "setup/layout.hpp"
+#include "setup/noted_programs.hpp"
 #include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
 
@@ -24,12 +25,11 @@ fs::path programs_after(const fs::path& old_bin, const std::string& from, const 
 
 }  // namespace
 
-Upgrade::Upgrade(const Node& of, const json::object& arguments)
-    : node(of), old(arguments.at("old").as_object()), from(text_at(old, "version")), to(text_at(arguments, "to")) {
-  const json::object& known =
-      settings::mapping_at(settings::mapping_at(arguments, "bin_dirs"), node.settings.name.text);
-  old_bin = known.empty() ? node.bin_dir() : fs::path(text_at(known, "old"));
-  new_bin = known.empty() ? text_at(arguments, "bin_dir") : text_at(known, "new");
+Upgrade::Upgrade(const Node& of, const UpgradeOrder& order)
+    : node(of), old(order.old), from(old.version), to(order.to) {
+  const auto known = order.bin_dirs.find(node.settings.name.text);
+  old_bin = known == order.bin_dirs.end() ? node.bin_dir() : fs::path(known->second.at("old"));
+  new_bin = known == order.bin_dirs.end() ? order.bin_dir : known->second.at("new");
   if (new_bin.empty()) new_bin = programs_after(old_bin, from, to);
 }
 
@@ -40,9 +40,10 @@ fs::path Upgrade::config_file() const {
 
 void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
   Words command{new_bin / "initdb", "-D", data, "--no-sync", "--auth=reject", "--locale=C"};
-  for (const char* option : {"username", "encoding", "lc-collate", "lc-ctype", "wal-segsize"})
-    command.push_back(fmt::format("--{}={}", option, text_at(old, option)));
-  if (text_at(old, "checksums") == "on")
+  command.insert(command.end(),
+                 {"--username=" + old.username, "--encoding=" + old.encoding, "--lc-collate=" + old.lc_collate,
+                  "--lc-ctype=" + old.lc_ctype, "--wal-segsize=" + old.wal_segsize});
+  if (old.checksums == "on")
     command.emplace_back("--data-checksums");
   else if (std::stoi(to) >= 18)
     command.emplace_back("--no-data-checksums");
@@ -86,14 +87,20 @@ setup::FileTexts Upgrade::file_with(const fs::path& bin_dir) const {
   const std::string key = has_key ? "postgresql.bin_dir" : "postgresql.data_dir";
   const std::string path = setup::home_of(node.source, settings::load(node.source), key);
   const auto text = setup::read_own_configuration(node.source, path);
-  if (!text)
-    throw Failed("postgresql.bin_dir has to change, but " + text.error() +
-                 ": let the service write it for the time of the upgrade");
+  if (!text) throw Failed(text.error());
   const auto changed = has_key ? setup::with_value(*text, key, json::value(bin_dir.string()))
                                : setup::with_key_beside(*text, key, "bin_dir", bin_dir);
-  if (!changed)
-    throw Failed("postgresql.bin_dir cannot be changed in " + path + ": write it as a plain line of its own");
+  if (!changed) throw Failed("it is no plain line of its own in " + path);
   return {{path, *changed}};
+}
+
+void Upgrade::use_programs(const fs::path& bin_dir) const {
+  const std::string& data_dir = node.settings.postgresql.data_dir;
+  setup::FileTexts files;
+  if (!failure_of([&] { files = file_with(bin_dir); }).empty())
+    return must(setup::note_programs(data_dir, settings::load(node.source).raw, bin_dir));
+  must(setup::rewrite(files));
+  fs::remove(setup::note_of_programs(data_dir));
 }
 
 void refuse_for(const Words& reasons) {

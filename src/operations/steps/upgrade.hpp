@@ -4,21 +4,17 @@
 // (data_files.hpp), so the data directory and pg_wal stay where they are.
 #pragma once
 
+#include "operations/model/upgrade_steps.hpp"
 #include "operations/steps/node.hpp"
 #include "setup/own_files.hpp"
 
 namespace matriarch::operations {
 
-// The command names its own. The steps of one edition do not fit the plan of another.
-inline constexpr const char* kEditionOfUpgrade = "2";
-
 struct Upgrade {
-  // From "to", "old" (what "describe-for-upgrade" has told of the primary) and "bin_dirs" (of each member, old and
-  // new).
-  Upgrade(const Node& of, const json::object& arguments);
+  Upgrade(const Node& of, const UpgradeOrder& order);
 
   const Node& node;
-  json::object old;
+  ServerFacts old;
   std::string from, to;
   fs::path old_bin, new_bin;
 
@@ -29,7 +25,7 @@ struct Upgrade {
   fs::path former_wal() const { return real_path(node.data() / "pg_wal") / "matriarch.former"; }
   // The node's postgresql.conf.
   fs::path config_file() const;
-  std::uint64_t wal_segment_size() const { return std::stoull(text_at(old, "wal-segsize")) << 20U; }
+  std::uint64_t wal_segment_size() const { return std::stoull(old.wal_segsize) << 20U; }
 
   // `wal` empty: inside `data`.
   void initdb(const fs::path& data, const fs::path& wal) const;
@@ -39,18 +35,19 @@ struct Upgrade {
   std::vector<fs::path> in_tablespaces(const fs::path& data, const std::string& version) const;
   // A directory that has nothing but the control file that pg_upgrade has renamed in `data`, under its proper name.
   fs::path with_old_control_file(const fs::path& data) const;
-  // The node's file with these programs.
+  // The node's file with these programs. Throws Failed if it is not ours to change.
   setup::FileTexts file_with(const fs::path& bin_dir) const;
+  // From the next start of the agent on: by that file, or else by a note beside the data.
+  void use_programs(const fs::path& bin_dir) const;
 };
 
 // Throws Failed with one line for each, if there are any.
 void refuse_for(const Words& reasons);
 
-json::object describe_for_upgrade(const Node& node, const json::object& arguments);
-// While the server serves. Returns "obstacles", each with its remedy; "losses" and "afterwards", which the operator
-// must hear of; and "bin_dirs".
-json::object check_upgrade(const Node& node, const json::object& arguments);
+ServerFacts describe_for_upgrade(const Node& node, const Nothing& nothing);
+// While the server serves.
+UpgradeCheckResult check_upgrade(const Node& node, const UpgradeOrder& order);
 // On the standby that is kept back: throws if it could not lead with the old version.
-json::object check_kept_standby(const Node& node, const json::object& arguments);
+Nothing check_kept_standby(const Node& node, const UpgradeOrder& order);
 
 }  // namespace matriarch::operations

@@ -38,7 +38,7 @@ bool tells_of_damage(const QueryFailed& failure) {
   return failure.sqlstate.empty() || failure.sqlstate.starts_with("XX") || failure.sqlstate.starts_with("58");
 }
 
-void analyze_table_by_table(const Node& node, Statistics& found) {
+void analyze_table_by_table(const Node& node, Aftercare& found) {
   for (const std::string& database : node.databases()) {
     Session session(node.login(database));
     session.ask("SET synchronous_commit = local");
@@ -87,7 +87,7 @@ void archive_former_wal(const Upgrade& upgrade, model::Lsn checkpoint) {
 }
 
 // vacuumdb gives up at its first error, and does not tell of which kind that is.
-Statistics make_statistics(const Upgrade& upgrade) {
+Aftercare make_statistics(const Upgrade& upgrade) {
   const Node& node = upgrade.node;
   Words environment = node.environment();
   for (std::string& variable : environment) {
@@ -97,7 +97,7 @@ Statistics make_statistics(const Upgrade& upgrade) {
   const bool kept_statistics = std::stoi(upgrade.to) >= 18;
   const Words command{upgrade.new_bin / "vacuumdb", "--all", "--quiet", "--jobs=2",
                       kept_statistics ? "--analyze-only" : "--analyze-in-stages"};
-  Statistics found;
+  Aftercare found;
   if (!failure_of([&] { run(command, {.environment = environment}); }).empty()) analyze_table_by_table(node, found);
   return found;
 }

@@ -9,11 +9,8 @@ namespace matriarch::operations {
 // REQUIRES: the repository has not been told of the new system, for then it refuses the old.
 void archive_former_wal(const Upgrade& upgrade, model::Lsn checkpoint);
 
-struct Statistics {
-  Words damage;    // tables that PostgreSQL finds corrupt
-  Words failures;  // of any other kind
-};
-Statistics make_statistics(const Upgrade& upgrade);
+// Damage: tables that PostgreSQL finds corrupt.
+Aftercare make_statistics(const Upgrade& upgrade);
 // Returns what has failed.
 Words update_extensions(const Node& node);
 // Asks this member's server, and waits a while for one that starts.

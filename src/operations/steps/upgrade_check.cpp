@@ -72,17 +72,15 @@ SELECT current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bi
 
 class UpgradeCheck {
  public:
-  UpgradeCheck(const Node& node, const json::object& arguments)
-      : arguments_(arguments),
-        upgrade_(node, arguments),
-        trial_{upgrade_.new_bin, node.work() / "trial/data", node.run_directory / "trial",
-               text_at(upgrade_.old, "username")} {}
+  UpgradeCheck(const Node& node, const UpgradeOrder& order)
+      : order_(order),
+        upgrade_(node, order),
+        trial_{upgrade_.new_bin, node.work() / "trial/data", node.run_directory / "trial", upgrade_.old.username} {}
 
-  json::object run() {
-    passes("the node's file", [&] { upgrade_.file_with(upgrade_.new_bin); });
-    if (is("keep_back")) passes("the way back", [&] { check_kept_standby(node(), arguments_); });
-    if (is("primary")) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
-    if (!is("primary") && !is("keep_back")) note_checksums();
+  UpgradeCheckResult run() {
+    if (is(order_.keep_back)) passes("the way back", [&] { check_kept_standby(node(), order_); });
+    if (is(order_.primary)) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
+    if (!is(order_.primary) && !is(order_.keep_back)) note_checksums();
     const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
     const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
     if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
@@ -90,15 +88,17 @@ class UpgradeCheck {
       if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
       clear_trial();
     }
-    return {{"obstacles", obstacles_},
-            {"losses", losses_},
-            {"afterwards", afterwards_},
-            {"bin_dirs", json::object{{"old", upgrade_.old_bin.string()}, {"new", upgrade_.new_bin.string()}}}};
+    if (const std::string why = failure_of([&] { upgrade_.file_with(upgrade_.new_bin); }); !why.empty())
+      afterwards_.push_back(
+          fmt::format("after the upgrade, set postgresql.bin_dir of {} to {} yourself, also for new members ({}). A "
+                      "note beside its data says so until then.",
+                      node().settings.name.text, upgrade_.new_bin.string(), why));
+    return {obstacles_, losses_, afterwards_, {{"old", upgrade_.old_bin}, {"new", upgrade_.new_bin}}};
   }
 
  private:
   const Node& node() const { return upgrade_.node; }
-  bool is(std::string_view role) const { return text_at(arguments_, role) == node().settings.name.text; }
+  bool is(const std::string& member) const { return member == node().settings.name.text; }
 
   bool passes(const std::string& what, const std::function<void()>& check) {
     tell_progress("checking " + what);
@@ -114,8 +114,7 @@ class UpgradeCheck {
   }
 
   void note_checksums() {
-    const std::string own = ask_one(node().login(), "SHOW data_checksums"),
-                      of_primary = text_at(upgrade_.old, "checksums");
+    const std::string own = ask_one(node().login(), "SHOW data_checksums"), of_primary = upgrade_.old.checksums;
     if (own != of_primary)
       losses_.emplace_back(fmt::format("{} will be copied anew: its data checksums are {}, and the primary's are {}",
                                        node().settings.name.text, own, of_primary));
@@ -125,16 +124,16 @@ class UpgradeCheck {
     must(system::make_private_directory(trial_.data.parent_path()));
     passes("directories", [&] {
       try_places(upgrade_, trial_.data.parent_path());
-      if (!text_at(arguments_, "keep_back").empty()) check_room_aside(node());
+      if (!order_.keep_back.empty()) check_room_aside(node());
     });
     if (!passes("initdb", [&] { upgrade_.initdb(trial_.data, {}); })) return;
     passes("the archive", [&] { check_archive(upgrade_, trial_); });
     Login settings = settings_of_quiet_server(upgrade_);
-    if (is("primary")) passes("with pg_upgrade", [&] { check_with_pg_upgrade(upgrade_, trial_.data, settings); });
+    if (is(order_.primary)) passes("with pg_upgrade", [&] { check_with_pg_upgrade(upgrade_, trial_.data, settings); });
     settings["fsync"] = "off";
     if (!passes("libraries", [&] { trial_.start(settings); })) return;
     const bool knows_parameters = passes("parameters", [&] { try_parameters(upgrade_, trial_); });
-    if (passes("extensions", [&] { try_extensions(upgrade_, trial_); }) && is("primary")) {
+    if (passes("extensions", [&] { try_extensions(upgrade_, trial_); }) && is(order_.primary)) {
       passes("the schema", [&] {
         for (const std::string& stuck : extensions_without_update(upgrade_, trial_)) losses_.emplace_back(stuck);
         if (const std::string why = why_schema_is_not_tried(upgrade_); !why.empty()) {
@@ -142,7 +141,7 @@ class UpgradeCheck {
           return;
         }
         try_schema(upgrade_, trial_);
-        afterwards_ = json::value_from(changed_collations(upgrade_, trial_)).as_array();
+        afterwards_ = changed_collations(upgrade_, trial_);
       });
     }
     trial_.stop();
@@ -150,38 +149,38 @@ class UpgradeCheck {
       passes("plugins and origins", [&] { try_replication_on(node(), trial_); });
   }
 
-  const json::object& arguments_;
+  const UpgradeOrder& order_;
   Upgrade upgrade_;
   PrivateServer trial_;
-  json::array obstacles_, losses_, afterwards_;
+  Words obstacles_, losses_, afterwards_;
 };
 
 }  // namespace
 
-json::object describe_for_upgrade(const Node& node, const json::object& /*arguments*/) {
-  json::object facts = json::parse(ask_one(node.login(), R"(
+ServerFacts describe_for_upgrade(const Node& node, const Nothing& /*nothing*/) {
+  auto facts = decode<ServerFacts>(json::parse(ask_one(node.login(), R"(
 SELECT json_build_object('version', (current_setting('server_version_num')::int / 10000)::text, 'system_id', system_identifier::text,
-  'username', pg_get_userbyid(10), 'encoding', pg_encoding_to_char(encoding), 'lc-collate', datcollate, 'lc-ctype', datctype,
-  'wal-segsize', (pg_size_bytes(current_setting('wal_segment_size')) >> 20)::text, 'checksums', current_setting('data_checksums'),
+  'username', pg_get_userbyid(10), 'encoding', pg_encoding_to_char(encoding), 'lc_collate', datcollate, 'lc_ctype', datctype,
+  'wal_segsize', (pg_size_bytes(current_setting('wal_segment_size')) >> 20)::text, 'checksums', current_setting('data_checksums'),
   'commit_timestamps', current_setting('track_commit_timestamp'),
   'tablespaces', (SELECT coalesce(json_object_agg(oid, pg_tablespace_location(oid)), '{}') FROM pg_tablespace WHERE pg_tablespace_location(oid) ~ '^/'),
   'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name !~ '^matriarch_'),
   'logical_slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary))
 FROM pg_control_system(), pg_database WHERE datname = 'template0')"))
-                           .as_object();
-  facts["edition"] = kEditionOfUpgrade;
+                                       .as_object());
+  facts.edition = kEditionOfUpgrade;
   return facts;
 }
 
-json::object check_upgrade(const Node& node, const json::object& arguments) {
-  if (text_at(arguments, "edition") != kEditionOfUpgrade)
+UpgradeCheckResult check_upgrade(const Node& node, const UpgradeOrder& order) {
+  if (order.edition != kEditionOfUpgrade)
     throw Failed("this member runs another release of Matriarch than the command: install the same one on every node");
   const system::Fd lock = node.lock("check");
-  return UpgradeCheck(node, arguments).run();
+  return UpgradeCheck(node, order).run();
 }
 
-json::object check_kept_standby(const Node& node, const json::object& arguments) {
-  const Upgrade upgrade(node, arguments);
+Nothing check_kept_standby(const Node& node, const UpgradeOrder& order) {
+  const Upgrade upgrade(node, order);
   if (node.settings.tags.nofailover())
     throw Failed(
         "it may never lead, by its tag nofailover or failover_priority, and so is no way back: change the tag, "

@@ -20,6 +20,17 @@ std::string masked_text(const json::object& document) {
   return model::write_json(model::without_secrets_in(document));
 }
 
+// What tools have printed is only for who may read the store.
+json::object without_output(json::object operation) {
+  for (const char* key : {"lines", "cause", "failure", "refusal", "obstacles", "answers"}) operation.erase(key);
+  return operation;
+}
+
+json::object without_operation(json::object backups) {
+  backups.erase("operation");
+  return backups;
+}
+
 }  // namespace
 
 json::object public_view(const model::Cluster& cluster) {
@@ -42,8 +53,8 @@ json::object public_view(const model::Cluster& cluster) {
   const model::SyncKey& sync = cluster.sync;
   put(kSync, write_sync(sync.leader, sync.voters, sync.quorum, numbered(sync.offer), sync.fenced), sync.revision);
   put(kRoster, masked_text(roster_document(cluster.roster)), cluster.roster.revision);
-  put(kOperation, masked_text(cluster.operation.document), cluster.operation.revision);
-  put(kBackups, masked_text(cluster.backups.document), cluster.backups.revision);
+  put(kOperation, masked_text(without_output(cluster.operation.document)), cluster.operation.revision);
+  put(kBackups, masked_text(without_operation(cluster.backups.document)), cluster.backups.revision);
   const auto date = [&](std::string_view name, model::Revision revision) {
     if (auto* record = records.if_contains(name)) record->at("revision") = revision.value;
   };

@@ -107,7 +107,8 @@ class DayTwo(Herd):
         return None
 
     def kill_in_step(self, number, *words, after_s=0.1, and_then=lambda: None):
-        if command := self.until_step(number, *words):
+        """The operation stands still there: no agent drives it."""
+        if command := self.until_step(number, *words, "--attached"):
             with contextlib.suppress(subprocess.TimeoutExpired):
                 command.wait(after_s)
             command.kill()

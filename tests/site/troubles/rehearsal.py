@@ -8,6 +8,7 @@ from . import NOT_AT_A_SITE, SERVICE, trouble
 NOT_AT_A_SITE.update(dict.fromkeys(("operation_unfinished", "archive_gap", "repository_trouble", "backup_overdue", "backup_unverified",
                                     "damaged_pages", "foreign_timeline"),
                                    "this story's backups are its own; tests/cluster/test_backups.py"))
+NOT_AT_A_SITE["operation_failed"] = "tests/cluster/test_operations.py"
 
 LIBRARY = "/usr/lib/postgresql/15/lib/hstore.so"
 CONTROL_FILE = "/usr/share/postgresql/15/extension/hstore.control"

@@ -35,9 +35,9 @@ const std::map<std::string, Rooms> kMayInclude{
     {"rest", {"model", "succession", "ports", "net"}},
     {"settings", {"model"}},
     {"setup", {"model", "settings", "net", "system"}},
-    {"operations", {"model", "settings", "setup", "postgres", "system"}},
+    {"operations", {"model", "ports", "agent", "checks", "settings", "setup", "net", "postgres", "system"}},
     {"checks", {"model", "succession", "rules", "settings"}},
-    {"ctl", {"model", "ports", "rules", "checks", "store", "peers", "settings", "setup", "net", "system"}},
+    {"ctl", {"model", "ports", "rules", "checks", "operations", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
     {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "operations", "tools"}},
 };

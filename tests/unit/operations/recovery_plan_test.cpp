@@ -71,7 +71,7 @@ class Chronicle {
   // "BACKUP TIMELINE MINUTE", or the refusal.
   std::string plan(const Target& target, bool has_cluster = true) const {
     try {
-      const RecoveryPlan found = plan_from(to_json(plan_recovery(archive(has_cluster), target)));
+      const RecoveryPlan found = plan_from(written(plan_recovery(archive(has_cluster), target)));
       return fmt::format(
           "{} {} {}", found.backup.label, found.line.timeline,
           found.last_commit ? std::to_string(found.last_commit->time_since_epoch() / std::chrono::minutes(1)) : "-");

@@ -1,0 +1,133 @@
+#include "checks/operation.hpp"
+
+#include <fmt/format.h>
+
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+namespace json = boost::json;
+using model::text_at;
+using OperationState = OperationNote::State;
+
+constexpr std::array kStatesOfOperation{"", "running", "waits", "stopped", "ended"};
+
+std::vector<std::string> words_in_record(const json::object& record, std::string_view key) {
+  const json::value* found = record.if_contains(key);
+  const auto words = json::try_value_to<std::vector<std::string>>(found != nullptr ? *found : json::value());
+  return words ? *words : std::vector<std::string>();
+}
+
+std::int64_t number_in_record(const json::object& record, std::string_view key) {
+  const json::value* found = record.if_contains(key);
+  boost::system::error_code is_none;
+  const auto number = found != nullptr ? found->to_number<std::uint32_t>(is_none) : 0;
+  return is_none ? 0 : number;
+}
+
+// Commands drove those of format 1.
+OperationState state_of_record(const json::object& record) {
+  if (record.empty()) return OperationState::kNone;
+  const auto* const named = std::ranges::find(kStatesOfOperation, text_at(record, "state"));
+  if (named != kStatesOfOperation.begin() && named != kStatesOfOperation.end())
+    return static_cast<OperationState>(named - kStatesOfOperation.begin());
+  if (!record.contains("stopped")) return OperationState::kRunning;
+  return record.contains("way_back") ? OperationState::kWaits : OperationState::kStopped;
+}
+
+Steps decisions_about_missing(const OperationNote& note) {
+  const std::string& name = note.missing.front();
+  Steps steps{{fmt::format("start {}", fmt::join(note.missing, ", ")), note.kind + " then goes on by itself"}};
+  if (name != note.primary || note.goes_back)
+    steps.push_back(
+        {fmt::format("{{matriarch}} {} --without {}", note.command, name), "if that member is lost for good"});
+  else if (!note.way_back.empty())
+    steps.push_back(
+        {fmt::format("{{matriarch}} {} --without {}", note.way_back, name), "if that member is lost for good"});
+  else
+    steps.push_back({"see docs/operations.md", "if that member is lost for good"});
+  return steps;
+}
+
+}  // namespace
+
+OperationNote read_operation(const json::object& record) {
+  OperationNote note{.state = state_of_record(record),
+                     .kind = text_at(record, "kind"),
+                     .says = text_at(record, "says"),
+                     .driver = text_at(record, "host"),
+                     .steps = words_in_record(record, "steps"),
+                     .number = static_cast<std::size_t>(number_in_record(record, "number")),
+                     .seconds_left = number_in_record(record, "seconds_left"),
+                     .beat_at = model::parse_timestamp(text_at(record, "beat_at")),
+                     .stopped = text_at(record, "stopped"),
+                     .missing = words_in_record(record, "missing"),
+                     .primary = text_at(record, "primary"),
+                     .kept_back = text_at(record, "keep_back"),
+                     .command = text_at(record, "command"),
+                     .way_back = text_at(record, "way_back"),
+                     .goes_back = text_at(record, "way").starts_with("back"),
+                     .needs_command = record.contains("needs_command") || !record.contains("format"),
+                     .was_seen = record.contains("was_seen")};
+  if (record.contains("began")) note.began = model::WallTime(std::chrono::seconds(number_in_record(record, "began")));
+  const json::object& progress = settings::mapping_at(record, "progress");
+  for (const auto& entry : progress)
+    note.progress.push_back(fmt::format("{}: {}", std::string(entry.key()), text_at(progress, entry.key())));
+  return note;
+}
+
+bool OperationNote::lacks_driver(model::WallTime now) const {
+  return state == State::kRunning && beat_at <= now - std::chrono::seconds(15);
+}
+
+std::string position_text(const OperationNote& note) {
+  if (note.state == OperationState::kEnded)
+    return !note.stopped.empty() ? fmt::format("{} has failed: {}", note.kind, note.stopped)
+                                 : note.kind + (note.goes_back ? " was taken back" : " has succeeded");
+  const std::string number =
+      note.steps.size() > 1 && note.number > 0 ? fmt::format(" {}/{}", note.number, note.steps.size()) : "";
+  return fmt::format("{} {}{}: {}", note.kind, note.goes_back ? "goes back, and is at" : "is at", number, note.says);
+}
+
+std::vector<std::string> detail_lines(const OperationNote& note, model::WallTime now) {
+  if (note.state != OperationState::kRunning || note.lacks_driver(now)) return {};
+  std::vector<std::string> lines = note.progress;
+  const std::string left = note.seconds_left == 0 ? ""
+                           : note.seconds_left < 120
+                               ? fmt::format("; about {} s are left of this step", note.seconds_left)
+                               : fmt::format("; about {} min are left of this step", note.seconds_left / 60);
+  if (!note.driver.empty()) lines.push_back(fmt::format("driven by {}{}", note.driver, left));
+  return lines;
+}
+
+Steps decisions_in(const OperationNote& note, model::WallTime now) {
+  if (note.state == OperationState::kRunning && !note.lacks_driver(now)) {
+    if (!note.missing.empty()) return decisions_about_missing(note);
+    return {{note.stopped.empty() ? "{matriarch} operation follow" : "{matriarch} why", "it goes on by itself"}};
+  }
+  Steps steps{{"{matriarch} " + note.command, "goes on with it"}};
+  if (!note.way_back.empty()) steps.push_back({"{matriarch} " + note.way_back, "takes it back"});
+  return steps;
+}
+
+json::object to_json(const OperationNote& note) {
+  const auto or_null = [](const std::string& text) { return text.empty() ? json::value() : json::value(text); };
+  return {{"kind", note.kind},
+          {"state", kStatesOfOperation.at(static_cast<std::size_t>(note.state))},
+          {"text", position_text(note)},
+          {"goes_back", note.goes_back},
+          {"steps", json::value_from(note.steps)},
+          {"step", note.number},
+          {"progress", json::value_from(note.progress)},
+          {"seconds_left", note.seconds_left > 0 ? json::value(note.seconds_left) : json::value()},
+          {"began", or_null(note.began ? model::format_timestamp(*note.began) : "")},
+          {"driver", or_null(note.driver)},
+          {"stopped", or_null(note.stopped)},
+          {"missing", json::value_from(note.missing)},
+          {"has_way_back", !note.way_back.empty()}};
+}
+
+}  // namespace matriarch::checks

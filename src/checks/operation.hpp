@@ -1,0 +1,37 @@
+// What the record of a long operation tells its readers, whichever version has written it.
+#pragma once
+
+#include "checks/check.hpp"
+
+namespace matriarch::checks {
+
+struct OperationNote {
+  enum class State { kNone, kRunning, kWaits, kStopped, kEnded };
+  State state = State::kNone;
+  std::string kind = {}, says = {}, driver = {};
+  std::vector<std::string> steps = {};
+  std::size_t number = 0;  // of the present one, from 1
+  std::vector<std::string> progress = {};
+  std::int64_t seconds_left = 0;  // 0: not known
+  std::optional<model::WallTime> began = {}, beat_at = {};
+  std::string stopped = {};               // why it does not move; of one that has ended, why it has failed
+  std::vector<std::string> missing = {};  // whose return it waits for
+  std::string primary = {}, kept_back = {};
+  std::string command = {}, way_back = {};
+  bool goes_back = false, needs_command = false, was_seen = false;
+
+  bool is_under_way() const { return state != State::kNone && state != State::kEnded; }
+  // Its driver has been silent for longer than another takes to go on.
+  bool lacks_driver(model::WallTime now) const;
+};
+OperationNote read_operation(const boost::json::object& record);
+
+// "restore is at 4/13: keep the data of a aside, and restore there".
+std::string position_text(const OperationNote& note);
+// Below that: who drives, how far the members are, and the time left.
+std::vector<std::string> detail_lines(const OperationNote& note, model::WallTime now);
+// What the operator can do about it.
+Steps decisions_in(const OperationNote& note, model::WallTime now);
+boost::json::object to_json(const OperationNote& note);
+
+}  // namespace matriarch::checks

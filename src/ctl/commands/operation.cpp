@@ -1,0 +1,80 @@
+// operation: shows the long operation of the cluster, follows it, stops it and lets it go on.
+#include "checks/operation.hpp"
+#include "checks/judgement.hpp"
+#include "ctl/operations/console.hpp"
+#include "operations/driver/desk.hpp"
+#include "operations/tables/manual.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+using operations::Lane;
+
+// A backup's, if the cluster has no other.
+Lane lane_in_use(Context& context, const std::string& cluster) {
+  const auto view = context.read(cluster);
+  const auto is_busy = [&](Lane lane) {
+    return checks::read_operation(operations::record_in(*view, lane)).is_under_way();
+  };
+  return !is_busy(Lane::kCluster) && is_busy(Lane::kBackups) ? Lane::kBackups : Lane::kCluster;
+}
+
+void show_operation(Context& context, const std::string& cluster, const std::optional<Operation>& operation) {
+  auto document = context.begin_document("operation", cluster);
+  document["operation"] = operation ? boost::json::value(operations::operation_document(*operation, 0)) : nullptr;
+  if (context.answers_in_json()) return context.print_json(document);
+  if (!operation) {
+    context.out() << "No operation is under way.\n";
+    return;
+  }
+  const checks::OperationNote note = checks::read_operation(operations::write_record(*operation));
+  Words lines{checks::position_text(note)};
+  if (note.is_under_way()) {
+    std::ranges::copy(operations::plan_in_words(*operation), std::back_inserter(lines));
+    std::ranges::copy(checks::detail_lines(note, context.wall_now()), std::back_inserter(lines));
+    if (!note.stopped.empty()) lines.push_back(note.stopped);
+    for (const checks::Step& step : checks::decisions_in(note, context.wall_now()))
+      lines.push_back("next: " + checks::step_text(step, context.invocation(), cluster, ""));
+  }
+  context.out() << fmt::format("{}\n", fmt::join(lines, "\n"));
+}
+
+}  // namespace
+
+int run_operation(Context& context, Words words) {
+  Words actions;
+  bool as_json = false;
+  Arguments arguments(
+      context.command("operation"), "[show|follow|stop|resume|tables]",
+      "The restore, upgrade, rolling restart, rotation, move of the store or backup that is under way\n\nCommands:\n"
+      "  show    Its steps, and how far it is (the default)\n"
+      "  follow  Print what it does until it ends; the exit code is that of its own command\n"
+      "  stop    Ask the members for nothing more. What they are doing, they finish\n"
+      "  resume  Let one that has stopped go on, and follow it\n"
+      "  tables  Print what each kind does, as Markdown");
+  arguments.flag("--json", as_json, "With show: as JSON (schema matriarch.operation/1)")
+      .rest(actions)
+      .parse(std::move(words));
+  const std::string action = actions.empty() ? "show" : actions.front();
+  if (actions.size() > 1 || !operations::has({"show", "follow", "stop", "resume", "tables"}, action))
+    arguments.fail("expected one of show, follow, stop, resume, tables");
+  if (as_json && action != "show") arguments.fail("--json goes with show");
+  if (action == "tables") return context.out() << operations::tables_in_markdown(), 0;
+  if (as_json) context.answer_in_json(arguments.wrong("operation show asks nothing"));
+  context.load();
+  const std::string cluster = context.cluster_name(std::nullopt);
+  const Lane lane = lane_in_use(context, cluster);
+  Console console(context, cluster, lane);
+  const auto found = console.find();
+  if (action == "show") return show_operation(context, cluster, found), 0;
+  context.store(cluster);  // only that has its lines
+  if (!found || (action != "follow" && found->state == operations::State::kEnded))
+    throw Failure{"no operation is under way"};
+  if (action == "follow") return console.exit_code(console.follow(true));
+  if (lane == Lane::kBackups) throw Failure{"a backup runs to its end"};
+  if (action == "resume") return console.exit_code(console.pass_on({}));
+  show_operation(context, cluster, console.pass_on({.what = operations::Word::What::kStop}));
+  return 0;
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,125 @@
+#include "ctl/operations/command_world.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/ip/host_name.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <random>
+
+#include "ctl/config_write.hpp"
+#include "setup/node_file.hpp"
+
+namespace matriarch::ctl {
+
+namespace asio = boost::asio;
+
+std::string random_id() {
+  return fmt::format("{:08x}{:08x}", std::random_device{}(), std::random_device{}());
+}
+
+void CommandWorld::run(asio::awaitable<void> work) {
+  const auto ended = std::make_shared<std::optional<std::exception_ptr>>();
+  asio::co_spawn(context_.io(), std::move(work), [ended](std::exception_ptr thrown) { *ended = std::move(thrown); });
+  while (!ended->has_value()) {
+    context_.io().restart();
+    if (jobs_.empty()) {
+      context_.io().run_one();
+      continue;
+    }
+    Job& job = *jobs_.front();
+    jobs_.pop_front();
+    job.work();
+    job.done.cancel();
+  }
+  try {
+    if (ended->value()) std::rethrow_exception(ended->value());
+  } catch (const operations::Failed& failure) {
+    throw Failure{in_words(failure.what())};
+  }
+}
+
+asio::awaitable<void> CommandWorld::between_handlers(std::function<void()> work) {
+  Job job{std::move(work), asio::steady_timer(context_.io(), asio::steady_timer::time_point::max())};
+  jobs_.push_back(&job);
+  co_await job.done.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+std::string CommandWorld::in_words(const std::string& text) const {
+  return boost::replace_all_copy(text, "{matriarch}", context_.invocation());
+}
+
+std::string CommandWorld::name() {
+  return "a command on " + asio::ip::host_name();
+}
+
+CommandWorld::InStore<operations::View> CommandWorld::read() {
+  ports::StoreResult<operations::View> view;
+  std::function<void()> work = [&] { view = context_.try_read(cluster_); };
+  co_await between_handlers(std::move(work));
+  if (!view)
+    view.error().what =
+        fmt::format("cannot read cluster \"{}\" from {} ({})", cluster_, context_.store_kind(), view.error().what);
+  co_return view;
+}
+
+// Who only has a member to ask leaves no notes.
+CommandWorld::InStore<void> CommandWorld::write_ledger(model::Ledger::Kind kind, model::Ledger ledger) {
+  ports::StoreResult<model::Revision> written;
+  std::function<void()> work = [&] {
+    written = context_.wait(context_.store(cluster_).write_ledger(kind, ledger, context_.store_timeout()));
+  };
+  if (!context_.asks_member()) co_await between_handlers(std::move(work));
+  co_return written.map([](model::Revision) {});
+}
+
+CommandWorld::InStore<void> CommandWorld::write_config(operations::View over, boost::json::object document) {
+  std::string failure;
+  std::function<void()> work = [&] {
+    failure = failure_in([&] { write_configuration(context_, cluster_, *over, document); });
+  };
+  co_await between_handlers(std::move(work));
+  if (failure.empty()) co_return ports::StoreResult<void>();
+  co_return tl::unexpected(ports::StoreError{ports::StoreFailure::kUnknown, failure});
+}
+
+CommandWorld::InStore<void> CommandWorld::replace_initialize(operations::View over, std::string text) {
+  const auto written = co_await context_.store(cluster_).replace_initialize(std::move(text), over->initialize_revision,
+                                                                            context_.store_timeout());
+  co_return written.map([](model::Revision) {});
+}
+
+model::Result<ports::Store*, std::string> CommandWorld::next_store() {
+  try {
+    return &context_.next_store();
+  } catch (const Failure& failure) {
+    return tl::unexpected(failure.text);
+  }
+}
+
+CommandWorld::Answered CommandWorld::call(std::string api_url, operations::Call call) {
+  Call request{std::move(api_url), std::move(call.method), std::move(call.endpoint), std::move(call.body),
+               call.timeout};
+  auto answer = co_await context_.begin_call(std::move(request));
+  if (!answer) co_return tl::unexpected(describe(answer));
+  co_return operations::Answer{answer->status, std::move(answer->body)};
+}
+
+std::string CommandWorld::random_id() {
+  return ctl::random_id();
+}
+
+model::Result<std::string, std::string> CommandWorld::make_password() {
+  return setup::make_password();
+}
+
+model::Instant CommandWorld::now() const {
+  return model::Instant(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+asio::awaitable<bool> CommandWorld::sleep_until(model::Instant when) {
+  asio::steady_timer timer(context_.io(), asio::steady_timer::time_point(when.time_since_epoch()));
+  const auto [cancelled] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+  co_return !cancelled;
+}
+
+}  // namespace matriarch::ctl

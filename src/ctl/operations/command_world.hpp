@@ -1,0 +1,65 @@
+// The command's context, as a driver needs it.
+#pragma once
+
+#include <boost/asio/steady_timer.hpp>
+#include <deque>
+
+#include "ctl/context.hpp"
+#include "operations/driver/world.hpp"
+
+namespace matriarch::ctl {
+
+class CommandWorld final : public operations::World, private ports::Clock {
+ public:
+  CommandWorld(Context& context, std::string cluster) : context_(context), cluster_(std::move(cluster)) {}
+
+  // To its end. Throws Failure, also for what the operation has thrown.
+  void run(boost::asio::awaitable<void> work);
+  template <typename T>
+  T run(boost::asio::awaitable<T> work) {
+    T result;
+    run(keep(std::move(work), result));
+    return result;
+  }
+  // With the reader's way of calling the program in it.
+  std::string in_words(const std::string& text) const;
+
+  boost::asio::any_io_executor executor() override { return context_.io().get_executor(); }
+  ports::Clock& clock() override { return *this; }
+  const model::Settings& settings() override { return context_.settings(); }
+  std::string cluster_name() override { return cluster_; }
+  std::string name() override;
+  bool is_agent() const override { return false; }
+  InStore<operations::View> read() override;
+  InStore<void> write_ledger(model::Ledger::Kind kind, model::Ledger ledger) override;
+  InStore<void> write_config(operations::View over, boost::json::object document) override;
+  InStore<void> replace_initialize(operations::View over, std::string text) override;
+  model::Result<ports::Store*, std::string> next_store() override;
+  Answered call(std::string api_url, operations::Call call) override;
+  std::string random_id() override;
+  model::Result<std::string, std::string> make_password() override;
+
+ private:
+  struct Job {
+    std::function<void()> work;
+    boost::asio::steady_timer done;
+  };
+  template <typename T>
+  static boost::asio::awaitable<void> keep(boost::asio::awaitable<T> work, T& result) {
+    result = co_await std::move(work);
+  }
+  // The context blocks, so it is used between two handlers.
+  boost::asio::awaitable<void> between_handlers(std::function<void()> work);
+
+  model::Instant now() const override;
+  model::WallTime wall_now() const override { return context_.wall_now(); }
+  boost::asio::awaitable<bool> sleep_until(model::Instant when) override;
+
+  Context& context_;
+  std::string cluster_;
+  std::deque<Job*> jobs_;
+};
+
+std::string random_id();
+
+}  // namespace matriarch::ctl

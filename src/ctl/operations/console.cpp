@@ -1,0 +1,181 @@
+#include "ctl/operations/console.hpp"
+
+#include "checks/judgement.hpp"
+#include "checks/operation.hpp"
+#include "ctl/actor.hpp"
+#include "ctl/interrupt.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+using operations::State;
+
+constexpr std::chrono::seconds kPatienceWithMember{15};
+
+void say_what_interrupt_means(const Operation& operation) {
+  say_on_interrupt(operation.driver.starts_with("a command") && operations::needs_command(operation)
+                       ? "The operation stands still. `status` names the command that goes on with it.\n"
+                       : "The operation goes on. `operation follow` shows it again, and `operation stop` stops it.\n");
+}
+
+}  // namespace
+
+void add_attached(Arguments& arguments, bool& attached) {
+  arguments.flag("--attached", attached,
+                 "Drive it from this command instead of an agent: it stands still when the command ends");
+}
+
+Console::Console(Context& context, const std::string& cluster, operations::Lane lane)
+    : context_(context),
+      cluster_(cluster),
+      world_(std::make_shared<CommandWorld>(context, cluster)),
+      follower_(world_, lane, [this](const std::string& line) { say(line); }) {
+  context.read(cluster);  // says so at once if there is no such cluster
+}
+
+void Console::say(const std::string& text) const {
+  (context_.progress() << in_words(text) << '\n').flush();
+}
+
+std::optional<Operation> Console::find() {
+  return world_->run(follower_.find());
+}
+
+std::optional<Operation> Console::find(const std::string& name) {
+  context_.store(cluster_);  // says so at once if this user cannot write there
+  auto found = find();
+  if (found && found->name() == name && !found->was_seen) return found;
+  require_free_lane();
+  return std::nullopt;
+}
+
+void Console::require_free_lane() {
+  try {
+    operations::require_free_lane(*context_.read(cluster_), context_.wall_now());
+  } catch (const operations::Failed& failure) {
+    throw Failure{in_words(failure.what())};
+  }
+}
+
+Operation Console::check(Operation operation) {
+  operation.actor = own_actor();
+  Operation checked = world_->run(follower_.drive_here(
+      std::move(operation), [](const Operation& now) { return !now.only_checks() && !now.is_dry_run; }));
+  checked.lines.clear();
+  return checked;
+}
+
+Operation Console::run_here(Operation operation) {
+  return world_->run(follower_.drive_here(std::move(operation), [](const Operation&) { return false; }));
+}
+
+Operation Console::submit(Operation operation) {
+  if (context_.asks_member()) return run_here(std::move(operation));
+  world_->run(follower_.submit(std::move(operation)));
+  return follow(false);
+}
+
+Operation Console::pass_on(const operations::Word& word, const operations::Unwritten& unwritten) {
+  wants_way_back_ = word.what == operations::Word::What::kRollback;
+  world_->run(follower_.pass_on(word, unwritten));
+  return follow(false);
+}
+
+Operation Console::follow(bool is_patient) {
+  follower_.goes_on = [this, is_patient](const Operation& now) {
+    say_what_interrupt_means(now);
+    return (has_patience(now) || is_patient) && (!wants_way_back_ || now.refusal.empty());
+  };
+  Operation followed = world_->run(follower_.follow());
+  say_on_interrupt(nullptr);
+  return followed;
+}
+
+bool Console::has_patience(const Operation& operation) {
+  const auto now = std::chrono::steady_clock::now();
+  if (operation.stopped.empty()) {
+    stuck_since_.reset();
+  } else if (!stuck_since_) {
+    stuck_since_ = now;
+    say("    waiting: " + operation.stopped);
+  }
+  // The others give up by themselves.
+  return now < stuck_since_.value_or(now) + kPatienceWithMember || !operations::table_of(operation).needs_everybody();
+}
+
+int Console::go_on(const Operation& found, const OperationOptions& options, const operations::Unwritten& unwritten) {
+  using What = operations::Word::What;
+  operations::Word word{options.rollback ? What::kRollback : What::kGoOn, options.finish, options.force,
+                        options.attached, options.without};
+  if (options.dry_run && found.state != State::kEnded) {
+    try {
+      Operation planned = operations::after(word, found, operations::reports_of(*world_, context_.read(cluster_)));
+      planned.is_dry_run = true;
+      planned.runner.clear();
+      return exit_code(check(std::move(planned)));
+    } catch (const operations::Failed& failure) {
+      throw Failure{failure.what()};
+    }
+  }
+  if (found.state == State::kEnded) say("It has ended while nobody followed it:");
+  Operation operation = pass_on(word, unwritten);
+  if (options.rollback && operation.needs_consent) {
+    say(operation.refusal);
+    if (!context_.prompt().confirm("Go back to it?")) throw Aborted{};
+    word.accepts_loss = true;
+    word.without.clear();
+    operation = pass_on(word, unwritten);
+  }
+  if (options.rollback && !operation.refusal.empty()) throw Failure{in_words(operation.refusal)};
+  const int code = exit_code(operation);
+  if (options.rollback && !operation.goes_back()) throw Failure{"it has ended before it could be taken back"};
+  return operation.goes_back() && !options.rollback ? 1 : code;
+}
+
+int Console::exit_code(const Operation& operation) const {
+  if (operation.state == State::kEnded && !operation.failure.empty())
+    throw Failure{in_words(operation.failure), operation.exit_code};
+  if (operation.state == State::kEnded || operation.state == State::kWaits) return operation.exit_code;
+  std::string text = operation.cause.empty() ? "" : operation.cause + "\n";
+  text += operation.failure.empty() ? operation.stopped : operation.failure;
+  if (operation.state == State::kStopped) {
+    const bool is_elsewhere =
+        cluster_ != context_.settings().scope && std::holds_alternative<operations::RollingRestart>(operation.kind);
+    text += fmt::format("\nTo go on: {{matriarch}} {}{}", operations::command_of(operation),
+                        is_elsewhere ? " " + cluster_ : "");
+  } else {
+    text += "\nThe operation waits for that:";
+    const checks::OperationNote note = checks::read_operation(operations::write_record(operation));
+    for (const checks::Step& step : checks::decisions_in(note, note.beat_at.value_or(context_.wall_now())))
+      text += "\n  " + checks::step_text(step, context_.invocation(), cluster_, "");
+  }
+  throw Failure{in_words(text)};
+}
+
+void note_answers(Tally& tally, const Operation& operation) {
+  for (const auto& [name, answer] : operation.answers) {
+    tally.note(name, answer.status == 0 ? CallResult(tl::unexpected(net::NetError{.what = answer.text}))
+                                        : CallResult(net::HttpResponse{.status = answer.status, .body = answer.text}));
+  }
+}
+
+void set_up_backups(Context& context, const std::string& cluster, const std::string& stanza,
+                    const std::string& repository, const Words& options, bool may_restart) {
+  operations::BackupRun setup;
+  setup.purpose = operations::BackupPurpose::kSetUp;
+  setup.stanza = stanza;
+  setup.place = repository;
+  Console console(context, cluster, operations::Lane::kBackups);
+  Operation operation = console.check(Operation(setup));
+  if (operation.state == State::kRunning) {
+    if (std::get<operations::BackupRun>(operation.kind).needs_restart && !may_restart &&
+        !context.prompt().confirm("Archiving needs a restart of every member, with one switchover. Go on?"))
+      throw Aborted{};
+    operation.unwritten.repository_options = options;
+    operation.unwritten.environment = context.environment();
+    operation = console.submit(std::move(operation));
+  }
+  console.exit_code(operation);
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,65 @@
+// A command's part in a long operation: it has it checked, submits it, and shows how it goes on.
+#pragma once
+
+#include "ctl/arguments.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/operations/command_world.hpp"
+#include "ctl/tally.hpp"
+#include "operations/driver/follower.hpp"
+
+namespace matriarch::ctl {
+
+using operations::Operation;
+
+// What the commands whose operation can be taken back have in common.
+struct OperationOptions {
+  Words without;
+  bool finish = false, rollback = false, dry_run = false, force = false, attached = false;
+};
+void add_attached(Arguments& arguments, bool& attached);
+
+// Everything throws Failure.
+class Console {
+ public:
+  Console(Context& context, const std::string& cluster, operations::Lane lane = operations::Lane::kCluster);
+
+  // Whatever is on record.
+  std::optional<Operation> find();
+  // That of this kind, if it is under way, or has ended while nobody followed. Another must not be in the way.
+  std::optional<Operation> find(const std::string& name);
+  void require_free_lane();
+
+  // Here, and without a record. Afterwards it is ready to be submitted, unless it has ended or failed.
+  Operation check(Operation operation);
+  // The same for all of one that changes nothing in the cluster.
+  Operation run_here(Operation operation);
+  // Each follows it until it does not run any more, or has waited for a member for some time.
+  Operation submit(Operation operation);
+  Operation pass_on(const operations::Word& word, const operations::Unwritten& unwritten = {});
+  Operation follow(bool is_patient);
+
+  // For one that was found, as the options say. Returns the exit code.
+  int go_on(const Operation& found, const OperationOptions& options, const operations::Unwritten& unwritten = {});
+  // Throws if it has failed, or is stuck.
+  int exit_code(const Operation& operation) const;
+  void say(const std::string& text) const;
+  std::string in_words(const std::string& text) const { return world_->in_words(text); }
+
+ private:
+  bool has_patience(const Operation& operation);
+
+  Context& context_;
+  std::string cluster_;
+  std::shared_ptr<CommandWorld> world_;
+  operations::Follower follower_;
+  std::optional<std::chrono::steady_clock::time_point> stuck_since_;
+  bool wants_way_back_ = false;
+};
+
+// For --json: the members' answers to what was changed.
+void note_answers(Tally& tally, const Operation& operation);
+// Also for `create`. Without a repository the members have a configuration already.
+void set_up_backups(Context& context, const std::string& cluster, const std::string& stanza,
+                    const std::string& repository, const Words& options, bool may_restart);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,20 @@
+// Where a recovery is to lead, as the operator writes it.
+#pragma once
+
+#include "ctl/arguments.hpp"
+#include "model/time.hpp"
+#include "operations/model/backup_steps.hpp"
+
+namespace matriarch::ctl {
+
+struct TargetOptions {
+  std::optional<std::string> to, name, timeline, backup;
+
+  void add_to(Arguments& arguments);
+  bool names_an_end() const { return to || name; }
+  bool is_given() const { return names_an_end() || timeline || backup; }
+  // Without an end, that of the archive. Throws UsageError.
+  operations::RecoveryTarget read(model::WallTime now, const Arguments& arguments) const;
+};
+
+}  // namespace matriarch::ctl

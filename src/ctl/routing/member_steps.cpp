@@ -1,0 +1,39 @@
+#include "ctl/routing/member_steps.hpp"
+
+#include <boost/asio/detached.hpp>
+
+#include "ctl/operations/command_world.hpp"
+#include "operations/driver/errand.hpp"
+#include "operations/tables/members.hpp"
+
+namespace matriarch::ctl {
+
+MemberSteps MemberSteps::running(Context& context, const std::string& cluster) {
+  const auto view = context.read(cluster);
+  const model::Member* primary = operations::serving_primary(*view);
+  if (primary == nullptr) throw Failure{"this needs a running primary: see `status`"};
+  MemberSteps members{context, cluster, primary->name.text};
+  for (const auto& [name, member] : view->members) {
+    if (member.is_running() && !view->sync.has_deposed(name)) members.api_urls[name.text] = member.api_url;
+  }
+  return members;
+}
+
+boost::json::object MemberSteps::run_on(const std::string& name, const std::string& step,
+                                        const boost::json::object& arguments) const {
+  using Outcome = operations::Report::Outcome;
+  const auto world = std::make_shared<CommandWorld>(context, cluster);
+  const auto errand = std::make_shared<operations::Errand>(operations::Errand{.api_url = api_urls.at(name)});
+  boost::asio::co_spawn(context.io(), operations::ask_for_step(world, errand, {{name}, step, arguments}, random_id()),
+                        boost::asio::detached);
+  while (errand->report.outcome == Outcome::kUnderWay) {
+    const model::Instant now = world->clock().now();
+    errand->is_dropped = now > errand->unheard_since.value_or(now) + std::chrono::seconds(20);
+    if (errand->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, errand->report.text)};
+    context.sleep_for(model::Milliseconds(10));
+  }
+  if (errand->report.outcome == Outcome::kFailed) throw Failure{fmt::format("{}: {}", name, errand->report.text)};
+  return errand->report.result;
+}
+
+}  // namespace matriarch::ctl

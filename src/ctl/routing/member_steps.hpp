@@ -1,0 +1,20 @@
+// The members' part in setting a router up: single steps, which need no record. Everything throws Failure.
+#pragma once
+
+#include "ctl/commands/commands.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::ctl {
+
+struct MemberSteps {
+  Context& context;
+  std::string cluster, primary;
+  std::map<std::string, std::string> api_urls = {};  // by name
+
+  // Those whose servers run now. There must be a primary.
+  static MemberSteps running(Context& context, const std::string& cluster);
+  boost::json::object run_on(const std::string& name, const std::string& step,
+                             const boost::json::object& arguments) const;
+};
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,180 @@
+#include "operations/driver/desk.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+
+#include "checks/operation.hpp"
+#include "model/json_text.hpp"
+#include "model/quantity.hpp"
+#include "model/timestamp.hpp"
+#include "operations/driver/follower.hpp"
+#include "operations/tables/kinds.hpp"
+
+namespace matriarch::operations {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+
+// The keys of all bodies.
+struct DeskBody {
+  std::string kind, to, to_name, since, bin_dir, keep_back, member, type, backup;
+  std::uint32_t timeline = 0;
+  Words users, without;
+  bool finish = false, dry_run = false, allow_plain_http = false, accept_loss = false;
+  std::int64_t from_line = 0;
+};
+BOOST_DESCRIBE_STRUCT(DeskBody, (),
+                      (kind, to, to_name, since, bin_dir, keep_back, member, type, backup, timeline, users, without,
+                       finish, dry_run, allow_plain_http, accept_loss, from_line))
+
+namespace {
+
+struct BadRequest : Failed {
+  using Failed::Failed;
+};
+
+void require(bool is_so, const std::string& otherwise) {
+  if (!is_so) throw BadRequest(otherwise);
+}
+
+// A key with a slip in it would leave an option out of something that replaces data.
+DeskBody read_body(const json::object& body) {
+  const json::object known = encode(DeskBody());
+  for (const auto& entry : body)
+    require(known.contains(entry.key()), fmt::format(R"("{}" is no key of this request)", std::string(entry.key())));
+  try {
+    return decode<DeskBody>(body);
+  } catch (const Failed&) {
+    throw BadRequest("a value has the wrong type: see docs/rest.md");
+  }
+}
+
+Restore restore_in(const DeskBody& body, World& world) {
+  Restore restore;
+  const auto time = model::parse_timestamp(body.to);
+  const auto lsn = model::parse_lsn(body.to);
+  require(body.to_name.empty() ? time || lsn : body.to.empty() && body.to_name.size() < 64,
+          R"(expected "to", a time as in 2030-05-29T14:32:00+02:00 or an LSN, or "to_name")");
+  require(time <= world.clock().wall_now(), "that time is in the future");
+  static_cast<RecoveryTarget&>(restore.aim) = {time  ? "time"
+                                               : lsn ? "lsn"
+                                                     : "name",
+                                               time  ? model::format_timestamp(*time, {}, ' ')
+                                               : lsn ? model::format_lsn(*lsn)
+                                                     : body.to_name,
+                                               body.timeline, body.backup};
+  restore.member = body.member.empty() ? world.name() : body.member;
+  return restore;
+}
+
+Operation::Kind kind_in(const DeskBody& body, World& world) {
+  if (body.kind == "rolling-restart") {
+    require(body.since.empty() || model::parse_timestamp(body.since),
+            R"("since" is a time as in 2030-05-29T14:32:00Z)");
+    return RollingRestart{.since = body.since};
+  }
+  if (body.kind == "upgrade-minor") {
+    require(version_number(body.to) != 0, R"("to" is the new version, as in "15.7")");
+    return RollingRestart{.to = body.to};
+  }
+  if (body.kind == "upgrade-major") {
+    require(body.to.size() == 2 && model::parse_integer(body.to) >= 10, R"("to" is a major version, as in "18")");
+    require(body.bin_dir.empty() || body.bin_dir.starts_with('/'), R"("bin_dir" is a whole path)");
+    return MajorUpgrade{{.to = body.to, .bin_dir = body.bin_dir, .keep_back = body.keep_back}};
+  }
+  if (body.kind == "backup") {
+    require(body.type.empty() || body.type == "full" || body.type == "diff" || body.type == "incr",
+            R"("type" is "full", "diff" or "incr")");
+    BackupRun backup;
+    backup.type = body.type;
+    backup.member = body.member;
+    return backup;
+  }
+  if (body.kind == "rotate-password")
+    return Rotation{
+        .users = body.users, .without = body.without, .timeout_ms = 60'000, .allow_plain_http = body.allow_plain_http};
+  require(body.kind == "restore",
+          R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup or rotate-password)");
+  return restore_in(body, world);
+}
+
+Word word_in(const std::string& action, const DeskBody& body) {
+  if (action == "rollback")
+    return {.what = Word::What::kRollback, .accepts_loss = body.accept_loss, .without = body.without};
+  if (action == "stop") return {.what = Word::What::kStop};
+  return {.finishes = action == "finish" ? std::optional(true) : std::nullopt, .without = body.without};
+}
+
+Answer document(unsigned status, const Operation& operation, std::int64_t from_line = 0) {
+  return {status, model::write_json(operation_document(operation, from_line), model::JsonSpacing::kSpaced)};
+}
+
+asio::awaitable<Answer> submit(std::shared_ptr<World> world, DeskRequest request, DeskBody body) {
+  Operation operation = begun(Operation(kind_in(body, *world)), *world);
+  operation.actor = request.actor;
+  operation.finishes = body.finish;
+  operation.is_dry_run = body.dry_run;
+  Follower follower(world, lane_of(operation), [](const std::string&) { throw Failed("a backup is under way"); });
+  co_await follower.submit(operation);
+  co_return document(202, operation);
+}
+
+asio::awaitable<Answer> serve(std::shared_ptr<World> world, DeskRequest request) {
+  const DeskBody body = read_body(request.body);
+  if (request.action != "follow" && !request.why_files_are_closed.empty()) throw Failed(request.why_files_are_closed);
+  if (request.action == "submit") co_return co_await submit(world, request, body);
+  Follower follower(world, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
+  auto operation = co_await follower.find();
+  if (!operation) co_return Answer{404, "no operation is under way, or has ended lately"};
+  if (request.action == "follow") {
+    const model::Instant until = world->clock().now() + 10s;
+    follower.goes_on = [&](const Operation& now) { return now.said <= body.from_line && world->clock().now() < until; };
+    const Operation followed = co_await follower.follow();
+    co_return document(200, followed, body.from_line);
+  }
+  if (operation->state == State::kEnded || lane_of(*operation) == Lane::kBackups)
+    throw Failed(operation->name() + " takes no word now");
+  if (!body.kind.empty() && body.kind != operation->name())
+    throw Failed(operation->name() + " is under way, and not " + body.kind);
+  const std::int64_t said = operation->said;
+  const Word word = word_in(request.action, body);
+  const Unwritten no_secrets;
+  co_await follower.pass_on(word, no_secrets);
+  const auto afterwards = co_await follower.find();
+  co_return document(202, afterwards.value_or(*operation), said);
+}
+
+std::string with_program(const std::string& text) {
+  return boost::replace_all_copy(text, "{matriarch}", "matriarch");
+}
+
+}  // namespace
+
+json::object operation_document(const Operation& operation, std::int64_t from_line) {
+  json::object shown = checks::to_json(checks::read_operation(write_record(operation)));
+  json::array lines;
+  std::int64_t number = operation.said - std::ssize(operation.lines);
+  for (const std::string& line : operation.lines) {
+    if (number++ >= from_line) lines.emplace_back(with_program(line));
+  }
+  const auto or_null = [](const std::string& text) {
+    return text.empty() ? json::value() : json::value(with_program(text));
+  };
+  shown.insert({{"id", operation.id},
+                {"lines", lines},
+                {"next_line", operation.said},
+                {"failure", or_null(operation.failure)},
+                {"refusal", or_null(operation.refusal)}});
+  return shown;
+}
+
+asio::awaitable<Answer> answer_at_desk(std::shared_ptr<World> world, DeskRequest request) {
+  try {
+    co_return co_await serve(std::move(world), std::move(request));
+  } catch (const BadRequest& wrong) {
+    co_return Answer{400, wrong.what()};
+  } catch (const Failed& failure) {
+    co_return Answer{409, with_program(failure.what())};
+  }
+}
+
+}  // namespace matriarch::operations

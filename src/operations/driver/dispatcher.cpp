@@ -1,0 +1,109 @@
+#include "operations/driver/dispatcher.hpp"
+
+#include "model/json_text.hpp"
+
+namespace matriarch::operations {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+using model::text_at;
+
+namespace {
+
+// An end that nobody has seen waits for the operator, whose connection may have dropped.
+constexpr model::Milliseconds kSeenEndStays = 5s, kUnseenEndStays = 24h;
+
+std::string version_of(const json::object& record) {
+  if (record.empty()) return {};
+  return fmt::format("{} {} {} {}", text_at(record, "id"), text_at(record, "beat_at"), text_at(record, "runner"),
+                     record.contains("was_seen"));
+}
+
+}  // namespace
+
+Dispatcher::Dispatcher(std::shared_ptr<WorldWithStore> world, Lane lane, ports::Journal& journal, Driver::Tables tables)
+    : world_(std::move(world)),
+      lane_(lane),
+      journal_(journal),
+      tables_(std::move(tables)),
+      alarm_(world_->executor(), world_->clock()) {}
+
+void Dispatcher::wake() {
+  if (driver_) return driver_->wake();
+  if (const View view = world_->store().view(); view && version_of(record_in(*view, lane_)) != seen_) alarm_.ring();
+}
+
+asio::awaitable<void> Dispatcher::run() {
+  ports::Clock& clock = world_->clock();
+  while (true) {
+    std::string trouble;
+    try {
+      co_await look(world_->store().view());
+    } catch (const std::exception& failure) {
+      trouble = failure.what();
+    }
+    driver_.reset();
+    if (!trouble.empty() && trouble != trouble_)
+      journal_.log(ports::Level::kError, "this agent cannot drive the operation: " + trouble);
+    trouble_ = trouble;
+    if (!trouble.empty()) co_await clock.sleep_until(clock.now() + 2 * kLeaseOfDriver);
+    co_await alarm_.sleep_until(clock.now() + (seen_.empty() ? 1h : 500ms));
+  }
+}
+
+asio::awaitable<void> Dispatcher::look(View view) {
+  if (!view) co_return;
+  const json::object& record = record_in(*view, lane_);
+  const model::Instant now = world_->clock().now();
+  // A lease cannot be renewed while the store is away, and does not run out meanwhile.
+  if (const std::string version = version_of(record);
+      version != std::exchange(seen_, version) || !world_->store().connected())
+    seen_since_ = now;
+  if (view->is_closed()) co_return;
+  const bool is_wanted = lane_ == Lane::kCluster && !record.contains("was_seen");
+  if (text_at(record, "state") == name_of(State::kEnded) &&
+      now > seen_since_ + (is_wanted ? kUnseenEndStays : kSeenEndStays)) {
+    auto [kind, ledger] = ledger_with(*view, lane_, json::object());
+    const auto cleared = co_await world_->write_ledger(kind, std::move(ledger));
+    if (!cleared) seen_since_ = now;  // another has been quicker, or the store is away
+  }
+  auto operation = is_free(record) ? read_record(record) : std::nullopt;
+  if (operation && !needs_command(*operation)) co_await drive(std::move(*operation), record);
+}
+
+// With lock_commands, who may write to the store is not to be obeyed.
+bool Dispatcher::is_free(const json::object& record) const {
+  if (text_at(record, "state") != name_of(State::kRunning) || world_->settings().lock_commands) return false;
+  // Under this member's name it is that of the agent before, which a hold or a release has ended.
+  const std::string driver = text_at(record, "driver");
+  return driver.empty() || driver == world_->name() || world_->clock().now() > seen_since_ + kLeaseOfDriver;
+}
+
+asio::awaitable<void> Dispatcher::drive(Operation operation, json::object record) {
+  std::int64_t told = operation.said;
+  std::string lost = operation.driver == world_->name() ? "" : operation.driver;
+  Driver::Watch watch = [&](const Operation& now) {
+    if (!lost.empty())
+      journal_.event("operation_taken_over", {{"operation", now.name()}, {"from", std::exchange(lost, {})}});
+    keep_in_journal(now, told);
+    return true;
+  };
+  co_await driver_.emplace(world_, std::move(operation), std::move(watch), tables_).drive(std::move(record), false);
+  alarm_.ring();
+  co_await world_->clock().sleep_until(world_->clock().now() + 10ms);
+}
+
+void Dispatcher::keep_in_journal(const Operation& operation, std::int64_t& told) {
+  const std::int64_t first = operation.said - std::ssize(operation.lines);
+  for (told = std::max(told, first); told < operation.said; ++told)
+    journal_.log(ports::Level::kInfo,
+                 operation.name() + ": " + operation.lines.at(static_cast<std::size_t>(told - first)));
+  if (operation.state == State::kRunning || (lane_ == Lane::kBackups && operation.failure.empty())) return;
+  const std::string outcome = !operation.stopped.empty() ? operation.stopped
+                              : operation.goes_back()    ? "it was taken back"
+                                                         : "it has succeeded";
+  journal_.event(operation.failure.empty() ? "operation_ended" : "operation_failed",
+                 {{"operation", operation.name()}, {"outcome", outcome}});
+}
+
+}  // namespace matriarch::operations

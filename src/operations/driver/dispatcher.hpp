@@ -1,0 +1,36 @@
+// An agent's readiness to drive: it takes a record that is free, or whose driver has fallen silent.
+#pragma once
+
+#include "operations/driver/driver.hpp"
+#include "ports/journal.hpp"
+
+namespace matriarch::operations {
+
+class Dispatcher {
+ public:
+  Dispatcher(std::shared_ptr<WorldWithStore> world, Lane lane, ports::Journal& journal,
+             Driver::Tables tables = table_of);
+
+  // For as long as the agent lives.
+  boost::asio::awaitable<void> run();
+  // The store has changed.
+  void wake();
+
+ private:
+  boost::asio::awaitable<void> look(View view);
+  bool is_free(const json::object& record) const;
+  boost::asio::awaitable<void> drive(Operation operation, json::object record);
+  void keep_in_journal(const Operation& operation, std::int64_t& told);
+
+  std::shared_ptr<WorldWithStore> world_;
+  Lane lane_;
+  ports::Journal& journal_;
+  Driver::Tables tables_;
+  agent::Alarm alarm_;
+  std::optional<Driver> driver_;
+  std::string seen_;  // what changes with each write of the record; empty: there is none
+  model::Instant seen_since_{};
+  std::string trouble_;  // the last that was logged
+};
+
+}  // namespace matriarch::operations

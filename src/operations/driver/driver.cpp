@@ -1,0 +1,300 @@
+#include "operations/driver/driver.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+#include "operations/driver/follower.hpp"
+
+namespace matriarch::operations {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+
+namespace {
+
+// A command gives a store that long. An agent has nothing better to do than to wait.
+constexpr model::Milliseconds kPatienceWithStore = 30s;
+constexpr int kMostRowsAtOnce = 1'000;
+
+void spawn(World& world, const std::shared_ptr<Errand>& errand, asio::awaitable<void> work) {
+  asio::co_spawn(world.executor(), std::move(work), [errand](const std::exception_ptr& thrown) {
+    try {
+      if (thrown) std::rethrow_exception(thrown);
+    } catch (const std::exception& failure) {
+      errand->end(Report::Outcome::kFailed, failure.what());
+    }
+  });
+}
+
+asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Operation operation,
+                               bool has_record, Follower::Tell tell) {
+  Follower follower(world, lane_of(operation), std::move(tell));
+  follower.goes_on = [errand](const Operation&) { return !errand->is_dropped; };
+  Operation ended;
+  if (has_record) {
+    co_await follower.submit(std::move(operation));
+    ended = co_await follower.follow();
+  } else {
+    const Driver::Watch is_dropped = std::not_fn(follower.goes_on);
+    ended = co_await follower.drive_here(std::move(operation), is_dropped);
+  }
+  errand->end(ended.state == State::kEnded && ended.failure.empty() ? Report::Outcome::kDone : Report::Outcome::kFailed,
+              ended.failure.empty() ? ended.stopped : ended.failure);
+}
+
+World::InStore<void> reserve(ports::Store& next) {
+  auto erased = co_await next.delete_cluster(5s);
+  if (!erased) co_return erased;
+  const auto made = co_await next.create_initialize(std::string(model::kReservedForMove), model::SessionToken(), 5s);
+  co_return made.map([](model::Revision) {});
+}
+
+}  // namespace
+
+Reports reports_of(World& world, View cluster) {
+  return {.cluster = std::move(cluster),
+          .cluster_name = world.cluster_name(),
+          .store = world.settings().store_kind(),
+          .lock_commands = world.settings().lock_commands,
+          .now = world.clock().wall_now()};
+}
+
+Driver::Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Tables tables)
+    : world_(std::move(world)),
+      operation_(std::move(operation)),
+      watch_(std::move(watch)),
+      tables_(std::move(tables)),
+      alarm_(world_->executor(), world_->clock()) {}
+
+Driver::~Driver() {
+  drop_errands();
+}
+
+asio::awaitable<void> Driver::drive(json::object found, bool hands_over) {
+  has_record_ = true;
+  hands_over_ = hands_over;
+  known_ = std::move(found);
+  follows_lost_driver_ = !operation_.runner.empty();
+  const Stage* stage = tables_(operation_).find(operation_.way, operation_.phase);
+  if (stage != nullptr && stage->begins_anew) operation_.row.clear();
+  co_await run();
+}
+
+asio::awaitable<void> Driver::drive_without_record() {
+  co_await run();
+}
+
+asio::awaitable<void> Driver::run() {
+  ports::Clock& clock = world_->clock();
+  model::Instant store_seen_at = row_began_at_ = clock.now();
+  while (!is_done_) {
+    collect_reports();  // first: the view is to show what they tell of
+    const auto view = co_await world_->read();
+    if (!view) {
+      if (has_record_ && view.error().failure == ports::StoreFailure::kConflict) break;
+      if (!world_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore) throw Failed(view.error().what);
+      co_await clock.sleep_until(clock.now() + 200ms);
+      continue;
+    }
+    if (has_record_ && !is_mine(record_in(**view, lane_of(operation_)))) break;
+    Reports fresh = reports_of(*world_, *view);
+    fresh.next_store = reports_.next_store;
+    fresh.by_member = std::move(reports_.by_member);
+    reports_ = std::move(fresh);
+    std::optional<Order> order = advance();
+    const bool is_saved = co_await save();
+    if (!is_saved) {
+      if (!world_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore)
+        throw Failed("the store takes no note of this");
+      co_await clock.sleep_until(clock.now() + 50ms);
+      continue;
+    }
+    store_seen_at = clock.now();
+    is_done_ = !watch_(operation_) || !order;
+    operation_.unwritten.lines.clear();
+    if (order && !is_done_) co_await carry_out(std::move(*order));
+  }
+  drop_errands();
+}
+
+void Driver::collect_reports() {
+  const model::Instant now = world_->clock().now();
+  reports_.by_member.clear();
+  for (const auto& [member, errand] : errands_) {
+    Report& report = reports_.by_member[member] = errand->report;
+    if (report.outcome == Report::Outcome::kUnderWay && errand->unheard_since && now > *errand->unheard_since + 500ms)
+      report.silent_for = std::chrono::duration_cast<model::Milliseconds>(now - *errand->unheard_since);
+    if (errand->is_refused && has_record_ && world_->is_agent() && !std::exchange(operation_.is_attached, true))
+      operation_.say(fmt::format("{} does not let {} in, so only a command can drive this", member, world_->name()));
+  }
+}
+
+bool Driver::is_mine(const json::object& record) const {
+  return model::text_at(record, "runner").starts_with(token_) || record == known_;
+}
+
+bool Driver::has_to_let_go() const {
+  if (operation_.state != State::kRunning) return true;
+  return has_record_ && (world_->is_agent() ? needs_command(operation_) : hands_over_ && !needs_command(operation_));
+}
+
+// Up to the next order. Nothing: there is none for this driver.
+std::optional<Order> Driver::advance() {
+  for (int rows = 0; !has_to_let_go(); ++rows) {
+    if (rows == kMostRowsAtOnce) throw Failed("its table goes round in a circle at " + operation_.row);
+    reports_.waited = std::chrono::duration_cast<model::Milliseconds>(world_->clock().now() - row_began_at_);
+    const Table& table = tables_(operation_);
+    Move move = next(table, std::move(operation_), reports_);
+    operation_ = std::move(move.operation);
+    if (move.order) return std::move(move.order);
+    begin_row();
+    if (!has_record_ && !watch_(operation_)) break;
+    if (!has_record_) operation_.unwritten.lines.clear();
+  }
+  return std::nullopt;
+}
+
+void Driver::begin_row() {
+  if (!errands_.empty()) follows_lost_driver_ = false;
+  drop_errands();
+  reports_.by_member.clear();
+  looks_ = 0;
+  row_began_at_ = world_->clock().now();
+}
+
+void Driver::drop_errands() {
+  keep_only_errands_for({});
+}
+
+void Driver::keep_only_errands_for(const Words& members) {
+  std::erase_if(errands_, [&](const auto& entry) { return entry.second->is_dropped = !has(members, entry.first); });
+}
+
+asio::awaitable<bool> Driver::save() {
+  if (!has_record_) co_return true;
+  const Lane lane = lane_of(operation_);
+  const model::Instant now = world_->clock().now();
+  const bool lets_go = has_to_let_go();
+  operation_.driver = lets_go ? "" : world_->name();
+  operation_.runner = lets_go ? "" : fmt::format("{}-{}", token_, operation_.sequence);
+  // What changes with every look can wait for the beat.
+  const bool has_news = lets_go || operation_.runner != model::text_at(record_in(*reports_.cluster, lane), "runner") ||
+                        operation_.said != saved_lines_;
+  if (!has_news && now < saved_at_ + kBetweenBeats) co_return true;
+  operation_.beat_at = model::format_timestamp(reports_.now);
+  json::object record = write_record(operation_);
+  saved_lines_ = operation_.said;
+  auto [kind, ledger] = ledger_with(*reports_.cluster, lane, record);
+  const auto written = co_await world_->write_ledger(kind, std::move(ledger));
+  saved_at_ = written ? now : model::Instant();
+  co_return written.has_value();
+}
+
+std::string Driver::id_of_row() const {
+  return fmt::format("{}-{}{}", has_record_ ? operation_.id : token_, operation_.sequence,
+                     looks_ == 0 ? "" : fmt::format("-{}-{}", token_, looks_));
+}
+
+std::shared_ptr<Errand> Driver::errand_for(const std::string& member) {
+  const auto [at, is_new] = errands_.try_emplace(member);
+  if (is_new) at->second = std::make_shared<Errand>(Errand{.on_end = [this] { wake(); }});
+  // A Pod that is made anew has another address.
+  const model::Member* key = reports_.cluster->find(model::MemberName(member));
+  const auto noted = operation_.members.find(member);
+  if (key != nullptr && noted != operation_.members.end()) noted->second = key->api_url;
+  if (key != nullptr)
+    at->second->api_url = key->api_url;
+  else if (noted != operation_.members.end())
+    at->second->api_url = noted->second;
+  // The members know only the record of the cluster's lane.
+  at->second->runner = lane_of(operation_) == Lane::kCluster ? operation_.runner : "";
+  return is_new ? at->second : nullptr;
+}
+
+asio::awaitable<void> Driver::carry_out(Order order) {
+  ports::Clock& clock = world_->clock();
+  model::Milliseconds pause = 500ms;
+  if (const auto* run = std::get_if<RunStep>(&order)) {
+    keep_only_errands_for(run->members);
+    for (const std::string& member : run->members) {
+      const auto errand = errand_for(member);
+      if (!errand) continue;
+      errand->report.was_interrupted = follows_lost_driver_;
+      spawn(*world_, errand, ask_for_step(world_, errand, *run, id_of_row()));
+    }
+  } else if (const auto* calls = std::get_if<CallMembers>(&order)) {
+    for (const auto& [member, one] : calls->calls) {
+      if (const auto errand = errand_for(member)) spawn(*world_, errand, make_call(world_, errand, one));
+    }
+  } else if (const auto* other = std::get_if<Delegate>(&order)) {
+    if (const auto errand = errand_for("")) {
+      Operation inner = *other->operation;
+      inner.id = id_of_row();
+      inner.actor = operation_.actor;
+      inner.is_attached = operation_.is_attached;
+      Follower::Tell tell = [this, errand](const std::string& line) {
+        if (!errand->is_dropped) operation_.say(line);
+      };
+      spawn(*world_, errand, delegate(world_, errand, std::move(inner), has_record_, std::move(tell)));
+    }
+  } else if (const auto* wait = std::get_if<Wait>(&order)) {
+    drop_errands();
+    ++looks_;
+    if (wait->pause > 0ms) {
+      co_await clock.sleep_until(clock.now() + wait->pause);
+      co_return;
+    }
+    if (!world_->is_agent() && reports_.waited < 10s) pause = 50ms;
+  } else if (const auto* passwords = std::get_if<MakePasswords>(&order)) {
+    co_return make_passwords(passwords->users);
+  } else {
+    co_return co_await carry_out_in_store(std::move(order));
+  }
+  co_await alarm_.sleep_until(clock.now() + pause);
+}
+
+void Driver::make_passwords(const Words& users) {
+  const auto errand = errand_for("");
+  for (const std::string& user : users) {
+    const auto password = world_->make_password();
+    if (!password) return errand->end(Report::Outcome::kFailed, password.error());
+    errand->report.result[user] = *password;
+  }
+  errand->end(Report::Outcome::kDone, {});
+}
+
+// A write that has met another version, or whose answer is lost, is decided anew on the next view.
+asio::awaitable<void> Driver::carry_out_in_store(Order order) {
+  const bool is_of_next =
+      std::holds_alternative<ReadNextStore>(order) || std::holds_alternative<ReserveNextStore>(order);
+  const auto written = co_await write(std::move(order));
+  const bool may_pass = !written && !is_of_next && written.error().failure != ports::StoreFailure::kRejected &&
+                        (world_->is_agent() || reports_.waited < kPatienceWithStore);
+  if (may_pass)
+    co_await world_->clock().sleep_until(world_->clock().now() + (reports_.waited < 1s ? 5ms : 200ms));
+  else
+    errand_for("")->end(written ? Report::Outcome::kDone : Report::Outcome::kFailed,
+                        written ? "" : written.error().what);
+}
+
+World::InStore<void> Driver::write(Order order) {
+  const View view = reports_.cluster;
+  if (auto* config = std::get_if<WriteConfig>(&order))
+    co_return co_await world_->write_config(view, std::move(config->document));
+  if (auto* mark = std::get_if<ReplaceInitialize>(&order))
+    co_return co_await world_->replace_initialize(view, std::move(mark->text));
+  if (const auto* note = std::get_if<NoteBackups>(&order)) {
+    model::Ledger ledger = view->backups;
+    for (const auto& [key, text] : note->news) ledger.document[key] = text;
+    co_return co_await world_->write_ledger(model::Ledger::Kind::kBackups, std::move(ledger));
+  }
+  const auto next_store = world_->next_store();
+  if (!next_store) co_return tl::unexpected(ports::StoreError{.what = next_store.error()});
+  if (std::holds_alternative<ReserveNextStore>(order)) co_return co_await reserve(**next_store);
+  const auto there = co_await (*next_store)->read(2s);
+  if (there) reports_.next_store = *there;
+  co_return there.map([](const View&) {});
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,73 @@
+// Carries out what an operation's table asks for (docs/invariants.md O2).
+//
+// The record is its key: it names the driver, which renews it every two seconds by compare-and-swap. Nothing is asked
+// of anybody before the record says so, and each row has a `runner` of its own, which the members compare with the
+// record's. So a driver that was replaced can do nothing, and the clocks only decide when another takes over.
+#pragma once
+
+#include "agent/alarm.hpp"
+#include "operations/driver/errand.hpp"
+#include "operations/driver/record.hpp"
+#include "operations/tables/next.hpp"
+
+namespace matriarch::operations {
+
+inline constexpr model::Milliseconds kBetweenBeats{2'000}, kLeaseOfDriver{8'000};
+
+class Driver {
+ public:
+  // Sees the operation after each change, with the lines that are only for it. False: stop driving.
+  using Watch = std::function<bool(const Operation&)>;
+  using Tables = std::function<const Table&(const Operation&)>;
+
+  Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Tables tables = table_of);
+  Driver(const Driver&) = delete;
+  Driver& operator=(const Driver&) = delete;
+  ~Driver();
+
+  // Takes the record if it is still `found`. Ends when the operation does not run any more, or is another's to drive.
+  // With `hands_over`, that is an agent's as soon as it needs no command.
+  boost::asio::awaitable<void> drive(json::object found, bool hands_over);
+  // For what changes nothing, and for who may not write to the store.
+  boost::asio::awaitable<void> drive_without_record();
+  // The store has changed.
+  void wake() { alarm_.ring(); }
+  const Operation& operation() const { return operation_; }
+
+ private:
+  boost::asio::awaitable<void> run();
+  void collect_reports();
+  bool is_mine(const json::object& record) const;
+  bool has_to_let_go() const;
+  std::optional<Order> advance();
+  void begin_row();
+  void drop_errands();
+  boost::asio::awaitable<bool> save();
+  boost::asio::awaitable<void> carry_out(Order order);
+  boost::asio::awaitable<void> carry_out_in_store(Order order);
+  World::InStore<void> write(Order order);
+  void make_passwords(const Words& users);
+  // Null: it has begun before.
+  std::shared_ptr<Errand> errand_for(const std::string& member);
+  void keep_only_errands_for(const Words& members);
+  std::string id_of_row() const;
+
+  std::shared_ptr<World> world_;
+  Operation operation_;
+  Watch watch_;
+  Tables tables_;
+  agent::Alarm alarm_;
+  std::string token_ = world_->random_id();
+  bool has_record_ = false, hands_over_ = false, is_done_ = false;
+  bool follows_lost_driver_ = false;          // in its first row
+  json::object known_;                        // the record as it was found
+  std::int64_t saved_lines_ = 0, looks_ = 0;  // the latter in this row
+  model::Instant saved_at_{}, row_began_at_{};
+  Reports reports_;
+  std::map<std::string, std::shared_ptr<Errand>> errands_;  // by member
+};
+
+// Without what only the driver knows.
+Reports reports_of(World& world, View cluster);
+
+}  // namespace matriarch::operations

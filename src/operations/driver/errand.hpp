@@ -1,0 +1,30 @@
+// One order to one member, from the request to its end.
+#pragma once
+
+#include <functional>
+
+#include "operations/driver/world.hpp"
+
+namespace matriarch::operations {
+
+// How an agent refuses a step of a driver that the record does not name.
+inline constexpr const char* kNotTheDriver = "another command has taken this operation over";
+
+// Shared by the driver and the coroutine that runs it.
+struct Errand {
+  std::string api_url, runner;  // the driver keeps them current
+  Report report = {};
+  std::optional<model::Instant> unheard_since = {};  // of a step
+  bool is_refused = false;                           // for the login or the address of who asks
+  std::function<void()> on_end = {};
+  bool is_dropped = false;  // nobody waits for it any more; the member goes on
+
+  void end(Report::Outcome outcome, std::string text);
+};
+
+// Whoever asks with the same `id` finds the step that runs already. It goes on asking a member that is silent.
+boost::asio::awaitable<void> ask_for_step(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, RunStep step,
+                                          std::string id);
+boost::asio::awaitable<void> make_call(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Call call);
+
+}  // namespace matriarch::operations

@@ -1,0 +1,202 @@
+#include "operations/driver/follower.hpp"
+
+#include "checks/backups.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+
+namespace matriarch::operations {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr model::Milliseconds kForAnAgentToBegin = 3s, kBetweenProgress = 3s;
+// That of a move: the members take the records over in that time.
+constexpr model::Milliseconds kPatienceWithAbsentStore = 3min;
+// For whoever follows it to see its end.
+constexpr model::Milliseconds kEndStays = 2s;
+constexpr model::Milliseconds kLongestWaitForTurn = 24h;
+
+}  // namespace
+
+Operation begun(Operation operation, World& world) {
+  const auto now = world.clock().wall_now().time_since_epoch();
+  if (operation.id.empty()) operation.id = world.random_id();
+  if (operation.began == 0) operation.began = now / 1s;
+  operation.resumed_ms = now / 1ms;
+  return operation;
+}
+
+// A rolling restart or a rotation that was given up leaves a whole cluster, and is in nobody's way.
+void require_free_lane(const model::Cluster& cluster, model::WallTime now) {
+  const json::object& record = record_in(cluster, Lane::kCluster);
+  const auto other = read_record(record);
+  if (!other || other->state == State::kEnded) return;
+  const bool is_driven =
+      other->state == State::kRunning && !checks::is_older_than(record, "beat_at", 2 * kLeaseOfDriver, now);
+  if (table_of(*other).needs_everybody())
+    throw Failed(fmt::format("{} has not ended. Finish it first: {{matriarch}} {}", other->name(), command_of(*other)));
+  if (is_driven && !other->is_attached)
+    throw Failed(fmt::format("{} is under way. To see it go on: {{matriarch}} operation follow", other->name()));
+  if (is_driven) throw Failed(fmt::format("{} is under way, by {}", other->name(), other->driver));
+}
+
+Follower::Follower(std::shared_ptr<World> world, Lane lane, Tell tell)
+    : world_(std::move(world)), lane_(lane), tell_(std::move(tell)) {}
+
+asio::awaitable<View> Follower::read() {
+  ports::Clock& clock = world_->clock();
+  const model::Instant began = clock.now();
+  for (bool has_told = false;;) {
+    auto view = co_await world_->read();
+    if (view) co_return std::move(*view);
+    // Before there is something to follow, nobody wants to wait.
+    if (id_.empty() || clock.now() > began + kPatienceWithAbsentStore) throw Failed(view.error().what);
+    if (clock.now() > began + 10s && !std::exchange(has_told, true))
+      tell_("    waiting for the store: " + view.error().what);
+    co_await clock.sleep_until(clock.now() + 100ms);
+  }
+}
+
+asio::awaitable<bool> Follower::write(View over, json::object record) {
+  auto [kind, ledger] = ledger_with(*over, lane_, record);
+  const auto written = co_await world_->write_ledger(kind, std::move(ledger));
+  if (!written && written.error().failure == ports::StoreFailure::kRejected)
+    throw Failed("the store takes no note of this: " + written.error().what);
+  if (!written) co_await world_->clock().sleep_until(world_->clock().now() + 20ms);
+  co_return written.has_value();
+}
+
+asio::awaitable<std::optional<Operation>> Follower::find() {
+  const View view = co_await read();
+  auto operation = read_record(record_in(*view, lane_));
+  if (operation) id_ = operation->id;
+  co_return operation;
+}
+
+asio::awaitable<Operation> Follower::drive_here(Operation operation, std::function<bool(const Operation&)> is_enough) {
+  told_ = operation.said;
+  progress_told_at_ = world_->clock().now();
+  Driver driver(world_, begun(std::move(operation), *world_), [&](const Operation& now) {
+    tell_news(now);
+    return !is_enough(now);
+  });
+  co_await driver.drive_without_record();
+  co_return driver.operation();
+}
+
+asio::awaitable<void> Follower::submit(Operation operation) {
+  ports::Clock& clock = world_->clock();
+  operation = begun(std::move(operation), *world_);
+  id_ = operation.id;
+  unwritten_ = operation.unwritten;
+  told_ = operation.said;
+  has_spoken_ = true;
+  model::Instant busy_at = clock.now();
+  const model::Instant deadline = clock.now() + kLongestWaitForTurn;
+  for (int failures = 0, waits = 0; goes_on(operation);) {
+    const View view = co_await read();
+    const json::object& record = record_in(*view, lane_);
+    if (model::text_at(record, "id") == id_) co_return;
+    if (lane_ == Lane::kCluster) require_free_lane(*view, clock.wall_now());
+    if (lane_ == Lane::kBackups && checks::has_backup_under_way(view->backups.document, clock.wall_now())) {
+      if (waits++ == 0) tell_("waiting for the backup that is under way");
+      if (clock.now() > deadline) throw Failed("another backup has not ended within a day");
+      busy_at = clock.now();
+      co_await clock.sleep_until(clock.now() + 500ms);
+    } else if (model::text_at(record, "state") == name_of(State::kEnded) && !record.contains("was_seen") &&
+               clock.now() < busy_at + kEndStays) {
+      co_await clock.sleep_until(clock.now() + 100ms);
+    } else {
+      operation.resumed_ms = clock.wall_now().time_since_epoch() / 1ms;
+      operation.beat_at = model::format_timestamp(clock.wall_now());
+      const bool is_written = co_await write(view, write_record(operation));
+      if (is_written) co_return;
+      if (++failures == 20) throw Failed("the store takes no note of this");
+    }
+  }
+}
+
+asio::awaitable<void> Follower::pass_on(Word word, Unwritten unwritten) {
+  unwritten_ = std::move(unwritten);
+  has_spoken_ = true;
+  const model::Instant deadline = world_->clock().now() + 30s;
+  for (std::string written_at; world_->clock().now() < deadline;) {
+    const View view = co_await read();
+    const auto found = read_record(record_in(*view, lane_));
+    if (!found || found->id != id_ || found->state == State::kEnded) co_return;
+    // The answer to the last attempt was lost.
+    if (!written_at.empty() && std::to_string(found->resumed_ms) == written_at) co_return;
+    told_ = found->said;
+    Operation wished = after(word, *found, reports_of(*world_, view));
+    if (wished.resumed_ms == found->resumed_ms) co_return;
+    written_at = std::to_string(wished.resumed_ms);
+    wished.beat_at = model::format_timestamp(world_->clock().wall_now());
+    const bool is_written = co_await write(view, write_record(wished));
+    if (is_written) co_return;
+  }
+  throw Failed("the store takes no note of this");
+}
+
+void Follower::tell_news(const Operation& operation) {
+  const std::int64_t first = operation.said - std::ssize(operation.lines);
+  if (told_ < first) tell_(fmt::format("({} earlier lines are in the members' logs)", first - told_));
+  for (std::int64_t i = std::max(told_, first); i < operation.said; ++i)
+    tell_(operation.lines.at(static_cast<std::size_t>(i - first)));
+  for (const std::string& line : operation.unwritten.lines) tell_(line);
+  const model::Instant now = world_->clock().now();
+  if (std::exchange(told_, std::max(told_, operation.said)) < operation.said) progress_told_at_ = now;
+  if (world_->is_agent() || operation.progress.empty() || now < progress_told_at_ + kBetweenProgress) return;
+  for (const auto& [member, text] : operation.progress) tell_(fmt::format("    {}: {}", member, text));
+  progress_told_at_ = now;
+}
+
+bool Follower::has_to_drive(const Operation& operation, model::Milliseconds unchanged_for) const {
+  if (world_->is_agent() || !has_spoken_) return false;
+  if (!operation.driver.empty()) return unchanged_for > kLeaseOfDriver + kForAnAgentToBegin;
+  return needs_command(operation) || unchanged_for > kForAnAgentToBegin;
+}
+
+asio::awaitable<void> Follower::drive(Operation& operation, json::object record, bool hands_over) {
+  operation.unwritten = unwritten_;
+  Driver driver(world_, operation, [this](const Operation& now) {
+    tell_news(now);
+    return goes_on(now);
+  });
+  co_await driver.drive(std::move(record), hands_over);
+}
+
+asio::awaitable<Operation> Follower::follow() {
+  ports::Clock& clock = world_->clock();
+  model::Instant changed_at = progress_told_at_ = clock.now(), moved_at = changed_at;
+  std::int64_t sequence = 0;
+  bool lacks_agents = false;
+  for (json::object last;;) {
+    const View view = co_await read();
+    const json::object& record = record_in(*view, lane_);
+    auto operation = read_record(record);
+    if (!operation || operation->id != id_)
+      throw Failed("it has ended, and another has taken its record: `{matriarch} events` tells how");
+    if (record != std::exchange(last, record)) changed_at = clock.now();
+    if (operation->sequence != std::exchange(sequence, operation->sequence)) moved_at = clock.now();
+    tell_news(*operation);
+    if (operation->state == State::kEnded && !operation->was_seen) {
+      operation->was_seen = true;
+      // Agents clear it away a little later, when all who follow have seen it.
+      json::object seen = lacks_agents ? json::object() : write_record(*operation);
+      const bool is_written = co_await write(view, std::move(seen));
+      if (!is_written && clock.now() < changed_at + kEndStays) continue;
+    }
+    if (operation->state != State::kRunning || !goes_on(*operation)) co_return std::move(*operation);
+    if (has_to_drive(*operation, std::chrono::duration_cast<model::Milliseconds>(clock.now() - changed_at))) {
+      lacks_agents = !needs_command(*operation);
+      co_await drive(*operation, record, !lacks_agents);
+      changed_at = clock.now();
+    } else {
+      co_await clock.sleep_until(clock.now() + (clock.now() < moved_at + 2s ? 25ms : 250ms));
+    }
+  }
+}
+
+}  // namespace matriarch::operations

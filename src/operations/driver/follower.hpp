@@ -1,0 +1,52 @@
+// Who has asked for an operation: it submits it, passes the operator's word on, and follows it to its end.
+//
+// A command also drives it where no agent does: while it needs the command, and among Patroni or earlier releases.
+#pragma once
+
+#include "operations/driver/driver.hpp"
+
+namespace matriarch::operations {
+
+// Everything throws Failed.
+class Follower {
+ public:
+  using Tell = std::function<void(const std::string& line)>;
+  Follower(std::shared_ptr<World> world, Lane lane, Tell tell);
+
+  // False: stop following. The operation goes on.
+  std::function<bool(const Operation&)> goes_on = [](const Operation&) { return true; };
+
+  // That of the store, whether it has ended or not. From now on it is the one that is followed.
+  boost::asio::awaitable<std::optional<Operation>> find();
+  // Without a record, until `is_enough`.
+  boost::asio::awaitable<Operation> drive_here(Operation operation, std::function<bool(const Operation&)> is_enough);
+  // A backup waits for its turn. One of the same id that is on record already is only followed.
+  boost::asio::awaitable<void> submit(Operation operation);
+  boost::asio::awaitable<void> pass_on(Word word, Unwritten unwritten);
+  // Until it does not run any more. An end counts as seen then.
+  boost::asio::awaitable<Operation> follow();
+
+ private:
+  boost::asio::awaitable<View> read();
+  // False: the record has changed, or the answer is lost.
+  boost::asio::awaitable<bool> write(View over, json::object record);
+  void tell_news(const Operation& operation);
+  bool has_to_drive(const Operation& operation, model::Milliseconds unchanged_for) const;
+  boost::asio::awaitable<void> drive(Operation& operation, json::object record, bool hands_over);
+
+  std::shared_ptr<World> world_;
+  Lane lane_;
+  Tell tell_;
+  std::string id_;
+  Unwritten unwritten_;
+  bool has_spoken_ = false;  // it has submitted it, or passed a word on
+  std::int64_t told_ = 0;
+  model::Instant progress_told_at_{};
+};
+
+// Its id and times.
+Operation begun(Operation operation, World& world);
+// Throws Failed if another is under way in the cluster's lane.
+void require_free_lane(const model::Cluster& cluster, model::WallTime now);
+
+}  // namespace matriarch::operations

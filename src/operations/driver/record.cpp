@@ -1,0 +1,147 @@
+#include "operations/driver/record.hpp"
+
+#include "model/json_text.hpp"
+#include "model/store_move.hpp"
+#include "operations/tables/next.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+using model::text_at;
+
+constexpr std::int64_t kFormat = 2;
+
+bool is_default(const json::value& value) {
+  return value == false || value == 0 || value == "" || value == json::array() || value == json::object();
+}
+
+void add(json::object& record, json::object fields) {
+  for (auto& entry : fields) {
+    if (!is_default(entry.value())) record[entry.key()] = std::move(entry.value());
+  }
+}
+
+// It is made anew at each write, and never read back.
+json::object summary_for_status(const Operation& operation) {
+  const Table& table = table_of(operation);
+  const Stage* stage = table.find(operation.way, operation.phase);
+  const bool can_go_back = table.needs_everybody() && operation.way == Way::kForward && table.has_way_back(operation);
+  json::array steps;
+  std::size_t number = 0;
+  for (const Stage* planned : plan_of(table, operation)) {
+    steps.emplace_back(sentence_of(*planned, operation));
+    if (planned == stage) number = steps.size();
+  }
+  return {{"says", !operation.doing.empty() ? operation.doing
+                   : stage != nullptr       ? sentence_of(*stage, operation)
+                                            : "its beginning"},
+          {"steps", std::move(steps)},
+          {"number", number},
+          {"command", command_of(operation)},
+          {"way_back", can_go_back ? operation.name() + " --rollback" : ""},
+          {"needs_command", needs_command(operation)},
+          {"host", operation.driver}};
+}
+
+Operation::Kind read_kind(const json::object& record) {
+  const std::string name = text_at(record, "kind");
+  if (name == "rolling-restart" || name == "upgrade-minor") return decode<RollingRestart>(record);
+  if (name == "restore") return decode<Restore>(record);
+  if (name == "upgrade-major") return decode<MajorUpgrade>(record);
+  if (name == "backup") return decode<BackupRun>(record);
+  if (name == "rotate-password") return decode<Rotation>(record);
+  if (name == model::kStoreMove) return decode<StoreMove>(record);
+  throw Failed("no such kind");
+}
+
+std::optional<Phase> phase_named(const std::string& name) {
+  if (name.empty()) return std::nullopt;
+  return decode<Progress>({{"phase", name}}).phase;
+}
+
+// Format 1 has only the names of the present step, and of that at which it has turned back.
+void take_over_format_1(const json::object& record, Operation& operation) {
+  const bool goes_back = record.contains("turned_at");
+  operation.phase = phase_named(text_at(record, "step"));
+  operation.way = !goes_back ? Way::kForward : record.contains("newest") ? Way::kBackToKept : Way::kBack;
+  operation.state = record.contains("way_back")  ? State::kWaits
+                    : record.contains("stopped") ? State::kStopped
+                                                 : State::kRunning;
+  operation.id = text_at(record, "runner");
+  operation.driver = "a command on " + text_at(record, "host");
+  operation.is_attached = true;
+  const Table& table = table_of(operation);
+  const Stage* furthest = table.find(Way::kForward, goes_back ? operation.turned_at : operation.phase);
+  const auto has_begun = [&](Phase phase) {
+    return furthest != nullptr && furthest >= table.find(Way::kForward, phase);
+  };
+  if (auto* restore = std::get_if<Restore>(&operation.kind)) {
+    restore->has_moved_data = has_begun(Phase::kRestore);
+    restore->may_be_promoted = has_begun(Phase::kEndRecovery);
+  } else if (auto* upgrade = std::get_if<MajorUpgrade>(&operation.kind)) {
+    upgrade->store_is_reset = has_begun(Phase::kReset);
+    upgrade->may_have_run = has_begun(Phase::kStartPrimary);
+    upgrade->has_served = has_begun(Phase::kStartStandbys);
+    upgrade->kept_is_given_up = has_begun(Phase::kEmptyKept);
+  } else if (auto* move = std::get_if<StoreMove>(&operation.kind)) {
+    move->may_be_closed = has_begun(Phase::kCross);
+  }
+}
+
+}  // namespace
+
+Lane lane_of(const Operation& operation) {
+  return std::holds_alternative<BackupRun>(operation.kind) ? Lane::kBackups : Lane::kCluster;
+}
+
+const json::object& record_in(const model::Cluster& cluster, Lane lane) {
+  return lane == Lane::kCluster ? cluster.operation.document
+                                : settings::mapping_at(cluster.backups.document, "operation");
+}
+
+std::pair<model::Ledger::Kind, model::Ledger> ledger_with(const model::Cluster& cluster, Lane lane,
+                                                          const json::object& record) {
+  if (lane == Lane::kCluster) return {model::Ledger::Kind::kOperation, {record, cluster.operation.revision}};
+  model::Ledger ledger = cluster.backups;
+  for (const char* key : {"operation", "turn_at"}) ledger.document.erase(key);
+  if (!record.empty()) ledger.document["operation"] = record;
+  if (record.contains("beat_at")) ledger.document["turn_at"] = record.at("beat_at");
+  return {model::Ledger::Kind::kBackups, std::move(ledger)};
+}
+
+std::string command_of(const Operation& operation) {
+  if (operation.goes_back()) return operation.name() + " --rollback";
+  return operation.state == State::kWaits ? operation.name() + " --finish" : table_of(operation).command(operation);
+}
+
+json::object write_record(const Operation& operation) {
+  // The command of an earlier release finds no step of that name, and says that it cannot go on.
+  json::object record{{"format", kFormat}, {"kind", operation.name()}, {"step", "of a later version"}};
+  add(record, encode<Progress>(operation));
+  add(record, std::visit([](const auto& kind) { return encode(kind); }, operation.kind));
+  add(record, summary_for_status(operation));
+  if (operation.state != State::kEnded) return record;
+  // By these, one that has ended would be in the way.
+  for (const char* key : {"members", "primary", "beat_at", "runner", "way_back"}) record.erase(key);
+  return record;
+}
+
+std::optional<Operation> read_record(const json::object& record) {
+  if (record.empty()) return std::nullopt;
+  try {
+    Operation operation(read_kind(record));
+    static_cast<Progress&>(operation) = decode<Progress>(record);
+    const json::value* format = record.if_contains("format");
+    if (format == nullptr) take_over_format_1(record, operation);
+    if (format != nullptr && *format != kFormat) throw Failed("no such format");
+    if (operation.phase && table_of(operation).find(operation.way, operation.phase) == nullptr)
+      throw Failed("no such phase");
+    return operation;
+  } catch (const Failed& cause) {
+    throw Failed(
+        fmt::format("another version of Matriarch has begun this operation: go on with that one ({})", cause.what()));
+  }
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,139 @@
+#include "operations/driver/step_gate.hpp"
+
+#include <fmt/format.h>
+
+#include <boost/asio/co_spawn.hpp>
+
+#include "agent/unexpected.hpp"
+#include "model/json_text.hpp"
+#include "operations/driver/errand.hpp"
+
+namespace matriarch::operations {
+
+namespace asio = boost::asio;
+using model::text_at;
+
+namespace {
+
+constexpr std::size_t kMostRuns = 16;
+
+StoreSeen as_steps_see(const model::Cluster& cluster) {
+  const model::Member* leader = cluster.leader_member();
+  return {!cluster.is_unlocked(), leader != nullptr ? leader->conn_url : "", cluster.initialize.value_or(""),
+          cluster.timeline().value};
+}
+
+}  // namespace
+
+bool StepGate::is_of_present_driver(const Run& run, const model::Cluster& cluster) {
+  const std::string runner = text_at(cluster.operation.document, "runner");
+  return !runner.empty() && runner == text_at(run.request, "runner");
+}
+
+asio::awaitable<Answer> StepGate::begin(json::object body) {
+  const std::string name = text_at(body, "step"), id = text_at(body, "id");
+  const auto guard = name == step::kResetStore.name ? step::kResetStore.guard : host_.guard_of(name);
+  if (!guard || id.empty() || !body["arguments"].is_object())
+    co_return Answer{400, R"(expected a known "step", an "id" and "arguments")"};
+  if (std::string why = host_.why_files_are_closed(); !why.empty() && guard >= Guard::kOnFiles)
+    co_return Answer{409, std::move(why)};
+  const auto view = co_await store_.read(kForStore);
+  if (!view) co_return Answer{503, "it does not reach the store"};
+  const bool takes_turn = guard >= Guard::kOfOperation || !text_at(body, "runner").empty();
+  const auto run = std::make_shared<Run>(Run{id, std::move(body)});
+  if (takes_turn && !is_of_present_driver(*run, **view)) co_return Answer{409, kNotTheDriver};
+  if (guard == Guard::kOnData && !host_.is_held())
+    co_return Answer{409, "this member is not held: its data stays as it is"};
+  if (runs_.size() >= kMostRuns) std::erase_if(runs_, [](const auto& one) { return one.second->has_ended; });
+  if (runs_.size() >= kMostRuns) co_return Answer{503, "too many steps are under way"};
+  const auto [known, is_new] = runs_.emplace(id, run);
+  if (!is_new) {
+    known->second->request["runner"] = text_at(run->request, "runner");  // of a driver that has taken over
+  } else if (!takes_turn) {
+    asio::co_spawn(executor_, perform(run, *view), agent::EndsTheAgent{});
+  } else {
+    queue_.push_back(run);
+    if (queue_.size() == 1)
+      asio::co_spawn(executor_, work_off_queue(), agent::EndsTheAgent{});
+    else
+      run->news["progress"] = "waiting for an earlier step to end";
+  }
+  // The audit keeps what is said in words.
+  co_return Answer{202, guard == Guard::kRoutine ? "" : name};
+}
+
+// The record is read when a step's turn has come: what was asked for before the operator's last word must not run after
+// what was asked for since.
+asio::awaitable<void> StepGate::work_off_queue() {
+  for (; !queue_.empty(); queue_.pop_front()) {
+    const auto run = queue_.front();
+    const auto view = co_await store_.read(kForStore);
+    run->news.clear();
+    if (view && is_of_present_driver(*run, **view)) {
+      co_await perform(run, *view);
+    } else {
+      runs_.erase(run->id);  // who still wants it asks again
+      end(*run);
+    }
+  }
+}
+
+asio::awaitable<void> StepGate::perform(std::shared_ptr<Run> run, View view) {
+  json::object request = run->request;
+  const std::string name = text_at(request, "step");
+  request["dynamic"] = view->config.value_or(model::ConfigKey()).document;
+  request["operation"] = view->operation.document;
+  request["store"] = encode(as_steps_see(*view));
+  Host::OnProgress on_progress = [run](std::string text) { run->news["progress"] = text; };
+  json::object news;
+  if (name == step::kResetStore.name)
+    news = co_await reset_store(request.at("arguments").as_object());
+  else
+    news = co_await host_.run(std::move(request), std::move(on_progress));
+  if (news.contains("failure"))
+    journal_.log(ports::Level::kWarning, fmt::format("step {}: {}", name, text_at(news, "failure")));
+  run->news = std::move(news);
+  end(*run);
+}
+
+// It is not given up while the store is away: half of it may be done.
+asio::awaitable<json::object> StepGate::reset_store(json::object arguments) {
+  const std::string system_id = text_at(arguments, "system_id");
+  json::object news;
+  if (!model::SystemId{system_id}.valid()) news["failure"] = "that is no system identifier";
+  while (news.empty()) {
+    const auto done = co_await store_.begin_anew(system_id, kForStore);
+    if (done)
+      news["result"] = json::object();
+    else if (done.error().failure == ports::StoreFailure::kRejected)
+      news["failure"] = "the store was not reset: " + done.error().what;
+    else
+      co_await clock_.sleep_until(clock_.now() + model::Milliseconds(200));
+  }
+  co_return news;
+}
+
+void StepGate::end(Run& run) {
+  run.has_ended = true;
+  for (agent::Alarm* waiter : std::exchange(run.waiters, {})) waiter->ring();
+}
+
+asio::awaitable<Answer> StepGate::tell_progress(std::string id) {
+  if (const auto found = runs_.find(id); found != runs_.end() && !found->second->has_ended) {
+    const auto run = found->second;
+    agent::Alarm alarm(executor_, clock_);
+    // Also if the request is cancelled.
+    const std::shared_ptr<void> leave(nullptr, [&](void*) { std::erase(run->waiters, &alarm); });
+    run->waiters.push_back(&alarm);
+    co_await alarm.sleep_until(clock_.now() + model::Milliseconds(1'000));
+  }
+  const auto found = runs_.find(id);
+  if (found == runs_.end()) co_return Answer{404, "this agent runs no such step"};
+  co_return Answer{200, model::write_json(found->second->news)};
+}
+
+bool StepGate::is_idle() const {
+  return std::ranges::all_of(runs_, [](const auto& one) { return one.second->has_ended; });
+}
+
+}  // namespace matriarch::operations

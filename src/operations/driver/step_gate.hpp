@@ -1,0 +1,64 @@
+// An agent's side of the steps: it decides whether one may run, runs them in turn, and tells how far they are.
+#pragma once
+
+#include <deque>
+#include <functional>
+
+#include "agent/alarm.hpp"
+#include "operations/driver/world.hpp"
+#include "ports/journal.hpp"
+
+namespace matriarch::operations {
+
+// The member, as the gate needs it.
+class Host {
+ public:
+  using OnProgress = std::function<void(std::string)>;
+  virtual ~Host() = default;
+  // Nothing: there is no such step.
+  virtual std::optional<Guard> guard_of(std::string_view step) const = 0;
+  // Empty: they are open to the API.
+  virtual std::string why_files_are_closed() const = 0;
+  // As it was when this agent began.
+  virtual bool is_held() const = 0;
+  // `request`: "step" and "arguments"; and from the store "dynamic", "operation" and "store". Returns "result" or
+  // "failure". After a step that holds or releases the member it does not return: the agent ends, the caller finds the
+  // step unknown and asks the next agent, whose answer proves the change.
+  virtual boost::asio::awaitable<json::object> run(json::object request, OnProgress on_progress) = 0;
+};
+
+class StepGate {
+ public:
+  StepGate(boost::asio::any_io_executor executor, ports::Clock& clock, ports::Store& store, ports::Journal& journal,
+           Host& host)
+      : executor_(std::move(executor)), clock_(clock), store_(store), journal_(journal), host_(host) {}
+
+  // POST /matriarch/steps. The body of a 202 is empty for a routine step. REQUIRES: access was granted.
+  boost::asio::awaitable<Answer> begin(json::object body);
+  // POST /matriarch/steps/progress. It waits a second for the end.
+  boost::asio::awaitable<Answer> tell_progress(std::string id);
+  bool is_idle() const;
+
+ private:
+  struct Run {
+    std::string id;
+    json::object request, news = {};
+    bool has_ended = false;
+    std::vector<agent::Alarm*> waiters = {};
+  };
+  static bool is_of_present_driver(const Run& run, const model::Cluster& cluster);
+  boost::asio::awaitable<void> work_off_queue();
+  boost::asio::awaitable<void> perform(std::shared_ptr<Run> run, View view);
+  boost::asio::awaitable<json::object> reset_store(json::object arguments);
+  static void end(Run& run);
+
+  boost::asio::any_io_executor executor_;
+  ports::Clock& clock_;
+  ports::Store& store_;
+  ports::Journal& journal_;
+  Host& host_;
+  std::map<std::string, std::shared_ptr<Run>> runs_;  // by the caller's id
+  std::deque<std::shared_ptr<Run>> queue_;            // those of an operation; the first one runs
+};
+
+}  // namespace matriarch::operations

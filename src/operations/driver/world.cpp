@@ -1,0 +1,35 @@
+#include "operations/driver/world.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+ports::StoreResult<void> without_revision(const ports::StoreResult<model::Revision>& written) {
+  return written.map([](model::Revision) {});
+}
+
+}  // namespace
+
+World::InStore<View> WorldWithStore::read() {
+  auto view = co_await store().read(kForStore);
+  if (view && (*view)->is_closed())
+    co_return tl::unexpected(ports::StoreError{ports::StoreFailure::kConflict, "the cluster is between two stores"});
+  co_return view;
+}
+
+World::InStore<void> WorldWithStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger) {
+  const auto written = co_await store().write_ledger(kind, std::move(ledger), kForStore);
+  co_return without_revision(written);
+}
+
+World::InStore<void> WorldWithStore::write_config(View over, json::object document) {
+  const model::Revision revision = over->config.value_or(model::ConfigKey()).revision;
+  const auto written = co_await store().write_config(std::move(document), revision, kForStore);
+  co_return without_revision(written);
+}
+
+World::InStore<void> WorldWithStore::replace_initialize(View over, std::string text) {
+  const auto written = co_await store().replace_initialize(std::move(text), over->initialize_revision, kForStore);
+  co_return without_revision(written);
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,176 @@
+// The steps of backups and recoveries.
+#pragma once
+
+#include "operations/model/server_steps.hpp"
+
+namespace matriarch::operations {
+
+// Without a primary, only what the store knows: the system and its timeline.
+struct PrimaryFacts {
+  std::string system_id;
+  std::uint32_t timeline = 0;  // 0: there is no cluster to ask
+  model::Lsn position = {};
+  std::uint64_t segment_size = 0;
+  std::string superuser = {};  // the first one
+  Texts expiries = {}, settings = {};
+  std::string archive_mode = {}, archived_at = {}, archived = {};
+};
+BOOST_DESCRIBE_STRUCT(PrimaryFacts, (),
+                      (system_id, timeline, position, segment_size, superuser, expiries, settings, archive_mode,
+                       archived_at, archived))
+
+struct ToolQuestion {
+  bool awaits_backup = false;  // one whose driver is lost may still be under way
+};
+BOOST_DESCRIBE_STRUCT(ToolQuestion, (), (awaits_backup))
+
+struct ToolFile {
+  std::string file;
+  bool is_ours = false, has_stanza = false;
+  std::int64_t revision = 0;
+};
+BOOST_DESCRIBE_STRUCT(ToolFile, (), (file, is_ours, has_stanza, revision))
+
+struct ToolOrder {
+  std::string stanza;              // before the cluster's configuration has one
+  std::optional<Options> options;  // nothing: those that the member has
+  std::int64_t revision = 0;
+  std::string primary = {}, system_id = {};
+};
+BOOST_DESCRIBE_STRUCT(ToolOrder, (), (stanza, options, revision, primary, system_id))
+
+struct TriedRepository {
+  std::size_t backups = 0;  // of this cluster
+};
+BOOST_DESCRIBE_STRUCT(TriedRepository, (), (backups))
+
+struct ListedBackup {
+  std::string label, type, ended;
+  std::uint64_t bytes = 0;
+  std::uint32_t timeline = 0;
+  bool usable = false;
+  std::string flaw, gap;
+};
+BOOST_DESCRIBE_STRUCT(ListedBackup, (), (label, type, ended, bytes, timeline, usable, flaw, gap))
+
+struct Survey {
+  std::vector<ListedBackup> backups;
+  std::vector<std::uint32_t> foreign_timelines;
+  std::vector<int> idle_repositories;
+  std::string archived_at;
+};
+BOOST_DESCRIBE_STRUCT(Survey, (), (backups, foreign_timelines, idle_repositories, archived_at))
+
+struct Borrower {
+  std::string to;
+};
+BOOST_DESCRIBE_STRUCT(Borrower, (), (to))
+
+struct TakeOrder {
+  Words members;  // their APIs: `create --from-backup` refuses while one of them answers
+  std::string type = {};
+  bool expires = false;
+  Options lent = {};  // by the standby that reads the files
+};
+BOOST_DESCRIBE_STRUCT(TakeOrder, (), (members, type, expires, lent))
+
+struct Taken {
+  std::string label, type;
+  bool has_damaged_pages = false;
+  std::string unexpired;  // why older ones have not expired
+};
+BOOST_DESCRIBE_STRUCT(Taken, (), (label, type, has_damaged_pages, unexpired))
+
+// As the operator has asked for it.
+struct RecoveryTarget {
+  std::string kind;  // "time", "lsn", "name"; empty: the end of the archive
+  std::string value;
+  std::uint32_t on_timeline = 0;  // 0: that of the cluster at the target
+  std::string of_backup = {};     // empty: the newest sound one before the target
+};
+BOOST_DESCRIBE_STRUCT(RecoveryTarget, (), (kind, value, on_timeline, of_backup))
+
+// A RecoveryPlan on its way to another member.
+struct WrittenPlan {
+  std::string backup;
+  std::uint64_t bytes = 0, backup_start = 0, backup_stop = 0;
+  std::uint32_t timeline = 0;
+  std::vector<std::vector<std::uint64_t>> history;  // timeline and end
+  std::uint64_t last_record = 0;
+  std::string last_commit;
+  std::uint32_t highest_number = 0;
+  std::string says;
+};
+BOOST_DESCRIBE_STRUCT(WrittenPlan, (),
+                      (backup, bytes, backup_start, backup_stop, timeline, history, last_record, last_commit,
+                       highest_number, says))
+
+// Where a recovery is to lead.
+struct Aim : RecoveryTarget, PrimaryFacts {
+  std::optional<WrittenPlan> plan = {};  // release 0.2.0 had none
+  std::string directory = {};            // beside the cluster
+  // In place.
+  std::string primary = {};
+  std::int64_t began = 0;
+  bool without_primary = false;
+  // For the standbys.
+  std::string backup = {};
+  std::uint32_t new_timeline = 0;  // release 0.2.0 has not noted it
+};
+BOOST_DESCRIBE_STRUCT(Aim, (RecoveryTarget, PrimaryFacts),
+                      (plan, directory, primary, began, without_primary, backup, new_timeline))
+
+struct Planned {
+  std::optional<WrittenPlan> plan;
+  std::string beyond;  // why the archive does not reach the target
+};
+BOOST_DESCRIBE_STRUCT(Planned, (), (plan, beyond))
+
+struct Reached {
+  std::string backup, psql, last_commit;
+  std::string elsewhere = {}, stop = {};  // beside the cluster
+};
+BOOST_DESCRIBE_STRUCT(Reached, (), (backup, psql, last_commit, elsewhere, stop))
+
+struct KeptData {
+  std::string kept_in;
+};
+BOOST_DESCRIBE_STRUCT(KeptData, (), (kept_in))
+
+struct NewTimeline {
+  Words warnings;
+  std::uint32_t timeline = 0;
+};
+BOOST_DESCRIBE_STRUCT(NewTimeline, (), (warnings, timeline))
+
+namespace step {
+
+inline constexpr Step<ToolQuestion, ToolFile> kDescribeBackupTool{"describe-backup-tool", Guard::kRoutine};
+inline constexpr Step<Nothing, PrimaryFacts> kDescribePrimary{"describe-primary", Guard::kRoutine};
+inline constexpr Step<Nothing, PrimaryFacts> kFlushArchive{"flush-archive", Guard::kRoutine};
+inline constexpr Step<Nothing> kAwaitArchive{"await-archive", Guard::kRoutine};
+inline constexpr Step<ToolOrder, TriedRepository> kTryRepository{"try-repository", Guard::kOnFiles};
+inline constexpr Step<PrimaryFacts, Survey> kSurveyRepository{"survey-repository", Guard::kRoutine};
+inline constexpr Step<TakeOrder, Taken> kTakeBackup{"take-backup", Guard::kRoutine};
+inline constexpr Step<TakeOrder, Taken> kTakeBackupFromStandby{"take-backup-from-standby", Guard::kOnFiles};
+inline constexpr Step<TakeOrder> kNoteMembers{"note-members", Guard::kOnFiles};
+inline constexpr Step<Borrower, Options> kLendData{"lend-data", Guard::kOnFiles};
+inline constexpr Step<Nothing> kEndLending{"end-lending", Guard::kRoutine};
+inline constexpr Step<Nothing, Options> kTellRepository{"tell-repository", Guard::kOnFiles};  // with its secrets
+inline constexpr Step<ToolOrder> kConfigureBackupTool{"configure-backup-tool", Guard::kOnFiles};
+inline constexpr Step<Nothing> kEnrolUpgraded{"enrol-upgraded", Guard::kOfOperation};
+inline constexpr Step<ToolOrder> kEnrolInRepository{"enrol-in-repository", Guard::kOnFiles};
+
+inline constexpr Step<Aim, Planned> kPlanRecovery{"plan-recovery", Guard::kRoutine};
+inline constexpr Step<Aim, Reached> kVerifyBackup{"verify-backup", Guard::kRoutine};
+inline constexpr Step<Aim, Reached> kRestoreBeside{"restore-beside", Guard::kOnFiles};
+inline constexpr Step<Aim, KeptData> kCheckRestore{"check-restore", Guard::kOnFiles};
+inline constexpr Step<Aim, Reached> kRestorePrimary{"restore-primary", Guard::kOnData};
+inline constexpr Step<Aim> kUndoRestore{"undo-restore", Guard::kOnData};
+inline constexpr Step<Aim> kMeasureEnd{"recover-with-archiver", Guard::kOnData};
+inline constexpr Step<Aim, NewTimeline> kEndRecovery{"end-recovery", Guard::kOnData};
+inline constexpr Step<Aim> kRestoreStandby{"restore-standby", Guard::kOnData};
+inline constexpr Step<Aim> kArchiveKeptWal{"archive-kept-wal", Guard::kOfOperation};
+
+}  // namespace step
+}  // namespace matriarch::operations

@@ -1,0 +1,27 @@
+#include "operations/model/codec.hpp"
+
+#include <algorithm>
+
+namespace matriarch::operations::codec {
+
+std::string name_of_enumerator(std::string_view identifier) {
+  std::string name;
+  for (const char letter : identifier.substr(1)) {
+    const bool is_capital = letter >= 'A' && letter <= 'Z';
+    if (is_capital && !name.empty()) name += '-';
+    name += is_capital ? static_cast<char>(letter - 'A' + 'a') : letter;
+  }
+  return name;
+}
+
+const json::value* find(const json::object& object, std::string_view key) {
+  const json::value* found = object.if_contains(key);
+  if (found == nullptr) {
+    std::string dashed(key);
+    std::ranges::replace(dashed, '_', '-');
+    found = object.if_contains(dashed);
+  }
+  return found == nullptr || found->is_null() ? nullptr : found;
+}
+
+}  // namespace matriarch::operations::codec

@@ -1,0 +1,67 @@
+#include "operations/model/operation.hpp"
+
+#include <algorithm>
+#include <numeric>
+
+#include "model/store_move.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+constexpr std::size_t kLongestLine = 12 << 10, kRoomForLines = 24 << 10, kMostLines = 100;
+
+struct NameOfKind {
+  std::string operator()(const RollingRestart& rolling) const {
+    return rolling.to.empty() ? "rolling-restart" : "upgrade-minor";
+  }
+  std::string operator()(const Restore& /*restore*/) const { return "restore"; }
+  std::string operator()(const MajorUpgrade& /*upgrade*/) const { return "upgrade-major"; }
+  std::string operator()(const BackupRun& /*backup*/) const { return "backup"; }
+  std::string operator()(const Rotation& /*rotation*/) const { return "rotate-password"; }
+  std::string operator()(const StoreMove& /*move*/) const { return model::kStoreMove; }
+};
+
+}  // namespace
+
+std::string Operation::name() const {
+  return std::visit(NameOfKind(), kind);
+}
+
+Words Operation::all() const {
+  Words names;
+  for (const auto& entry : members) names.push_back(entry.first);
+  return names;
+}
+
+Words Operation::standbys() const {
+  return without(all(), {primary});
+}
+
+void Operation::say(const std::string& line) {
+  ++said;
+  lines.push_back(fit_for_record(line));
+  const auto add_size = [](std::size_t sum, const std::string& one) { return sum + one.size(); };
+  while (lines.size() > kMostLines ||
+         std::accumulate(lines.begin(), lines.end(), std::size_t{0}, add_size) > kRoomForLines)
+    lines.erase(lines.begin());
+}
+
+std::string fit_for_record(std::string text) {
+  const std::size_t end = std::min(text.find("*** Path/Query"), kLongestLine);
+  return end < text.size() ? text.erase(end) + "... (the member's log has the rest)" : text;
+}
+
+std::string first_line(const std::string& text) {
+  return text.substr(0, text.find('\n'));
+}
+
+bool has(const Words& words, const std::string& word) {
+  return std::ranges::find(words, word) != words.end();
+}
+
+Words without(Words words, const Words& others) {
+  std::erase_if(words, [&](const std::string& word) { return has(others, word); });
+  return words;
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,79 @@
+// The steps that take a member out of service and back, and those that change its store.
+#pragma once
+
+#include "operations/model/step.hpp"
+
+namespace matriarch::operations {
+
+struct PoolerOrder {
+  std::string tell;  // "PAUSE" or "RESUME"; empty: only try the login
+};
+BOOST_DESCRIBE_STRUCT(PoolerOrder, (), (tell))
+
+struct StopOrder {
+  Words member_names;  // who is to get all the WAL
+  model::Lsn after;    // a standby replays this first
+};
+BOOST_DESCRIBE_STRUCT(StopOrder, (), (member_names, after))
+
+struct Stopped {
+  std::string state;  // of the control file
+  model::Lsn checkpoint;
+  std::string counters = {}, objection = {};  // before an upgrade
+};
+BOOST_DESCRIBE_STRUCT(Stopped, (), (state, checkpoint, counters, objection))
+
+struct ServerStart {
+  std::string bin_dir, sync_names;
+};
+BOOST_DESCRIBE_STRUCT(ServerStart, (), (bin_dir, sync_names))
+
+struct Server {
+  bool runs = false;
+  std::optional<ServerStart> agent_starts = {};  // before it answers: the server must be its guardian's
+};
+BOOST_DESCRIBE_STRUCT(Server, (), (runs, agent_starts))
+
+struct NewSystem {
+  std::string system_id;
+};
+BOOST_DESCRIBE_STRUCT(NewSystem, (), (system_id))
+
+struct MemberStores {
+  std::string in_use, other;  // the sections of its file
+  std::string file, not_ours;
+  std::string address;  // of its embedded store, if it gets one
+  Words readers;
+};
+BOOST_DESCRIBE_STRUCT(MemberStores, (), (in_use, other, file, not_ours, address, readers))
+
+struct NextStore {
+  std::string to;
+  Options set;
+};
+BOOST_DESCRIBE_STRUCT(NextStore, (), (to, set))
+
+struct KeptStore {
+  std::string keep;
+};
+BOOST_DESCRIBE_STRUCT(KeptStore, (), (keep))
+
+namespace step {
+
+inline constexpr Step<Nothing> kAnswer{"answer", Guard::kRoutine};
+inline constexpr Step<Nothing> kCheckpoint{"checkpoint", Guard::kRoutine};
+inline constexpr Step<PoolerOrder> kTellPoolers{"tell-poolers", Guard::kOnFiles};
+inline constexpr Step<StopOrder, Stopped> kStop{"stop", Guard::kOfOperation};
+inline constexpr Step<Nothing> kHold{"hold", Guard::kOfOperation};
+// A step and no write of the driver: one that is replaced must not erase anything when it wakes up.
+inline constexpr Step<NewSystem> kResetStore{"reset-store", Guard::kOnData};
+inline constexpr Step<Nothing, Server> kStartAsPrimary{"start-as-primary", Guard::kOfOperation};
+inline constexpr Step<Nothing> kRelease{"release", Guard::kOfOperation};
+
+inline constexpr Step<Nothing, MemberStores> kDescribeStores{"describe-stores", Guard::kRoutine};
+inline constexpr Step<NextStore, Options> kTryNextStore{"try-next-store", Guard::kOnFiles};
+inline constexpr Step<NextStore> kAddNextStore{"add-next-store", Guard::kOfOperation};
+inline constexpr Step<KeptStore> kDropOtherStore{"drop-other-store", Guard::kOfOperation};
+
+}  // namespace step
+}  // namespace matriarch::operations

@@ -1,0 +1,97 @@
+// The steps of a major upgrade.
+#pragma once
+
+#include "operations/model/backup_steps.hpp"
+
+namespace matriarch::operations {
+
+// The steps of one edition do not fit the table of another.
+inline constexpr const char* kEditionOfUpgrade = "3";
+
+// As the primary describes itself. `initdb` takes the same words.
+struct ServerFacts {
+  std::string edition, version, system_id;
+  std::string username, encoding, lc_collate, lc_ctype, wal_segsize, checksums, commit_timestamps;
+  Texts tablespaces;
+  Words slots, logical_slots;
+  std::string libraries, locks;  // only from release 0.2.0
+};
+BOOST_DESCRIBE_STRUCT(ServerFacts, (),
+                      (edition, version, system_id, username, encoding, lc_collate, lc_ctype, wal_segsize, checksums,
+                       commit_timestamps, tablespaces, slots, logical_slots, libraries, locks))
+
+// What the record and the steps both have.
+struct UpgradeFacts {
+  std::string to, bin_dir, keep_back;
+  ServerFacts old;
+  std::map<std::string, Texts> bin_dirs;  // of each member: "old" and "new"
+  std::string counters;                   // of the old control file at the stop
+  model::Lsn new_checkpoint;              // at which pg_upgrade has left the new data
+};
+BOOST_DESCRIBE_STRUCT(UpgradeFacts, (), (to, bin_dir, keep_back, old, bin_dirs, counters, new_checkpoint))
+
+struct UpgradeOrder : UpgradeFacts {
+  std::string edition, primary;
+  Words member_names;
+  std::int64_t began = 0;
+  model::Lsn checkpoint;   // at which the old primary has stopped
+  bool goes_back = false;  // to the standby that was kept back
+  ServerFacts source;      // of a new copy
+};
+BOOST_DESCRIBE_STRUCT(UpgradeOrder, (UpgradeFacts),
+                      (edition, primary, member_names, began, checkpoint, goes_back, source))
+
+struct UpgradeCheckResult {
+  Words obstacles;           // each with its remedy
+  Words losses, afterwards;  // the operator must hear of these
+  Texts bin_dirs;
+};
+BOOST_DESCRIBE_STRUCT(UpgradeCheckResult, (), (obstacles, losses, afterwards, bin_dirs))
+
+struct Upgraded {
+  std::string system_id;
+  model::Lsn new_checkpoint;
+};
+BOOST_DESCRIBE_STRUCT(Upgraded, (), (system_id, new_checkpoint))
+
+struct UpgradedStandby {
+  std::string needs_copy;  // why its files are of no use
+};
+BOOST_DESCRIBE_STRUCT(UpgradedStandby, (), (needs_copy))
+
+struct NewData {
+  bool has_run = false;
+};
+BOOST_DESCRIBE_STRUCT(NewData, (), (has_run))
+
+struct Leftovers {
+  std::string left_in;  // a directory with files of the site
+};
+BOOST_DESCRIBE_STRUCT(Leftovers, (), (left_in))
+
+struct Aftercare {
+  Words damage, failures;
+};
+BOOST_DESCRIBE_STRUCT(Aftercare, (), (damage, failures))
+
+namespace step {
+
+inline constexpr Step<Nothing, ServerFacts> kDescribeForUpgrade{"describe-for-upgrade", Guard::kRoutine};
+inline constexpr Step<UpgradeOrder, UpgradeCheckResult> kCheckUpgrade{"check-upgrade", Guard::kOnFiles};
+inline constexpr Step<UpgradeOrder> kCheckKeptStandby{"check-kept-standby", Guard::kOnFiles};
+inline constexpr Step<UpgradeOrder, NewData> kLookAtNewData{"look-at-new-data", Guard::kOnFiles};
+inline constexpr Step<UpgradeOrder> kPrepareUpgrade{"prepare-upgrade", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder, Stopped> kStopForUpgrade{"stop-for-upgrade", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder, Upgraded> kUpgradePrimary{"upgrade-primary", Guard::kOnData};
+inline constexpr Step<UpgradeOrder, UpgradedStandby> kUpgradeStandby{"upgrade-standby", Guard::kOnData};
+inline constexpr Step<UpgradeOrder> kExchangeData{"exchange-data", Guard::kOnData};
+inline constexpr Step<UpgradeOrder, Server> kUndoUpgrade{"undo-upgrade", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder> kCopyFromPrimary{"copy-from-primary", Guard::kOnData};
+inline constexpr Step<UpgradeOrder, KeptData> kKeepUpgradedData{"keep-upgraded-data", Guard::kOnData};
+inline constexpr Step<UpgradeOrder> kArchiveOldWal{"archive-old-wal", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder, Leftovers> kRemoveOldData{"remove-old-data", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder, Aftercare> kAnalyze{"analyze", Guard::kOfOperation};
+inline constexpr Step<Nothing, Aftercare> kUpdateExtensions{"update-extensions", Guard::kOfOperation};
+
+}  // namespace step
+}  // namespace matriarch::operations

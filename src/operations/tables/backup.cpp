@@ -1,0 +1,265 @@
+// Backups: taking one, listing them, and the trial of the last. Each notes its outcome in the store, for `status`.
+#include "checks/backups.hpp"
+#include "model/json_text.hpp"
+#include "operations/tables/kinds.hpp"
+#include "operations/tables/repository.hpp"
+
+namespace matriarch::operations {
+namespace backup {
+namespace {
+
+using model::text_at;
+
+bool is_for(const Operation& operation, BackupPurpose purpose) {
+  return std::get<BackupRun>(operation.kind).purpose == purpose;
+}
+
+bool may_take(const Turn& turn) {
+  return !is_for(turn.operation, BackupPurpose::kList) && !is_for(turn.operation, BackupPurpose::kVerify);
+}
+
+bool takes(const Operation& operation) {
+  return std::get<BackupRun>(operation.kind).takes;
+}
+
+// Standbys that stream, and first those that no commit waits for; then the primary. Last those that have had damage.
+Words members_by_leisure(const Turn& turn) {
+  const model::Cluster& cluster = turn.cluster();
+  const std::string& primary = turn.operation.primary;
+  Words names;
+  for (const auto& [name, member] : cluster.members) {
+    if (name.text == primary ||
+        (turn.operation.members.contains(name.text) && text_at(member.data, "replication_state") == "streaming"))
+      names.push_back(name.text);
+  }
+  std::ranges::stable_sort(names, {}, [&](const std::string& name) {
+    return std::tuple(!text_at(cluster.backups.document, "damaged:" + name).empty(), name == primary,
+                      cluster.sync.is_voter(model::MemberName(name)));
+  });
+  return names;
+}
+
+// ---- whether to take one, and from whom ----
+
+void choose_type(Turn& turn) {
+  BackupRun& backup = backup_of(turn);
+  const Texts found = summary_of(turn.operation.unwritten.survey);
+  const model::BackupSettings settings = turn.dynamic().backup;
+  const json::object& ledger = turn.cluster().backups.document;
+  note_running_members(turn);
+  backup.takes = backup.purpose == BackupPurpose::kTakeIfDue ? checks::backup_is_due(ledger, settings, turn.reports.now)
+                 : backup.purpose == BackupPurpose::kSetUp   ? found.at("last_at").empty() || !found.at("gap").empty()
+                                                             : true;
+  // The others build on the newest full one, whether it is sound or not.
+  if (found.at("last_full_at").empty() || backup.purpose == BackupPurpose::kSetUp) backup.type = "full";
+  if (backup.type == "incr" && !found.at("flaw").empty()) backup.type = "diff";
+  if (backup.type.empty()) backup.type = checks::type_of_next_backup(encode(found), settings, turn.reports.now);
+  if (!backup.member.empty()) require_member(turn, backup.member);
+}
+
+void choose_sources(Turn& turn) {
+  BackupRun& backup = backup_of(turn);
+  const std::string& primary = turn.operation.primary;
+  const bool is_ours = turn.result(step::kDescribeBackupTool).is_ours;
+  if (!is_ours && !backup.member.empty() && backup.member != primary)
+    throw Failed("--member: with your own configuration of pgBackRest, that says which member is read");
+  backup.sources = !backup.member.empty() ? Words{backup.member} : is_ours ? members_by_leisure(turn) : Words{primary};
+  if (backup.sources.empty()) throw Failed("this needs a running primary: see `status`");
+}
+
+TakeOrder take_order(const Turn& turn) {
+  // Standbys may still replay from the backup that a restore has used, and the operator may want another target.
+  TakeOrder order{.type = backup_of(turn).type,
+                  .expires = !turn.cluster().operation.document.contains("members"),
+                  .lent = backup_of(turn).lent};
+  for (const auto& entry : turn.cluster().members) order.members.push_back(entry.second.api_url);
+  return order;
+}
+
+Rows survey() {
+  const auto awaits_backup = [](const Turn&) { return ToolQuestion{true}; };
+  const auto is_quiet_setup = [](const Turn& turn) {
+    return is_for(turn.operation, BackupPurpose::kSetUp) && !takes(turn.operation);
+  };
+  return {Rows{act("members", note_running_members), ask(step::kDescribeBackupTool, kThePrimary, awaits_backup)}.when(
+              may_take),
+          ask(step::kFlushArchive, kThePrimary).when([](const Turn& turn) {
+            return is_for(turn.operation, BackupPurpose::kSetUp);
+          }),
+          survey_repository(), act("choose-type", choose_type).when(may_take),
+          ask(step::kDescribeBackupTool, kThePrimary).then(choose_sources).when([](const Turn& turn) {
+            return takes(turn.operation);
+          }),
+          // So that nobody takes the repository over from these members, although they have taken no backup yet.
+          ask(step::kNoteMembers, kThePrimary, take_order)
+              .when(is_quiet_setup)
+              .or_warn("until the next backup, the repository does not tell who writes to it: ")};
+}
+
+// ---- taking it ----
+
+const std::string& source_of(const Turn& turn) {
+  return backup_of(turn).sources.at(0);
+}
+
+bool is_from_standby(const Turn& turn) {
+  return source_of(turn) != turn.operation.primary;
+}
+
+constexpr Whom kTheSource{"the standby that is read",
+                          [](const Turn& turn) { return std::optional(Words{source_of(turn)}); }};
+
+void announce(Turn& turn) {
+  BackupRun& backup = backup_of(turn);
+  if (!backup.mishap.empty())
+    turn.say(fmt::format("{}\ntaking it from {} instead", std::exchange(backup.mishap, {}), source_of(turn)));
+  backup.lent.clear();
+  backup.taken = {};
+  turn.operation.doing = fmt::format("taking a {} backup from {}", backup.type, source_of(turn));
+  turn.say(turn.operation.doing);
+}
+
+void note_taken(Turn& turn) {
+  backup_of(turn).taken = turn.result(step::kTakeBackup);
+}
+
+void note_mishap(Turn& turn, const std::string& failure) {
+  backup_of(turn).mishap = fit_for_record(failure);
+}
+
+// Only a full one reads every page.
+bool tells_of_damage(const Turn& turn) {
+  return backup_of(turn).taken.has_damaged_pages || backup_of(turn).taken.type == "full";
+}
+
+Texts news_of_damage(const Turn& turn) {
+  const Taken& taken = backup_of(turn).taken;
+  return {{"damaged:" + source_of(turn), taken.has_damaged_pages ? taken.label : ""}};
+}
+
+void try_next_source(Turn& turn) {
+  BackupRun& backup = backup_of(turn);
+  const Taken& taken = backup.taken;
+  const std::string source = source_of(turn);
+  std::erase(backup.sources, source);
+  if (!taken.unexpired.empty())
+    return note_mishap(
+        turn, fmt::format("the backup {} is good, but older ones have not expired: {}", taken.label, taken.unexpired));
+  // What fails with one standby is apt to fail with all.
+  if (!backup.mishap.empty())
+    std::erase_if(backup.sources, [&](const std::string& name) { return name != turn.operation.primary; });
+  if (taken.has_damaged_pages) {
+    backup.mishap = fmt::format(
+        "{0} has pages with wrong checksums, so the backup {1} does not count. Which: pgbackrest info --stanza={2} "
+        "--set={1}",
+        source, taken.label, turn.dynamic().backup.stanza);
+    backup.type = taken.type == "full" ? "full" : "diff";  // the next must not build on it
+  }
+  if (!backup.mishap.empty() && !backup.sources.empty()) turn.repeat_phase();
+}
+
+Rows take() {
+  const auto for_primary = [](const Turn& turn) { return Borrower{turn.operation.primary}; };
+  return {
+      act("announce", announce),
+      ask(step::kTakeBackup, kThePrimary, take_order)
+          .then(note_taken)
+          .when(std::not_fn(is_from_standby))
+          .otherwise(note_mishap),
+      Rows{ask(step::kLendData, kTheSource, for_primary).then([](Turn& turn) {
+             backup_of(turn).lent = turn.result(step::kLendData);
+           }),
+           ask(step::kTakeBackupFromStandby, kThePrimary, take_order).then(note_taken)}
+          .when(is_from_standby)
+          .otherwise(note_mishap),
+      ask(step::kEndLending, kTheSource).when([](const Turn& turn) { return !backup_of(turn).lent.empty(); }).or_warn(),
+      note_backups("note-damage", news_of_damage).when(tells_of_damage),
+      act("next-source", try_next_source)};
+}
+
+void fail_by_mishap(Turn& turn) {
+  if (!backup_of(turn).mishap.empty()) throw Failed(backup_of(turn).mishap);
+}
+
+Rows judge() {
+  const auto news = [](const Turn& turn) {
+    const std::string& failure = backup_of(turn).mishap;
+    return Texts{{"failure", failure}, {"failed_at", failure.empty() ? "" : turn.now_in_seconds()}};
+  };
+  const auto keep_first_failure = [](Turn& turn, const std::string& failure) {
+    if (backup_of(turn).mishap.empty()) note_mishap(turn, failure);
+  };
+  return {note_backups("note-outcome", news), survey_repository().otherwise(keep_first_failure),
+          act("judge", [](Turn& turn) {
+            fail_by_mishap(turn);
+            const Texts found = summary_of(turn.operation.unwritten.survey);
+            if (!found.at("gap").empty())
+              throw Failed("the backup has ended, but the archive lacks " + found.at("gap"));
+            turn.say("the backup has ended at " + found.at("last_at"));
+          })};
+}
+
+// ---- its trial ----
+
+void choose_host(Turn& turn) {
+  std::string& member = backup_of(turn).member;
+  const Words by_leisure = members_by_leisure(turn);
+  if (member.empty()) member = by_leisure.empty() ? turn.operation.all().front() : by_leisure.front();
+  require_member(turn, member);
+  turn.say(fmt::format("restoring the last backup on {}, with all WAL since", member));
+}
+
+// The plan goes by the archive alone, which may have ended early.
+void require_whole_archive(Turn& turn) {
+  if (const std::string gap = summary_of(turn.operation.unwritten.survey).at("gap"); !gap.empty())
+    throw Failed("the archive lacks " + gap);
+}
+
+Rows verify() {
+  const auto tell_success = [](Turn& turn) {
+    turn.say(turn.result(step::kVerifyBackup).backup +
+             " is good: it recovers to the end of the archive, and every row was read");
+  };
+  const auto news = [](const Turn& turn) {
+    return Texts{{"verify_failure", backup_of(turn).mishap}, {"verified_at", turn.now_in_seconds()}};
+  };
+  return {act("choose-host", choose_host), ask(step::kDescribeBackupTool, kTheChosenMember),
+          Rows{find_recovery_plan(),
+               act("tell-plan", [](Turn& turn) { turn.say(backup_of(turn).aim.plan.value_or(WrittenPlan()).says); }),
+               survey_repository(), act("whole-archive", require_whole_archive),
+               ask(step::kVerifyBackup, kTheChosenMember, aim_of).then(tell_success)}
+              .otherwise(note_mishap),
+          note_backups("note-trial", news), act("judge", fail_by_mishap)};
+}
+
+std::vector<Stage> stages() {
+  constexpr Way kOn = Way::kForward;
+  const auto verifies = [](const Operation& operation) { return is_for(operation, BackupPurpose::kVerify); };
+  std::vector<Stage> all = setup_stages();
+  all.insert(all.end(),
+             {{kOn, Phase::kSurvey, "look at the repository", survey(), nullptr, true},
+              {kOn, Phase::kBackup, "take the backup, from a standby where possible", take(), takes},
+              {kOn, Phase::kJudge, "see that it leads to the present", judge(), takes, true},
+              schedule_stage(),
+              {kOn, Phase::kVerify, "restore the last backup, and read every row", verify(), verifies, true}});
+  return all;
+}
+
+void conclude(Turn& turn) {
+  if (!is_for(turn.operation, BackupPurpose::kSetUp)) return;
+  turn.say(turn.dynamic().backup.every.count() > 0
+               ? "Backups are set up. `show-config` has their schedule, under matriarch.backup"
+               : "Backups are set up. For a schedule, set matriarch.backup.every");
+}
+
+}  // namespace
+}  // namespace backup
+
+Table backup_table() {
+  return {backup::stages(), [](Turn& turn, const std::string& failure) { turn.end(failure); }, backup::conclude,
+          [](const Operation& operation) {
+            return std::string(backup::is_for(operation, BackupPurpose::kSetUp) ? "backup setup" : "backup now");
+          }};
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,234 @@
+#include "operations/tables/downtime.hpp"
+
+#include "model/held.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::operations {
+namespace downtime {
+namespace {
+
+using namespace std::chrono_literals;
+
+// One that does not answer holds the operation up here, while the cluster still serves.
+Rows see_that_all_answer() {
+  return ask(step::kAnswer, kEverybody);
+}
+
+bool is_paused(const Turn& turn) {
+  return model::modes_of(turn.cluster()).paused;
+}
+
+bool all_know_of_pause(const Turn& turn) {
+  return std::ranges::all_of(turn.cluster().members,
+                             [](const auto& one) { return one.second.paused || model::is_held(one.second); });
+}
+
+bool is_unled(const Turn& turn) {
+  return turn.cluster().is_unlocked();
+}
+
+void require_same_primary(Turn& turn) {
+  const model::Cluster& cluster = turn.cluster();
+  const bool another_leads = cluster.leader && cluster.leader->name.text != turn.operation.primary;
+  if (another_leads && (!turn.operation.without_primary || serving_primary(cluster) != nullptr))
+    throw Failed("the primary has changed since this was planned");
+  if (!is_paused(turn)) throw Failed("somebody has ended the pause");
+}
+
+void await_primary(Turn& turn, const Words& released) {
+  Operation& operation = turn.operation;
+  if (const model::Member* leader = serving_primary(turn.cluster())) {
+    if (!operation.members.contains(leader->name.text))
+      throw NeedsOperator(leader->name.text + " leads, and has no part in this operation: stop it");
+    return;
+  }
+  operation.missing.clear();
+  for (const std::string& name : turn.reports.waited > 5s ? released : Words()) {
+    if (turn.cluster().find(model::MemberName(name)) == nullptr) operation.missing.push_back(name);
+  }
+  operation.stopped = !operation.missing.empty() ? operation.missing.front() + " does not answer, and no primary serves"
+                      : turn.reports.waited > 2min
+                          ? "no primary serves after two minutes: `why` tells what it waits for"
+                          : "";
+  turn.look_again();
+}
+
+// Its key may still be that of before the stop.
+Rows await_lease() {
+  const auto ask_leader = [](const Turn& turn) {
+    const model::Member* leader = serving_primary(turn.cluster());
+    std::map<std::string, Call> calls;
+    if (leader != nullptr) calls[leader->name.text] = {.method = "GET", .endpoint = "primary"};
+    return calls;
+  };
+  return call("await-lease", "whoever leads", ask_leader).then([](Turn& turn) {
+    const bool serves =
+        std::ranges::any_of(turn.reports.by_member, [](const auto& one) { return one.second.status == 200; });
+    if (!serves && turn.reports.waited < 2min) turn.look_again(50ms);
+  });
+}
+
+bool follows(const model::Member* member) {
+  return member != nullptr && member->is_running() &&
+         (member->role == "primary" || member->tags.nostream() ||
+          model::text_at(member->data, "replication_state") == "streaming");
+}
+
+}  // namespace
+}  // namespace downtime
+
+bool has_primary(const Operation& operation) {
+  return operation.members.contains(operation.primary);
+}
+
+Rows require_everybody() {
+  return look_at_members().then([](Turn& turn) {
+    const model::DynamicSettings dynamic = turn.dynamic();
+    if (dynamic.pause || !dynamic.maintenance.empty())
+      throw Failed("the cluster is paused, or a member is in maintenance: end that first");
+    if (const auto lost = checks::lost_members(turn.cluster(), std::nullopt); !lost.empty())
+      throw Failed(
+          fmt::format("{0} is lost, and could return with the data of before: start it, or run `member remove {0}`",
+                      lost.front().name));
+    if (turn.operation.without_primary) return;
+    for (const checks::MemberFacts& member : members_seen(turn)) {
+      if (!turn.operation.members.contains(member.name) ||
+          (member.name != turn.operation.primary && !member.follows_as_meant()))
+        throw Failed(member.name + " does not stream, and every member is needed: see `status`");
+    }
+  });
+}
+
+Rows forbid_failover() {
+  const auto pause = [](const Turn& turn) {
+    const json::object note{{"by", turn.operation.actor}, {"reason", turn.operation.name()}};
+    return json::object{{"pause", true}, {"matriarch", json::object{{"pause", note}}}};
+  };
+  return {downtime::see_that_all_answer(), patch_configuration("pause", pause),
+          await("await-pause", downtime::all_know_of_pause, std::chrono::minutes(1),
+                [](Turn&) { throw Failed("not every member has heard of the pause"); }),
+          downtime::see_that_all_answer()};
+}
+
+StopOrder stop_order(const Turn& turn) {
+  return {.member_names = turn.operation.all()};
+}
+
+void note_stop(Turn& turn, const Stopped& stopped) {
+  if (turn.operation.without_primary) return;  // the servers may be in any state
+  if (stopped.state != "shut down")
+    throw Failed(fmt::format("{} has not stopped cleanly as the primary, and its log tells why: {}",
+                             turn.operation.primary, stopped.state));
+  turn.operation.checkpoint = stopped.checkpoint;
+}
+
+Rows stop_servers(Rows stop_primary) {
+  const auto after_checkpoint = [](const Turn& turn) {
+    return StopOrder{turn.operation.all(), turn.operation.checkpoint};
+  };
+  return {act("same-primary", downtime::require_same_primary), std::move(stop_primary),
+          ask(step::kStop, kTheStandbys, after_checkpoint)};
+}
+
+// A held agent could not give its lease back, and the next primary would wait for a ttl.
+Rows hold_members() {
+  return {await("await-no-leader", downtime::is_unled, std::chrono::seconds(5)), ask(step::kHold, kEverybody)};
+}
+
+Rows reset_store(NewSystem (*system)(const Turn&)) {
+  constexpr Whom kOneMember{"one member", [](const Turn& turn) {
+                              return std::optional(Words{has_primary(turn.operation) ? turn.operation.primary
+                                                                                     : turn.operation.all().front()});
+                            }};
+  return ask(step::kResetStore, kOneMember, system);
+}
+
+Rows end_pause() {
+  return patch_configuration("end-pause", [](const Turn&) {
+    return json::object{{"pause", nullptr},
+                        {"matriarch", json::object{{"pause", nullptr}, {"paused_primary", nullptr}}}};
+  });
+}
+
+Rows allow_failover() {
+  return patch_configuration("end-pause", [](const Turn& turn) {
+    json::object own{{"pause", nullptr}};
+    // Standbys wait for a primary that was lost in a pause, as it may still run. This one was seen to stop.
+    if (turn.operation.checkpoint.known() && !has_primary(turn.operation)) own["paused_primary"] = nullptr;
+    return json::object{{"pause", nullptr}, {"matriarch", own}};
+  });
+}
+
+Rows start_primary_in_pause() {
+  const auto leads = [](const Turn& turn) {
+    return turn.cluster().is_led_by(model::MemberName(turn.operation.primary));
+  };
+  return {ask(step::kStartAsPrimary, kThePrimary).then([](Turn& turn) {
+            turn.operation.starts_in_pause = turn.result(step::kStartAsPrimary).runs;
+          }),
+          // Only in the pause does its guardian bear a primary without the lock. If it is slow, it starts anew as a
+          // standby.
+          Rows{ask(step::kRelease, kThePrimary), await("await-lock", leads, std::chrono::seconds(30))}.when(
+              [](const Turn& turn) { return turn.operation.starts_in_pause; })};
+}
+
+Rows start_old_primary_in_pause(const Condition& is_stopped) {
+  const auto may_start = [is_stopped](const Turn& turn) {
+    return downtime::is_paused(turn) && has_primary(turn.operation) && is_stopped(turn);
+  };
+  return {
+      await("await-no-leader", downtime::is_unled, std::chrono::seconds(5)).when(may_start),
+      act("may-start",
+          [may_start](Turn& turn) { turn.operation.starts_in_pause = may_start(turn) && downtime::is_unled(turn); }),
+      Rows{ask(step::kHold, kThePrimary), start_primary_in_pause().or_warn()}.when(
+          [](const Turn& turn) { return turn.operation.starts_in_pause; })};
+}
+
+Rows release_to_lead(Whom whom) {
+  return {
+      ask(step::kRelease, whom),
+      act("await-primary", [whom](Turn& turn) { downtime::await_primary(turn, whom.pick(turn).value_or(Words())); }),
+      downtime::await_lease()};
+}
+
+Rows await_streaming(Whom whom) {
+  const auto all_follow = [whom](const Turn& turn) {
+    return std::ranges::all_of(whom.pick(turn).value_or(Words()), [&](const std::string& name) {
+      return downtime::follows(turn.cluster().find(model::MemberName(name)));
+    });
+  };
+  return await("await-streaming", all_follow, std::chrono::minutes(1), [](Turn& turn) {
+    turn.say("Not every standby streams yet. Their agents go on, and `status` shows how far they are.");
+  });
+}
+
+Rows release_to_follow(Whom whom) {
+  return {ask(step::kRelease, whom).sparing(), await_streaming(whom)};
+}
+
+Stage late_members(Way way, Rows before_release) {
+  return {.way = way,
+          .phase = Phase::kLate,
+          .says = "bring in the members that were silent",
+          .rows = {std::move(before_release), ask(step::kRelease, kTheLate), await_streaming(kTheLate),
+                   act("none-is-late", [](Turn& turn) { turn.operation.late.clear(); })},
+          .applies = [](const Operation& operation) { return !operation.late.empty(); }};
+}
+
+Rows take_first_backup() {
+  const auto full_backup = [](const Turn&) {
+    BackupRun backup;
+    backup.type = "full";
+    return Delegate{std::make_shared<Operation>(backup)};
+  };
+  return order("backup", "another operation", full_backup)
+      .or_warn("no backup was taken, run `backup now` when this is mended: ");
+}
+
+void go_back_for(Turn& turn, const std::string& failure) {
+  turn.operation.cause = fit_for_record(failure);
+  turn.operation.accepts_loss = false;
+  turn.take(Way::kTurning);
+}
+
+}  // namespace matriarch::operations

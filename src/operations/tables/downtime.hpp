@@ -1,0 +1,41 @@
+// The rows that a restore and a major upgrade share: out of service, and back in.
+#pragma once
+
+#include "operations/tables/members.hpp"
+
+namespace matriarch::operations {
+
+// For an operation that replaces the data of every member. REQUIRES: the members are noted.
+Rows require_everybody();
+bool has_primary(const Operation& operation);
+
+Rows forbid_failover();
+// The primary first, so that the standbys get all its WAL. `stop_primary` takes its answer by note_stop().
+Rows stop_servers(Rows stop_primary);
+void note_stop(Turn& turn, const Stopped& stopped);
+StopOrder stop_order(const Turn& turn);
+Rows hold_members();
+// REQUIRES: every member is held.
+Rows reset_store(NewSystem (*system)(const Turn&));
+// After a reset.
+Rows end_pause();
+// Where the store still knows who has which WAL.
+Rows allow_failover();
+
+// Starts the held primary without a time as a standby, which would empty its unlogged tables, and releases it. Leaves
+// `starts_in_pause` false if it has not stopped cleanly, or the pause has ended: release_to_lead() starts it then.
+Rows start_primary_in_pause();
+// The same on the way back, where it may not be held yet.
+Rows start_old_primary_in_pause(const Condition& is_stopped);
+// Ends when one of them serves as the primary.
+Rows release_to_lead(Whom whom);
+// Ends when they stream.
+Rows release_to_follow(Whom whom);
+Rows await_streaming(Whom whom);
+// The part of those that were silent. It waits for them.
+Stage late_members(Way way, Rows before_release);
+// A failure is only told, for the cluster serves. `status` keeps it in view.
+Rows take_first_backup();
+void go_back_for(Turn& turn, const std::string& failure);
+
+}  // namespace matriarch::operations

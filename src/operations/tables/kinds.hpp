@@ -1,0 +1,22 @@
+// The tables, and what commands need to know of their kinds.
+#pragma once
+
+#include "operations/tables/table.hpp"
+
+namespace matriarch::operations {
+
+Table rolling_table();
+Table restore_table();
+Table upgrade_table();
+Table backup_table();
+Table rotation_table();
+Table store_move_table();
+
+// "15.7" -> 150007; 0: no such version.
+std::int64_t version_number(const std::string& text);
+// "the restore point named 'x'", a time, a position.
+std::string target_text(const RecoveryTarget& target);
+// Of a section of a member's file.
+model::StoreKind kind_of_section(const std::string& section);
+
+}  // namespace matriarch::operations

@@ -1,0 +1,11 @@
+// The tables, for the manual.
+#pragma once
+
+#include <string>
+
+namespace matriarch::operations {
+
+// docs/operation-tables.md
+std::string tables_in_markdown();
+
+}  // namespace matriarch::operations

@@ -1,0 +1,77 @@
+#include "operations/tables/members.hpp"
+
+#include "model/json_merge.hpp"
+#include "model/json_text.hpp"
+#include "model/visible_text.hpp"
+
+namespace matriarch::operations {
+
+Words present(const Turn& turn, Words names) {
+  std::erase_if(names, [&](const std::string& name) { return !turn.operation.members.contains(name); });
+  return without(std::move(names), turn.operation.late);
+}
+
+const model::Member* serving_primary(const model::Cluster& cluster) {
+  const model::Member* leader = cluster.leader_member();
+  return leader != nullptr && leader->role == "primary" && leader->is_running() ? leader : nullptr;
+}
+
+void note_present_members(Turn& turn) {
+  const model::Member* primary = serving_primary(turn.cluster());
+  turn.operation.primary = primary != nullptr ? primary->name.text : "";
+  turn.operation.members.clear();
+  for (const auto& [name, member] : turn.cluster().members) {
+    if (primary == nullptr || (member.is_running() && !turn.cluster().sync.has_deposed(name)))
+      turn.operation.members[name.text] = member.api_url;
+  }
+  if (turn.operation.members.empty()) throw Failed("no member of this cluster is there: see `status`");
+}
+
+void note_running_members(Turn& turn) {
+  note_present_members(turn);
+  if (turn.operation.primary.empty()) throw Failed("this needs a running primary: see `status`");
+}
+
+Rows call(std::string name, std::string_view whom,
+          const std::function<std::map<std::string, Call>(const Turn&)>& calls) {
+  return order(std::move(name), whom, [calls](const Turn& turn) { return CallMembers{calls(turn)}; }).whatever_comes();
+}
+
+std::string answer_text(const Report& report) {
+  return report.status == 0 ? report.text
+                            : fmt::format("status code={}, ({})", report.status, model::on_one_line(report.text));
+}
+
+Rows look_at_members() {
+  return call("look", "all members", [](const Turn& turn) {
+    std::map<std::string, Call> calls;
+    for (const auto& entry : turn.cluster().members)
+      calls[entry.first.text] = {.method = "GET", .endpoint = "patroni", .timeout = model::Milliseconds(1'500)};
+    return calls;
+  });
+}
+
+std::vector<checks::MemberFacts> members_seen(const Turn& turn) {
+  std::vector<checks::MemberFacts> all;
+  for (const auto& [name, member] : turn.cluster().members) {
+    const Report& report = turn.reports.by_member.at(name.text);
+    checks::MemberFacts& facts = all.emplace_back(
+        checks::MemberFacts{.name = name.text, .stored = member, .live = checks::read_answer(report.result, {})});
+    if (!facts.live.there) facts.live.error = report.status == 0 ? report.text : "the answer is not a status document";
+  }
+  return all;
+}
+
+// Agents write it too, so the patch is made anew on each version that is seen.
+Rows patch_configuration(std::string name, json::object (*patch)(const Turn&)) {
+  return order(std::move(name), "the store", [patch](const Turn& turn) -> Order {
+    json::object wanted = turn.cluster().config.value_or(model::ConfigKey()).document;
+    const json::object before = wanted;
+    model::merge_patch(wanted, patch(turn));
+    if (wanted["matriarch"].is_null() || wanted["matriarch"] == json::object()) wanted.erase("matriarch");
+    if (model::same_configuration(before, wanted)) return NothingToDo{};
+    return WriteConfig{std::move(wanted)};
+  });
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,45 @@
+// Whom rows ask, and the rows that find out who is there.
+#pragma once
+
+#include "checks/facts.hpp"
+#include "operations/tables/table.hpp"
+
+namespace matriarch::operations {
+
+// Of these, those that have a part in the operation, and whose part is not left for later.
+Words present(const Turn& turn, Words names);
+// The holder of the leader key, if it runs as the primary; else null.
+const model::Member* serving_primary(const model::Cluster& cluster);
+
+inline constexpr Whom kEverybody{"all members",
+                                 [](const Turn& turn) { return std::optional(present(turn, turn.operation.all())); }};
+inline constexpr Whom kThePrimary{
+    "the primary", [](const Turn& turn) { return std::optional(present(turn, {turn.operation.primary})); }};
+inline constexpr Whom kTheStandbys{
+    "the standbys", [](const Turn& turn) { return std::optional(present(turn, turn.operation.standbys())); }};
+inline constexpr Whom kTheLate{"those that were silent",
+                               [](const Turn& turn) { return std::optional(turn.operation.late); }};
+// Once the cluster serves again, it may fail over.
+inline constexpr Whom kTheLeader{"whoever leads", [](const Turn& turn) {
+                                   const model::Member* leader = serving_primary(turn.cluster());
+                                   return leader != nullptr ? std::optional(Words{leader->name.text}) : std::nullopt;
+                                 }};
+
+// The members are those whose servers run now if there is a primary; else all whose agents do, and `primary` is empty.
+void note_present_members(Turn& turn);
+// The same, and there must be a primary.
+void note_running_members(Turn& turn);
+
+// Calls are reports whatever comes of them.
+Rows call(std::string name, std::string_view whom,
+          const std::function<std::map<std::string, Call>(const Turn&)>& calls);
+// "status code=401, (no auth header received)" or "connection refused".
+std::string answer_text(const Report& report);
+// Asks everybody who has a key how it is.
+Rows look_at_members();
+// What that has found.
+std::vector<checks::MemberFacts> members_seen(const Turn& turn);
+
+Rows patch_configuration(std::string name, json::object (*patch)(const Turn&));
+
+}  // namespace matriarch::operations

@@ -1,0 +1,38 @@
+// What an operation does next: a pure function of its value and of what is reported.
+#pragma once
+
+#include "operations/tables/table.hpp"
+
+namespace matriarch::operations {
+
+const Table& table_of(const Operation& operation);
+
+struct Move {
+  Operation operation;
+  // Nothing: it has come to another row, whose reports are empty, or does not run any more. An order counts only when
+  // the operation is on record as it is here.
+  std::optional<Order> order;
+};
+// REQUIRES: it runs.
+Move next(const Table& table, Operation operation, const Reports& reports);
+
+// The phases of its present way.
+std::vector<const Stage*> plan_of(const Table& table, const Operation& operation);
+std::string sentence_of(const Stage& stage, const Operation& operation);
+// Numbered, with a mark at the present one.
+Words plan_in_words(const Operation& operation);
+// Whether agents leave it to the operator's command for now.
+bool needs_command(const Operation& operation);
+
+// What the operator has to say about one that has begun.
+struct Word {
+  enum class What { kGoOn, kRollback, kStop };
+  What what = What::kGoOn;
+  std::optional<bool> finishes = {};
+  bool accepts_loss = false, is_attached = false;
+  Words without = {};  // members that are lost for good
+};
+// It has no driver afterwards, unless the word changes nothing. Throws Failed.
+Operation after(const Word& word, Operation operation, const Reports& reports);
+
+}  // namespace matriarch::operations

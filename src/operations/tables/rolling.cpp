@@ -1,0 +1,191 @@
+// A rolling restart or minor upgrade: every member once, the primary last and by a switchover.
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
+#include "operations/tables/kinds.hpp"
+#include "operations/tables/members.hpp"
+
+namespace matriarch::operations {
+namespace rolling {
+namespace {
+
+using namespace std::chrono_literals;
+using Seen = std::vector<checks::MemberFacts>;
+
+constexpr model::Milliseconds kPatienceWithRestart = 450s, kPatienceWithSwitchover = 60s, kUntilWhole = 120s;
+
+RollingRestart& rolling_of(const Turn& turn) {
+  return turn.as<RollingRestart>();
+}
+
+const checks::MemberFacts* find(const Seen& seen, const std::string& name) {
+  const auto found = std::ranges::find(seen, name, &checks::MemberFacts::name);
+  return found == seen.end() ? nullptr : &*found;
+}
+
+const checks::MemberFacts* leader_in(const Turn& turn, const Seen& seen) {
+  return turn.cluster().leader ? find(seen, turn.cluster().leader->name.text) : nullptr;
+}
+
+std::string start_of(const checks::MemberFacts& member) {
+  return model::text_at(member.live.document, "postmaster_start_time");
+}
+
+bool is_due(const RollingRestart& rolling, const checks::MemberFacts& member) {
+  if (!rolling.to.empty()) return member.live.server_version < version_number(rolling.to);
+  const auto first = rolling.started_before.find(member.name);
+  return first != rolling.started_before.end() && first->second == start_of(member);
+}
+
+// Why nothing may be restarted now. Who was there at the first look must be there still.
+std::string doubt(const Turn& turn, const Seen& seen) {
+  const checks::MemberFacts* leader = leader_in(turn, seen);
+  if (leader == nullptr || !leader->live.runs_as_primary()) return "there is no primary that takes writes";
+  for (const std::string& name : rolling_of(turn).seen) {
+    if (find(seen, name) == nullptr) return name + " has not come back";
+  }
+  for (const checks::MemberFacts& member : seen) {
+    if (&member == leader) continue;
+    if (!member.live.there) return fmt::format("{} does not answer: {}", member.name, member.live.error);
+    if (!member.follows_as_meant()) return member.name + " does not stream";
+  }
+  const bool is_synchronous = model::modes_of(turn.cluster()).synchronous != model::SynchronousMode::kOff;
+  return is_synchronous && seen.size() > 1 && turn.cluster().sync.voters.empty() ? "no standby is synchronous" : "";
+}
+
+// It fails at last, so that what took one member down does not take the next one down too.
+Rows when_whole(void (*take)(Turn&, const Seen&)) {
+  return look_at_members().then([take](Turn& turn) {
+    const Seen seen = members_seen(turn);
+    const RollingRestart& rolling = rolling_of(turn);
+    const std::string why = doubt(turn, seen), waiting = "waiting: " + why;
+    if (why.empty()) return take(turn, seen);
+    if (turn.reports.waited >= kUntilWhole)
+      throw Failed(fmt::format("stopped after {}{}: {}",
+                               rolling.current.empty() ? "the first look"
+                               : rolling.hands_over    ? "the switchover from "
+                                                       : "the restart of ",
+                               rolling.current, why));
+    if (turn.reports.waited >= 3s && std::exchange(turn.operation.doing, waiting) != waiting)
+      turn.say(fmt::format("waiting for up to {} s more: {}", (kUntilWhole - turn.reports.waited) / 1s, why));
+    turn.look_again(250ms);
+  });
+}
+
+// The standbys that are due, then the primary.
+std::vector<const checks::MemberFacts*> due_members(const Turn& turn, const Seen& seen) {
+  std::vector<const checks::MemberFacts*> due;
+  for (const checks::MemberFacts& member : seen) {
+    if (is_due(rolling_of(turn), member)) due.push_back(&member);
+  }
+  std::ranges::stable_partition(due, [&](const auto* member) { return member != leader_in(turn, seen); });
+  return due;
+}
+
+void look_first(Turn& turn, const Seen& seen) {
+  RollingRestart& rolling = rolling_of(turn);
+  const auto since = model::parse_timestamp(rolling.since);
+  for (const checks::MemberFacts& member : seen) {
+    rolling.seen.push_back(member.name);
+    const auto start = model::parse_timestamp(start_of(member));
+    if (!since || !start || *start <= *since) rolling.started_before[member.name] = start_of(member);
+  }
+  for (const auto& lost : checks::lost_members(turn.cluster(), std::nullopt))
+    turn.say(lost.name + " is lost, and is left out");
+  const std::int64_t major = leader_in(turn, seen)->live.server_version / 10000;
+  if (!rolling.to.empty() && version_number(rolling.to) / 10000 != major)
+    throw Failed(fmt::format("this cluster runs PostgreSQL {}: another major version is no restart", major));
+  for (const checks::MemberFacts* member : due_members(turn, seen)) {
+    rolling.plan.push_back((member == leader_in(turn, seen) && seen.size() > 1 ? "switch over from " : "restart ") +
+                           member->name);
+    if (turn.operation.is_dry_run) turn.say(fmt::format("{}. {}", rolling.plan.size(), rolling.plan.back()));
+  }
+  if (!rolling.plan.empty() && !turn.operation.is_dry_run) return;
+  turn.say(rolling.plan.empty() ? "every member is done already" : "nothing was changed");
+  turn.end();
+}
+
+void require_done(const RollingRestart& rolling, const checks::MemberFacts& member) {
+  if (!has(rolling.done, member.name)) return;
+  if (rolling.to.empty()) throw Failed(member.name + " was not restarted");
+  throw Failed(
+      fmt::format("{} still runs PostgreSQL {}.{} after its restart: install the new version there, then give the same "
+                  "command again",
+                  member.name, member.live.server_version / 10000, member.live.server_version % 10000));
+}
+
+// Who leads is looked at anew each time. A switchover restarts the old primary by itself.
+void choose_next(Turn& turn, const Seen& seen) {
+  RollingRestart& rolling = rolling_of(turn);
+  const auto due = due_members(turn, seen);
+  const auto done = std::ssize(rolling.done);
+  for (const checks::MemberFacts* member : due) require_done(rolling, *member);
+  if (due.empty()) return turn.leave_phase();
+  rolling.current = due.front()->name;
+  rolling.hands_over = due.front() == leader_in(turn, seen) && seen.size() > 1;
+  if (done > 0)
+    turn.operation.seconds_left =
+        1 + (turn.reports.now.time_since_epoch() / 1s - turn.operation.began) * std::ssize(due) / done;
+  turn.operation.doing = (rolling.hands_over ? "switching over from " : "restarting ") + rolling.current;
+  turn.say(turn.operation.doing);
+}
+
+Rows restart_member() {
+  const auto request = [](const Turn& turn) {
+    const RollingRestart& rolling = rolling_of(turn);
+    const Call switchover{"POST", "switchover", model::write_json(json::object{{"leader", rolling.current}}),
+                          kPatienceWithSwitchover};
+    return std::map<std::string, Call>{
+        {rolling.current, rolling.hands_over ? switchover : Call{"POST", "restart", "{}", kPatienceWithRestart}}};
+  };
+  return call("restart", "one member", request).as_change().then([](Turn& turn) {
+    RollingRestart& rolling = rolling_of(turn);
+    if (const Report& report = turn.reports.by_member.at(rolling.current); report.status != 200)
+      throw Failed(fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again",
+                               rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
+    rolling.done.push_back(rolling.current);
+    turn.repeat_phase();
+  });
+}
+
+void on_failure(Turn& turn, const std::string& failure) {
+  rolling_of(turn).done.clear();  // whoever is still due gets another try
+  turn.stop(failure);
+}
+
+void conclude(Turn& turn) {
+  turn.say("done: every member was restarted, and all standbys stream");
+}
+
+// The same command does after an upgrade; a restart has to be told when it began.
+std::string command(const Operation& operation) {
+  const auto& rolling = std::get<RollingRestart>(operation.kind);
+  if (!rolling.to.empty()) return "upgrade-minor --to " + rolling.to;
+  return "rolling-restart --since " +
+         (rolling.since.empty() ? model::format_timestamp(model::WallTime(std::chrono::seconds(operation.began)))
+                                : rolling.since);
+}
+
+}  // namespace
+}  // namespace rolling
+
+std::int64_t version_number(const std::string& text) {
+  const std::size_t dot = text.find('.');
+  const bool is_one = dot > 0 && dot < 3 && text.size() > dot + 1 && text.size() < dot + 6 &&
+                      std::ranges::count(text, '.') == 1 && text.find_first_not_of("0123456789.") == std::string::npos;
+  return is_one ? std::stoll(text) * 10000 + std::stoll(text.substr(dot + 1)) : 0;
+}
+
+Table rolling_table() {
+  using namespace rolling;
+  return {{{Way::kCheck, Phase::kCheck, "look at the members", when_whole(look_first)},
+           {.way = Way::kForward,
+            .phase = Phase::kRoll,
+            .says = "restart the standbys one after the other, then switch over",
+            .rows = {when_whole(choose_next), restart_member()},
+            .begins_anew = true}},
+          rolling::on_failure,
+          rolling::conclude,
+          rolling::command};
+}
+
+}  // namespace matriarch::operations

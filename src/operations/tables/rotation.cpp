@@ -1,0 +1,358 @@
+// New passwords. PostgreSQL keeps one password a user, so for a while the nodes keep two:
+//
+//   offer  every node writes the new one into its file as next_password, and tries both from then on;
+//   store  the primary runs ALTER ROLE;
+//   adopt  when every server has replayed that, every node drops the old one.
+//
+// After any of these requests, every node can log in at every server. So it may end anywhere.
+#include <boost/asio/ip/address.hpp>
+#include <set>
+
+#include "model/json_text.hpp"
+#include "net/http_url.hpp"
+#include "operations/tables/kinds.hpp"
+#include "operations/tables/members.hpp"
+#include "setup/passwords.hpp"
+
+namespace matriarch::operations {
+namespace rotation {
+namespace {
+
+using namespace std::chrono_literals;
+using Calls = std::map<std::string, Call>;
+
+// A member may have to wait for its turn, its server and its disk.
+constexpr model::Milliseconds kForLogins = 15s;
+constexpr unsigned kNotSupported = 501;
+
+Rotation& rotation_of(const Turn& turn) {
+  return turn.as<Rotation>();
+}
+
+std::string leader_of(const Turn& turn) {
+  return turn.cluster().leader ? turn.cluster().leader->name.text : "";
+}
+
+// As of the last look. Empty if the member has no password for it.
+UserOfMember about(const Turn& turn, const std::string& member, const std::string& user) {
+  const auto& users = turn.operation.unwritten.logins.at(member);
+  return users.contains(user) ? users.at(user) : UserOfMember();
+}
+
+bool may_send_secrets(const Turn& turn, const std::string& name) {
+  const model::Member* member = turn.cluster().find(model::MemberName(name));
+  const auto url = net::parse_http_url(member != nullptr ? member->api_url : "", 8008);
+  boost::system::error_code is_a_name;
+  return rotation_of(turn).allow_plain_http ||
+         (url && (url->is_tls || url->host == "localhost" ||
+                  boost::asio::ip::make_address(url->host, is_a_name).is_loopback()));
+}
+
+Rows look() {
+  return call("look", "all members", [](const Turn& turn) {
+    Calls calls;
+    for (const auto& entry : turn.cluster().members) {
+      if (!has(rotation_of(turn).without, entry.first.text))
+        calls[entry.first.text] = {"POST", "matriarch/logins", R"({"about":"passwords"})", kForLogins};
+    }
+    return calls;
+  });
+}
+
+// Returns who is silent, and why.
+Words note_logins(Turn& turn) {
+  Rotation& rotation = rotation_of(turn);
+  auto& logins = turn.operation.unwritten.logins;
+  Texts silent;
+  logins.clear();
+  for (const auto& [name, report] : turn.reports.by_member) {
+    if (report.status != 200) {
+      silent[name] = report.status == kNotSupported ? "it runs Patroni or an earlier Matriarch" : answer_text(report);
+      continue;
+    }
+    logins[name] = decode<std::map<std::string, UserOfMember>>(report.result);
+    if (!has(rotation.taking_part, name)) rotation.taking_part.push_back(name);
+  }
+  for (const std::string& name : checks::members_away(turn.cluster())) silent[name] = "it is away";
+  for (const std::string& name : rotation.without) {
+    silent.erase(name);
+    silent.erase(model::slot_name_of(model::MemberName(name)));
+  }
+  for (const std::string& name : rotation.taking_part) {
+    if (!logins.contains(name)) silent.emplace(name, "it is away");
+  }
+  Words lines;
+  for (const auto& [name, why] : silent) lines.push_back(fmt::format("{}: {}", name, why));
+  return lines;
+}
+
+// ---- the check ----
+
+void leave_to_operator(Turn& turn, const Words& reasons, bool all_try_both) {
+  Rotation& rotation = rotation_of(turn);
+  const std::string change = "On the primary, in psql: \\password USER", reload = ", then run: {matriarch} reload";
+  rotation.obstacles = reasons;
+  rotation.by_hand = {change, "At once, on every node, set the user's password in postgresql.authentication" + reload};
+  if (all_try_both)
+    rotation.by_hand = {
+        "On every node, put next_password: NEW beside the user's password in postgresql.authentication" + reload,
+        change, "Wait until every standby has replayed that: {matriarch} list",
+        "On every node, set password: NEW and remove next_password" + reload +
+            " (a variable of the environment needs a restart of the service instead)"};
+  turn.say(fmt::format("Nothing was changed:\n  {}\nDo it by hand, in this order:", fmt::join(reasons, "\n  ")));
+  for (std::size_t i = 0; i < rotation.by_hand.size(); ++i)
+    turn.say(fmt::format("  {}. {}", i + 1, rotation.by_hand[i]));
+  turn.operation.exit_code = 1;
+  turn.end();
+}
+
+Words chosen_users(const Turn& turn) {
+  const auto& logins = turn.operation.unwritten.logins;
+  if (!logins.contains(leader_of(turn)))
+    throw Failed("this needs the primary, and the cluster has none that takes part. Nothing was changed");
+  Texts meant;
+  Words all;
+  for (const auto& [name, user] : logins.at(leader_of(turn))) {
+    for (const std::string& section : user.sections) meant.emplace(section, name);
+    meant[name] = name;
+    all.push_back(name);
+  }
+  if (all.empty()) throw Failed("no user of postgresql.authentication has a password");
+  std::set<std::string> chosen;
+  for (const std::string& word : rotation_of(turn).users) {
+    if (!meant.contains(word))
+      throw Failed(fmt::format("choose among the cluster's own users with a password: {}", fmt::join(all, ", ")));
+    chosen.insert(meant.at(word));
+  }
+  return chosen.empty() ? all : Words(chosen.begin(), chosen.end());
+}
+
+Words obstacles(const Turn& turn) {
+  std::set<std::string> found;
+  for (const auto& [member, told] : turn.operation.unwritten.logins) {
+    for (const std::string& user : rotation_of(turn).users) {
+      const std::string why = told.contains(user) ? told.at(user).obstacle : "its file has no password for " + user;
+      if (!why.empty()) found.insert(fmt::format("{}: {}", member, why));
+    }
+    if (!may_send_secrets(turn, member))
+      found.insert(member +
+                   ": its API has no TLS, so the password would cross the network in clear (see --allow-plain-http)");
+  }
+  return {found.begin(), found.end()};
+}
+
+// A second site or a backup tool would notice only at its next connection.
+void mind_other_streams(const Turn& turn) {
+  const Rotation& rotation = rotation_of(turn);
+  std::set<std::string> others;
+  for (const std::string& member : rotation.taking_part) {
+    for (const std::string& user : rotation.users) {
+      for (const std::string& name : about(turn, member, user).streams) {
+        if (turn.cluster().find(model::MemberName(name)) == nullptr && !has(rotation.without, name))
+          others.insert(fmt::format("'{}' as {}", name, user));
+      }
+    }
+  }
+  if (others.empty()) return;
+  const std::string text = fmt::format(
+      "others than members stream from this cluster, and need the new password too: {}", fmt::join(others, ", "));
+  if (!rotation.has_chosen_password)
+    throw Failed(
+        text +
+        "\nNothing was changed. Choose the password yourself, give it to them, and name it with --password-file");
+  turn.warn(text);
+}
+
+void check(Turn& turn) {
+  Rotation& rotation = rotation_of(turn);
+  const Words silent = note_logins(turn);
+  const bool has_other_programs =
+      std::ranges::any_of(turn.reports.by_member, [](const auto& one) { return one.second.status == kNotSupported; });
+  if (model::modes_of(turn.cluster()).standby_cluster)
+    return leave_to_operator(turn, {"a standby cluster has the passwords of the cluster that it follows"},
+                             !has_other_programs);
+  if (has_other_programs) return leave_to_operator(turn, silent, false);
+  if (!silent.empty())
+    throw Failed(
+        fmt::format("a member that does not learn the new password would be locked out:\n  {}\nNothing was changed. "
+                    "Bring it back, or leave it to be mended by hand with --without NAME",
+                    fmt::join(silent, "\n  ")));
+  rotation.fresh = rotation.users = chosen_users(turn);
+  if (const Words found = obstacles(turn); !found.empty()) return leave_to_operator(turn, found, true);
+  mind_other_streams(turn);
+  turn.say(fmt::format("New passwords for {}, on {}. Whatever else logs in as these users will need them too.",
+                       fmt::join(rotation.users, ", "), fmt::join(rotation.taking_part, ", ")));
+}
+
+// ---- the rotation ----
+
+Words members_behind(Turn& turn) {
+  Words lines = note_logins(turn);
+  const auto& logins = turn.operation.unwritten.logins;
+  if (!logins.contains(leader_of(turn))) return lines.empty() ? Words{"there is no primary"} : lines;
+  for (const auto& entry : logins) {
+    const auto differs = [&](const std::string& user) {
+      return about(turn, entry.first, user).stored != about(turn, leader_of(turn), user).stored;
+    };
+    if (std::ranges::any_of(rotation_of(turn).users, differs))
+      lines.push_back(entry.first + ": it has not replayed the last change of a password");
+  }
+  return lines;
+}
+
+Rows await_same_passwords() {
+  return look().then([](Turn& turn) {
+    const Words behind = members_behind(turn);
+    turn.operation.primary = leader_of(turn);
+    if (behind.empty()) return;
+    if (turn.reports.waited < model::Milliseconds(rotation_of(turn).timeout_ms))
+      return turn.look_again(std::clamp<model::Milliseconds>(turn.reports.waited, 50ms, 2s));
+    turn.operation.exit_code = 4;
+    throw Failed(fmt::format("not finished:\n  {}", fmt::join(behind, "\n  ")));
+  });
+}
+
+// Each request names the next_password that it expects. `asked` is empty for a user or member that has no part in it.
+Rows send(const char* step, std::string_view whom, const char* done,
+          json::object (*asked)(const Turn&, const std::string& member, const std::string& user)) {
+  const auto requests = [=](const Turn& turn) {
+    Calls calls;
+    for (const std::string& member : rotation_of(turn).taking_part) {
+      json::object users;
+      for (const std::string& user : rotation_of(turn).fresh) {
+        if (json::object one = asked(turn, member, user); !one.empty()) users[user] = std::move(one);
+      }
+      if (users.empty()) continue;
+      if (!may_send_secrets(turn, member)) throw Failed(fmt::format("the API of {} has no TLS", member));
+      calls[member] = {"POST", "matriarch/passwords", model::write_json(json::object{{"step", step}, {"users", users}}),
+                       kForLogins};
+    }
+    return calls;
+  };
+  return call(step, whom, requests).as_change().then([done](Turn& turn) {
+    for (const auto& [name, report] : turn.reports.by_member) {
+      if (report.status != 200) throw Failed(fmt::format("{}: {}", name, answer_text(report)));
+      turn.say(fmt::format("{}: {}", name, done));
+    }
+  });
+}
+
+// REQUIRES: all servers have the same passwords.
+Rows adopt() {
+  return send("adopt", "all members", "has dropped the old",
+              [](const Turn& turn, const std::string& member, const std::string& user) {
+                const UserOfMember told = about(turn, member, user);
+                return told.server_has_next ? json::object{{"next", told.next}} : json::object();
+              });
+}
+
+void note_earlier_rotation(Turn& turn) {
+  Rotation& rotation = rotation_of(turn);
+  for (const std::string& user : rotation.users) {
+    const auto was_stored = [&](const std::string& member) { return about(turn, member, user).server_has_next; };
+    const auto member = std::ranges::find_if(rotation.taking_part, was_stored);
+    if (member == rotation.taking_part.end()) continue;
+    turn.say(user + ": that finishes an earlier rotation");
+    if (!rotation.has_chosen_password ||
+        setup::mark_of(turn.operation.unwritten.secret) == about(turn, *member, user).next)
+      std::erase(rotation.fresh, user);
+  }
+}
+
+Rows make_passwords() {
+  return order("make-passwords", "the driver", [](const Turn& turn) { return MakePasswords{rotation_of(turn).fresh}; })
+      .then([](Turn& turn) {
+        Unwritten& own = turn.operation.unwritten;
+        own.passwords = decode<Texts>(turn.reports.by_member.at("").result);
+        if (!rotation_of(turn).has_chosen_password) return;
+        for (auto& entry : own.passwords) entry.second = own.secret;
+      });
+}
+
+json::object offer_to(const Turn& turn, const std::string& member, const std::string& user) {
+  return {{"next", about(turn, member, user).next}, {"password", turn.operation.unwritten.passwords.at(user)}};
+}
+
+// The primary is asked first: beside the command of an earlier release, only one that has reached every member gets on.
+Rows offer() {
+  const auto to_primary = [](const Turn& turn, const std::string& member, const std::string& user) {
+    return member == turn.operation.primary ? offer_to(turn, member, user) : json::object();
+  };
+  const auto to_standbys = [](const Turn& turn, const std::string& member, const std::string& user) {
+    return member != turn.operation.primary ? offer_to(turn, member, user) : json::object();
+  };
+  return {await_same_passwords(), make_passwords(), send("offer", "the primary", "knows old and new", to_primary),
+          send("offer", "the standbys", "knows old and new", to_standbys)};
+}
+
+// A member may have joined meanwhile, or the primary changed.
+void require_same_offer(Turn& turn) {
+  for (const std::string& member : rotation_of(turn).taking_part) {
+    for (const std::string& user : rotation_of(turn).fresh) {
+      const std::string next = about(turn, member, user).next;
+      if (next.empty() || next != about(turn, turn.operation.primary, user).next)
+        throw Failed(member + " does not have the new password");
+    }
+  }
+}
+
+Rows store() {
+  const auto on_primary = [](const Turn& turn, const std::string& member, const std::string& user) {
+    return member == turn.operation.primary ? json::object{{"next", about(turn, member, user).next}} : json::object();
+  };
+  return {await_same_passwords(), act("same-offer", require_same_offer),
+          send("store", "the primary", "the database has the new", on_primary)};
+}
+
+void require_stored(Turn& turn) {
+  for (const std::string& user : rotation_of(turn).fresh) {
+    const UserOfMember told = about(turn, turn.operation.primary, user);
+    if (!told.next.empty() && !told.server_has_next)
+      throw Failed("the primary has changed, and the new one has the old passwords");
+  }
+}
+
+void on_failure(Turn& turn, const std::string& failure) {
+  turn.end(failure + "\nEvery member can still log in. Run the same command again to finish.");
+}
+
+void conclude(Turn& turn) {
+  turn.say("Success: the new passwords are in the nodes' files, below postgresql.authentication");
+  for (const std::string& name : rotation_of(turn).without)
+    turn.warn(name +
+              " is locked out until you copy each new password into its file, as next_password beside its old one");
+}
+
+std::vector<Stage> stages() {
+  constexpr Way kOn = Way::kForward;
+  const auto is_left = [](const Operation& operation) { return !std::get<Rotation>(operation.kind).fresh.empty(); };
+  const auto is_chosen = [](const Operation& operation) {
+    return std::get<Rotation>(operation.kind).has_chosen_password;
+  };
+  return {{Way::kCheck, Phase::kCheck, "see that every member can learn a new password", look().then(check)},
+          {kOn,
+           Phase::kResume,
+           "finish an earlier rotation",
+           {await_same_passwords(), adopt(), act("earlier", note_earlier_rotation)},
+           nullptr,
+           true,
+           is_chosen},
+          {kOn, Phase::kOffer, "give every member the new passwords beside the old", offer(), is_left, true, is_chosen},
+          {kOn, Phase::kStore, "change them in the database", store(), is_left, true},
+          {kOn,
+           Phase::kAdopt,
+           "let every member drop the old",
+           {await_same_passwords(), act("stored", require_stored), adopt()},
+           is_left,
+           true}};
+}
+
+}  // namespace
+}  // namespace rotation
+
+Table rotation_table() {
+  return {rotation::stages(), rotation::on_failure, rotation::conclude,
+          [](const Operation&) { return std::string("rotate-password"); }};
+}
+
+}  // namespace matriarch::operations

@@ -1,0 +1,148 @@
+// The table of a kind of operation: its ways, their phases, and for each phase rows that say what is asked of whom.
+//
+// A row counts only if its condition holds, and the next begins when it has ended. Any row may be carried out again,
+// wholly or in part.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <functional>
+
+#include "operations/tables/orders.hpp"
+
+namespace matriarch::operations {
+
+// A failure after which nothing is taken back by itself: the operator has to look first.
+struct NeedsOperator : Failed {
+  using Failed::Failed;
+};
+
+// One look of a row. It changes the operation, and may say where that goes on; a row fails by throwing Failed.
+struct Turn {
+  Operation& operation;
+  const Reports& reports;
+
+  enum class Then { kNextRow, kSameRow, kSamePhase, kNextPhase, kElsewhere };
+  Then then = Then::kNextRow;
+  model::Milliseconds pause{0};
+
+  const model::Cluster& cluster() const { return *reports.cluster; }
+  model::DynamicSettings dynamic() const;
+  std::string now_in_seconds() const;
+  template <typename Kind>
+  Kind& as() const {
+    return std::get<Kind>(operation.kind);
+  }
+
+  // Of those members that have done it.
+  template <typename Request, typename Result>
+  std::map<std::string, Result> results(Step<Request, Result> /*step*/) const {
+    std::map<std::string, Result> all;
+    for (const auto& [name, report] : reports.by_member) {
+      if (report.outcome == Report::Outcome::kDone) all[name] = decode<Result>(report.result);
+    }
+    return all;
+  }
+  // Of the one member that was asked.
+  template <typename Request, typename Result>
+  Result result(Step<Request, Result> step) const {
+    const auto all = results(step);
+    return all.empty() ? Result() : all.begin()->second;
+  }
+
+  void say(const std::string& text) const { operation.say(text); }
+  void warn(const std::string& text) const { operation.say("Warning: " + text); }
+
+  void look_again(model::Milliseconds after = {});
+  void repeat_phase() { then = Then::kSamePhase; }
+  void leave_phase() { then = Then::kNextPhase; }
+  void take(Way way);
+  // It goes forward again from where it has turned.
+  void refuse_way_back(const std::string& why);
+  void await_decision(const std::string& why);
+  void stop(const std::string& failure);
+  void end(const std::string& failure = {});
+};
+
+using Condition = std::function<bool(const Turn&)>;
+using Act = std::function<void(Turn&)>;
+using OnFailure = std::function<void(Turn&, const std::string& failure)>;
+
+struct Row {
+  std::string name;  // in the record
+  std::string_view whom = {};
+  Condition condition = {};
+  std::function<Order(const Turn&)> order = {};
+  Act take = {};
+  OnFailure on_failure = {};
+  std::size_t skips_on_failure = 0;
+  bool spares_silent = false, takes_failures = false, is_change = false;
+};
+
+// One row or several, as tables are written.
+struct Rows {
+  std::vector<Row> rows;
+
+  explicit Rows(Row row) : rows{std::move(row)} {}
+  Rows(std::initializer_list<Rows> groups);
+
+  Rows when(const Condition& condition) &&;
+  // With the reports.
+  Rows then(Act take) &&;
+  // In place of the table's answer to a failure. The rest of these rows is left out.
+  Rows otherwise(const OnFailure& on_failure) &&;
+  Rows or_warn(const std::string& before = {}) &&;
+  // Members that are silent become `late`, and it goes on without them.
+  Rows sparing() &&;
+  // Silence and failures are only reports.
+  Rows whatever_comes() &&;
+  // The answers are shown by --json.
+  Rows as_change() &&;
+};
+
+struct Whom {
+  std::string_view says;
+  // Nothing: that is not known yet.
+  std::optional<Words> (*pick)(const Turn&);
+};
+
+Rows act(std::string name, Act take);
+Rows order(std::string name, std::string_view whom, std::function<Order(const Turn&)> make);
+// `when_late` is called instead of looking again.
+Rows await(std::string name, const Condition& is_so, model::Milliseconds limit, const Act& when_late = {});
+Rows ask_for(std::string_view step, Whom whom, const std::function<json::object(const Turn&)>& arguments);
+
+template <typename Request, typename Result>
+Rows ask(Step<Request, Result> step, Whom whom, std::type_identity_t<Request (*)(const Turn&)> request = nullptr) {
+  return ask_for(step.name, whom, [request](const Turn& turn) { return encode(request ? request(turn) : Request()); });
+}
+
+struct Stage {
+  Way way;
+  Phase phase;
+  std::string_view says;  // {primary}, {kept}, {from} and {to} are filled in
+  Rows rows;
+  bool (*applies)(const Operation&) = nullptr;
+  bool begins_anew = false;                           // with another driver
+  bool (*needs_command)(const Operation&) = nullptr;  // for what only the operator's command knows
+};
+
+struct Table {
+  std::vector<Stage> stages;
+  // Besides the checks, whose failure only ends or refuses.
+  void (*on_failure)(Turn&, const std::string& failure);
+  void (*conclude)(Turn&);
+  // The words that go on with it.
+  std::string (*command)(const Operation&);
+  // Whether the plan still promises one. The members have the last word.
+  bool (*has_way_back)(const Operation&) = nullptr;
+
+  // One that can be taken back needs every member: it numbers its phases, and waits for a member that is silent.
+  bool needs_everybody() const { return has_way_back != nullptr; }
+  const Stage* find(Way way, std::optional<Phase> phase) const;
+};
+
+// Gives rows of one name in a phase their numbers.
+Table checked(Table table);
+
+}  // namespace matriarch::operations

@@ -1,0 +1,126 @@
+"""An agent drives a long operation, and the command only follows (docs/operations.md)."""
+import json
+import signal
+
+import pytest
+import requests
+from herd import system
+from herd.day_two import DayTwo
+
+
+@pytest.fixture(scope="module")
+def cluster(build):
+    with DayTwo(build, postgresql={"parameters": {"archive_mode": "on"}}) as herd:
+        herd.start()
+        herd.do("backup", "setup", "--repo", herd.repository, "--force")
+        yield herd
+
+
+def mark(cluster, name):
+    """Returns how many rows there were then. There are more now."""
+    rows = cluster.add_row()
+    cluster.write(f"SELECT pg_create_restore_point('{name}')")
+    cluster.add_row()
+    return rows
+
+
+def post(node, route="", login=("admin", "secret"), **body):
+    return requests.post(node.url(f"/matriarch/operation{route}"), json=body, auth=login, timeout=30)
+
+
+def follow(node, **body):
+    """Until it does not run. An agent restarts when it is held or released."""
+    def look():
+        try:
+            answer = post(node, "/follow", **body).json()
+        except requests.ConnectionError:
+            return None
+        return answer["state"] != "running" and answer
+    return system.wait_until(look, 120, "it does not run any more")
+
+
+def status(cluster, node=None):
+    return json.loads(cluster.ctl("status", "--json", node=node).stdout)
+
+
+@pytest.mark.smoke
+def test_a_restore_goes_on_without_its_command_and_waits_for_the_decision(cluster):
+    rows, words = mark(cluster, "first"), ("restore", "--to-name", "first", "--force")
+    command = cluster.until_step(1, *words)
+    command.send_signal(signal.SIGINT)
+    assert command.wait() == 1
+    assert "down until you decide" in cluster.do("operation", "follow")
+    system.wait_until(lambda: [member["state"] for member in status(cluster)["members"]] == ["held"] * 3, 5, "all say that they are held")
+    said = cluster.ctl("status").stdout
+    assert said.splitlines()[1].split()[:5] == ["doing", "restore", "is", "at", "5/13:"] and "lost" not in said and "member remove" not in said
+    assert all(node.get("/liveness")[0] == 200 for node in cluster.nodes)
+    assert "lines" not in cluster.nodes[0].get("/matriarch/cluster")[1]
+    assert post(cluster.nodes[1], "/finish").status_code == 202
+    system.wait_until(lambda: "has succeeded" in cluster.ctl("operation").stdout, 90, "it ends by itself")
+    cluster.all_have(rows)
+    later = cluster.add_row()
+    assert "while nobody followed" in cluster.do(*words), "who repeats the command restores no second time"
+    cluster.all_have(later)
+
+
+def test_the_api_submits_follows_and_takes_back(cluster):
+    rows, node = mark(cluster, "second") + 1, cluster.nodes[2]
+    assert post(node, login=None, kind="restore", to_name="second").status_code == 401
+    assert [post(node, **body).status_code for body in ({"kind": "restore"}, {"kind": "restore", "to_name": "x", "finsh": True}, {"kind": 1})] == [400] * 3
+    assert post(node, kind="restore", to_name="none such").status_code == 202
+    assert "no restore point named" in follow(node)["failure"]
+    assert post(node, kind="restore", to_name="second").status_code == 202
+    assert post(cluster.nodes[0], kind="rolling-restart").status_code == 409
+    waiting = follow(node)
+    assert (waiting["state"], waiting["steps"][waiting["step"] - 1], waiting["has_way_back"]) == ("waits", "pause at the target", True)
+    assert post(node, "/rollback").status_code == 202
+    ended = follow(node, from_line=waiting["next_line"])
+    assert (ended["state"], ended["failure"], ended["lines"][-1]) == ("ended", None, "The restore was taken back.")
+    cluster.all_have(rows)
+
+
+def test_a_failure_that_nobody_has_seen_is_shown(cluster):
+    assert post(cluster.nodes[0], kind="upgrade-major", to="29").status_code == 202
+    system.wait_until(lambda: "upgrade-major has failed" in cluster.ctl("status").stdout, 30, "status tells")
+    assert "install postgresql-29" in cluster.refuses("operation", "follow")
+    assert "upgrade-major has failed" not in cluster.ctl("status").stdout
+
+
+def test_a_rolling_restart_can_be_stopped_and_resumed(cluster):
+    cluster.wait_healthy()
+    servers = [node.postmaster() for node in cluster.nodes]
+    assert post(cluster.nodes[0], kind="rolling-restart").status_code == 202
+    system.wait_until(lambda: "restarting" in cluster.do("operation"), 10, "it has begun")
+    assert "the operator has stopped it" in cluster.do("operation", "stop")
+    primary = cluster.wait_healthy()
+    assert primary.postmaster() in servers
+    assert "every member was restarted" in cluster.do("operation", "resume")
+    assert not {node.postmaster() for node in cluster.nodes} & set(servers)
+
+
+@pytest.mark.long
+def test_a_standby_that_is_lost_while_held_keeps_nobody_else_waiting(cluster):
+    rows, primary = mark(cluster, "third"), cluster.wait_healthy()
+    lost, other = cluster.replicas()
+    cluster.do("restore", "--to-name", "third", "--force")
+    lost.kill_everything()
+    done = cluster.ctl("restore", "--finish", node=primary, timeout=120)
+    assert done.returncode == 1 and f"--without {lost.name}" in done.stderr, done.stdout + done.stderr
+    assert other.is_streaming() and other.query("SELECT count(*) FROM rows") == [(rows,)]
+    assert f"start {lost.name}" in status(cluster, primary)["next"][0]
+    lost.start()
+    assert "The cluster is restored" in cluster.ctl("operation", "follow", node=primary, timeout=120).stdout
+    cluster.all_have(rows)
+
+
+@pytest.mark.long
+def test_the_command_drives_where_members_do_not_let_each_other_in(build):
+    with DayTwo(build, size=2) as cluster:
+        cluster.start()
+        for node in cluster.nodes:
+            node.file.write_text(node.file.read_text() + "ctl: {authentication: {username: nobody, password: nothing}}\n")
+            system.send(node.agent(), signal.SIGHUP)
+        node = cluster.nodes[0]
+        node.prefix += ["env", "PATRONI_CTL_USERNAME=admin", "PATRONI_CTL_PASSWORD=secret"]
+        said = cluster.do("rolling-restart", "--force")
+        assert "only a command can drive this" in said and "every member was restarted" in said

@@ -1,0 +1,125 @@
+#include "operations/driver/record.hpp"
+
+#include <gmock/gmock.h>
+
+#include <fstream>
+#include <random>
+
+#include "operations/tables/manual.hpp"
+#include "operations/tables/next.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+using testing::HasSubstr;
+
+std::vector<Operation> one_of_each_kind() {
+  std::vector<Operation> all;
+  for (const Operation::Kind& kind :
+       std::vector<Operation::Kind>{RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), StoreMove()})
+    all.emplace_back(kind);
+  return all;
+}
+
+Operation read_text(const std::string& text) {
+  return read_record(json::parse(text).as_object()).value_or(Operation());
+}
+
+// As release 0.2.0 has left it.
+std::string upgrade_of_format_1(const std::string& position) {
+  return R"({"kind":"upgrade-major","primary":"a","members":{"a":"http://a:8008/patroni","b":"http://b:8008/patroni"},"began":1790000000,"to":"17",)"
+         R"("keep_back":"b","has_backups":true,"old":{"version":"15","lc-collate":"C.UTF-8","wal-segsize":"16","slots":["b"],"libraries":""},)"
+         R"("bin_dirs":{"a":{"old":"/15","new":"/17"}},"checkpoint":"0/3000028","standbys":{"b":{}},"runner":"f00","host":"db1","pid":"7",)" +
+         position + "}";
+}
+
+TEST(Record, IsReadAsItWasWrittenAtEveryRow) {
+  for (Operation operation : one_of_each_kind()) {
+    operation.members = {{"a", "http://a:8008"}, {"b", ""}};
+    operation.checkpoint = {0x1'0300'0028};
+    operation.say("l'été\n\"100 %\"");
+    for (const Stage& stage : table_of(operation).stages) {
+      for (const Row& row : stage.rows.rows) {
+        operation.way = stage.way;
+        operation.phase = stage.phase;
+        operation.row = row.name;
+        EXPECT_EQ(write_record(read_text(json::serialize(write_record(operation)))), write_record(operation));
+        EXPECT_EQ(table_of(operation).find(stage.way, stage.phase), &stage);
+        EXPECT_EQ(std::ranges::count(stage.rows.rows, row.name, &Row::name), 1) << row.name;
+      }
+    }
+  }
+}
+
+TEST(Record, HasNothingThatIsUnwritten) {
+  for (Operation operation : one_of_each_kind()) {
+    operation.unwritten = {.secret = "hush",
+                           .passwords = {{"postgres", "hush"}},
+                           .repository_options = {"key=hush"},
+                           .environment = {{"KEY", "hush"}},
+                           .options = {{"secret", "hush"}},
+                           .lines = {"hush"}};
+    operation.say("ERROR: [039]: 403\n*** Path/Query ***:\nGET /?sig=hush");
+    EXPECT_THAT(json::serialize(write_record(operation)), testing::Not(HasSubstr("hush")));
+  }
+}
+
+TEST(Record, StaysSmallHoweverMuchIsSaid) {
+  Operation operation;
+  for (std::size_t i = 0; i < 500; ++i) operation.say(std::string(i * 100, 'x'));
+  EXPECT_LT(json::serialize(write_record(operation)).size(), 32U << 10U);
+  EXPECT_EQ(operation.said, 500);
+}
+
+TEST(Record, OfFormat1TellsWhatMayHaveHappenedByItsStep) {
+  const Operation early = read_text(upgrade_of_format_1(R"("step":"exchange")")),
+                  late = read_text(upgrade_of_format_1(R"("step":"start-primary")"));
+  const auto& upgrade = std::get<MajorUpgrade>(early.kind);
+  EXPECT_EQ(upgrade.old.lc_collate + upgrade.old.wal_segsize + upgrade.bin_dirs.at("a").at("new"), "C.UTF-816/17");
+  EXPECT_EQ(early.checkpoint, model::Lsn{0x3000028});
+  EXPECT_TRUE(needs_command(early)) << "its command may still run";
+  EXPECT_FALSE(upgrade.store_is_reset || upgrade.may_have_run);
+  EXPECT_TRUE(std::get<MajorUpgrade>(late.kind).may_have_run && !std::get<MajorUpgrade>(late.kind).has_served);
+
+  const Operation back = read_text(upgrade_of_format_1(R"("step":"","turned_at":"reset")"));
+  EXPECT_TRUE(back.way == Way::kBack && !back.phase && std::get<MajorUpgrade>(back.kind).store_is_reset);
+  const Operation to_kept = read_text(upgrade_of_format_1(R"("step":"keep","turned_at":"decide","newest":["a"])"));
+  EXPECT_TRUE(to_kept.way == Way::kBackToKept && to_kept.phase == Phase::kKeep);
+}
+
+TEST(Record, OfALaterVersionIsRefused) {
+  for (const char* text : {R"({"format":3,"kind":"restore"})", R"({"format":2,"kind":"resharding"})",
+                           R"({"format":2,"kind":"restore","phase":"dance"})",
+                           R"({"format":2,"kind":"restore","way":"back","phase":"cross"})"})
+    EXPECT_THAT([&] { read_text(text); }, testing::ThrowsMessage<Failed>(HasSubstr("another version of Matriarch")))
+        << text;
+}
+
+TEST(Record, WithAnyValueUnderAnyKeyIsReadOrRefused) {
+  const json::array values =
+      json::parse(R"([null,true,-1,1e99,7,"","x","back",[],[1],["a"],{},{"a":1},{"a":{"b":[]}}])").as_array();
+  for (unsigned seed = 0; seed < 2'000; ++seed) {
+    std::mt19937 random(seed);
+    const Operation operation = one_of_each_kind().at(seed % 6);
+    json::object record = write_record(operation), keys = encode<Progress>(operation);
+    for (const auto& entry : std::visit([](const auto& kind) { return encode(kind); }, operation.kind))
+      keys.insert(entry);
+    if (seed % 4 == 0) record.erase("format");
+    record[(keys.begin() + random() % keys.size())->key()] = values.at(random() % values.size());
+    try {
+      const json::object again = write_record(read_record(record).value_or(Operation()));
+      EXPECT_EQ(again.at("format"), 2) << seed;
+    } catch (const Failed& failure) {
+      EXPECT_THAT(failure.what(), HasSubstr("another version of Matriarch")) << seed;
+    }
+  }
+}
+
+TEST(Tables, AreInTheManual) {
+  std::stringstream page;
+  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/operation-tables.md").rdbuf();
+  EXPECT_TRUE(page.str() == tables_in_markdown()) << "run: matriarch operation tables > docs/operation-tables.md";
+}
+
+}  // namespace
+}  // namespace matriarch::operations
