@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from herd import system
 from herd.cluster import Herd
+from herd.day_two import DayTwo
 
 pytestmark = [pytest.mark.long, pytest.mark.browser]
 
@@ -216,6 +217,21 @@ def test_a_consumer_is_shown_with_its_lag(build, browser):
         browser.wait_for(lambda: "MB behind" in browser.text("#consumers"), "its lag")
         assert "wait for no standby" in browser.text("#consumers")
         browser.picture("with-a-consumer")
+
+
+def test_a_restore_is_shown_with_its_steps_by_a_member_that_is_held(build, browser):
+    with DayTwo(build, size=1, postgresql={"parameters": {"archive_mode": "on"}}) as cluster:
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
+        cluster.write("SELECT pg_create_restore_point('then')")
+        cluster.do("restore", "--to-name", "then", "--force")
+        browser.open(cluster.nodes[0])
+        browser.wait_for(lambda: browser.text("#operation [aria-current]") == "pause at the target", "the present step")
+        assert "stop all servers (done)" in browser.text("#operation") and "restore --finish" in browser.text("#next") and "held" in browser.text("#topology")
+        browser.picture("in-a-restore")
+        assert browser.faults_of_access(AXE) == []
+        cluster.do("restore", "--finish")
+        browser.wait_for(lambda: not browser.text("#operation"), "it has ended")
 
 
 def test_changes_need_the_login(build, browser):

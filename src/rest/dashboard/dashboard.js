@@ -4,7 +4,7 @@ import {clusterActions, memberActions, openAction, openWhatIf} from "./actions.j
 import {showEvents} from "./events.js";
 import {showPlots, takeSeries} from "./plots.js";
 import {moveOn, onEvent, read} from "./source.js";
-import {memberDetails, showConnectionString, showConsumers, showHead, showHistory, showMembers, showTrouble} from "./views.js";
+import {memberDetails, showConnectionString, showConsumers, showHead, showHistory, showMembers, showOperation, showTrouble} from "./views.js";
 
 const kBeat = 3000, kPlotBeat = 5000, kFailuresBeforeMoving = 2;
 let members = [], timelines = [], clockOffset = 0, plottedAt = -Infinity, report = null, failures = 0, isLooking = false, wantsAnother = false, timer = 0;
@@ -24,11 +24,12 @@ function showDetails() {
   byId("details-title").textContent = member.name;
   const decision = member.decision && {says: member.decision.says, rule: member.decision.rule};
   draw("details-body", {...member, decision, lease_margin_seconds: null, leader: report.leader}, () => [...memberDetails(member),
-    !member.lost && el("div", {class: "actions"}, el("button", {type: "button", id: "what-if", click: () => openWhatIf(member.name)}, "What if it were lost?"), buttons(memberActions(report, member)))]);
+    !member.lost && member.state !== "held" && el("div", {class: "actions"}, el("button", {type: "button", id: "what-if", click: () => openWhatIf(member.name)}, "What if it were lost?"), buttons(memberActions(report, member)))]);
 }
 
 function show() {
   showHead(report);
+  showOperation(report);
   showTrouble(report);
   showMembers(report, opened(), open);
   showConsumers(report);

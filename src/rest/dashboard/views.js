@@ -17,6 +17,19 @@ export function showHead(report) {
   byId("backups").textContent = report.backups ? `Backups: ${report.backups}` : "";
 }
 
+const timeLeft = (seconds) => seconds === null ? "The time left is not known." : `About ${seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`} left of this step.`;
+
+export function showOperation({operation}) {
+  byId("operation").hidden = !operation;
+  if (!operation) return;
+  byId("operation-title").textContent = operation.goes_back ? `${operation.kind} goes back` : operation.kind;
+  const state = operation.stopped ? `Standing still: ${operation.stopped}.` : `Driven by ${operation.driver ?? "nobody yet"}. ${timeLeft(operation.seconds_left)}`;
+  if (byId("operation-state").textContent !== state) byId("operation-state").textContent = state;
+  draw("operation-steps", [operation.steps, operation.step, operation.progress], ([steps, present, progress]) => steps.map((step, i) =>
+    el("li", {class: i + 1 < present && "quiet", "aria-current": i + 1 === present && "step"}, step, i + 1 < present && " (done)",
+      i + 1 === present && progress.map((line) => el("div", {class: "quiet"}, line)))));
+}
+
 // A step is "[on MEMBER: ]ACTION[        (REMARK)]". Only an action that can be typed gets a button.
 function nextStep(step, i) {
   const [, where, action, remark] = step.match(/^(on .+?: )?(.*?)(?: {8}\((.*)\))?$/s);
@@ -75,6 +88,7 @@ const isServing = (report) => !["down", "split", "unknown"].includes(report.verd
 
 // Green says that the member does its job, and none does while the cluster is down.
 function healthOf(report, member) {
+  if (member.state === "held") return "warn";
   if (!member.live) return "down";
   if (!isServing(report) && member.name === report.leader) return "down";
   const worst = ["split", "down", "risk", "warn"].find((severity) => causesOf(report, member).some((cause) => cause.severity === severity));
@@ -84,12 +98,14 @@ function healthOf(report, member) {
 
 function roleOf(report, member) {
   if (member.lost) return "lost";
+  if (member.state === "held") return "held";
   if (member.name !== report.leader || member.role === "standby_leader") return plain(member.role);
   return report.verdict === "down" ? "leader, not serving" : "primary";
 }
 
 function stateOf(member) {
   if (member.lost && member.last_seen) return ["last seen ", moment(member.last_seen)];
+  if (member.state === "held") return "takes no part for now";
   return member.live ? member.state ?? "unknown" : "does not answer";
 }
 
