@@ -111,6 +111,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"divergence-ignored", "a standby with WAL of its own is never repaired", 1, seeing(find_no_divergence)},
   };
   for (NamedBug& bug : takeover_bugs()) all.push_back(std::move(bug));
+  for (NamedBug& bug : operation_bugs()) all.push_back(std::move(bug));
   return all;
 }
 

@@ -16,6 +16,7 @@
 namespace matriarch::simulation {
 
 struct Stage;
+struct OperationBugs;
 
 // By the port or rule that they sit in.
 struct Bugs {
@@ -36,6 +37,7 @@ struct Bugs {
   bool few_agree = false;                // a failsafe round needs one member, not all
   std::function<model::Decision(const model::Memory&, const model::Observation&)> decide;  // empty: the rules
   bool needs_takeover = false;           // every seed has a synchronous mode, and take-over on
+  std::shared_ptr<const OperationBugs> operations;  // with one, every seed has a long operation
   bool decides_badly() const { return decide || permit_never_expires || promote_without_lease || guc_before_sync || page_follows_recovery; }
 };
 
@@ -49,6 +51,7 @@ struct NamedBug {
 inline constexpr std::uint64_t kByAStory = ~std::uint64_t{0};
 std::vector<NamedBug> deliberate_bugs();
 std::vector<NamedBug> takeover_bugs();  // among them
+std::vector<NamedBug> operation_bugs();  // the same
 
 Bugs without(std::initializer_list<const char*> rows);
 // The rules see something else than there was.

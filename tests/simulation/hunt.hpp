@@ -13,6 +13,7 @@ namespace matriarch::simulation {
 
 struct Campaign {
   bool takes_over = false;
+  bool has_operations = false;
   int virtual_minutes = 5;
   int jobs = 2;
   bool twice = false;                   // each seed twice, comparing the traces

@@ -217,6 +217,7 @@ void Monitors::check_voters() {
     const SimNode* node = scene_.find(voter.text);
     if (!node) continue;
     const auto& disk = scene_.instance_of(*node).disk();
+    if (scene_.stage.operations && scene_.wal.root_of(disk.position.branch) != scene_.wal.root_of(promise->position.branch)) continue;  // upgraded: O1
     if (!disk.initialized || scene_.instance_of(*node).has_gone_back() || scene_.wal.includes(disk.position, promise->position)) continue;
     lacking += " " + voter.text;
     ++count;
@@ -236,6 +237,7 @@ void Monitors::check_promotions() {
       if (branch.parent >= 0) scene_.wal.pardon({branches_seen_, ~0ull});
       continue;
     }
+    if (branches_seen_ == scene_.stage.restored) continue;
     if (branch.parent < 0) continue;  // a new cluster: check_commits
     const SimNode& owner = *scene_.nodes[static_cast<std::size_t>(branch.owner)];
     const bool may_lead = leader_in_store_ == owner.name() || (leader_in_store_.empty() && owner.goes_on_by_consent());

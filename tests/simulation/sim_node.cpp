@@ -5,6 +5,7 @@
 #include <boost/asio/detached.hpp>
 #include <fmt/format.h>
 
+#include "simulation/sim_operations.hpp"
 #include "simulation/sim_process.hpp"
 #include "succession/candidate.hpp"
 
@@ -118,6 +119,15 @@ void SimNode::start_agent() {
   Machine machine{.id = id_, .time = time_, .page = page_, .watchdog = watchdog_, .watchdog_armed = [this] { await_bite(); },
                   .guardian = [this] { return guardian_.get(); }};
   process_ = std::make_unique<AgentProcess>(stage_, std::move(machine), next_owner());
+  if (stage_.operations) {
+    process_->member = std::make_shared<SimMember>(stage_, id_, *process_);
+    process_->member->begin();
+  }
+  if (is_held()) {
+    process_->store.committed();
+    if (frozen_) freeze();
+    return;
+  }
   asio::co_spawn(*process_->keeping, process_->keeper.run(), asio::detached);
   asio::co_spawn(*process_->main, process_->agent.run(), [this](std::exception_ptr thrown, int code) {
     if (thrown) stage_.violation(id_, "the agent ended with an exception");
@@ -151,6 +161,11 @@ void SimNode::kill_agent() {
   if (!process_) return;
   agent_is_gone();
   if (guardian_) guardian_->agent_ended(137, std::nullopt);
+}
+
+void SimNode::end_agent() {
+  agent_is_gone();
+  if (guardian_) guardian_->agent_ended(0, std::nullopt);
 }
 
 // Whoever is left and finds a primary without a living guardian fences it: the agent, else the store process.
@@ -197,6 +212,7 @@ void SimNode::power_cut() {
   end_patroni(false);
   instance().power_cut();
   stage_.raft.set_up(id_, false);
+  if (stage_.bugs.operations && stage_.bugs.operations->hold_is_volatile) stage_.operations->work[id_].is_held = false;
   page_ = {};
   watchdog_.bites_at.reset();
 }
@@ -262,11 +278,17 @@ void SimNode::hang_agent(bool hang) {
 void SimNode::stop_service() {
   wanted_ = false;
   if (patroni_) patroni_->request_stop();
+  if (is_held()) {
+    agent_is_gone();
+    if (guardian_) guardian_->agent_ended(0, guardian::Goodbye{});
+  }
   if (process_) asio::post(*process_->main, [agent = &process_->agent] { agent->request_stop(); });
 }
 
 // ---- what others see -----------------------------------------------------------------------------------------------
 
+SimMember* SimNode::member() const { return process_ ? process_->member.get() : nullptr; }
+bool SimNode::is_held() const { return member() && member()->is_held(); }
 std::shared_ptr<const ports::Snapshot> SimNode::snapshot() const { return process_ ? process_->board.latest() : nullptr; }
 model::WallTime SimNode::wall_time() const { return SimClock(stage_.world, kNobody, {}, time_).wall_now(); }
 std::optional<Instant> SimNode::counts_on_lease_until() const {
@@ -295,7 +317,7 @@ std::string SimNode::says() const {
 ports::Reply SimNode::ask(ports::Request request) {
   if (patroni_ && request.kind == ports::Request::Kind::kFailsafe) return patroni_->answer_failsafe();
   auto answer = std::make_shared<ports::Reply>(ports::Reply{.status = 503});
-  if (process_) process_->inbox.post(std::move(request), [answer](ports::Reply reply) { *answer = std::move(reply); });
+  if (process_ && !is_held()) process_->inbox.post(std::move(request), [answer](ports::Reply reply) { *answer = std::move(reply); });
   return *answer;
 }
 

@@ -18,6 +18,8 @@
 namespace matriarch::simulation {
 
 class SimNode;
+class SimMember;
+struct OperationsWorld;
 using Nodes = std::vector<std::unique_ptr<SimNode>>;
 
 // What all nodes of a run share.
@@ -42,6 +44,8 @@ struct Stage {
   std::map<NodeId, Instant> last_consent;  // of any member, to that node's going on without the store
   std::set<std::string> deposed;       // by a take-over, and they have not had the key since
   Instant nobody_starts_before{};      // the operator keeps every service down
+  OperationsWorld* operations = nullptr;  // null: the run has none
+  int restored = -1;                   // the branch that a restore has begun, without a promotion of the rules
   bool store_is_in_doubt() const { return world.now() <= edited_until; }
 };
 
@@ -65,6 +69,7 @@ class SimNode {
   void start_service();
   void power_cut();                                   // everything volatile is gone
   void kill_agent();
+  void end_agent();                                   // by itself, to be started again
   void kill_guardian(bool agent_too);
   void say_cannot_write() { page_.posture.value.may_write = 0; }  // a deliberate bug
   void kill_store();                                  // comes back by itself
@@ -81,6 +86,7 @@ class SimNode {
   boost::json::object& cached_configuration() { return cached_configuration_; }  // the last one from the store, on disk; empty: none yet
 
   // ---- what others see ----
+  SimMember* member() const;  // for long operations; null: no agent runs
   std::shared_ptr<const ports::Snapshot> snapshot() const;
   ports::Reply ask(ports::Request request);
   model::PeerStatus status_for_peers() const;
@@ -88,7 +94,7 @@ class SimNode {
   bool takes_requests() const { return process_ && answers_peers(); }
   // The machine is there, and nobody listens.
   bool kernel_runs() const { return powered_ && !frozen_; }
-  bool refuses_peers() const { return powered_ && !frozen_ && !process_ && !patroni_; }
+  bool refuses_peers() const { return powered_ && !frozen_ && (!process_ || is_held()) && !patroni_; }
   std::string says() const;
   void view_changed();
   model::WallTime wall_time() const;
@@ -110,6 +116,7 @@ class SimNode {
 
  private:
   bool is_a_patroni() const { return stage_.modes.patronis.contains(id_); }
+  bool is_held() const;
   void start_patroni();
   void end_patroni(bool watchdog_bites);
   bool would_create_another_cluster();

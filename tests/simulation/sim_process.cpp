@@ -106,6 +106,7 @@ AgentProcess::AgentProcess(Stage& stage, Machine machine, Owner owner_id)
       watchdog(keeper_clock, machine.watchdog, machine.watchdog_armed),
       store(StoreConnection(stage.raft, stage.network, clock, machine.id, stage.bugs.client)),
       lease_store(StoreConnection(stage.raft, stage.network, keeper_clock, machine.id, stage.bugs.client)),
+      held_leases(StoreConnection(stage.raft, stage.network, clock, machine.id, stage.bugs.client)),
       postgres({.world = stage.world, .network = stage.network, .wal = stage.wal, .all = stage.instances, .names = names_of(stage), .node = machine.id,
                 .server_version = stage.modes.server_version,
                 .may_start = [guardian = machine.guardian] { return guardian() && guardian()->starts_postmasters(); },

@@ -14,6 +14,7 @@
 namespace matriarch::simulation {
 
 struct Stage;
+class SimMember;
 
 // What the process finds on its machine.
 struct Machine {
@@ -41,13 +42,14 @@ struct AgentProcess {
   SimInbox inbox;
   SimWatchdog watchdog;
   SimStore store;
-  SimLeaseStore lease_store;
+  SimLeaseStore lease_store, held_leases;  // the second on the main thread
   SimPostgres postgres;
   SimPeers peers;
   GuardianPort guardian, keeper_guardian;
   SimJournal journal;
   agent::Keeper keeper;
   agent::Agent agent;
+  std::shared_ptr<SimMember> member;  // in a run with a long operation
   bool dead = false;
 };
 

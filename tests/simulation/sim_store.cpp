@@ -99,6 +99,7 @@ void SimStore::deliver(std::shared_ptr<const model::Cluster> cluster) {
   if (view_ && view_->revision >= cluster->revision) return;
   view_ = std::move(cluster);
   if (changed_) asio::post(connection_.clock().executor(), [this] { changed_(); });
+  if (also_changed_) asio::post(connection_.clock().executor(), [this] { also_changed_(); });
 }
 
 asio::awaitable<StoreResult<std::shared_ptr<const model::Cluster>>> SimStore::read(Milliseconds timeout) {
@@ -193,6 +194,24 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::claim_timeline(model::Ti
 asio::awaitable<StoreResult<model::Revision>> SimStore::write_roster(model::Roster roster, Milliseconds timeout) {
   machine::Transaction transaction{.compare = {at_revision(layout::kRoster, roster.revision)}, .success = {put(layout::kRoster, layout::write_roster(roster))}};
   co_return co_await write(std::move(transaction), timeout);
+}
+asio::awaitable<StoreResult<model::Revision>> SimStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger, Milliseconds timeout) {
+  const std::string_view key = kind == model::Ledger::Kind::kOperation ? layout::kOperation : layout::kBackups;
+  machine::Transaction transaction{.compare = {at_revision(key, ledger.revision)}, .success = {put(key, boost::json::serialize(ledger.document))}};
+  co_return co_await write(std::move(transaction), timeout);
+}
+// As store/record_store.cpp.
+asio::awaitable<StoreResult<model::Revision>> SimStore::begin_anew(std::string system_id, Milliseconds timeout) {
+  const auto before = co_await read(timeout);
+  if (!before) co_return tl::unexpected(before.error());
+  std::vector<machine::Transaction> changes;
+  if (!(*before)->sync.revision.absent()) changes.push_back({.compare = {at_revision(layout::kSync, (*before)->sync.revision)}, .success = {erase(layout::kSync)}});
+  for (const std::string_view key : {layout::kStatus, layout::kHistory, layout::kFailover, layout::kFailsafe}) changes.push_back({.success = {erase(key)}});
+  if ((*before)->initialize != system_id) changes.push_back({.success = {erase(layout::kTimeline)}});
+  changes.push_back({.compare = {at_revision(layout::kInitialize, (*before)->initialize_revision)}, .success = {put(layout::kInitialize, system_id)}});
+  StoreResult<model::Revision> written;
+  for (std::size_t i = 0; written && i < changes.size(); ++i) written = co_await write(changes[i], timeout);
+  co_return written;
 }
 asio::awaitable<StoreResult<void>> SimStore::delete_cluster(Milliseconds timeout) {
   machine::Transaction transaction{.success = {{.what = machine::DeleteRequest{.keys = {.key = std::string(1, '\0'), .end = std::string(1, '\0')}}}}};

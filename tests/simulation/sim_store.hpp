@@ -56,6 +56,7 @@ class SimStore : public ports::Store {
 
   // The world's side: a change was committed.
   void committed();
+  void also_on_change(std::function<void()> callback) { also_changed_ = std::move(callback); }
   // True time at which the last linearizable read that was answered had begun.
   Instant last_read_began() const { return last_read_began_; }
 
@@ -74,9 +75,9 @@ class SimStore : public ports::Store {
   boost::asio::awaitable<ports::StoreResult<model::Revision>> delete_sync(model::Revision expected, Milliseconds timeout) override;
   boost::asio::awaitable<ports::StoreResult<model::Revision>> write_failover(boost::json::object document, std::optional<model::Revision> expected, Milliseconds timeout) override;
   boost::asio::awaitable<ports::StoreResult<model::Revision>> write_history(std::vector<model::HistoryLine> lines, Milliseconds timeout) override;
-  // Only commands lead to these, and none is simulated.
-  boost::asio::awaitable<ports::StoreResult<model::Revision>> write_ledger(model::Ledger::Kind, model::Ledger, Milliseconds) override { std::abort(); }
-  boost::asio::awaitable<ports::StoreResult<model::Revision>> begin_anew(std::string, Milliseconds) override { std::abort(); }
+  boost::asio::awaitable<ports::StoreResult<model::Revision>> write_ledger(model::Ledger::Kind kind, model::Ledger ledger, Milliseconds timeout) override;
+  boost::asio::awaitable<ports::StoreResult<model::Revision>> begin_anew(std::string system_id, Milliseconds timeout) override;
+  // Only a move of the store leads to these, and none is simulated.
   boost::asio::awaitable<ports::StoreResult<void>> copy_records(std::shared_ptr<const model::Cluster>, Milliseconds) override { std::abort(); }
   boost::asio::awaitable<ports::StoreResult<model::Revision>> replace_initialize(std::string, model::Revision, Milliseconds) override { std::abort(); }
   boost::asio::awaitable<ports::StoreResult<model::Revision>> write_roster(model::Roster roster, Milliseconds timeout) override;
@@ -91,7 +92,7 @@ class SimStore : public ports::Store {
 
   StoreConnection connection_;
   std::shared_ptr<const model::Cluster> view_;
-  std::function<void()> changed_;
+  std::function<void()> changed_, also_changed_;
   bool sending_ = false, changed_since_ = false;
   mutable bool was_connected_ = false;
   Instant last_read_began_{};

@@ -124,6 +124,7 @@ void Run::judge_the_end() {
 }  // namespace
 
 Report run(const Options& options) {
+  if (options.has_operation || options.bugs.operations) return run_with_operation(options);
   Run simulated(options);
   return simulated.go();
 }

@@ -17,6 +17,7 @@ namespace matriarch::simulation {
 
 struct Options {
   bool takes_over = false;  // with a synchronous mode, whatever the seed draws
+  bool has_operation = false;  // a long one, which faults strike, in place of `virtual_minutes` of them
   std::uint64_t seed = 1;
   int virtual_minutes = 5;
   bool trace = false;
@@ -42,5 +43,6 @@ struct Report {
 };
 
 Report run(const Options& options);
+Report run_with_operation(const Options& options);
 
 }  // namespace matriarch::simulation

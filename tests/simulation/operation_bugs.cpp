@@ -1,0 +1,66 @@
+// The deliberate bugs of long operations: most take a row or a phase out of a table.
+#include "simulation/bugs.hpp"
+#include "simulation/sim_operations.hpp"
+
+namespace matriarch::simulation {
+namespace {
+
+using operations::Phase;
+using operations::Table;
+using operations::Way;
+
+Bugs in_operations(const OperationBugs& bugs) {
+  return {.operations = std::make_shared<OperationBugs>(bugs)};
+}
+
+Bugs with_table(void (*change)(Table&)) {
+  return in_operations({.change_table = change});
+}
+
+void change_row(Table& table, Way way, Phase phase, std::string_view name, const operations::Rows& replacement) {
+  for (operations::Stage& stage : table.stages) {
+    for (operations::Row& row : stage.rows.rows) {
+      if (stage.way != way || stage.phase != phase || row.name != name) continue;
+      row = replacement.rows.front();
+      row.name = name;
+    }
+  }
+}
+
+void leave_out_row(Table& table, Way way, Phase phase, std::string_view name) {
+  change_row(table, way, phase, name, operations::act("", {}));
+}
+
+void hold_only_the_primary(Table& table) {
+  constexpr operations::Whom kPrimary{
+      "", [](const operations::Turn& turn) { return std::optional(operations::Words{turn.operation.primary}); }};
+  change_row(table, Way::kForward, Phase::kHold, "hold", operations::ask(operations::step::kHold, kPrimary));
+}
+
+}  // namespace
+
+std::vector<NamedBug> operation_bugs() {
+  return {
+      {"old-driver-obeyed", "a member runs a step whoever asks for it", 2, in_operations({.obeys_any_driver = true})},
+      {"hold-is-volatile", "a held member takes part again after a power cut", 18,
+       in_operations({.hold_is_volatile = true})},
+      {"nothing-kept-aside", "a restore replaces the primary's data without keeping it", 236,
+       in_operations({.keeps_nothing_aside = true})},
+      {"standbys-not-held", "only the primary is taken out of the cluster", 9, with_table(hold_only_the_primary)},
+      {"promotion-not-noted", "a restore offers its way back after the new timeline has begun", 5,
+       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEndRecovery, "no-way-back"); })},
+      {"start-not-noted", "an upgrade offers its way back after the new server has run", 2,
+       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kStartPrimary, "may-run"); })},
+      {"copy-not-noted", "an upgrade offers the standby that it copies anew as a way back", 3,
+       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEmptyKept, "no-way-back"); })},
+      {"store-not-reset", "the store goes on telling who has the data of before", 2,
+       with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kReset, "reset-store"); })},
+      {"clients-left-waiting", "the way back does not let PgBouncer's clients in", 6,
+       with_table([](Table& table) { leave_out_row(table, Way::kBack, Phase::kResumeClients, "tell-poolers"); })},
+      {"silent-ones-forgotten", "members whose part was left for later stay held", 12, with_table([](Table& table) {
+         std::erase_if(table.stages, [](const operations::Stage& stage) { return stage.phase == Phase::kLate; });
+       })},
+  };
+}
+
+}  // namespace matriarch::simulation

@@ -1,0 +1,82 @@
+// A simulated member's part in long operations. The tables, the driver, the gate and the routes are the product's; what
+// a step does to a disk is a model.
+#pragma once
+
+#include "operations/driver/dispatcher.hpp"
+#include "operations/driver/step_gate.hpp"
+#include "simulation/sim_instance.hpp"
+
+namespace matriarch::simulation {
+
+struct Stage;
+struct AgentProcess;
+
+struct OperationBugs {
+  bool obeys_any_driver = false;
+  bool hold_is_volatile = false;  // a power cut ends it
+  bool keeps_nothing_aside = false;
+  void (*change_table)(operations::Table&) = nullptr;
+};
+
+// What a member's disk has beside its data directory.
+struct WorkDirectory {
+  bool is_held = false;
+  std::optional<SimInstance::Disk> aside, fresh, former;
+  std::uint64_t postmaster_at_exchange = 0;
+  std::pair<std::string, std::int64_t> last_step;  // of which operation, and its sequence
+};
+
+// What outlives the processes, and what the checks go by.
+struct OperationsWorld {
+  std::map<NodeId, WorkDirectory> work;
+  std::vector<operations::Table> tables;  // with a deliberate bug, by kind
+  std::string new_system_id;              // of the last pg_upgrade
+  Position target;                        // of the restore
+  std::optional<Position> before;         // where the primary has stopped, until the cluster serves again
+  int result = -1;                        // the branch that every leader has from now on; -1: nothing is given up
+  bool clients_are_paused = false;
+};
+
+// Whether the new server has run on that member's data, so that what it shares with the old is spoiled.
+bool new_server_has_run(Stage& stage, NodeId node);
+
+class SimMember final : public operations::Host {
+ public:
+  SimMember(Stage& stage, NodeId node, AgentProcess& process);
+
+  void begin();
+  bool is_held() const override { return is_held_; }
+  // Its API.
+  void serve(operations::Call call, std::function<void(operations::Answer)> answer);
+
+  Stage& stage;
+  const NodeId node;
+  AgentProcess& process;
+  SimInstance& instance() const;
+  WorkDirectory& work() const;
+
+ private:
+  boost::asio::awaitable<operations::Answer> answer_to(operations::Call call);
+  boost::asio::awaitable<operations::Answer> restart();
+  boost::asio::awaitable<operations::Answer> switch_over();
+  std::optional<operations::Guard> guard_of(std::string_view step) const override;
+  std::string why_files_are_closed() const override { return {}; }
+  boost::asio::awaitable<boost::json::object> run(boost::json::object request, OnProgress on_progress) override;
+  void check_order_of(const boost::json::object& request) const;
+
+  bool is_held_;
+  std::shared_ptr<operations::WorldWithStore> world_;
+  operations::StepGate gate_;
+  operations::Dispatcher of_cluster_, of_backups_;
+};
+
+struct SimStep {
+  std::string_view name;
+  operations::Guard guard;
+  // Throws operations::Failed.
+  boost::asio::awaitable<boost::json::object> (*run)(SimMember& member, boost::json::object request);
+};
+// Null: there is none.
+const SimStep* find_sim_step(std::string_view name);
+
+}  // namespace matriarch::simulation
