@@ -96,7 +96,12 @@ std::vector<const Cause*> in_reading_order(const std::vector<Cause>& causes) {
 
 std::vector<std::string> steps_of(const std::vector<Cause>& causes) {
   std::vector<std::string> steps;
-  for (const Cause* cause : in_reading_order(causes)) {
+  std::vector<const Cause*> ordered = in_reading_order(causes);
+  // What an operation waits for comes before what it may have caused.
+  std::ranges::stable_partition(ordered, [](const Cause* cause) {
+    return cause->weight == Verdict::kSplit || cause->code == "operation_unfinished";
+  });
+  for (const Cause* cause : ordered) {
     if (cause->follows && cause->weight > Verdict::kDown && cause->code != "commits_blocked") continue;
     for (const std::string& step : cause->next) {
       if (std::ranges::count(steps, step) == 0) steps.push_back(step);
