@@ -23,4 +23,14 @@ boost::json::object AnnouncedMaintenance::note(Context& context, const Arguments
   return note;
 }
 
+boost::json::object maintenance_patch(const model::Cluster& cluster, const std::string& member,
+                                      const std::optional<boost::json::object>& note) {
+  if (note) return {{"matriarch", {{"maintenance", {{member, *note}}}}}};
+  // Nothing empty is left behind.
+  const boost::json::object& ours = cluster.config->document.at("matriarch").get_object();
+  if (ours.at("maintenance").get_object().size() > 1) return {{"matriarch", {{"maintenance", {{member, nullptr}}}}}};
+  if (ours.size() > 1) return {{"matriarch", {{"maintenance", nullptr}}}};
+  return {{"matriarch", nullptr}};
+}
+
 }  // namespace matriarch::ctl

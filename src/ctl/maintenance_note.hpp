@@ -17,4 +17,8 @@ struct AnnouncedMaintenance {
   boost::json::object note(Context& context, const Arguments& arguments) const;
 };
 
+// The change of the dynamic configuration that gives `member` this note, or ends the maintenance that it has.
+boost::json::object maintenance_patch(const model::Cluster& cluster, const std::string& member,
+                                      const std::optional<boost::json::object>& note);
+
 }  // namespace matriarch::ctl

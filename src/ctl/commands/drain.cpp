@@ -59,7 +59,7 @@ class Drain {
     const auto view = context_.read(cluster_);
     if (own_note(*view).empty()) return say(name_ + " is not drained");
     if (tally_.only_says("PUT", "config")) return;
-    write_configuration(context_, cluster_, *view, with_note(*view, nullptr));
+    write_configuration(context_, cluster_, *view, with_note(*view, std::nullopt));
     say(name_ + " takes part again");
   }
 
@@ -79,13 +79,9 @@ class Drain {
                                 name_);
   }
 
-  boost::json::object with_note(const model::Cluster& view, const boost::json::value& note) const {
-    boost::json::object document = view.config.value_or(model::ConfigKey()).document, patch;
-    patch["matriarch"].emplace_object()["maintenance"].emplace_object()[name_] = note;
-    model::merge_patch(document, patch);
-    boost::json::object& ours = document.at("matriarch").as_object();
-    if (settings::mapping_at(ours, "maintenance").empty()) ours.erase("maintenance");
-    if (ours.empty()) document.erase("matriarch");
+  boost::json::object with_note(const model::Cluster& view, const std::optional<boost::json::object>& note) const {
+    boost::json::object document = view.config.value_or(model::ConfigKey()).document;
+    model::merge_patch(document, maintenance_patch(view, name_, note));
     return document;
   }
 

@@ -43,15 +43,6 @@ void require_matriarch(Context& context, const model::Member& member) {
   if (!said || !said->is_object() || !said->get_object().contains("matriarch")) throw Failure{fmt::format("{} runs Patroni, which knows no maintenance of one member", member.name)};
 }
 
-json::value change(const model::Cluster& cluster, const std::string& member, const std::optional<json::object>& note) {
-  if (note) return {{"matriarch", {{"maintenance", {{member, *note}}}}}};
-  // Nothing empty is left behind.
-  const json::object& ours = cluster.config->document.at("matriarch").get_object();
-  if (ours.at("maintenance").get_object().size() > 1) return {{"matriarch", {{"maintenance", {{member, nullptr}}}}}};
-  if (ours.size() > 1) return {{"matriarch", {{"maintenance", nullptr}}}};
-  return {{"matriarch", nullptr}};
-}
-
 int set_maintenance(Context& context, Tally& tally, const std::string& cluster_name, const std::string& name, const std::optional<json::object>& note) {
   const auto cluster = context.read(cluster_name);
   const bool is_on = notes_in(*cluster).contains(model::MemberName(name));
@@ -64,7 +55,7 @@ int set_maintenance(Context& context, Tally& tally, const std::string& cluster_n
     }
     require_matriarch(context, *member);
   }
-  const std::string body = json::serialize(change(*cluster, name, note));
+  const std::string body = json::serialize(maintenance_patch(*cluster, name, note));
   for (const auto* member : leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
     if (!sent) return 0;
