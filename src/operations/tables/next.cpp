@@ -323,6 +323,7 @@ Operation after(const Word& word, Operation operation, const Reports& reports) {
   operation.accepts_loss = word.accepts_loss;
   operation.is_attached = word.is_attached;
   operation.needs_consent = false;
+  operation.exit_code = 0;
   operation.missing.clear();
   for (std::string* text :
        {&operation.driver, &operation.runner, &operation.failure, &operation.refusal, &operation.stopped})

@@ -232,6 +232,7 @@ void judge_statistics(Turn& turn) {
                     keeps_back(turn.operation) ? ", or go back with --rollback" : "", fmt::join(made.damage, "\n")));
   }
   warn_of(turn, made.damage);
+  if (upgrade.damage) turn.operation.exit_code = 1;
   upgrade.has_statistics = true;
 }
 
@@ -412,7 +413,6 @@ void conclude(Turn& turn) {
     return turn.say("The upgrade was taken back: the cluster runs PostgreSQL " + upgrade.old.version + ".");
   turn.say("The cluster runs PostgreSQL " + upgrade.to + ".");
   warn_of(turn, upgrade.afterwards);
-  if (upgrade.damage) turn.operation.exit_code = 1;
 }
 
 std::string command(const Operation& operation) {
