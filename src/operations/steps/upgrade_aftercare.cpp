@@ -80,8 +80,8 @@ void archive_former_wal(const Upgrade& upgrade, model::Lsn checkpoint) {
     if (const std::string failure = failure_of([&] { tool->push_wal(wal / file, stand_in); }); !failure.empty())
       throw Failed(
           fmt::format("the archive does not take the last WAL of PostgreSQL {}. Mend it, or give that WAL up by "
-                      "removing the files *.ready in {}: {}",
-                      upgrade.from, mark.parent_path().string(), failure));
+                      "removing the files *.ready in {}: {}: {}",
+                      upgrade.from, mark.parent_path().string(), file, failure));
     must(system::rename_durably(mark.string() + ".ready", mark.string() + ".done"));
   }
 }
