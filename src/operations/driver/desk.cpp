@@ -36,16 +36,47 @@ void require(bool is_so, const std::string& otherwise) {
   if (!is_so) throw BadRequest(otherwise);
 }
 
-// A key with a slip in it would leave an option out of something that replaces data.
-DeskBody read_body(const json::object& body) {
-  const json::object known = encode(DeskBody());
-  for (const auto& entry : body)
-    require(known.contains(entry.key()), fmt::format(R"("{}" is no key of this request)", std::string(entry.key())));
-  try {
-    return decode<DeskBody>(body);
-  } catch (const Failed&) {
-    throw BadRequest("a value has the wrong type: see docs/rest.md");
+// Beside "kind". Those of a submission go by its kind, the others by their route.
+Words keys_of(const std::string& request) {
+  static const std::map<std::string, Words> keys{
+      {"restore", {"dry_run", "to", "to_name", "timeline", "backup", "member", "finish"}},
+      {"upgrade-major", {"dry_run", "to", "bin_dir", "keep_back", "finish"}},
+      {"upgrade-minor", {"dry_run", "to"}},
+      {"rolling-restart", {"dry_run", "since"}},
+      {"backup", {"dry_run", "type", "member"}},
+      {"rotate-password", {"dry_run", "users", "without", "allow_plain_http"}},
+      {"/follow", {"from_line"}},
+      {"/finish", {"without"}},
+      {"/resume", {"without"}},
+      {"/rollback", {"without", "accept_loss"}},
+      {"/stop", {}}};
+  const auto found = keys.find(request);
+  require(found != keys.end(),
+          R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup or rotate-password)");
+  return found->second;
+}
+
+std::string_view type_of(const json::value& sample) {
+  if (sample.is_bool()) return "true or false";
+  if (sample.is_number()) return "a whole number";
+  return sample.is_array() ? "a list of texts" : "a text";
+}
+
+// A key that was passed over would leave an option out of something that replaces data.
+DeskBody read_body(const DeskRequest& request) {
+  const std::string name = request.action == "submit" ? model::text_at(request.body, "kind") : "/" + request.action;
+  const Words keys = keys_of(name);
+  for (const auto& entry : request.body) {
+    const std::string key(entry.key());
+    require(key == "kind" || has(keys, key), fmt::format(R"("{}" is no key of {}, which takes: {})", key, name,
+                                                         fmt::join(keys.empty() ? Words{"nothing"} : keys, ", ")));
+    try {
+      decode<DeskBody>({{key, entry.value()}});
+    } catch (const Failed&) {
+      throw BadRequest(fmt::format(R"("{}" must be {})", key, type_of(encode(DeskBody()).at(key))));
+    }
   }
+  return decode<DeskBody>(request.body);
 }
 
 Restore restore_in(const DeskBody& body, World& world) {
@@ -92,8 +123,6 @@ Operation::Kind kind_in(const DeskBody& body, World& world) {
   if (body.kind == "rotate-password")
     return Rotation{
         .users = body.users, .without = body.without, .timeout_ms = 60'000, .allow_plain_http = body.allow_plain_http};
-  require(body.kind == "restore",
-          R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup or rotate-password)");
   return restore_in(body, world);
 }
 
@@ -110,6 +139,9 @@ Answer document(unsigned status, const Operation& operation, std::int64_t from_l
 
 asio::awaitable<Answer> submit(std::shared_ptr<World> world, DeskRequest request, DeskBody body) {
   Operation operation = begun(Operation(kind_in(body, *world)), *world);
+  const auto view = co_await world->read();
+  if (!view) throw Failed(view.error().what);
+  if (body.kind == "restore" && !body.member.empty()) require_host_of_restore(**view, body.member);
   operation.actor = request.actor;
   operation.finishes = body.finish;
   operation.is_dry_run = body.dry_run;
@@ -119,7 +151,7 @@ asio::awaitable<Answer> submit(std::shared_ptr<World> world, DeskRequest request
 }
 
 asio::awaitable<Answer> serve(std::shared_ptr<World> world, DeskRequest request) {
-  const DeskBody body = read_body(request.body);
+  const DeskBody body = read_body(request);
   if (request.action != "follow" && !request.why_files_are_closed.empty()) throw Failed(request.why_files_are_closed);
   if (request.action == "submit") co_return co_await submit(world, request, body);
   Follower follower(world, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
@@ -128,6 +160,7 @@ asio::awaitable<Answer> serve(std::shared_ptr<World> world, DeskRequest request)
   if (request.action == "follow") {
     const model::Instant until = world->clock().now() + 10s;
     follower.goes_on = [&](const Operation& now) { return now.said <= body.from_line && world->clock().now() < until; };
+    follower.notes_end = request.actor == operation->actor;  // a monitor does not look for the operator
     const Operation followed = co_await follower.follow();
     co_return document(200, followed, body.from_line);
   }
@@ -160,6 +193,7 @@ json::object operation_document(const Operation& operation, std::int64_t from_li
     return text.empty() ? json::value() : json::value(with_program(text));
   };
   shown.insert({{"id", operation.id},
+                {"dry_run", operation.is_dry_run},
                 {"lines", lines},
                 {"next_line", operation.said},
                 {"failure", or_null(operation.failure)},

@@ -181,7 +181,7 @@ asio::awaitable<Operation> Follower::follow() {
     if (record != std::exchange(last, record)) changed_at = clock.now();
     if (operation->sequence != std::exchange(sequence, operation->sequence)) moved_at = clock.now();
     tell_news(*operation);
-    if (operation->state == State::kEnded && !operation->was_seen) {
+    if (operation->state == State::kEnded && !operation->was_seen && notes_end) {
       operation->was_seen = true;
       // Agents clear it away a little later, when all who follow have seen it.
       json::object seen = lacks_agents ? json::object() : write_record(*operation);

@@ -15,6 +15,8 @@ class Follower {
 
   // False: stop following. The operation goes on.
   std::function<bool(const Operation&)> goes_on = [](const Operation&) { return true; };
+  // An end that it follows counts as seen.
+  bool notes_end = true;
 
   // That of the store, whether it has ended or not. From now on it is the one that is followed.
   boost::asio::awaitable<std::optional<Operation>> find();
@@ -23,7 +25,7 @@ class Follower {
   // A backup waits for its turn. One of the same id that is on record already is only followed.
   boost::asio::awaitable<void> submit(Operation operation);
   boost::asio::awaitable<void> pass_on(Word word, Unwritten unwritten);
-  // Until it does not run any more. An end counts as seen then.
+  // Until it does not run any more.
   boost::asio::awaitable<Operation> follow();
 
  private:

@@ -224,6 +224,11 @@ std::vector<Stage> stages() {
 }  // namespace
 }  // namespace restore
 
+void require_host_of_restore(const model::Cluster& cluster, const std::string& member) {
+  if (const model::Member* primary = serving_primary(cluster); primary != nullptr && primary->name.text != member)
+    throw Failed("--member: a cluster that has a primary is restored on its host, " + primary->name.text);
+}
+
 Table restore_table() {
   return {restore::stages(), restore::on_failure, restore::conclude, restore::command, restore::has_way_back};
 }
