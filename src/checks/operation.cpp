@@ -71,7 +71,8 @@ OperationNote read_operation(const json::object& record) {
                      .way_back = text_at(record, "way_back"),
                      .goes_back = text_at(record, "way").starts_with("back"),
                      .needs_command = record.contains("needs_command") || !record.contains("format"),
-                     .was_seen = record.contains("was_seen")};
+                     .was_seen = record.contains("was_seen"),
+                     .is_dry_run = record.contains("is_dry_run")};
   if (record.contains("began")) note.began = model::WallTime(std::chrono::seconds(number_in_record(record, "began")));
   const json::object& progress = settings::mapping_at(record, "progress");
   for (const auto& entry : progress)
@@ -84,6 +85,9 @@ bool OperationNote::lacks_driver(model::WallTime now) const {
 }
 
 std::string position_text(const OperationNote& note) {
+  if (note.state == OperationState::kEnded && note.is_dry_run)
+    return fmt::format("a dry run of {} has found {}", note.kind,
+                       note.stopped.empty() ? "nothing in the way" : "this: " + note.stopped);
   if (note.state == OperationState::kEnded)
     return !note.stopped.empty() ? fmt::format("{} has failed: {}", note.kind, note.stopped)
                                  : note.kind + (note.goes_back ? " was taken back" : " has succeeded");

@@ -18,7 +18,7 @@ struct OperationNote {
   std::vector<std::string> missing = {};  // whose return it waits for
   std::string primary = {}, kept_back = {};
   std::string command = {}, way_back = {};
-  bool goes_back = false, needs_command = false, was_seen = false;
+  bool goes_back = false, needs_command = false, was_seen = false, is_dry_run = false;
 
   bool is_under_way() const { return state != State::kNone && state != State::kEnded; }
   // Its driver has been silent for longer than another takes to go on.

@@ -27,8 +27,9 @@ Findings operation_unfinished(const Look& look) {
 
 Findings operation_failed(const Look& look) {
   const OperationNote note = read_operation(look.facts.cluster.operation.document);
-  return finding_if(note.state == OperationNote::State::kEnded && !note.stopped.empty() && !note.was_seen,
-                    position_text(note));
+  return finding_if(
+      note.state == OperationNote::State::kEnded && !note.stopped.empty() && !note.was_seen && !note.is_dry_run,
+      position_text(note));
 }
 
 // Where Matriarch looks after backups. `trouble` returns the text of a finding, or an empty one.

@@ -3,7 +3,7 @@
 
 #include "ctl/operations/console.hpp"
 #include "ctl/operations/target_options.hpp"
-#include "operations/tables/members.hpp"
+#include "operations/tables/kinds.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -31,17 +31,19 @@ int restore_in_place(Context& context, const RestoreOptions& options, const oper
   Console console(context, cluster);
   if (const auto found = console.find("restore")) {
     const auto& begun = std::get<operations::Restore>(found->kind);
-    if (!options.target.names_an_end() || begun.aim.value == target.value || options.target.to == begun.asked)
+    const bool has_its_target =
+        !options.target.names_an_end() || begun.aim.value == target.value || options.target.to == begun.asked;
+    const std::string timeline = begun.aim.on_timeline == 0 ? "" : std::to_string(begun.aim.on_timeline);
+    if (has_its_target && options.is_repetition_of(*found, {{"--timeline", options.target.timeline, timeline},
+                                                            {"--backup", options.target.backup, begun.aim.of_backup},
+                                                            {"--member", options.member, begun.member}}))
       return console.go_on(*found, options);
     if (found->state != operations::State::kEnded)
       throw Failure{fmt::format("a restore to {} is under way: `restore --rollback` takes it back", begun.aim.value)};
   }
   if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
   if (!options.target.names_an_end() || options.rollback) throw Failure{"no restore is under way"};
-  const auto view = context.read(cluster);
-  if (const model::Member* primary = operations::serving_primary(*view);
-      primary != nullptr && options.member && options.member != primary->name.text)
-    throw Failure{"--member: a cluster that has a primary is restored on its host, " + primary->name.text};
+  if (options.member) operations::require_host_of_restore(*context.read(cluster), *options.member);
   Operation operation = console.check(new_restore(context, options, target));
   if (operation.state != operations::State::kRunning) return console.exit_code(operation);
   if (!options.force && !context.prompt().confirm("Stop the cluster and restore it?")) throw Aborted{};

@@ -14,8 +14,12 @@ int upgrade_major(Context& context, const UpgradeOptions& options) {
   const std::string cluster = context.cluster_name(std::nullopt);
   Console console(context, cluster);
   if (const auto found = console.find("upgrade-major")) {
-    const std::string& to = std::get<operations::MajorUpgrade>(found->kind).to;
-    if (!options.check && options.to.value_or(to) == to) return console.go_on(*found, options);
+    const auto& begun = std::get<operations::MajorUpgrade>(found->kind);
+    const std::string& to = begun.to;
+    if (!options.check && options.to.value_or(to) == to &&
+        options.is_repetition_of(*found, {{"--keep-back", options.keep_back, begun.keep_back},
+                                          {"--bin-dir", options.bin_dir, begun.bin_dir}}))
+      return console.go_on(*found, options);
     if (found->state != operations::State::kEnded) throw Failure{"an upgrade to " + to + " is under way: see `status`"};
   }
   if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};

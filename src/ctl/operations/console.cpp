@@ -44,7 +44,7 @@ std::optional<Operation> Console::find() {
 std::optional<Operation> Console::find(const std::string& name) {
   context_.store(cluster_);  // says so at once if this user cannot write there
   auto found = find();
-  if (found && found->name() == name && !found->was_seen) return found;
+  if (found && found->name() == name && !found->was_seen && !found->is_dry_run) return found;
   require_free_lane();
   return std::nullopt;
 }
@@ -118,6 +118,7 @@ int Console::go_on(const Operation& found, const OperationOptions& options, cons
     }
   }
   if (found.state == State::kEnded) say("It has ended while nobody followed it:");
+  follower_.notes_end = !options.dry_run;
   Operation operation = pass_on(word, unwritten);
   if (options.rollback && operation.needs_consent) {
     say(operation.refusal);
@@ -150,6 +151,20 @@ int Console::exit_code(const Operation& operation) const {
       text += "\n  " + checks::step_text(step, context_.invocation(), cluster_, "");
   }
   throw Failure{in_words(text)};
+}
+
+bool OperationOptions::is_repetition_of(const Operation& found, const std::vector<Repeated>& given) const {
+  for (const Repeated& option : given) {
+    if (rollback || !option.now || *option.now == option.before) continue;
+    if (found.state == State::kEnded) return false;
+    throw Failure{
+        fmt::format("this {0} has begun {1}, and that cannot be changed. Repeat it as it was, or give "
+                    "`{0} --rollback` and begin again",
+                    found.name(),
+                    option.before.empty() ? fmt::format("without {}", option.name)
+                                          : fmt::format("with {} {}", option.name, option.before))};
+  }
+  return true;
 }
 
 void note_answers(Tally& tally, const Operation& operation) {

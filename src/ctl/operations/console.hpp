@@ -15,6 +15,14 @@ using operations::Operation;
 struct OperationOptions {
   Words without;
   bool finish = false, rollback = false, dry_run = false, force = false, attached = false;
+
+  struct Repeated {
+    std::string_view name;
+    std::optional<std::string> now;
+    std::string before;
+  };
+  // Throws Failure if an option differs while that operation is under way.
+  bool is_repetition_of(const Operation& found, const std::vector<Repeated>& given) const;
 };
 void add_attached(Arguments& arguments, bool& attached);
 

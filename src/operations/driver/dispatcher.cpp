@@ -98,6 +98,7 @@ void Dispatcher::keep_in_journal(const Operation& operation, std::int64_t& told)
   for (told = std::max(told, first); told < operation.said; ++told)
     journal_.log(ports::Level::kInfo,
                  operation.name() + ": " + operation.lines.at(static_cast<std::size_t>(told - first)));
+  if (operation.is_dry_run) return;
   if (operation.state == State::kRunning || (lane_ == Lane::kBackups && operation.failure.empty())) return;
   const std::string outcome = !operation.stopped.empty() ? operation.stopped
                               : operation.goes_back()    ? "it was taken back"

@@ -19,7 +19,8 @@ bool may_take(const Turn& turn) {
 }
 
 bool takes(const Operation& operation) {
-  return std::get<BackupRun>(operation.kind).takes;
+  const auto& backup = std::get<BackupRun>(operation.kind);
+  return backup.takes || backup.purpose == BackupPurpose::kTake;
 }
 
 // Standbys that stream, and first those that no commit waits for; then the primary. Last those that have had damage.
