@@ -114,6 +114,9 @@ Steps decisions_in(const OperationNote& note, model::WallTime now) {
   }
   Steps steps{{"{matriarch} " + note.command, "goes on with it"}};
   if (!note.way_back.empty()) steps.push_back({"{matriarch} " + note.way_back, "takes it back"});
+  for (const std::string& name : note.missing)
+    steps.push_back(
+        {fmt::format("{{matriarch}} {} --without {}", note.command, name), "if that member has lost its data"});
   return steps;
 }
 

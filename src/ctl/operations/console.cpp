@@ -144,6 +144,8 @@ int Console::exit_code(const Operation& operation) const {
         cluster_ != context_.settings().scope && std::holds_alternative<operations::RollingRestart>(operation.kind);
     text += fmt::format("\nTo go on: {{matriarch}} {}{}", operations::command_of(operation),
                         is_elsewhere ? " " + cluster_ : "");
+    for (const std::string& name : operation.missing)
+      text += fmt::format("\nIf {0} has lost its data, add: --without {0}", name);
   } else {
     text += "\nThe operation waits for that:";
     const checks::OperationNote note = checks::read_operation(operations::write_record(operation));

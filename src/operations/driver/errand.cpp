@@ -31,6 +31,8 @@ void take_answer(Errand& errand, const Answer& answer) {
   errand.is_refused = answer.status == 401 || answer.status == 403;
   if (answer.status == 501 || lacks_step)
     return errand.end(Report::Outcome::kFailed, "it runs Patroni or an earlier Matriarch: upgrade it first");
+  if (answer.status == 409)
+    return errand.end(Report::Outcome::kFailed, "it refuses: " + model::on_one_line(answer.body));
   if (answer.status != 200) return errand.end(Report::Outcome::kFailed, "it refuses: " + text_of(answer));
   json::object news = object_in(answer);
   errand.report.text = model::text_at(news, "progress");

@@ -33,9 +33,10 @@ json::object summary_for_status(const Operation& operation) {
     steps.emplace_back(sentence_of(*planned, operation));
     if (planned == stage) number = steps.size();
   }
-  return {{"says", !operation.doing.empty() ? operation.doing
-                   : stage != nullptr       ? sentence_of(*stage, operation)
-                                            : "its beginning"},
+  return {{"says", !operation.doing.empty()         ? operation.doing
+                   : stage != nullptr               ? sentence_of(*stage, operation)
+                   : operation.way == Way::kTurning ? "asking whether there is a way back"
+                                                    : "its beginning"},
           {"steps", std::move(steps)},
           {"number", number},
           {"command", command_of(operation)},

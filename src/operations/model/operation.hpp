@@ -153,10 +153,11 @@ struct Progress {
   // For the operator.
   std::string doing;    // in place of the phase's sentence
   std::string stopped;  // why it does not move, in one line
-  Words missing;        // whose return it waits for
+  Words missing;        // whose return it waits for, or the standbys whose failure has stopped it
   std::string cause;    // of a way back that nobody has asked for
   std::string failure;
-  std::string refusal;  // of the last wish to go back
+  std::string refusal;         // of the last wish to go back
+  std::string stopped_before;  // it stays stopped for that, if the wish is refused
   bool needs_consent = false;
   int exit_code = 0;
   bool was_seen = false;  // its end, by a command
@@ -170,7 +171,8 @@ BOOST_DESCRIBE_STRUCT(Progress, (),
                       (id, actor, began, resumed_ms, state, way, phase, row, sequence, turned_at, primary,
                        without_primary, members, late, checkpoint, starts_in_pause, finishes, accepts_loss, is_dry_run,
                        is_attached, driver, runner, beat_at, doing, stopped, missing, cause, failure, refusal,
-                       needs_consent, exit_code, was_seen, said, lines, progress, seconds_left, answers))
+                       stopped_before, needs_consent, exit_code, was_seen, said, lines, progress, seconds_left,
+                       answers))
 
 // What a member tells of one of its database users (POST /matriarch/logins). Passwords are told by their marks.
 struct UserOfMember {

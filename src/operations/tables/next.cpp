@@ -137,6 +137,11 @@ class Walk {
       turn_.refuse_way_back(failure);
     else
       table_.on_failure(turn_, failure);
+    if (operation_.state != State::kStopped || !table_.needs_everybody()) return;
+    for (const auto& [name, report] : reports_.by_member) {
+      if (report.outcome == Outcome::kFailed && operation_.members.contains(name) && name != operation_.primary)
+        operation_.missing.push_back(name);
+    }
   }
 
   std::optional<Order> go_on(const Row& row, std::size_t skips) {
@@ -252,7 +257,8 @@ void leave_out(const std::string& name, const Word& word, Turn& turn) {
   turn.say(std::holds_alternative<StoreMove>(operation.kind)
                ? fmt::format(
                      "Going on without {}. Before it returns, give its file the store that the others use then.", name)
-               : fmt::format("Going on without {0}. Its data must never run again: `member remove {0}`, and empty its "
+               : fmt::format("Going on without {0}. If it still has its data of before, that must never run again: "
+                             "`member remove {0}`, and empty its "
                              "host before it joins anew.",
                              name));
 }
@@ -319,6 +325,8 @@ Operation after(const Word& word, Operation operation, const Reports& reports) {
     throw Failed(operation.name() + " cannot be taken back");
   Turn turn{operation, reports};
   for (const std::string& name : word.without) leave_out(name, word, turn);
+  const bool has_stopped = turns && operation.state == State::kStopped;
+  operation.stopped_before = !has_stopped ? "" : operation.failure.empty() ? operation.stopped : operation.failure;
   operation.finishes = word.what != Word::What::kRollback && word.finishes.value_or(operation.finishes);
   operation.accepts_loss = word.accepts_loss;
   operation.is_attached = word.is_attached;

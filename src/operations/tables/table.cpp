@@ -34,6 +34,8 @@ void Turn::refuse_way_back(const std::string& why) {
     end(why);
   else if (!operation.cause.empty())
     stop(std::exchange(operation.cause, {}));
+  else if (!operation.stopped_before.empty())
+    stop(std::exchange(operation.stopped_before, {}));
 }
 
 void Turn::await_decision(const std::string& why) {
