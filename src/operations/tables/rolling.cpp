@@ -3,6 +3,7 @@
 #include "model/timestamp.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::operations {
 namespace rolling {
@@ -36,6 +37,12 @@ bool is_due(const RollingRestart& rolling, const checks::MemberFacts& member) {
   return first != rolling.started_before.end() && first->second == start_of(member);
 }
 
+bool is_drained(const Turn& turn, const std::string& name) {
+  using settings::mapping_at;
+  const json::object document = turn.cluster().config.value_or(model::ConfigKey()).document;
+  return mapping_at(mapping_at(mapping_at(document, "matriarch"), "maintenance"), name).contains("booted_at");
+}
+
 // Why nothing may be restarted now. Who was there at the first look must be there still.
 std::string doubt(const Turn& turn, const Seen& seen) {
   const checks::MemberFacts* leader = leader_in(turn, seen);
@@ -44,6 +51,7 @@ std::string doubt(const Turn& turn, const Seen& seen) {
     if (find(seen, name) == nullptr) return name + " has not come back";
   }
   for (const checks::MemberFacts& member : seen) {
+    if (is_drained(turn, member.name)) return member.name + " is drained, and may go down at any moment";
     if (&member == leader) continue;
     if (!member.live.there) return fmt::format("{} does not answer: {}", member.name, member.live.error);
     if (!member.follows_as_meant()) return member.name + " does not stream";
@@ -113,13 +121,24 @@ void require_done(const RollingRestart& rolling, const checks::MemberFacts& memb
                   member.name, member.live.server_version / 10000, member.live.server_version % 10000));
 }
 
+// A standby cannot start with less than its primary has, and every member has started as one.
+void tell_what_is_pending(Turn& turn, const checks::MemberFacts& leader) {
+  if (!leader.live.document.contains("pending_restart")) return;
+  turn.warn(fmt::format(
+      "{0} still waits for a restart. A lowered max_connections or the like needs a restart of the primary in place, "
+      "which interrupts service:\n  {{matriarch}} restart {1} {0}\n  {{matriarch}} restart {1} --role replica "
+      "--pending",
+      leader.name, turn.reports.cluster_name));
+  if (rolling_of(turn).to.empty()) turn.operation.exit_code = 1;
+}
+
 // Who leads is looked at anew each time. A switchover restarts the old primary by itself.
 void choose_next(Turn& turn, const Seen& seen) {
   RollingRestart& rolling = rolling_of(turn);
   const auto due = due_members(turn, seen);
   const auto done = std::ssize(rolling.done);
   for (const checks::MemberFacts* member : due) require_done(rolling, *member);
-  if (due.empty()) return turn.leave_phase();
+  if (due.empty()) return tell_what_is_pending(turn, *leader_in(turn, seen)), turn.leave_phase();
   rolling.current = due.front()->name;
   rolling.hands_over = due.front() == leader_in(turn, seen) && seen.size() > 1;
   if (done > 0)
