@@ -56,7 +56,8 @@ std::string why_primary_must_stay(const Judgement& judgement) {
 }
 
 std::string why_indispensable(const Facts& facts, const std::string& name) {
-  const auto others = std::ssize(facts.members) + std::ssize(facts.lost) -
+  const auto others = std::ssize(facts.members) + std::ssize(facts.lost) + std::ssize(facts.held) -
+                      std::ranges::count(facts.held, name) -
                       std::ranges::count(facts.members, name, &MemberFacts::name) -
                       std::ranges::count(facts.lost, name, &LostMember::name);
   if (others == 0) return "it is the only member";

@@ -9,6 +9,7 @@
 #include "ctl/maintenance_note.hpp"
 #include "ctl/roles.hpp"
 #include "ctl/tally.hpp"
+#include "model/held.hpp"
 #include "model/member_view.hpp"
 
 namespace matriarch::ctl {
@@ -71,6 +72,9 @@ int set_pause(Context& context, Tally& tally, const std::string& cluster_name, c
   const bool paused = wanted.paused;
   const auto cluster = context.read(cluster_name);
   if (model::modes_of(*cluster).paused == paused && !wanted.renews) throw Failure{fmt::format("Cluster is {} paused", paused ? "already" : "not")};
+  if (std::ranges::any_of(cluster->members, [](const auto& one) { return model::is_held(one.second); }) && !cluster->leader) {
+    throw Failure{fmt::format("a restore or upgrade has stopped the servers, and ends the pause itself: see `{} operation`", context.invocation())};
+  }
   const std::string body = change(*cluster, paused, wanted.note);
   for (const auto* member : leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
