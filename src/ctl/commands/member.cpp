@@ -5,9 +5,13 @@
 #include <algorithm>
 
 #include "ctl/commands/commands.hpp"
+#include "ctl/config_write.hpp"
+#include "ctl/maintenance_note.hpp"
 #include "ctl/roster.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_merge.hpp"
 #include "model/json_text.hpp"
+#include "settings/reader.hpp"
 #include "store/layout/records.hpp"
 
 namespace matriarch::ctl {
@@ -79,6 +83,18 @@ void require_done(const StoreAnswer<void>& done, std::string_view what) {
   if (!done) throw Failure{fmt::format("{}: {}. The command can be given again", what, done.error())};
 }
 
+// Other hosts would wait for its end.
+void end_maintenance(Context& context, const std::string& cluster_name, const model::MemberName& name) {
+  const auto cluster = context.read(cluster_name);
+  boost::json::object document = cluster->config.value_or(model::ConfigKey()).document;
+  if (!settings::mapping_at(settings::mapping_at(document, "matriarch"), "maintenance").contains(name.text)) return;
+  model::merge_patch(document, maintenance_patch(*cluster, name.text, std::nullopt));
+  const std::string failure = failure_in([&] { write_configuration(context, cluster_name, *cluster, document); });
+  if (!failure.empty())
+    fmt::print(context.streams().err, "Warning: {}. End its maintenance: {} maintenance {} off\n", failure,
+               context.invocation(), name);
+}
+
 // The vote goes first: that may be refused, and then nothing has changed.
 void remove_member(Context& context, Tally& tally, const std::string& cluster_name, const model::MemberName& name,
                    bool force) {
@@ -99,6 +115,7 @@ void remove_member(Context& context, Tally& tally, const std::string& cluster_na
     now.roster.entries.try_emplace(name, unlisted).first->second.state = model::RosterEntry::State::kRemoved;
   };
   require_done(change_roster(context, cluster_name, strike), "its row and slot could not be removed");
+  end_maintenance(context, cluster_name, name);
   fmt::print(context.out(), "{} was removed from {}\n", name, cluster_name);
 }
 
