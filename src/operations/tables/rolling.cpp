@@ -158,11 +158,23 @@ Rows restart_member() {
   };
   return call("restart", "one member", request).as_change().then([](Turn& turn) {
     RollingRestart& rolling = rolling_of(turn);
-    if (const Report& report = turn.reports.by_member.at(rolling.current); report.status != 200)
+    const Report& report = turn.reports.by_member.at(rolling.current);
+    if (report.status == 503 && report.text.starts_with("restart already in progress")) return;
+    if (report.status != 200)
       throw Failed(fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again",
                                rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
     rolling.done.push_back(rolling.current);
     turn.repeat_phase();
+  });
+}
+
+// The driver before this one may have asked for it.
+Rows await_earlier_restart() {
+  return act("await-earlier-restart", [](Turn& turn) {
+    if (turn.reports.waited < 2s)
+      turn.look_again();
+    else
+      turn.repeat_phase();
   });
 }
 
@@ -200,7 +212,7 @@ Table rolling_table() {
            {.way = Way::kForward,
             .phase = Phase::kRoll,
             .says = "restart the standbys one after the other, then switch over",
-            .rows = {when_whole(choose_next), restart_member()},
+            .rows = {when_whole(choose_next), restart_member(), await_earlier_restart()},
             .begins_anew = true}},
           rolling::on_failure,
           rolling::conclude,
