@@ -12,12 +12,14 @@
 namespace matriarch::operations {
 namespace {
 
-// What pg_upgrade objects to stands in files of its own.
-std::string reports_in(const fs::path& directory) {
+// What pg_upgrade objects to stands in files of its own, and in the log that it names. The way back removes them.
+std::string reports_in(const fs::path& directory, const std::string& said) {
   std::string text;
   for (const auto& entry : fs::recursive_directory_iterator(directory)) {
     if (entry.path().extension() == ".txt")
       text += "\n" + last_lines(system::read_file(entry.path(), 1U << 20U).value_or(""), 20);
+    else if (entry.path().extension() == ".log" && said.find(entry.path().filename()) != std::string::npos)
+      text += "\n" + last_lines(system::read_file(entry.path(), 64U << 20U).value_or(""), 5);
   }
   return text;
 }
@@ -53,7 +55,7 @@ void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Login& 
                     .directory = server.home};
   const std::string failure = failure_of([&] { run(command, how); });
   fs::remove(server.home / "delete_old_cluster.sh");  // it names the directory that the new data will be in
-  if (!failure.empty()) throw Failed(failure + reports_in(data));
+  if (!failure.empty()) throw Failed(failure + reports_in(data, failure));
 }
 
 // Up to the last checkpoint of `until`, by way of the file `dump`.
