@@ -1,11 +1,13 @@
 """An agent drives a long operation, and the command only follows (docs/operations.md)."""
 import json
+import re
+import shutil
 import signal
 
 import pytest
 import requests
 from herd import system
-from herd.day_two import DayTwo
+from herd.day_two import DayTwo, fetched
 
 
 @pytest.fixture(scope="module")
@@ -54,11 +56,14 @@ def test_a_restore_goes_on_without_its_command_and_waits_for_the_decision(cluste
     said = cluster.ctl("status").stdout
     assert said.splitlines()[1].split()[:5] == ["doing", "restore", "is", "at", "5/13:"] and "lost" not in said and "member remove" not in said
     assert all(node.get("/liveness")[0] == 200 for node in cluster.nodes)
+    assert "ends the pause itself" in cluster.refuses("resume") and cluster.ctl("drain", "--dry-run").returncode == 4
     assert "lines" not in cluster.nodes[0].get("/matriarch/cluster")[1]
     assert post(cluster.nodes[1], "/finish").status_code == 202
     system.wait_until(lambda: "has succeeded" in cluster.ctl("operation").stdout, 90, "it ends by itself")
     cluster.all_have(rows)
     later = cluster.add_row()
+    assert follow(cluster.nodes[0])["state"] == "ended", "a monitor looks"
+    assert "while nobody followed" in cluster.do(*words, "--dry-run")
     assert "while nobody followed" in cluster.do(*words), "who repeats the command restores no second time"
     cluster.all_have(later)
 
@@ -73,6 +78,8 @@ def test_the_api_submits_follows_and_takes_back(cluster):
     assert post(cluster.nodes[0], kind="rolling-restart").status_code == 409
     waiting = follow(node)
     assert (waiting["state"], waiting["steps"][waiting["step"] - 1], waiting["has_way_back"]) == ("waits", "pause at the target", True)
+    assert [post(node, route, dry_run=True).status_code for route in ("/finish", "/rollback")] == [400] * 2
+    assert "has begun without --timeline" in cluster.refuses("restore", "--to-name", "second", "--timeline", "99", "--finish")
     assert post(node, "/rollback").status_code == 202
     ended = follow(node, from_line=waiting["next_line"])
     assert (ended["state"], ended["failure"], ended["lines"][-1]) == ("ended", None, "The restore was taken back.")
@@ -84,6 +91,14 @@ def test_a_failure_that_nobody_has_seen_is_shown(cluster):
     system.wait_until(lambda: "upgrade-major has failed" in cluster.ctl("status").stdout, 30, "status tells")
     assert "install postgresql-29" in cluster.refuses("operation", "follow")
     assert "upgrade-major has failed" not in cluster.ctl("status").stdout
+
+
+def test_a_dry_run_is_not_taken_for_the_operation(cluster):
+    mark(cluster, "dry")
+    assert '"to" must be a text' in post(cluster.nodes[0], kind="upgrade-major", to=17).text
+    assert post(cluster.nodes[0], kind="restore", to_name="dry", dry_run=True).status_code == 202
+    system.wait_until(lambda: "a dry run of restore has found nothing" in cluster.do("operation"), 60, "it has ended")
+    assert "Aborted" in cluster.refuses("restore", "--to-name", "dry"), "it asks"
 
 
 def test_a_rolling_restart_can_be_stopped_and_resumed(cluster):
@@ -111,6 +126,64 @@ def test_a_standby_that_is_lost_while_held_keeps_nobody_else_waiting(cluster):
     lost.start()
     assert "The cluster is restored" in cluster.ctl("operation", "follow", node=primary, timeout=120).stdout
     cluster.all_have(rows)
+
+
+@pytest.mark.long
+def test_a_standby_that_returns_empty_is_named(cluster):
+    rows = mark(cluster, "fourth")
+    emptied = cluster.replicas()[0]
+    cluster.do("restore", "--to-name", "fourth", "--force")
+    emptied.kill_everything()
+    for directory in emptied.data, emptied.data.with_suffix(".operation"):
+        shutil.rmtree(directory)
+    emptied.start()
+    assert f"add: --without {emptied.name}" in cluster.refuses("restore", "--finish")
+    assert any(f"--without {emptied.name}" in step for step in status(cluster)["next"])
+    cluster.do("restore", "--finish", "--without", emptied.name)
+    cluster.all_have(rows)
+
+
+@pytest.mark.long
+def test_a_rolling_restart_tells_what_it_cannot_apply(cluster):
+    cluster.wait_healthy()
+    cluster.do("edit-config", "-p", "max_connections=40", "--force")
+    system.wait_until(lambda: cluster.leader().status().get("pending_restart"), 10, "it is pending")
+    done = cluster.ctl("rolling-restart", "--force")
+    assert done.returncode == 1, done.stdout
+    for words in re.findall(r"^  matriarch -c \S+ (restart .*)", done.stdout, re.M):
+        cluster.wait_healthy()
+        cluster.do(*words.split(), "--force")
+    cluster.wait_healthy()
+    assert [node.query("SHOW max_connections") for node in cluster.nodes] == [[("40",)]] * 3
+
+
+@pytest.mark.long
+def test_a_drained_host_holds_a_rolling_restart_up_until_it_is_removed(cluster):
+    cluster.wait_healthy()
+    drained = next(node for node in cluster.replicas() if node is not cluster.nodes[0])
+    assert cluster.ctl("drain", node=drained).returncode == 0
+    assert post(cluster.nodes[0], kind="rolling-restart", dry_run=True).status_code == 202
+    system.wait_until(lambda: f"{drained.name} is drained" in cluster.do("operation"), 10, "it waits")
+    drained.kill_everything()
+    system.wait_until(lambda: cluster.ctl("member", "remove", drained.name, "--force").returncode == 0, 40, "it is removed")
+    assert drained.name not in cluster.do("show-config")
+
+
+@pytest.mark.long
+def test_a_stopped_upgrade_takes_no_other_options_and_outlasts_a_declined_rollback(build):
+    with DayTwo(build) as cluster:
+        cluster.start()
+        kept, other = (node.name for node in cluster.replicas())
+        words = "upgrade-major", "--to", 17, "--bin-dir", fetched(17), "--force"
+        command = cluster.until_step(14, *words, "--keep-back", kept, "--attached")
+        command.kill()
+        command.communicate()
+        cluster.do("operation", "stop")
+        assert f"has begun with --keep-back {kept}" in cluster.refuses(*words, "--keep-back", other)
+        assert "Aborted" in cluster.refuses("upgrade-major", "--rollback")
+        assert status(cluster)["operation"]["state"] == "stopped"
+        cluster.do("upgrade-major", "--rollback", "--force")
+        cluster.all_have(1000, 15)
 
 
 @pytest.mark.long
