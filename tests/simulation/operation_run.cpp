@@ -142,7 +142,8 @@ class OperationRun {
         has_ended_ && !checks::read_operation(operations::record_in(*scene_.raft.cluster(), operations::Lane::kBackups))
                            .is_under_way();
     if (has_ended_ || scene_.wal.commits().size() < 5) return;
-    if (request_.contains("keep_back") && scene_.leader()->name() == "n2") request_["keep_back"] = "n1";
+    if (request_.contains("keep_back") && scene_.leader()->name() == text_at(request_, "keep_back"))
+      request_["keep_back"] = request_["keep_back"] == "n2" ? "n1" : "n2";
     ask("operation", request_);
   }
 

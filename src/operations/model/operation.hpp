@@ -14,9 +14,9 @@ BOOST_DEFINE_ENUM_CLASS(Way, kCheck, kForward, kTurning, kBack, kBackToKept)
 BOOST_DEFINE_ENUM_CLASS(Phase, kCheck, kRoll, kPrepare, kPause, kCheckpoint, kPauseClients, kStop, kHold, kRestore,
                         kLook, kArchiver, kEndRecovery, kUpgrade, kUpgradeStandbys, kExchange, kReset, kStartPrimary,
                         kRestoreStandbys, kStartStandbys, kResumeClients, kArchive, kArchiveKept, kEmpty, kCopy, kEnrol,
-                        kAnalyze, kExtensions, kClean, kBackup, kDecide, kEmptyKept, kCopyKept, kLate, kUndo, kResume,
-                        kStart, kKeep, kConfigure, kSurvey, kJudge, kSchedule, kVerify, kOffer, kStore, kAdopt, kAdd,
-                        kReserve, kReach, kCross, kDrop, kStay)
+                        kAnalyze, kExtensions, kClean, kBackup, kDecide, kEmptyKept, kCopyKept, kPrepareLate, kLate,
+                        kUndo, kResume, kStart, kKeep, kConfigure, kSurvey, kJudge, kSchedule, kVerify, kOffer, kStore,
+                        kAdopt, kAdd, kReserve, kReach, kCross, kDrop, kStay)
 
 // It waits for a decision that its plan has, or was stopped by a failure or the operator.
 BOOST_DEFINE_ENUM_CLASS(State, kRunning, kWaits, kStopped, kEnded)

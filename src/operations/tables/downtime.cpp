@@ -68,6 +68,10 @@ Rows await_lease() {
   });
 }
 
+bool has_late_members(const Operation& operation) {
+  return !operation.late.empty();
+}
+
 bool follows(const model::Member* member) {
   return member != nullptr && member->is_running() &&
          (member->role == "primary" || member->tags.nostream() ||
@@ -206,13 +210,18 @@ Rows release_to_follow(Whom whom) {
   return {ask(step::kRelease, whom).sparing(), await_streaming(whom)};
 }
 
-Stage late_members(Way way, Rows before_release) {
+Stage prepare_late_members(Way way, Rows rows) {
+  return {way, Phase::kPrepareLate, "prepare the data of the members that were silent", std::move(rows),
+          downtime::has_late_members};
+}
+
+Stage late_members(Way way) {
   return {.way = way,
           .phase = Phase::kLate,
           .says = "bring in the members that were silent",
-          .rows = {std::move(before_release), ask(step::kRelease, kTheLate), await_streaming(kTheLate),
+          .rows = {ask(step::kRelease, kTheLate), await_streaming(kTheLate),
                    act("none-is-late", [](Turn& turn) { turn.operation.late.clear(); })},
-          .applies = [](const Operation& operation) { return !operation.late.empty(); }};
+          .applies = downtime::has_late_members};
 }
 
 Rows take_first_backup() {

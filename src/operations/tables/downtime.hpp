@@ -33,7 +33,9 @@ Rows release_to_lead(Whom whom);
 Rows release_to_follow(Whom whom);
 Rows await_streaming(Whom whom);
 // The part of those that were silent. It waits for them.
-Stage late_members(Way way, Rows before_release);
+Stage late_members(Way way);
+// Before that, and a phase of its own: a phase may begin again, and a member that is released refuses these steps.
+Stage prepare_late_members(Way way, Rows rows);
 // A failure is only told, for the cluster serves. `status` keeps it in view.
 Rows take_first_backup();
 void go_back_for(Turn& turn, const std::string& failure);

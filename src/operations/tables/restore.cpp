@@ -208,7 +208,8 @@ std::vector<Stage> stages() {
        ask(step::kArchiveKeptWal, kThePrimary, aim_of)
            .or_warn("the last moments before the restore are only in the kept data, not in the archive: ")},
       {kOn, Phase::kBackup, "take a backup", {take_first_backup(), act("warn", tell_warnings)}},
-      late_members(kOn, ask(step::kRestoreStandby, kTheLate, aim_of_standbys)),
+      prepare_late_members(kOn, ask(step::kRestoreStandby, kTheLate, aim_of_standbys)),
+      late_members(kOn),
 
       {Way::kTurning, Phase::kCheck, "see that the new timeline has not begun", act("look-back", look_back)},
 
@@ -217,7 +218,7 @@ std::vector<Stage> stages() {
       {kBack, Phase::kStartPrimary, "start the primary", start_old_primary(), had_primary},
       {kBack, Phase::kResume, "allow a failover", allow_failover()},
       {kBack, Phase::kStart, "start all members", start_all()},
-      late_members(kBack, ask(step::kAnswer, kTheLate)),
+      late_members(kBack),
   };
 }
 

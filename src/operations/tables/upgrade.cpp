@@ -452,7 +452,7 @@ std::vector<Stage> stages() {
       {kOn, Phase::kEnrol, "make sure that the repository, if any, takes the new system", enrol_on(kTheLeader)},
       {kOn, Phase::kAnalyze, "make statistics", make_statistics()},
       {kOn, Phase::kExtensions, "update the extensions", update_extensions()},
-      late_members(kOn, ask(step::kAnswer, kTheLate)),
+      late_members(kOn),
       {kOn, Phase::kClean, "remove the old catalogs, if every relation has its file", clean()},
       {kOn, Phase::kBackup, "take a backup, if they are set up", take_first_backup().when(has_backups)},
       {kOn, Phase::kDecide, "keep {kept} as a way back", act("decide", let_operator_decide), keeps_back},
@@ -468,7 +468,8 @@ std::vector<Stage> stages() {
       {kBack, Phase::kResumeClients, "let the clients in", resume_clients()},
       {kBack, Phase::kEnrol, "make sure that the repository, if any, takes the old system", enrol_on(kTheLeader),
        may_have_enrolled},
-      late_members(kBack, ask(step::kUndoUpgrade, kTheLate, upgrade_order)),
+      prepare_late_members(kBack, ask(step::kUndoUpgrade, kTheLate, upgrade_order)),
+      late_members(kBack),
 
       {kToKept, Phase::kPause, "forbid a failover", forbid_failover()},
       {kToKept, Phase::kStop, "stop all servers", {ask(step::kStop, kTheNewest), ask(step::kStop, kAllButKept)}},
