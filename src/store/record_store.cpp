@@ -110,10 +110,11 @@ RecordStore::Written RecordStore::begin_anew(std::string system_id, Milliseconds
   const auto before = co_await read(timeout);
   if (!before) co_return tl::unexpected(before.error());
   // A request that has timed out may arrive when the cluster serves again. So this and the last write name their
-  // versions.
+  // versions. And the key stays, or a former primary's late request to create it would succeed.
   if (const Revision sync = (*before)->sync.revision; !sync.absent()) {
-    auto erased = co_await delete_sync(sync, timeout);
-    if (!erased) co_return erased;
+    model::WriteSync nobody{.expected = sync};
+    auto emptied = co_await write_sync(std::move(nobody), timeout);
+    if (!emptied) co_return emptied;
   }
   std::vector names{layout::kStatus, layout::kLegacyOptime, layout::kHistory, layout::kFailover, layout::kFailsafe};
   if ((*before)->initialize != system_id) names.push_back(layout::kTimeline);

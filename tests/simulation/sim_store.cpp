@@ -205,7 +205,7 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::begin_anew(std::string s
   const auto before = co_await read(timeout);
   if (!before) co_return tl::unexpected(before.error());
   std::vector<machine::Transaction> changes;
-  if (!(*before)->sync.revision.absent()) changes.push_back({.compare = {at_revision(layout::kSync, (*before)->sync.revision)}, .success = {erase(layout::kSync)}});
+  if (!(*before)->sync.revision.absent()) changes.push_back({.compare = {at_revision(layout::kSync, (*before)->sync.revision)}, .success = {put(layout::kSync, layout::write_sync({}, {}, 0, 0, {}))}});
   for (const std::string_view key : {layout::kStatus, layout::kHistory, layout::kFailover, layout::kFailsafe}) changes.push_back({.success = {erase(key)}});
   if ((*before)->initialize != system_id) changes.push_back({.success = {erase(layout::kTimeline)}});
   changes.push_back({.compare = {at_revision(layout::kInitialize, (*before)->initialize_revision)}, .success = {put(layout::kInitialize, system_id)}});
