@@ -35,6 +35,19 @@ void require_same_primary(Turn& turn) {
   if (!is_paused(turn)) throw Failed("somebody has ended the pause");
 }
 
+// The operator may have let the cluster serve between two rows.
+void require_no_newer_data(Turn& turn) {
+  const Operation& operation = turn.operation;
+  if (!operation.checkpoint.known()) return;  // it had no primary
+  for (const auto& [name, stopped] : turn.results(step::kStop)) {
+    const bool has_led = name == operation.primary
+                             ? stopped.checkpoint != operation.checkpoint || stopped.state != "shut down"
+                             : stopped.checkpoint > operation.checkpoint || stopped.state == "shut down" ||
+                                   stopped.state == "in production";
+    if (has_led) throw Failed(name + " has run since the servers were stopped, and may have newer commits");
+  }
+}
+
 void await_primary(Turn& turn, const Words& released) {
   Operation& operation = turn.operation;
   if (const model::Member* leader = serving_primary(turn.cluster())) {
@@ -137,6 +150,10 @@ Rows stop_servers(Rows stop_primary) {
 // A held agent could not give its lease back, and the next primary would wait for a ttl.
 Rows hold_members() {
   return {await("await-no-leader", downtime::is_unled, std::chrono::seconds(5)), ask(step::kHold, kEverybody)};
+}
+
+Rows hold_stopped_members() {
+  return {hold_members(), ask(step::kStop, kEverybody, stop_order).then(downtime::require_no_newer_data)};
 }
 
 Rows reset_store(NewSystem (*system)(const Turn&)) {

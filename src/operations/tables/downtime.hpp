@@ -15,6 +15,8 @@ Rows stop_servers(Rows stop_primary);
 void note_stop(Turn& turn, const Stopped& stopped);
 StopOrder stop_order(const Turn& turn);
 Rows hold_members();
+// After stop_servers. Only now no server can start, so it is proven anew that none has more than the primary.
+Rows hold_stopped_members();
 // REQUIRES: every member is held.
 Rows reset_store(NewSystem (*system)(const Turn&));
 // After a reset.

@@ -338,7 +338,10 @@ Operation after(const Word& word, Operation operation, const Reports& reports) {
     text->clear();
   operation.resumed_ms = reports.now.time_since_epoch() / 1ms;
   operation.state = word.what == Word::What::kStop ? State::kStopped : State::kRunning;
-  if (word.what == Word::What::kStop) operation.stopped = "the operator has stopped it";
+  if (word.what == Word::What::kStop) {
+    operation.stopped = "the operator has stopped it";
+    operation.row.clear();  // what its phase has seen so far may not hold when it goes on
+  }
   if (word.what == Word::What::kRollback) operation.cause.clear();
   if (turns) turn.take(Way::kTurning);
   return operation;

@@ -191,7 +191,7 @@ std::vector<Stage> stages() {
 
       {kOn, Phase::kPause, "forbid a failover", forbid_failover()},
       {kOn, Phase::kStop, "stop all servers", stop()},
-      {kOn, Phase::kHold, "take all members out of the cluster", hold_members()},
+      {kOn, Phase::kHold, "take all members out of the cluster", hold_stopped_members()},
       {kOn, Phase::kRestore, "keep the data of {primary} aside, and restore there", restore_primary()},
       {kOn, Phase::kLook, "pause at the target", act("decide", let_operator_look)},
       {kOn, Phase::kArchiver, "make sure that it stands there", ask(step::kMeasureEnd, kThePrimary, aim_of)},

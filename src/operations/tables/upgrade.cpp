@@ -435,7 +435,7 @@ std::vector<Stage> stages() {
        {ask(step::kCheckpoint, kThePrimary), ask(step::kCheckpoint, kTheStandbys)}},
       {kOn, Phase::kPauseClients, "have PgBouncer hold its clients, if matriarch.pgbouncer names one", pause_clients()},
       {kOn, Phase::kStop, "stop all servers", stop()},
-      {kOn, Phase::kHold, "take all members out of the cluster", hold_members()},
+      {kOn, Phase::kHold, "take all members out of the cluster", hold_stopped_members()},
       {kOn, Phase::kUpgrade, "run pg_upgrade --link on {primary}, and prove that nothing else has written",
        upgrade_primary()},
       {kOn, Phase::kUpgradeStandbys, "give the standbys the new catalogs", upgrade_standbys()},
