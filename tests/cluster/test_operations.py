@@ -170,6 +170,32 @@ def test_a_drained_host_holds_a_rolling_restart_up_until_it_is_removed(cluster):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("step", [2, 3])
+def test_a_stopped_restore_keeps_what_another_primary_has_confirmed_since(build, step):
+    with DayTwo(build, postgresql={"parameters": {"archive_mode": "on"}}) as cluster:
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force")
+        mark(cluster, "then")
+        old, [other, _] = cluster.wait_healthy(), cluster.replicas()
+        command = cluster.until_step(step, "restore", "--to-name", "then", "--force", "--attached")
+        command.kill()
+        command.communicate()
+        cluster.do("operation", "stop")
+        for node in cluster.nodes:
+            node.kill_everything()
+            (node.data.with_suffix(".operation") / "held").unlink(missing_ok=True)  # as if the hold had not come yet
+            if node is not old:
+                node.start()
+        system.wait_until(lambda: cluster.ctl("resume", node=other).returncode == 0, 30, "the pause ends")
+        system.wait_until(lambda: cluster.ctl("failover", "--candidate", other.name, "--force", node=other) and other.status().get("role") == "primary", 60, "another leads")
+        rows = cluster.add_row()
+        cluster.ctl("pause", "--wait", node=other)
+        old.start()
+        assert "Everything was taken back" in cluster.ctl("restore", "--finish", node=other, timeout=180).stderr
+        cluster.all_have(rows)
+
+
+@pytest.mark.long
 def test_a_stopped_upgrade_takes_no_other_options_and_outlasts_a_declined_rollback(build):
     with DayTwo(build) as cluster:
         cluster.start()
