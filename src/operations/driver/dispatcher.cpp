@@ -1,6 +1,7 @@
 #include "operations/driver/dispatcher.hpp"
 
 #include "model/json_text.hpp"
+#include "operations/driver/follower.hpp"
 
 namespace matriarch::operations {
 
@@ -88,7 +89,8 @@ asio::awaitable<void> Dispatcher::drive(Operation operation, json::object record
     keep_in_journal(now, told);
     return true;
   };
-  co_await driver_.emplace(world_, std::move(operation), std::move(watch), tables_).drive(std::move(record), false);
+  co_await driver_.emplace(world_, std::move(operation), std::move(watch), delegate, tables_)
+      .drive(std::move(record), false);
   alarm_.ring();
   co_await world_->clock().sleep_until(world_->clock().now() + 10ms);
 }

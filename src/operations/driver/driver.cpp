@@ -4,7 +4,6 @@
 
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
-#include "operations/driver/follower.hpp"
 
 namespace matriarch::operations {
 
@@ -27,22 +26,6 @@ void spawn(World& world, const std::shared_ptr<Errand>& errand, asio::awaitable<
   });
 }
 
-asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Operation operation,
-                               bool has_record, Follower::Tell tell) {
-  Follower follower(world, lane_of(operation), std::move(tell));
-  follower.goes_on = [errand](const Operation&) { return !errand->is_dropped; };
-  Operation ended;
-  if (has_record) {
-    co_await follower.submit(std::move(operation));
-    ended = co_await follower.follow();
-  } else {
-    const Driver::Watch is_dropped = std::not_fn(follower.goes_on);
-    ended = co_await follower.drive_here(std::move(operation), is_dropped);
-  }
-  errand->end(ended.state == State::kEnded && ended.failure.empty() ? Report::Outcome::kDone : Report::Outcome::kFailed,
-              ended.failure.empty() ? ended.stopped : ended.failure);
-}
-
 World::InStore<void> reserve(ports::Store& next) {
   auto erased = co_await next.delete_cluster(5s);
   if (!erased) co_return erased;
@@ -60,10 +43,11 @@ Reports reports_of(World& world, View cluster) {
           .now = world.clock().wall_now()};
 }
 
-Driver::Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Tables tables)
+Driver::Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Delegation delegation, Tables tables)
     : world_(std::move(world)),
       operation_(std::move(operation)),
       watch_(std::move(watch)),
+      delegation_(delegation),
       tables_(std::move(tables)),
       alarm_(world_->executor(), world_->clock()) {}
 
@@ -233,10 +217,10 @@ asio::awaitable<void> Driver::carry_out(Order order) {
       inner.id = id_of_row();
       inner.actor = operation_.actor;
       inner.is_attached = operation_.is_attached;
-      Follower::Tell tell = [this, errand](const std::string& line) {
+      Tell tell = [this, errand](const std::string& line) {
         if (!errand->is_dropped) operation_.say(line);
       };
-      spawn(*world_, errand, delegate(world_, errand, std::move(inner), has_record_, std::move(tell)));
+      spawn(*world_, errand, delegation_(world_, errand, std::move(inner), has_record_, std::move(tell)));
     }
   } else if (const auto* wait = std::get_if<Wait>(&order)) {
     drop_errands();

@@ -19,8 +19,13 @@ class Driver {
   // Sees the operation after each change, with the lines that are only for it. False: stop driving.
   using Watch = std::function<bool(const Operation&)>;
   using Tables = std::function<const Table&(const Operation&)>;
+  using Tell = std::function<void(const std::string& line)>;
+  // Sees an operation through that a row of this one asks for, and ends the errand.
+  using Delegation = boost::asio::awaitable<void> (*)(std::shared_ptr<World>, std::shared_ptr<Errand>, Operation,
+                                                      bool has_record, Tell);
 
-  Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Tables tables = table_of);
+  Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Delegation delegation,
+         Tables tables = table_of);
   Driver(const Driver&) = delete;
   Driver& operator=(const Driver&) = delete;
   ~Driver();
@@ -55,6 +60,7 @@ class Driver {
   std::shared_ptr<World> world_;
   Operation operation_;
   Watch watch_;
+  Delegation delegation_;
   Tables tables_;
   agent::Alarm alarm_;
   std::string token_ = world_->random_id();

@@ -20,6 +20,22 @@ constexpr model::Milliseconds kLongestWaitForTurn = 24h;
 
 }  // namespace
 
+asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Operation operation,
+                               bool has_record, Driver::Tell tell) {
+  Follower follower(world, lane_of(operation), std::move(tell));
+  follower.goes_on = [errand](const Operation&) { return !errand->is_dropped; };
+  Operation ended;
+  if (has_record) {
+    co_await follower.submit(std::move(operation));
+    ended = co_await follower.follow();
+  } else {
+    const Driver::Watch is_dropped = std::not_fn(follower.goes_on);
+    ended = co_await follower.drive_here(std::move(operation), is_dropped);
+  }
+  errand->end(ended.state == State::kEnded && ended.failure.empty() ? Report::Outcome::kDone : Report::Outcome::kFailed,
+              ended.failure.empty() ? ended.stopped : ended.failure);
+}
+
 Operation begun(Operation operation, World& world) {
   const auto now = world.clock().wall_now().time_since_epoch();
   if (operation.id.empty()) operation.id = world.random_id();
@@ -78,10 +94,13 @@ asio::awaitable<std::optional<Operation>> Follower::find() {
 asio::awaitable<Operation> Follower::drive_here(Operation operation, std::function<bool(const Operation&)> is_enough) {
   told_ = operation.said;
   progress_told_at_ = world_->clock().now();
-  Driver driver(world_, begun(std::move(operation), *world_), [&](const Operation& now) {
-    tell_news(now);
-    return !is_enough(now);
-  });
+  Driver driver(
+      world_, begun(std::move(operation), *world_),
+      [&](const Operation& now) {
+        tell_news(now);
+        return !is_enough(now);
+      },
+      delegate);
   co_await driver.drive_without_record();
   co_return driver.operation();
 }
@@ -160,10 +179,13 @@ bool Follower::has_to_drive(const Operation& operation, model::Milliseconds unch
 
 asio::awaitable<void> Follower::drive(Operation& operation, json::object record, bool hands_over) {
   operation.unwritten = unwritten_;
-  Driver driver(world_, operation, [this](const Operation& now) {
-    tell_news(now);
-    return goes_on(now);
-  });
+  Driver driver(
+      world_, operation,
+      [this](const Operation& now) {
+        tell_news(now);
+        return goes_on(now);
+      },
+      delegate);
   co_await driver.drive(std::move(record), hands_over);
 }
 

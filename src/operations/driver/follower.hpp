@@ -46,6 +46,9 @@ class Follower {
   model::Instant progress_told_at_{};
 };
 
+// A Driver::Delegation.
+boost::asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Operation operation,
+                                      bool has_record, Driver::Tell tell);
 // Its id and times.
 Operation begun(Operation operation, World& world);
 // Throws Failed if another is under way in the cluster's lane.
