@@ -24,7 +24,7 @@ Names routes_in_the_code() {
   Names found;
   const std::regex row(R"xx(Row\{"(\w+)", "(\w+)")xx");
   for (std::sregex_iterator match(text.begin(), text.end(), row), end; match != end; ++match) found.insert((*match)[1].str() + " /" + (*match)[2].str());
-  for (const auto& path : document::matches_in(text, R"xx(path == "([^"]+)")xx")) found.insert((is_routed("GET", path) ? "GET " : "POST ") + path);
+  for (const auto& path : document::matches_in(text, R"xx((?:path == |[{ ](?="/matriarch/))"([^"]+)")xx")) found.insert((is_routed("GET", path) ? "GET " : "POST ") + path);
   return found;
 }
 
