@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/api_view.hpp"
+#include "ctl/reaching/api_view.hpp"
 #include "ctl/failure.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"

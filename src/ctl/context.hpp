@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "ctl/configuration.hpp"
+#include "ctl/reaching/configuration.hpp"
 #include "ctl/ctl.hpp"
-#include "ctl/prompt.hpp"
-#include "ctl/store_members.hpp"
+#include "ctl/asking/prompt.hpp"
+#include "ctl/reaching/store_members.hpp"
 
 namespace matriarch::ctl {
 

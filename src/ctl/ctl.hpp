@@ -13,10 +13,10 @@
 #include <tl/expected.hpp>
 #include <vector>
 
-#include "ctl/local_servers.hpp"
-#include "ctl/member_calls.hpp"
-#include "ctl/statements.hpp"
-#include "ctl/store_operations.hpp"
+#include "ctl/nodes/local_servers.hpp"
+#include "ctl/reaching/member_calls.hpp"
+#include "ctl/reaching/statements.hpp"
+#include "ctl/reaching/store_operations.hpp"
 #include "ctl/streams.hpp"
 #include "model/settings.hpp"
 #include "model/time.hpp"

@@ -5,8 +5,8 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/ctl.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/interrupt.hpp"
-#include "ctl/visible_stream.hpp"
+#include "ctl/asking/interrupt.hpp"
+#include "ctl/showing/visible_stream.hpp"
 #include "settings/support.hpp"
 
 namespace matriarch::ctl {

@@ -5,7 +5,7 @@
 #include <fmt/ostream.h>
 
 #include "ctl/failure.hpp"
-#include "ctl/output.hpp"
+#include "ctl/showing/output.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/context.hpp"
-#include "ctl/roles.hpp"
+#include "ctl/reaching/roles.hpp"
 
 namespace matriarch::ctl {
 

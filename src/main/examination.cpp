@@ -7,7 +7,7 @@
 #include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
 
-#include "ctl/hba_rules.hpp"
+#include "ctl/configuring/hba_rules.hpp"
 #include "main/configuration.hpp"
 #include "main/preflight.hpp"
 #include "model/guc_check.hpp"

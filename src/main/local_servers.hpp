@@ -1,7 +1,7 @@
 // Servers of this host that nobody manages yet: asked for `--generate-config`, and prepared for `create --from`.
 #pragma once
 
-#include "ctl/local_servers.hpp"
+#include "ctl/nodes/local_servers.hpp"
 #include "postgres/connection/server_description.hpp"
 
 namespace matriarch::main {

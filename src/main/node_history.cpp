@@ -6,7 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "ctl/member_calls.hpp"
+#include "ctl/reaching/member_calls.hpp"
 #include "model/json_text.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"

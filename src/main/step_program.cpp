@@ -1,7 +1,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include "ctl/member_calls.hpp"
+#include "ctl/reaching/member_calls.hpp"
 #include "main/logins.hpp"
 #include "main/steps.hpp"
 #include "operations/steps/steps.hpp"

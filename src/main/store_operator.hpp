@@ -1,7 +1,7 @@
 // The embedded store's administration for the command line.
 #pragma once
 
-#include "ctl/store_operations.hpp"
+#include "ctl/reaching/store_operations.hpp"
 
 namespace matriarch::main {
 

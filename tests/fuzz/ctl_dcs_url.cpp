@@ -2,7 +2,7 @@
 // store of a configuration and nothing else in it.
 #include <fmt/format.h>
 
-#include "ctl/dcs_url.hpp"
+#include "ctl/reaching/dcs_url.hpp"
 #include "fuzz/fuzz.hpp"
 #include "settings/effective.hpp"
 

@@ -1,5 +1,5 @@
 // pg_hba.conf: any text gives rules, a sound rule shadows itself, and whoever is not let in is told why.
-#include "ctl/hba_rules.hpp"
+#include "ctl/configuring/hba_rules.hpp"
 #include "fuzz/fuzz.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,6 +1,6 @@
 // Schedule times: any text is a time, "now", or an error with a reason; what is accepted can be shown to the operator, and what
 // is shown means the same moment when it is typed in, here or to the API.
-#include "ctl/schedule_time.hpp"
+#include "ctl/asking/schedule_time.hpp"
 #include "fuzz/fuzz.hpp"
 
 // A zone whose clocks are put forward and back.

@@ -1,7 +1,7 @@
 // edit-config --set and its diff: any text changes a document or says why not and leaves it alone; every document can be shown,
 // and what is shown is the document.
-#include "ctl/config_change.hpp"
-#include "ctl/unified_diff.hpp"
+#include "ctl/configuring/config_change.hpp"
+#include "ctl/showing/unified_diff.hpp"
 #include "fuzz/doubles.hpp"
 #include "fuzz/fuzz.hpp"
 

@@ -1,10 +1,10 @@
 // backup: setup, now, list, verify, and what the schedule runs.
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
-#include "ctl/new_node.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "ctl/operations/console.hpp"
-#include "ctl/output.hpp"
-#include "ctl/table.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/showing/table.hpp"
 #include "model/json_text.hpp"
 #include "operations/tables/repository.hpp"
 #include "setup/backup_repository.hpp"

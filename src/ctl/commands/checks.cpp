@@ -1,7 +1,7 @@
 // checks: the table that `status` and `doctor` go through.
 #include "checks/describe.hpp"
 #include "checks/rows/rows.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "model/letter_case.hpp"
 

@@ -2,16 +2,16 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/config_change.hpp"
-#include "ctl/config_write.hpp"
-#include "ctl/editor.hpp"
+#include "ctl/configuring/config_change.hpp"
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/configuring/editor.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/hba_trial.hpp"
-#include "ctl/input.hpp"
+#include "ctl/configuring/hba_trial.hpp"
+#include "ctl/asking/input.hpp"
 #include "ctl/tally.hpp"
-#include "ctl/unified_diff.hpp"
+#include "ctl/showing/unified_diff.hpp"
 #include "model/json_merge.hpp"
 
 namespace matriarch::ctl {

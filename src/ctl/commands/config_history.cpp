@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/config_change.hpp"
-#include "ctl/config_versions.hpp"
-#include "ctl/config_write.hpp"
-#include "ctl/hba_trial.hpp"
-#include "ctl/output.hpp"
-#include "ctl/unified_diff.hpp"
+#include "ctl/configuring/config_change.hpp"
+#include "ctl/configuring/config_versions.hpp"
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/configuring/hba_trial.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/showing/unified_diff.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"

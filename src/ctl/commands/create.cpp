@@ -7,12 +7,12 @@
 #include <filesystem>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/first_repository.hpp"
-#include "ctl/new_node.hpp"
+#include "ctl/nodes/first_repository.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "ctl/operations/console.hpp"
 #include "ctl/operations/target_options.hpp"
-#include "ctl/takeover.hpp"
-#include "ctl/vacancy.hpp"
+#include "ctl/nodes/takeover.hpp"
+#include "ctl/nodes/vacancy.hpp"
 #include "model/json_text.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/layout.hpp"

@@ -5,11 +5,11 @@
 
 #include "checks/sites.hpp"
 #include "checks/takeover_time.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/output.hpp"
-#include "ctl/screen.hpp"
-#include "ctl/status_report.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/showing/screen.hpp"
+#include "ctl/showing/status_report.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 

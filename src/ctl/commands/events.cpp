@@ -3,11 +3,11 @@
 #include <fmt/ostream.h>
 
 #include "checks/times.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/durations.hpp"
+#include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/member_events.hpp"
+#include "ctl/reaching/member_events.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::ctl {

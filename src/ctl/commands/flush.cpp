@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/local_zone.hpp"
-#include "ctl/selection.hpp"
+#include "ctl/asking/local_zone.hpp"
+#include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
 
 namespace matriarch::ctl {

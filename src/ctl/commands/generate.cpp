@@ -6,10 +6,10 @@
 #include <array>
 #include <boost/asio/ip/address.hpp>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/durations.hpp"
-#include "ctl/input.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/asking/input.hpp"
 #include "ctl/routing/lookout.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"

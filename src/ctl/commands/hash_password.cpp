@@ -1,7 +1,7 @@
 // hash-password: a password as `matriarch.users` holds it.
 #include <unistd.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "net/scrypt.hpp"

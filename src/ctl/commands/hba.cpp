@@ -6,11 +6,11 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/config_write.hpp"
-#include "ctl/hba_trial.hpp"
-#include "ctl/hba_warning.hpp"
-#include "ctl/member_logins.hpp"
-#include "ctl/output.hpp"
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/configuring/hba_trial.hpp"
+#include "ctl/configuring/hba_warning.hpp"
+#include "ctl/configuring/member_logins.hpp"
+#include "ctl/showing/output.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
 #include "model/secrets.hpp"

@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/new_node.hpp"
-#include "ctl/roster.hpp"
-#include "ctl/vacancy.hpp"
+#include "ctl/nodes/new_node.hpp"
+#include "ctl/reaching/roster.hpp"
+#include "ctl/nodes/vacancy.hpp"
 #include "model/archive.hpp"
 #include "model/json_text.hpp"
 #include "net/http_client.hpp"

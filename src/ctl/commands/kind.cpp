@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/durations.hpp"
+#include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/local_zone.hpp"
-#include "ctl/member_listing.hpp"
+#include "ctl/asking/local_zone.hpp"
+#include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"

@@ -5,16 +5,16 @@
 #include <fmt/ostream.h>
 #include <functional>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/facts.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/local_zone.hpp"
-#include "ctl/member_listing.hpp"
-#include "ctl/roles.hpp"
+#include "ctl/asking/local_zone.hpp"
+#include "ctl/showing/member_listing.hpp"
+#include "ctl/reaching/roles.hpp"
 #include "ctl/routing/connection_strings.hpp"
 #include "ctl/tally.hpp"
-#include "ctl/watch.hpp"
+#include "ctl/showing/watch.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/version.hpp"

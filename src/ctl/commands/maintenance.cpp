@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/local_zone.hpp"
-#include "ctl/maintenance_note.hpp"
-#include "ctl/roles.hpp"
+#include "ctl/asking/local_zone.hpp"
+#include "ctl/configuring/maintenance_note.hpp"
+#include "ctl/reaching/roles.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
 #include "settings/dynamic.hpp"

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/config_write.hpp"
-#include "ctl/maintenance_note.hpp"
-#include "ctl/roster.hpp"
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/configuring/maintenance_note.hpp"
+#include "ctl/reaching/roster.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"

@@ -5,15 +5,15 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/input.hpp"
-#include "ctl/local_zone.hpp"
-#include "ctl/output.hpp"
-#include "ctl/roles.hpp"
-#include "ctl/statements.hpp"
-#include "ctl/watch.hpp"
+#include "ctl/asking/input.hpp"
+#include "ctl/asking/local_zone.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/reaching/roles.hpp"
+#include "ctl/reaching/statements.hpp"
+#include "ctl/showing/watch.hpp"
 #include "model/member_view.hpp"
 
 namespace matriarch::ctl {

@@ -5,13 +5,13 @@
 #include <map>
 #include <optional>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/durations.hpp"
+#include "ctl/asking/durations.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/member_events.hpp"
-#include "ctl/output.hpp"
-#include "ctl/selection.hpp"
+#include "ctl/reaching/member_events.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
 

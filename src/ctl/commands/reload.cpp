@@ -2,10 +2,10 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/member_events.hpp"
-#include "ctl/selection.hpp"
+#include "ctl/reaching/member_events.hpp"
+#include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"

@@ -1,10 +1,10 @@
 // remove: everything the store holds of a cluster.
 #include <fmt/format.h>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/member_listing.hpp"
+#include "ctl/showing/member_listing.hpp"
 #include "ctl/tally.hpp"
 
 namespace matriarch::ctl {

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <sstream>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/history_sources.hpp"
-#include "ctl/local_zone.hpp"
-#include "ctl/report_archive.hpp"
+#include "ctl/reaching/history_sources.hpp"
+#include "ctl/asking/local_zone.hpp"
+#include "ctl/showing/report_archive.hpp"
 #include "model/json_text.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"

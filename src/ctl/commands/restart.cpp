@@ -4,12 +4,12 @@
 #include <fmt/ostream.h>
 #include <random>
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/interrupt.hpp"
-#include "ctl/schedule_time.hpp"
-#include "ctl/selection.hpp"
+#include "ctl/asking/interrupt.hpp"
+#include "ctl/asking/schedule_time.hpp"
+#include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"

@@ -1,6 +1,6 @@
 // rotate-password: new passwords for the cluster's own database users.
-#include "ctl/durations.hpp"
-#include "ctl/input.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/asking/input.hpp"
 #include "ctl/operations/console.hpp"
 #include "setup/passwords.hpp"
 

@@ -9,9 +9,9 @@
 #include <sstream>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/config_write.hpp"
-#include "ctl/facts.hpp"
-#include "ctl/new_node.hpp"
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/reaching/facts.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "ctl/routing/members.hpp"
 #include "ctl/routing/pooler_setup.hpp"
 #include "ctl/routing/quoting.hpp"

@@ -1,6 +1,6 @@
 // rules: the tables, for people, documents and programs.
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "rules/describe.hpp"
 #include "rules/house.hpp"

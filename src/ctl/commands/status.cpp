@@ -4,14 +4,14 @@
 #include <set>
 
 #include "checks/times.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/durations.hpp"
-#include "ctl/member_events.hpp"
-#include "ctl/output.hpp"
-#include "ctl/screen.hpp"
-#include "ctl/status_report.hpp"
-#include "ctl/watch.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/reaching/member_events.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/showing/screen.hpp"
+#include "ctl/showing/status_report.hpp"
+#include "ctl/showing/watch.hpp"
 #include "model/quantity.hpp"
 
 namespace matriarch::ctl {

@@ -6,13 +6,13 @@
 #include <fmt/ostream.h>
 
 #include "checks/reach.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/ctl.hpp"
-#include "ctl/facts.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/history_sources.hpp"
-#include "ctl/roster.hpp"
+#include "ctl/reaching/history_sources.hpp"
+#include "ctl/reaching/roster.hpp"
 #include "ctl/tally.hpp"
 #include "net/http_url.hpp"
 

@@ -1,6 +1,6 @@
 // store move: takes the cluster to another store.
 #include "model/store_move.hpp"
-#include "ctl/new_node.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "ctl/operations/console.hpp"
 #include "settings/reader.hpp"
 #include "settings/store_section.hpp"

@@ -9,7 +9,7 @@
 #include <sstream>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/new_node.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "net/renewed_tls.hpp"
 #include "setup/certificates.hpp"
 #include "setup/machine.hpp"

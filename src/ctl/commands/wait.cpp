@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "checks/protection.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/durations.hpp"
-#include "ctl/facts.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/failure.hpp"
 #include "model/letter_case.hpp"
 #include "model/quantity.hpp"

@@ -6,11 +6,11 @@
 #include "checks/outlook.hpp"
 #include "checks/takeover_time.hpp"
 #include "checks/words.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/facts.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/member_calls.hpp"
+#include "ctl/reaching/member_calls.hpp"
 
 namespace matriarch::ctl {
 namespace {

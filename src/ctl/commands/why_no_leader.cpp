@@ -5,11 +5,11 @@
 
 #include "checks/reach.hpp"
 #include "checks/words.hpp"
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
-#include "ctl/output.hpp"
-#include "ctl/status_report.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/showing/status_report.hpp"
 
 namespace matriarch::ctl {
 namespace {

@@ -6,7 +6,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <random>
 
-#include "ctl/config_write.hpp"
+#include "ctl/configuring/config_write.hpp"
 #include "setup/node_file.hpp"
 
 namespace matriarch::ctl {

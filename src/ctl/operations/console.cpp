@@ -2,8 +2,8 @@
 
 #include "checks/judgement.hpp"
 #include "checks/operation.hpp"
-#include "ctl/actor.hpp"
-#include "ctl/interrupt.hpp"
+#include "ctl/reaching/actor.hpp"
+#include "ctl/asking/interrupt.hpp"
 
 namespace matriarch::ctl {
 namespace {

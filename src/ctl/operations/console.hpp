@@ -1,7 +1,7 @@
 // A command's part in a long operation: it has it checked, submits it, and shows how it goes on.
 #pragma once
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/operations/command_world.hpp"
 #include "ctl/tally.hpp"

@@ -2,7 +2,7 @@
 
 #include <boost/algorithm/string.hpp>
 
-#include "ctl/schedule_time.hpp"
+#include "ctl/asking/schedule_time.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 

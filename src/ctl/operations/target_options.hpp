@@ -1,7 +1,7 @@
 // Where a recovery is to lead, as the operator writes it.
 #pragma once
 
-#include "ctl/arguments.hpp"
+#include "ctl/asking/arguments.hpp"
 #include "model/time.hpp"
 #include "operations/model/backup_steps.hpp"
 

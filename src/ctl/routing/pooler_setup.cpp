@@ -7,7 +7,7 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <sstream>
 
-#include "ctl/new_node.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "net/renewed_tls.hpp"
 #include "setup/machine.hpp"
 #include "setup/node_file.hpp"

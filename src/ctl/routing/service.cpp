@@ -7,7 +7,7 @@
 
 #include <filesystem>
 
-#include "ctl/new_node.hpp"
+#include "ctl/nodes/new_node.hpp"
 #include "ctl/routing/members.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "setup/machine.hpp"

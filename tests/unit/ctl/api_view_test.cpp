@@ -1,4 +1,4 @@
-#include "ctl/api_view.hpp"
+#include "ctl/reaching/api_view.hpp"
 
 #include <gmock/gmock.h>
 

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/member_listing.hpp"
+#include "ctl/showing/member_listing.hpp"
 #include "unit/ctl/desk.hpp"
 
 namespace matriarch::ctl {

@@ -1,8 +1,8 @@
-#include "ctl/config_change.hpp"
+#include "ctl/configuring/config_change.hpp"
 
 #include <gtest/gtest.h>
 
-#include "ctl/unified_diff.hpp"
+#include "ctl/showing/unified_diff.hpp"
 #include "unit/ctl/sample.hpp"
 
 namespace matriarch::ctl {

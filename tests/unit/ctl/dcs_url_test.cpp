@@ -1,4 +1,4 @@
-#include "ctl/dcs_url.hpp"
+#include "ctl/reaching/dcs_url.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "ctl/event_text.hpp"
+#include "ctl/showing/event_text.hpp"
 
 #include "unit/document.hpp"
 

@@ -1,4 +1,4 @@
-#include "ctl/hba_rules.hpp"
+#include "ctl/configuring/hba_rules.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

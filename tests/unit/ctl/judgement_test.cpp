@@ -5,7 +5,7 @@
 #include "checks/unkept_slots.hpp"
 #include "checks/times.hpp"
 #include "checks/words.hpp"
-#include "ctl/status_report.hpp"
+#include "ctl/showing/status_report.hpp"
 #include "model/timestamp.hpp"
 #include "unit/ctl/desk.hpp"
 

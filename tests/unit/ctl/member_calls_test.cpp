@@ -1,5 +1,5 @@
 // Which members' certificates the command line believes: as patronictl.
-#include "ctl/member_calls.hpp"
+#include "ctl/reaching/member_calls.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "ctl/member_listing.hpp"
+#include "ctl/showing/member_listing.hpp"
 
 #include <gtest/gtest.h>
 

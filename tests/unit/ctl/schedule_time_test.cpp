@@ -1,11 +1,11 @@
-#include "ctl/schedule_time.hpp"
+#include "ctl/asking/schedule_time.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <ctime>
 
-#include "ctl/local_zone.hpp"
+#include "ctl/asking/local_zone.hpp"
 
 namespace matriarch::ctl {
 namespace {

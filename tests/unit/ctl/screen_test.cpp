@@ -1,4 +1,4 @@
-#include "ctl/screen.hpp"
+#include "ctl/showing/screen.hpp"
 
 #include <gtest/gtest.h>
 

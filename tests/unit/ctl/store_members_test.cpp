@@ -1,4 +1,4 @@
-#include "ctl/store_members.hpp"
+#include "ctl/reaching/store_members.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,10 +1,10 @@
-#include "ctl/table.hpp"
+#include "ctl/showing/table.hpp"
 
 #include <gtest/gtest.h>
 
-#include "ctl/output.hpp"
-#include "ctl/roles.hpp"
-#include "ctl/text_width.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/reaching/roles.hpp"
+#include "ctl/showing/text_width.hpp"
 #include "unit/ctl/sample.hpp"
 
 namespace matriarch::ctl {

@@ -1,0 +1,128 @@
+#include "ctl/configuring/config_write.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include "ctl/configuring/config_change.hpp"
+#include "ctl/failure.hpp"
+#include "ctl/configuring/hba_warning.hpp"
+#include "model/authorship.hpp"
+#include "model/json_text.hpp"
+#include "settings/dynamic.hpp"
+#include "settings/restart_needs.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+
+constexpr const char* kConcurrentChange = "Config modification aborted due to concurrent changes";
+
+settings::TimingLimits limits_in(Context& context, const model::Cluster& cluster) {
+  // Which store stands behind a member is not known here: that member judges the times.
+  const auto kind = context.asks_member() ? model::StoreKind::kEmbedded : context.settings().store_kind();
+  return settings::limits_of(kind,
+                             context.asks_member() ? model::Neighbours::kMatriarch : model::neighbours_in(cluster));
+}
+
+model::ConfigKey config_key_of(const model::Cluster& cluster) {
+  return cluster.config.value_or(model::ConfigKey());
+}
+
+void warn_of_doubts(Context& context, const model::Cluster& cluster, const json::object& wanted) {
+  const auto accepted = settings::accept_dynamic(wanted, limits_in(context, cluster));
+  if (!accepted) return;
+  for (const auto* complaints : {&accepted->warnings, &accepted->fallbacks}) {
+    for (const auto& complaint : *complaints)
+      fmt::print(context.streams().err, "Warning: {}\n", settings::to_sentence(complaint));
+  }
+}
+
+// Patroni and earlier versions do not know the condition: for them the look before it must do.
+void write_through_member(Context& context, const std::string& cluster_name, const json::object& old,
+                          const json::object& wanted) {
+  if (config_key_of(*context.read(cluster_name)).document != old) throw Failure{kConcurrentChange};
+  const auto answer = context.call({.api_url = context.api_url(),
+                                    .method = "PUT",
+                                    .endpoint = "config?replaces=" + model::checksum_of(old),
+                                    .body = model::write_json(wanted),
+                                    .timeout = std::chrono::seconds(40)});
+  if (!answer) throw Failure{fmt::format("{}: `show-config` tells whether the change was made", describe(answer))};
+  if (answer->status == 409) throw Failure{kConcurrentChange};
+  const char* hint = answer->status == 401 ? "\nOr name an admin in PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD" : "";
+  if (answer->status != 200) throw Failure{fmt::format("Config modification aborted: {}{}", describe(answer), hint)};
+}
+
+// The store has no place for an author. One member is told, and the others learn it from that one.
+void own_up(Context& context, const model::Cluster& cluster, const json::object& written) {
+  const std::string body = model::write_json(json::object{{"mark", model::mark_of(written)}});
+  std::string why;
+  for (const auto* member : leader_first(cluster)) {
+    if (!member->data.contains("matriarch_version")) continue;
+    const auto answer = context.call({.api_url = member->api_url,
+                                      .method = "POST",
+                                      .endpoint = "matriarch/history/author",
+                                      .body = body,
+                                      .timeout = kProbe});
+    if (answer && answer->status == 200) return;
+    if (!answer || answer->status != 501) why = fmt::format("{}: {}", member->name, describe(answer));
+  }
+  if (!why.empty() && context.strict())
+    fmt::print(context.streams().err, "Warning: `config history` will not name you as the author: {}\n", why);
+}
+
+}  // namespace
+
+std::string reasons_against(Context& context, const model::Cluster& cluster, const json::object& wanted) {
+  if (!context.strict()) return {};
+  std::vector<std::string> reasons;
+  for (const auto& complaint : settings::refuse_change(config_key_of(cluster).document, wanted,
+                                                       limits_in(context, cluster), context.settings().lock_commands))
+    reasons.push_back(settings::to_sentence(complaint));
+  return fmt::format("{}", fmt::join(reasons, "\n"));
+}
+
+void review_change(Context& context, Tally& tally, const std::string& cluster_name, const model::Cluster& cluster,
+                   const json::object& wanted) {
+  if (!can_be_stored(wanted))
+    throw Failure{fmt::format("The configuration is too large, or has more than {} levels\nNothing was changed",
+                              model::kMaxJsonDepth)};
+  if (const auto wrong = reasons_against(context, cluster, wanted); !wrong.empty())
+    throw Failure{wrong + "\nNothing was changed"};
+  if (!context.strict()) return;
+  warn_of_doubts(context, cluster, wanted);
+  if (auto locked_out = warn_of_lock_out(context, cluster, wanted); !locked_out.empty())
+    tally.details["locks_out"] = std::move(locked_out);
+  std::vector<std::string> told;
+  json::array names;
+  for (const auto& [name, condition] : settings::restart_needs(config_key_of(cluster).document, wanted)) {
+    told.push_back(condition.empty() ? name : fmt::format("{} ({})", name, condition));
+    names.emplace_back(name);
+  }
+  if (told.empty()) return;
+  tally.details["needs_restart"] = std::move(names);
+  fmt::print(context.out(),
+             "PostgreSQL needs a restart for {}. If `status` then shows it as pending: {} rolling-restart {}\n",
+             fmt::join(told, ", "), context.invocation(), cluster_name);
+}
+
+void write_configuration(Context& context, const std::string& cluster_name, const model::Cluster& cluster,
+                         const json::object& wanted) {
+  const model::ConfigKey old = config_key_of(cluster);
+  const json::object ordered = in_old_order(wanted, old.document);
+  if (context.asks_member()) return write_through_member(context, cluster_name, old.document, ordered);
+  const auto write_over = [&](model::Revision revision) {
+    return context.wait(context.store(cluster_name).write_config(ordered, revision, context.store_timeout()));
+  };
+  auto written = write_over(old.revision);
+  // In Kubernetes the revision also moves with the roster and the history.
+  if (!written && written.error().failure == ports::StoreFailure::kConflict) {
+    const model::ConfigKey now = config_key_of(*context.read(cluster_name));
+    if (now.revision != old.revision && now.document == old.document) written = write_over(now.revision);
+  }
+  if (written) return own_up(context, cluster, ordered);
+  if (written.error().failure == ports::StoreFailure::kConflict) throw Failure{kConcurrentChange};
+  throw Failure{fmt::format("Config modification aborted: {}", said_plainly(context.settings(), written.error().what))};
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,156 @@
+#include "ctl/configuring/hba_lists.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/json_text.hpp"
+#include "model/member_view.hpp"
+#include "model/secrets.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+
+// `otherwise` for what is missing, or something else.
+template <typename T>
+T hba_part(const json::object& object, std::string_view key, T otherwise = {}) {
+  const auto* value = object.if_contains(key);
+  if (value == nullptr) return otherwise;
+  auto read = json::try_value_to<T>(*value);
+  return read ? std::move(*read) : otherwise;
+}
+
+std::optional<HbaList> shared_hba_list(const ClusterHba& hba, const std::string& key) {
+  const auto section = hba_part<json::object>(hba.shared, "postgresql");
+  if (!section.contains(key)) return std::nullopt;
+  return HbaList{.key = key, .lines = hba_part<HbaLines>(section, key)};
+}
+
+std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& member, const std::string& key) {
+  const json::object& told = hba.members.at(member);
+  const auto own = hba_part<json::object>(hba_part<json::object>(told, "lists"), key);
+  if (own.empty()) return shared_hba_list(hba, key);
+  const std::string closed = model::text_at(told, "obstacle");
+  HbaList list{.owner = member,
+               .key = key,
+               .file = model::text_at(own, "file"),
+               .obstacle = closed.empty() ? model::text_at(own, "obstacle") : closed,
+               .lines = hba_part<HbaLines>(own, "lines")};
+  const auto places = hba_part<std::vector<std::vector<std::size_t>>>(own, "found");
+  for (std::size_t i = 0; i < std::min(places.size(), hba.sought.size()); ++i) list.found[hba.sought[i]] = places[i];
+  return list;
+}
+
+// As postgres/configure.cpp chooses.
+HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool leads) {
+  const char* of_leader = model::modes_of(hba.shared).standby_cluster ? "pg_hba_standby_leader" : "pg_hba_primary";
+  auto list = hba_list_of(hba, member, leads ? of_leader : "pg_hba_replica");
+  if (!list) list = hba_list_of(hba, member, "pg_hba");
+  if (!list || list->lines.empty() || hba_part<bool>(hba.members.at(member), "has_hba_file"))
+    list = hba_list_of(hba, member, kHbaFile);
+  return list.value_or(HbaList{.owner = member, .key = kHbaFile});
+}
+
+HbaLogin hba_login(const json::object& needed, const json::object& server, bool is_its_own) {
+  const std::string sslmode = model::text_at(needed, "sslmode"), system_user = model::text_at(server, "system_user");
+  const std::string user = model::text_at(needed, "user");
+  return {.user = user.empty() ? system_user : user,
+          .database = model::text_at(needed, "database"),
+          .address = model::text_at(needed, "address"),
+          .system_user = system_user,
+          .may_use_tls = sslmode != "disable" && hba_part(server, "takes_tls", true),
+          .may_be_plain = sslmode != "require" && !sslmode.starts_with("verify"),
+          .has_password = hba_part<bool>(needed, "has_password"),
+          .has_md5_verifier = std::ranges::count(hba_part<std::vector<std::string>>(server, "md5_users"), user) > 0,
+          .has_certificate = hba_part<bool>(needed, "has_certificate"),
+          .is_from_same_host = is_its_own};
+}
+
+// The same trouble at several servers is said once.
+struct HbaTrouble {
+  bool is_unsure = false;
+  std::string what, why;
+  auto operator<=>(const HbaTrouble&) const = default;
+};
+
+std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& after, const std::string& server,
+                                    bool leads) {
+  const json::object& told = after.members.at(server);
+  const auto old_rules = parse_hba(list_in_force(before, server, leads).lines, hba_part<int>(told, "version"));
+  const auto rules = parse_hba(list_in_force(after, server, leads).lines, hba_part<int>(told, "version"));
+  std::vector<HbaTrouble> troubles;
+  for (const auto& rule : rules) {
+    if (!rule.mistake.empty() && std::ranges::count(old_rules, rule.text, &HbaRule::text) == 0)
+      troubles.push_back({.what = "would be refused, and keep PostgreSQL from starting",
+                          .why = fmt::format("{}, in '{}'", rule.mistake, rule.text)});
+  }
+  for (const auto& [client, of_client] : after.members) {
+    for (const auto& needed : hba_part<std::vector<json::object>>(of_client, "logins")) {
+      const std::string purpose = model::text_at(needed, "purpose");
+      if (model::text_at(needed, "to") != server || (purpose == "rewind" && !leads)) continue;
+      const HbaLogin login = hba_login(needed, told, client == server);
+      const HbaVerdict was = judge_login(old_rules, login), is = judge_login(rules, login);
+      if (is == was || is.kind == HbaVerdict::kAdmitted || was.kind == HbaVerdict::kRefused) continue;
+      const bool is_unsure = is.kind == HbaVerdict::kUnsure;
+      const std::string from = login.address == "local" ? "the Unix socket"
+                               : login.address.empty()  ? client
+                                                        : login.address;
+      troubles.push_back(
+          {is_unsure,
+           fmt::format("{} lock out {} (user {} from {})", is_unsure ? "may" : "would", purpose, login.user, from),
+           is.why});
+    }
+  }
+  return troubles;
+}
+
+}  // namespace
+
+std::string HbaList::place() const {
+  if (owner.empty()) return fmt::format("postgresql.{} of the shared configuration", key);
+  return fmt::format("{}{} on {}", key == kHbaFile ? "" : "postgresql." + key + " in ", file, owner);
+}
+
+std::vector<HbaList> hba_lists(const ClusterHba& hba) {
+  std::vector<HbaList> lists;
+  for (const char* key : {"pg_hba", "pg_hba_primary", "pg_hba_replica", "pg_hba_standby_leader"}) {
+    if (auto list = shared_hba_list(hba, key); list && !list->lines.empty()) lists.push_back(std::move(*list));
+  }
+  for (const auto& [member, told] : hba.members) {
+    for (const bool leads : {true, false}) {
+      const HbaList list = list_in_force(hba, member, leads);
+      const auto known = std::ranges::find(lists, list.place(), &HbaList::place);
+      (known == lists.end() ? lists.emplace_back(list) : *known).used_by.insert(member);
+    }
+  }
+  return lists;
+}
+
+std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member) {
+  return hba_list_of(hba, member, kHbaFile);
+}
+
+void replace_list(ClusterHba& hba, const HbaList& list) {
+  json::value& lines = list.owner.empty() ? hba.shared.at("postgresql").at(list.key)
+                                          : hba.members.at(list.owner).at("lists").at(list.key).at("lines");
+  lines = json::value_from(list.lines);
+}
+
+std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after) {
+  std::map<HbaTrouble, std::set<std::string>> servers;
+  for (const auto& [server, told] : after.members) {
+    for (const bool leads : {true, false}) {
+      for (const auto& trouble : troubles_at(before, after, server, leads)) servers[trouble].insert(server);
+    }
+  }
+  std::vector<LockOut> found;
+  found.reserve(servers.size());
+  for (const auto& [trouble, names] : servers)
+    found.push_back({!trouble.is_unsure, fmt::format("pg_hba of {} {}: {}", fmt::join(names, ", "), trouble.what,
+                                                     model::without_secrets(trouble.why))});
+  return found;
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,45 @@
+// Which lines of pg_hba each member goes by, and whom other lines would lock out. Pure.
+#pragma once
+
+#include <boost/json.hpp>
+#include <map>
+#include <set>
+
+#include "ctl/configuring/hba_rules.hpp"
+
+namespace matriarch::ctl {
+
+inline constexpr const char* kHbaFile = "pg_hba.conf";
+
+struct ClusterHba {
+  boost::json::object shared;                          // the dynamic configuration
+  std::map<std::string, boost::json::object> members;  // what they told (main/logins.cpp)
+  HbaLines sought = {};                                // the lines that they were asked to find
+};
+
+struct HbaList {
+  std::string owner;  // the member whose file it stands in; empty: it is shared
+  std::string key;    // "pg_hba", "pg_hba_replica", ..., or kHbaFile
+  std::string file;
+  std::string obstacle;  // why that is not ours to write
+  HbaLines lines;
+  std::set<std::string> used_by;
+  std::map<std::string, std::vector<std::size_t>> found;  // where its owner, who sees the secrets, has the sought lines
+  std::string place() const;                              // for people
+};
+
+// The shared lists first, used or not; then those of members that are in use.
+std::vector<HbaList> hba_lists(const ClusterHba& hba);
+void replace_list(ClusterHba& hba, const HbaList& list);
+
+// The file that this member has written for its server.
+std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member);
+
+struct LockOut {
+  bool is_certain = false;
+  std::string text;
+};
+// What `after` makes worse, whichever member leads. A line that PostgreSQL refuses is among it: no server would start.
+std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,117 @@
+#include "ctl/configuring/hba_trial.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/failure.hpp"
+#include "ctl/configuring/member_logins.hpp"
+#include "ctl/showing/output.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+
+// Null for a server that does not run, and an earlier version.
+const json::array* refused_by(const ClusterHba& hba, const std::string& member) {
+  const auto told = hba.members.find(member);
+  const auto* refused = told != hba.members.end() ? told->second.if_contains("refused") : nullptr;
+  return refused != nullptr ? refused->if_array() : nullptr;
+}
+
+bool has_line_in_file(const ClusterHba& hba, const std::string& member) {
+  const auto file = hba_file_of(hba, member);
+  return file && std::ranges::any_of(file->found, [](const auto& line) { return !line.second.empty(); });
+}
+
+// A list for one role is in force on some members only.
+bool will_get_line(const ClusterHba& hba, const std::string& member) {
+  return std::ranges::any_of(hba_lists(hba), [&](const HbaList& list) {
+    const auto has = [&](const std::string& line) {
+      return std::ranges::count(list.lines, line) > 0 || (list.found.contains(line) && !list.found.at(line).empty());
+    };
+    return list.used_by.contains(member) && std::ranges::any_of(hba.sought, has);
+  });
+}
+
+HbaLines shared_lines_of(const json::object& document) {
+  HbaLines lines;
+  for (const auto& list : hba_lists({.shared = document}))
+    lines.insert(lines.end(), list.lines.begin(), list.lines.end());
+  return lines;
+}
+
+}  // namespace
+
+HbaTrial::HbaTrial(Context& context, const model::Cluster& cluster, HbaLines added)
+    : context_(context), cluster_(cluster), added_(std::move(added)), before_(added_.empty() ? ClusterHba() : ask()) {}
+
+ClusterHba HbaTrial::ask() const {
+  return {.members = ask_about_logins(context_, cluster_, "hba", added_).told, .sought = added_};
+}
+
+std::string HbaTrial::refusals(const std::string& cluster_name) const {
+  constexpr int kLooks = 25;
+  constexpr model::Milliseconds kBetweenLooks{200};
+  std::set<std::string> judges;
+  for (const auto& [member, told] : before_.members) {
+    if (refused_by(before_, member) != nullptr) judges.insert(member);
+  }
+  for (const auto& [name, member] : cluster_.members) {
+    if (!added_.empty() && !judges.contains(name.text))
+      fmt::print(context_.streams().err,
+                 "Warning: PostgreSQL on {} could not be asked whether it takes the new lines\n", name.text);
+  }
+  if (judges.empty()) return {};
+  const auto shared = context_.read(cluster_name)->config.value_or(model::ConfigKey()).document;
+  const auto give_up_at = std::chrono::steady_clock::now() + kLooks * kBetweenLooks;
+  for (int look = 0; !judges.empty() && look < kLooks && std::chrono::steady_clock::now() < give_up_at; ++look) {
+    if (look > 0) context_.sleep_for(kBetweenLooks);
+    ClusterHba now = ask();
+    now.shared = shared;
+    for (const std::string& member : judges) {
+      const json::array *was = refused_by(before_, member), *is = refused_by(now, member);
+      if (is == nullptr || is->size() <= was->size()) continue;
+      const auto news = std::ranges::find_if(*is, [&](const auto& why) { return std::ranges::count(*was, why) == 0; });
+      return fmt::format("PostgreSQL on {} refuses the new pg_hba.conf: {}", member,
+                         cell_text(news != is->end() ? *news : is->back()));
+    }
+    std::erase_if(judges, [&](const std::string& member) {
+      return refused_by(now, member) != nullptr && (has_line_in_file(now, member) || !will_get_line(now, member));
+    });
+  }
+  if (!judges.empty())
+    fmt::print(context_.streams().err,
+               "Warning: not in the pg_hba.conf of {} yet, so not judged there: see `status` later\n",
+               fmt::join(judges, ", "));
+  return {};
+}
+
+void take_configuration_back(Context& context, const std::string& cluster_name, const model::Cluster& before,
+                             const json::object& written) {
+  const auto now = context.read(cluster_name);
+  if (!before.config || !now->config || now->config->document == before.config->document) return;
+  if (now->config->document != written)
+    throw Failure{
+        "PostgreSQL refuses the new pg_hba.conf, and somebody has changed the configuration since: take the line out "
+        "yourself, before any restart"};
+  write_configuration(context, cluster_name, *now, before.config->document);
+}
+
+void write_tried_configuration(Context& context, const std::string& cluster_name, const model::Cluster& cluster,
+                               const json::object& wanted) {
+  HbaLines added = context.strict() && cluster.config ? shared_lines_of(wanted) : HbaLines();
+  for (const auto& line : added.empty() ? HbaLines() : shared_lines_of(cluster.config->document))
+    std::erase(added, line);
+  const HbaTrial trial(context, cluster, added);
+  write_configuration(context, cluster_name, cluster, wanted);
+  const std::string refusals = trial.refusals(cluster_name);
+  if (refusals.empty()) return;
+  take_configuration_back(context, cluster_name, cluster, wanted);
+  throw Failure{refusals + "\nThe whole change was taken back"};
+}
+
+}  // namespace matriarch::ctl

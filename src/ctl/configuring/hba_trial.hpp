@@ -1,0 +1,35 @@
+// PostgreSQL's own verdict on new lines of pg_hba. It judges only the file that is in place, and keeps its old rules if
+// it refuses that: so the change is made, judged, and taken back before a server has to start with it.
+#pragma once
+
+#include "ctl/context.hpp"
+#include "ctl/configuring/hba_lists.hpp"
+
+namespace matriarch::ctl {
+
+class HbaTrial {
+ public:
+  // Before the change.
+  HbaTrial(Context& context, const model::Cluster& cluster, HbaLines added);
+
+  // After it. Waits until the members have a new line in their files; returns what servers refuse and did not before,
+  // or nothing.
+  std::string refusals(const std::string& cluster_name) const;
+
+ private:
+  ClusterHba ask() const;
+
+  Context& context_;
+  const model::Cluster& cluster_;
+  HbaLines added_;
+  ClusterHba before_;
+};
+
+// write_configuration, with that trial where it adds lines of pg_hba. Throws Failure.
+void write_tried_configuration(Context& context, const std::string& cluster_name, const model::Cluster& cluster,
+                               const boost::json::object& wanted);
+// Puts the configuration of `before` in place of `written`, unless somebody has changed that since. Throws Failure.
+void take_configuration_back(Context& context, const std::string& cluster_name, const model::Cluster& before,
+                             const boost::json::object& written);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,187 @@
+#include "ctl/nodes/first_repository.hpp"
+
+#include <fmt/ostream.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <filesystem>
+
+#include "ctl/commands/commands.hpp"
+#include "ctl/operations/command_world.hpp"
+#include "model/json_merge.hpp"
+#include "model/json_text.hpp"
+#include "model/quantity.hpp"
+#include "operations/tables/kinds.hpp"
+#include "settings/reader.hpp"
+#include "setup/layout.hpp"
+#include "setup/machine.hpp"
+#include "system/file.hpp"
+#include "system/process.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+using model::text_at;
+
+std::string last_line_in(const system::Fd& file) {
+  std::string end(1024, '\0');
+  const off_t from = std::max<off_t>(0, ::lseek(file.get(), 0, SEEK_END) - std::ssize(end));
+  end.resize(static_cast<std::size_t>(std::max<ssize_t>(0, ::pread(file.get(), end.data(), end.size(), from))));
+  end.erase(end.find_last_not_of('\n') + 1);
+  return end.substr(end.rfind('\n') + 1);
+}
+
+void patch_shared_configuration(json::object& configuration, const json::object& parameters,
+                                const json::object& more = {}) {
+  json::object& dynamic = configuration.at("bootstrap").at("dcs").as_object();
+  model::merge_patch(dynamic, {{"postgresql", json::object{{"parameters", parameters}}}});
+  model::merge_patch(dynamic, more);
+}
+
+// What the cluster had raised above a new one's: its applications and prepared transactions need that room.
+json::object raised_parameters(const json::object& of_data) {
+  json::object parameters;
+  for (const auto& [line, usual] : {std::pair("max_connections", 100),
+                                    {"max_worker_processes", 8},
+                                    {"max_wal_senders", 10},
+                                    {"max_prepared_xacts", 0},
+                                    {"max_locks_per_xact", 64}}) {
+    if (const auto value = model::parse_integer(text_at(of_data, line)); value > usual)
+      parameters[boost::replace_all_copy(std::string(line), "xact", "transaction")] = *value;
+  }
+  if (text_at(of_data, "wal_level") == "logical") parameters["wal_level"] = "logical";
+  if (text_at(of_data, "track_commit_timestamp") == "on") parameters["track_commit_timestamp"] = "on";
+  return parameters;
+}
+
+}  // namespace
+
+FirstRepository::FirstRepository(Context& context, setup::BackupConfiguration configuration)
+    : context_(context), stanza_(configuration.stanza), directory_("/run/matriarch-create-" + random_id()) {
+  configuration.server = {{"pg1-path", directory_}};
+  value_of(setup::write_for_service(directory_ + "/pgbackrest.conf", value_of(setup::text_of(configuration))));
+}
+
+FirstRepository::~FirstRepository() {
+  std::error_code goes_at_the_next_boot;
+  fs::remove_all(directory_, goes_at_the_next_boot);
+}
+
+// In a process of PostgreSQL's user, for as long as it takes.
+json::object FirstRepository::run(const std::string& step, const setup::Place& place) const {
+  auto variables = context_.environment();
+  variables.erase("TMPDIR");  // may be root's alone
+  variables["PGBACKREST_CONFIG"] = directory_ + "/pgbackrest.conf";
+  Words environment;
+  for (const auto& [name, value] : variables) environment.push_back(fmt::format("{}={}", name, value));
+  const system::Fd output(::memfd_create("output", MFD_CLOEXEC)), progress(::memfd_create("progress", MFD_CLOEXEC));
+  const auto child =
+      system::spawn({.argv = {"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups",
+                              fs::read_symlink("/proc/self/exe"), "first-node", "--step=" + step, "--stanza=" + stanza_,
+                              "--datadir=" + place.data_dir, "--bindir=" + place.bin_dir, "--superuser=postgres",
+                              "--rundir=" + directory_, "--arguments=" + json::serialize(aim_)},
+                     .environment = environment,
+                     .working_directory = "/",
+                     .redirections = {{1, output.get()}, {2, progress.get()}}});
+  if (!child) throw Failure{child.error().message()};
+  for (std::string told; !system::wait_for_end(child->pidfd, std::chrono::seconds(3)).value_or(true);) {
+    if (const std::string line = last_line_in(progress); std::exchange(told, line) != line)
+      (context_.progress() << "    " << line << '\n').flush();
+  }
+  const auto ended = system::try_reap(child->pidfd);
+  const auto news =
+      model::read_json(system::read_file(fmt::format("/proc/self/fd/{}", output.get()), 1U << 24U).value_or(""));
+  if (!news || !news->is_object())
+    throw Failure{fmt::format("the step {} {}: {}", step, ended && *ended ? system::describe(**ended) : "has ended",
+                              last_line_in(progress))};
+  if (news->get_object().contains("failure")) throw Failure{text_at(news->get_object(), "failure")};
+  return news->at("result").as_object();
+}
+
+void FirstRepository::require_unused(const setup::Place& place) {
+  if (!run("look", place).empty())
+    throw Failure{fmt::format(
+        "the repository has backups of another cluster {}: choose another place or --stanza, or --from-backup",
+        stanza_)};
+}
+
+void FirstRepository::choose_system(const json::object& target, bool is_drill, setup::Place& place) {
+  aim_ = target;
+  aim_["is_drill"] = is_drill;
+  const json::object system = run("look", {});
+  if (system.empty())
+    throw Failure{fmt::format(
+        "the repository has no backup of a cluster {}: if its name there was another, give that as --stanza", stanza_)};
+  aim_.insert(system.begin(), system.end());
+  const int version = static_cast<int>(model::parse_integer(text_at(system, "version")).value_or(0));
+  if (place.bin_dir.empty()) place.bin_dir = setup::programs_of(version).value_or("");
+  if (place.bin_dir.empty() || major_version_of(place) != version)
+    throw Failure{fmt::format("the backup is of PostgreSQL {}: {}, or name its programs with --bin-dir", version,
+                              setup::how_to_install(version))};
+}
+
+// This host does not have their certificate authority, and asks nothing secret.
+void FirstRepository::require_silence() const {
+  const auto calls = make_member_calls(context_.io().get_executor(), {}, true);
+  for (const std::string& url : json::value_to<Words>(aim_.at("members"))) {
+    const auto answer =
+        context_.wait(calls->call({.api_url = url, .endpoint = "patroni", .timeout = std::chrono::seconds(2)}));
+    const auto status = answer ? model::read_json(answer->body) : std::nullopt;
+    if (!status || !status->is_object() ||
+        text_at(status->get_object(), "database_system_identifier") != text_at(aim_, "system_id"))
+      continue;
+    throw Failure{
+        fmt::format("a member of that cluster still answers, at {}, and two clusters must not write to one repository. "
+                    "For a trial, add --drill. Otherwise stop all its members for good",
+                    url)};
+  }
+}
+
+void FirstRepository::plan(const setup::Place& place) {
+  const bool is_drill = aim_.at("is_drill") == true;
+  if (!is_drill) require_silence();
+  for (const auto& [key, value] : run("plan", place)) aim_[key] = value;
+  fmt::print(context_.progress(), "The data is that of {}. {}\n",
+             operations::target_text(operations::decode<operations::RecoveryTarget>(aim_)),
+             text_at(aim_.at("plan").as_object(), "says"));
+  if (const std::string later = text_at(aim_, "upgraded_to"); !later.empty())
+    fmt::print(context_.progress(),
+               "That is before the cluster went to PostgreSQL {}: nothing of the time after that is recovered.\n",
+               later);
+  fmt::print(
+      context_.progress(),
+      "Replication slots and the rows of unlogged tables are lost. The shared configuration, pg_hba and the "
+      "passwords of postgres, replicator and rewinder are new; "
+      "the shared configuration of then will be in {}/{}.\n{}\n",
+      place.data_dir, setup::kFormerConfiguration,
+      is_drill ? "This is a drill: it archives nothing, and runs no subscription and no job of pg_cron."
+               : "Its subscriptions are disabled. It takes the repository over: the old cluster must never run again.");
+}
+
+void FirstRepository::recover(const setup::Place& place, json::object& configuration) {
+  json::object recovered;
+  if (const std::string failure = failure_in([&] { recovered = run("recover", place); }); !failure.empty())
+    throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
+                              place.data_dir, setup::kRecoveredData)};
+  patch_shared_configuration(configuration, raised_parameters(recovered.at("settings").as_object()));
+  patch_shared_configuration(configuration, recovered.at("parameters").as_object());
+  for (const std::string& warning : json::value_to<Words>(recovered.at("warnings")))
+    fmt::print(context_.progress(), "Warning: {}.\n", warning);
+}
+
+void begin_from_backup(json::object& configuration, const setup::Place& place, const std::string& stanza,
+                       bool is_drill) {
+  json::object& bootstrap = configuration.at("bootstrap").as_object();
+  bootstrap.erase("initdb");
+  bootstrap["method"] = "from_backup";
+  bootstrap["from_backup"] =
+      json::object{{"command", "matriarch first-node"}, {"step", "adopt"}, {"bindir", place.bin_dir}};
+  if (is_drill)
+    patch_shared_configuration(configuration, {{"archive_mode", "off"}, {"max_logical_replication_workers", 0}},
+                               {{"matriarch", json::object{{"backup", json::object{{"drill_of", stanza}}}}}});
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,40 @@
+// `create` with a repository: a look at it before anything is written, and the recovery of --from-backup.
+#pragma once
+
+#include "ctl/nodes/new_node.hpp"
+#include "setup/backup_repository.hpp"
+
+namespace matriarch::ctl {
+
+// Everything throws Failure. The repository is reached by a file of its own, which goes with this object.
+class FirstRepository {
+ public:
+  FirstRepository(Context& context, setup::BackupConfiguration configuration);
+  FirstRepository(const FirstRepository&) = delete;
+  FirstRepository& operator=(const FirstRepository&) = delete;
+  ~FirstRepository();
+
+  // For a new cluster.
+  void require_unused(const setup::Place& place);
+
+  // Finds the system that `target` lies in, and programs for it unless the place has some.
+  void choose_system(const boost::json::object& target, bool is_drill, setup::Place& place);
+  // Says backup, timeline and end. Unless it is a drill, no former member may answer.
+  void plan(const setup::Place& place);
+  // Leaves the data where the bootstrap takes it, and fits the first node's file to it.
+  void recover(const setup::Place& place, boost::json::object& configuration);
+
+ private:
+  boost::json::object run(const std::string& step, const setup::Place& place) const;
+  void require_silence() const;
+
+  Context& context_;
+  std::string stanza_, directory_;
+  boost::json::object aim_;
+};
+
+// The first node's file, which begins with the recovered data instead of initdb.
+void begin_from_backup(boost::json::object& configuration, const setup::Place& place, const std::string& stanza,
+                       bool is_drill);
+
+}  // namespace matriarch::ctl

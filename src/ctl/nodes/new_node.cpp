@@ -1,0 +1,278 @@
+#include "ctl/nodes/new_node.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "ctl/reaching/member_events.hpp"
+#include "model/json_text.hpp"
+#include "model/member_view.hpp"
+#include "model/visible_text.hpp"
+#include "settings/values.hpp"
+#include "settings/yaml.hpp"
+#include "setup/machine.hpp"
+#include "setup/slips.hpp"
+#include "setup/sorted_entries.hpp"
+#include "setup/tls_names.hpp"
+#include "setup/virtual_ip.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace fs = std::filesystem;
+using namespace std::chrono_literals;
+
+constexpr auto kBetweenLooks = 200ms;
+constexpr auto kUntilAnswer = 15s;  // of a service that was started
+constexpr auto kUntilProgress = 60s;
+constexpr const char* kWitnessUnit =
+    "[Service]\nType=exec\nExecStart=\nExecStart=/usr/bin/matriarch witness /etc/matriarch/%i.yml\n";
+
+// systemd.syntax(7)
+std::string unit_word(const fs::path& path) {
+  std::string word = "\"";
+  for (const char c : path.string()) {
+    if (c == '"' || c == '\\' || c == '%') word += c == '%' ? '%' : '\\';
+    word += c;
+  }
+  return word + '"';
+}
+
+// systemd follows no links. A server that is taken over may have them for its WAL and tablespaces.
+std::string disks_unit(const fs::path& data_dir) {
+  std::error_code error;
+  auto places = setup::sorted_entries(data_dir / "pg_tblspc");
+  places.insert(places.end(), {data_dir, data_dir / "pg_wal"});
+  std::set<std::string> words{unit_word(data_dir)};
+  for (const auto& place : places) {
+    if (const auto real = fs::canonical(place, error); !error) words.insert(unit_word(real));
+  }
+  std::string unit = fmt::format("[Unit]\nRequiresMountsFor={}\n", fmt::join(words, " "));
+  // Read-only by ProtectSystem=, and the home of /usr/local/pgsql/data.
+  if (data_dir.string().starts_with("/usr/"))
+    unit += fmt::format("[Service]\nReadWritePaths={}\n", unit_word(data_dir.parent_path()));
+  return unit;
+}
+
+std::optional<std::string> existing_node(const setup::Files& files) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(fs::path(files.configuration).parent_path(), error)) {
+    if (entry.path().extension() == ".yml" || entry.path().extension() == ".yaml") return entry.path();
+  }
+  return std::nullopt;
+}
+
+boost::json::object section_in(const boost::json::object& object, std::string_view name) {
+  const auto* value = object.if_contains(name);
+  return value != nullptr && value->is_object() ? value->get_object() : boost::json::object();
+}
+
+std::string describe_step(const boost::json::object& status) {
+  const std::string state = model::text_at(status, "state"), role = model::text_at(status, "role");
+  const std::string replication = model::text_at(status, "replication_state");
+  if (state == "running" && !replication.empty()) return fmt::format("{}, {}", role, replication);
+  if (state == "stopped") return "looking for the cluster";
+  if (role == "demoted") return "PostgreSQL runs";
+  return state == "running" ? role + ", running" : state;
+}
+
+}  // namespace
+
+std::string address_of_this_host(const std::optional<std::string>& given) {
+  const auto own = setup::own_addresses();
+  if (!given && own.empty()) throw Failure{"this host has no address that others could use: name one with --address"};
+  if (!given) return own.front();
+  std::string host(settings::trimmed(*given));
+  const bool is_name = setup::is_host(host) && !setup::is_ip_address(host);
+  if (is_name ? setup::resolves(host) : std::find(own.begin(), own.end(), host) != own.end()) return host;
+  throw Failure{fmt::format("--address {} {}is no address of this host, which has {}", host,
+                            is_name ? "does not resolve, and " : "", fmt::join(own, ", "))};
+}
+
+void NodeOptions::add_to(Arguments& arguments) {
+  arguments.option("--name", name, "Name of the new member [default: that of this host]")
+      .option("--site", site, "The data centre or zone of this host")
+      .option("--address", address, "Where the other hosts reach this one [default: of the interface that leads out]")
+      .option("--port", port, "Port of PostgreSQL [default: 5432, or that of the node that is joined]", "INTEGER")
+      .option("--data-dir", data_dir, "Where PostgreSQL keeps its data", "DIRECTORY")
+      .option("--bin-dir", bin_dir, "PostgreSQL's programs [default: the newest that are installed]", "DIRECTORY")
+      .option("--tls-name", tls_names, "Another name or address for certificates, such as a router's; may be repeated")
+      .flag("--no-start", no_start, "Write the files and start nothing")
+      .flag("--dry-run", dry_run, "Show the configuration and change nothing")
+      .flag("--json", as_json, "Print one JSON document");
+}
+
+setup::Place NodeOptions::place(const Arguments& arguments) const {
+  if (site && (site->empty() || *site != model::on_one_line(*site))) arguments.fail("--site wants a name on one line.");
+  const auto valid = [&](const char* option, auto result) {
+    if (!result) arguments.fail(fmt::format("Invalid value for '{}': {}", option, result.error()));
+    return std::move(*result);
+  };
+  setup::Place chosen{.name = name ? std::string(settings::trimmed(*name)) : setup::host_name(),
+                      .data_dir = valid("--data-dir", setup::read_directory(data_dir.value_or(""))),
+                      .bin_dir = valid("--bin-dir", setup::read_directory(bin_dir.value_or(""))),
+                      .tls_names = valid("--tls-name", setup::parse_tls_names(tls_names))};
+  if (port) chosen.port = valid("--port", setup::read_port(*port));
+  if (!setup::is_plain_name(chosen.name))
+    throw Failure{fmt::format(
+        "'{}' is no name for a member: letters, digits, '.', '-' and '_', at most 63. Choose one with --name",
+        chosen.name)};
+  chosen.address = address_of_this_host(address);
+  return chosen;
+}
+
+void NewNode::check_host() const {
+  if (const auto file = existing_node(files_))
+    throw Failure{
+        fmt::format("this host has a node already: {0}. Nothing was changed. See how it is: {1} -c {0} status; take it "
+                    "out: {1} -c {0} leave",
+                    *file, context_.program())};
+  for (const std::uint16_t port : {setup::kApiPort, setup::kStorePort, setup::kClientPort}) {
+    if (setup::is_taken(port))
+      throw Failure{fmt::format("port {} is taken on this host (see: ss -ltnp 'sport = :{}')", port, port)};
+  }
+}
+
+void NewNode::show(const boost::json::object& configuration) {
+  const auto visible = setup::without_passwords(configuration);
+  if (context_.answers_in_json())
+    return context_.print_json(boost::json::object{{"file", files_.configuration}, {"configuration", visible}});
+  fmt::print(context_.out(), "# {}\n{}", files_.configuration, settings::to_yaml(visible));
+}
+
+void NewNode::write(const boost::json::object& configuration, const setup::Credentials& credentials) {
+  const std::string data_dir = model::text_at(section_in(configuration, "postgresql"), "data_dir");
+  value_of(data_dir.empty() ? setup::write_for_system(witness_unit_of(cluster_), kWitnessUnit)
+                            : setup::write_for_system(disks_unit_of(cluster_), disks_unit(data_dir)));
+  if (section_in(configuration, "matriarch").contains("vip"))
+    value_of(setup::write_for_system(virtual_ip_unit_of(cluster_), setup::kVirtualIpUnit));
+  for (const auto& [path, content] : setup::credential_files(configuration, credentials))
+    value_of(setup::write_for_service(path, content));
+  if (const auto keyfile = model::text_at(section_in(configuration, "matriarch"), "authority_keyfile");
+      !keyfile.empty())
+    value_of(setup::write_tls_names(keyfile, place_.tls_names));
+  // Last: with it the host has a node.
+  value_of(setup::write_for_service(files_.configuration, settings::to_yaml(configuration)));
+  say(fmt::format("{} is written, and certificates beside it", files_.configuration));
+}
+
+void NewNode::start_service() {
+  const std::string service = service_of(cluster_);
+  // `enable` has systemd read the units again.
+  const auto started = setup::run({"systemctl", "enable", "--now", service});
+  if (!started)
+    throw Failure{fmt::format("{}\nThe files are written. What it says: journalctl -u {}", started.error(), service)};
+  say(fmt::format("{} is started", service));
+}
+
+// How far its copy is, and what went wrong lately.
+NewNode::News NewNode::news(const std::string& url) {
+  News found;
+  const auto status = context_.call({.api_url = url, .endpoint = "matriarch/status", .timeout = 2s});
+  const auto document = status ? model::read_json(status->body) : std::nullopt;
+  if (document && document->is_object()) {
+    found.progress = model::text_at(section_in(document->get_object(), "task"), "progress");
+    found.trouble = model::text_at(section_in(document->get_object(), "postgres"), "complaint");
+  }
+  const auto answer = context_.call({.api_url = url, .endpoint = "matriarch/events", .timeout = 2s});
+  const auto events = answer ? read_events(answer->body, place_.name) : std::nullopt;
+  const std::string complaint = found.trouble;
+  for (const auto& event : events.value_or(std::vector<MemberEvent>())) {
+    if (event.kind == "agent_started") found.trouble = complaint;  // not what an earlier attempt met
+    if (event.kind == "copy_failed") found.trouble = "the copy failed: " + model::text_at(event.details, "reason");
+  }
+  return found;
+}
+
+void NewNode::follow(const IsDone& is_done) {
+  const auto& api = context_.settings().restapi.connect_address;
+  const std::string url = fmt::format(
+      "https://{}:{}/", api.host.find(':') == std::string::npos ? api.host : "[" + api.host + "]", api.port);
+  std::set<std::string> steps;  // what is said again is no progress
+  std::string step = "the start of the service";
+  News latest;
+  auto moved = std::chrono::steady_clock::now(), answered = moved;
+  while (std::chrono::steady_clock::now() < std::min(moved + kUntilProgress, answered + kUntilAnswer)) {
+    const auto answer = context_.call({.api_url = url, .endpoint = "patroni", .timeout = 2s});
+    const auto status = answer ? model::read_json(answer->body) : std::nullopt;
+    if (status && status->is_object()) {
+      answered = std::chrono::steady_clock::now();
+      latest = news(url);
+      const bool copies =
+          model::text_at(status->get_object(), "state") == "creating replica" && !latest.progress.empty();
+      step = describe_step(status->get_object()) + (copies ? ": " + latest.progress : "");
+      if (steps.insert(step).second) {
+        moved = answered;
+        say(step);
+      }
+      if (is_done(status->get_object())) return;
+    }
+    context_.sleep_for(kBetweenLooks);
+  }
+  // The cause is mostly among its last words. Without a journal there is nothing to show.
+  context_.progress().flush();
+  if (!context_.answers_in_json())
+    (void)setup::run({"journalctl", "-q", "--no-pager", "--output=cat", "--lines=8", "--unit", service_of(cluster_)});
+  const char* what = std::chrono::steady_clock::now() >= answered + kUntilAnswer ? "the node does not answer any more"
+                                                                                 : "the node gets no further";
+  throw Failure{fmt::format("{}, at: {}{}{}\nIt goes on trying. More: journalctl -u {}", what, step,
+                            latest.trouble.empty() ? "" : "\n", latest.trouble, service_of(cluster_))};
+}
+
+void NewNode::say(const std::string& text) {
+  const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - began_;
+  fmt::print(context_.progress(), "{:6.1f} s  {}\n", taken.count(), text);
+  context_.progress().flush();
+}
+
+boost::json::object NewNode::document() const {
+  return {{"name", place_.name},
+          {"address", place_.address},
+          {"file", files_.configuration},
+          {"service", service_of(cluster_)}};
+}
+
+bool streams_or_leads(const boost::json::object& status) {
+  return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
+}
+
+std::string service_of(const std::string& cluster) {
+  return "matriarch@" + cluster;
+}
+
+std::string witness_unit_of(const std::string& cluster) {
+  return fmt::format("/etc/systemd/system/{}.service.d/witness.conf", service_of(cluster));
+}
+
+std::string disks_unit_of(const std::string& cluster) {
+  return fmt::format("/etc/systemd/system/{}.service.d/disks.conf", service_of(cluster));
+}
+
+std::string virtual_ip_unit_of(const std::string& cluster) {
+  return fmt::format("/etc/systemd/system/{}.service.d/virtual-ip.conf", service_of(cluster));
+}
+
+int major_version_of(const setup::Place& place) {
+  const auto major = setup::major_version_in(place.bin_dir);
+  if (!major) throw Failure{fmt::format("{}. Name PostgreSQL's programs with --bin-dir", major.error())};
+  return *major;
+}
+
+void check_store(const std::string& cluster) {
+  const std::string directory = "/var/lib/matriarch/" + cluster;
+  std::error_code error;
+  if (fs::exists(directory, error) && !fs::is_empty(directory, error))
+    throw Failure{fmt::format("{0} holds the store of an earlier node of {1}: if that is gone for good, rm -r {0}",
+                              directory, cluster)};
+}
+
+void require_root(const std::string& command) {
+  if (::geteuid() != 0)
+    throw Failure{fmt::format("run `{}` as root: it writes to /etc/matriarch and controls a service", command)};
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,91 @@
+// A node that is set up on this host by `create` or `join`: what may be said of it, its files, its service, and its
+// first steps.
+#pragma once
+
+#include <boost/json.hpp>
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "ctl/asking/arguments.hpp"
+#include "ctl/context.hpp"
+#include "setup/node_file.hpp"
+
+namespace matriarch::ctl {
+
+struct NodeOptions {
+  std::optional<std::string> name, site, address, port, data_dir, bin_dir;
+  std::vector<std::string> tls_names;
+  bool no_start = false, dry_run = false, as_json = false;
+
+  void add_to(Arguments& arguments);
+  // Of this host, where nothing was said. Throws UsageError for a slip, Failure for what does not fit this host.
+  setup::Place place(const Arguments& arguments) const;
+};
+
+class NewNode {
+ public:
+  NewNode(Context& context, std::string cluster, setup::Place place)
+      : context_(context), cluster_(std::move(cluster)), files_(cluster_), place_(std::move(place)) {}
+
+  const setup::Files& files() const { return files_; }
+  const setup::Place& place() const { return place_; }
+
+  // Throws Failure when this host has a node, or cannot have one. Changes nothing.
+  void check_host() const;
+  // Passwords are not shown.
+  void show(const boost::json::object& configuration);
+  void write(const boost::json::object& configuration, const setup::Credentials& credentials);
+  void start_service();
+  // Until `is_done` says so of what the node answers to GET /patroni; tells of each step. Throws Failure, with the
+  // cause, when there is none for long.
+  using IsDone = std::function<bool(const boost::json::object& status)>;
+  void follow(const IsDone& is_done);
+  // "3.2 s  TEXT"
+  void say(const std::string& text);
+  boost::json::object document() const;
+
+ private:
+  struct News {
+    std::string progress, trouble;
+  };
+  News news(const std::string& url);
+
+  Context& context_;
+  std::string cluster_;
+  setup::Files files_;
+  setup::Place place_;
+  std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+};
+
+// For NewNode::follow.
+bool streams_or_leads(const boost::json::object& status);
+
+std::string service_of(const std::string& cluster);
+// What makes that service one of a witness.
+std::string witness_unit_of(const std::string& cluster);
+// What ties it to the disks of its data.
+std::string disks_unit_of(const std::string& cluster);
+
+// What lets it set a virtual IP.
+std::string virtual_ip_unit_of(const std::string& cluster);
+
+// The one that is given, if it is this host's; else that of the interface that leads out. Throws Failure.
+std::string address_of_this_host(const std::optional<std::string>& given);
+
+// Of the programs in its `bin_dir`; throws Failure when there are none.
+int major_version_of(const setup::Place& place);
+// The store of a node that was removed by hand would wait for the others of then.
+void check_store(const std::string& cluster);
+
+// Throws Failure unless this is root: such a command writes to /etc and controls a service.
+void require_root(const std::string& command);
+
+template <typename T>
+T value_of(setup::Result<T> result) {
+  if (!result) throw Failure{result.error()};
+  if constexpr (!std::is_void_v<T>) return std::move(*result);
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,131 @@
+#include "ctl/nodes/takeover.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <array>
+#include <csignal>
+#include <filesystem>
+
+#include "ctl/nodes/new_node.hpp"
+#include "model/json_text.hpp"
+#include "setup/machine.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+Takeover::Owner owner_of_server(const std::string& data_dir) {
+  if (auto found = setup::debian_cluster_on(data_dir)) return std::move(*found);
+  std::error_code error;
+  for (auto& unit : value_of(setup::server_units())) {
+    if (std::filesystem::equivalent(unit.data_dir, data_dir, error)) return std::move(unit);
+  }
+  const std::string what = std::filesystem::exists(data_dir, error)
+                               ? "belongs to no cluster of Debian's scripts (see: pg_lsclusters), and is PGDATA of no "
+                                 "running postgresql*.service"
+                               : "does not exist";
+  throw Failure{fmt::format("{} {}. For any other server `matriarch --generate-config` writes a file to begin with",
+                            data_dir, what)};
+}
+
+void refuse_variables(const setup::DebianCluster& cluster) {
+  if (const auto variables = setup::variables_of(cluster); !variables.empty())
+    throw Failure{
+        fmt::format("{}/environment gives the server {}, which the new service would not: move that out of this file, "
+                    "and on each host into `systemctl edit matriarch@CLUSTER`, as Environment= below [Service]",
+                    cluster.directory, fmt::join(variables, ", "))};
+}
+
+void refuse_variables(const setup::ServerUnit& unit) {
+  if (!unit.variables.empty())
+    throw Failure{
+        fmt::format("{} gives the server {}, which the new service would not: move that out of this unit, and on each "
+                    "host into `systemctl edit matriarch@CLUSTER`",
+                    unit.name, fmt::join(unit.variables, ", "))};
+}
+
+model::Credentials user_in(const boost::json::object& configuration, const char* role) {
+  const auto& user = configuration.at("postgresql").at("authentication").at(role).as_object();
+  return {.username = model::text_at(user, "username"), .password = model::text_at(user, "password"), .other = {}};
+}
+
+// Ctrl-C and the end of the operator's connection do nothing meanwhile.
+class Undisturbed {
+ public:
+  Undisturbed() {
+    for (std::size_t i = 0; i < kSignals.size(); ++i) before_[i] = ::signal(kSignals[i], SIG_IGN);
+  }
+  ~Undisturbed() {
+    for (std::size_t i = 0; i < kSignals.size(); ++i) ::signal(kSignals[i], before_[i]);
+  }
+  Undisturbed(const Undisturbed&) = delete;
+  Undisturbed& operator=(const Undisturbed&) = delete;
+
+ private:
+  static constexpr std::array kSignals{SIGINT, SIGHUP, SIGTERM};
+  std::array<void (*)(int), kSignals.size()> before_{};
+};
+
+}  // namespace
+
+Takeover::Takeover(Context& context, const std::string& data_dir)
+    : context_(context),
+      owner_(owner_of_server(data_dir)),
+      data_dir_(std::visit([](const auto& owner) { return owner.data_dir; }, owner_)),
+      server_(value_of(context.local_servers().describe(data_dir_))) {
+  if (server_.is_standby)
+    throw Failure{fmt::format("the server on {} is a standby: run this where its primary is", data_dir_)};
+  std::visit([](const auto& owner) { refuse_variables(owner); }, owner_);
+}
+
+void Takeover::describe(setup::Place& place) const {
+  place.data_dir = data_dir_;
+  place.port = server_.port;
+  const std::string version = std::visit([](const auto& owner) { return owner.version; }, owner_);
+  const auto* unit = std::get_if<setup::ServerUnit>(&owner_);
+  if (place.bin_dir.empty())
+    place.bin_dir = unit != nullptr ? unit->bin_dir : fmt::format("/usr/lib/postgresql/{}/bin", version);
+  if (std::to_string(major_version_of(place)) != version)
+    throw Failure{fmt::format("--bin-dir {} is not PostgreSQL {}, which the data need", place.bin_dir, version)};
+}
+
+boost::json::object Takeover::configuration(boost::json::object first_node) const {
+  return value_of(setup::taking_over(std::move(first_node), server_));
+}
+
+void Takeover::tell() const {
+  for (const auto& change : setup::changes_for(server_)) fmt::print(context_.progress(), "# {}\n", change);
+}
+
+void Takeover::make_users(const boost::json::object& configuration) const {
+  model::PostgresSettings agents;
+  agents.superuser = user_in(configuration, "superuser");
+  agents.replication = user_in(configuration, "replication");
+  agents.rewind = user_in(configuration, "rewind");
+  value_of(context_.local_servers().make_users(data_dir_, agents));
+}
+
+void Takeover::check(const std::string& file) const {
+  // Its port is taken, by the server itself.
+  const auto sound =
+      setup::run({"runuser", "-u", "postgres", "--", "/usr/bin/matriarch", "-i", "--validate-config", file});
+  if (!sound)
+    throw Failure{fmt::format(
+        "the configuration made for this server would not work; it goes on as before. Take {} away: {} leave --force",
+        file, context_.program())};
+}
+
+void Takeover::replace_server(const std::string& store_directory, const std::function<void()>& start_node) const {
+  value_of(setup::write_for_service(setup::founding_permit(store_directory), ""));
+  const Undisturbed undisturbed;
+  value_of(std::visit([](const auto& owner) { return setup::take_server(owner); }, owner_));
+  start_node();
+  if (const auto* debian = std::get_if<setup::DebianCluster>(&owner_)) value_of(setup::keep_server_off(*debian));
+}
+
+void Takeover::finish(const std::string& store_directory) const {
+  std::error_code error;
+  std::filesystem::remove(setup::founding_permit(store_directory), error);
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,114 @@
+#include "ctl/reaching/api_view.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/json_text.hpp"
+#include "model/lsn.hpp"
+#include "model/quantity.hpp"
+#include "store/layout/write.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+namespace layout = store::layout;
+using model::text_at;
+
+json::object object_at(const json::object& document, std::string_view key) {
+  const auto* value = document.if_contains(key);
+  return value != nullptr && value->is_object() ? value->get_object() : json::object();
+}
+
+bool is_leader(const json::object& row) {
+  const std::string role = text_at(row, "role");
+  return role == "leader" || role == "standby_leader";
+}
+
+std::string connection_url(const json::object& row) {
+  const std::string host = text_at(row, "host");
+  const auto* port = row.if_contains("port");
+  if (host.empty() || port == nullptr) return {};
+  const bool is_ipv6 = host.find(':') != std::string::npos;
+  return fmt::format("postgres://{}{}{}:{}/postgres", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "",
+                     json::serialize(*port));
+}
+
+// GET /cluster names one state: the server's, or how it replicates.
+void put_state(const json::object& row, json::object& member) {
+  const std::string state = text_at(row, "state");
+  const bool replicates = state == "streaming" || state == "in archive recovery";
+  member["state"] = replicates ? "running" : state;
+  if (replicates) member["replication_state"] = state;
+}
+
+json::object member_of(const json::object& row) {
+  json::object member{{"conn_url", connection_url(row)}, {"api_url", text_at(row, "api_url")}};
+  member["role"] = is_leader(row) ? "primary" : "replica";
+  put_state(row, member);
+  for (const char* key :
+       {"timeline", "pending_restart", "pending_restart_reason", "scheduled_restart", "tags", "site"}) {
+    if (const auto* value = row.if_contains(key)) member[key] = *value;
+  }
+  for (const auto& [shown, stored] : {std::pair("lsn", "xlog_location"), std::pair("receive_lsn", "receive_lsn"),
+                                      std::pair("replay_lsn", "replay_lsn")}) {
+    if (const auto lsn = model::parse_lsn(text_at(row, shown))) member[stored] = lsn->value;
+  }
+  return member;
+}
+
+// The leader's, of which only the distance to the others is told.
+model::Lsn position_of_leader(const json::object& row) {
+  const auto lsn = model::parse_lsn(text_at(row, "lsn"));
+  const auto* lag = row.if_contains("lag");
+  boost::system::error_code unknown;
+  const auto behind = lag != nullptr ? lag->to_number<std::uint64_t>(unknown) : 0;
+  return lsn && lag != nullptr && !unknown ? model::Lsn{lsn->value + behind} : model::Lsn{};
+}
+
+void put(layout::Records& records, std::string_view name, std::string value) {
+  records[std::string(name)] = {.value = std::move(value), .mod_revision = 1};
+}
+
+void put_schedule(layout::Records& records, const json::object& schedule) {
+  if (schedule.empty()) return;
+  put(records, layout::kFailover,
+      layout::write_failover({{"leader", text_at(schedule, "from")},
+                              {"member", text_at(schedule, "to")},
+                              {"scheduled_at", text_at(schedule, "at")}}));
+}
+
+}  // namespace
+
+layout::Records records_of(const ApiDocuments& documents) {
+  layout::Records records;
+  model::MemberName leader;
+  std::set<model::MemberName> voters;
+  model::StatusKey status;
+  const auto* members = documents.cluster.if_contains("members");
+  for (const auto& value : members != nullptr && members->is_array() ? members->get_array() : json::array()) {
+    if (!value.is_object()) continue;
+    const auto& row = value.get_object();
+    const model::MemberName name(text_at(row, "name"));
+    const std::string role = text_at(row, "role");
+    if (is_leader(row)) leader = name;
+    if (is_leader(row)) status.current_site = text_at(row, "site");
+    if (role == "sync_standby" || role == "quorum_standby") voters.insert(name);
+    status.optime = std::max(status.optime, position_of_leader(row));
+    put(records, layout::member_record(name), layout::write_member(member_of(row)));
+  }
+  if (!leader.empty()) {
+    put(records, layout::kLeader, leader.text);
+    if (!voters.empty()) put(records, layout::kSync, layout::write_sync(leader, voters, 0));
+  }
+  put(records, layout::kStatus, layout::write_status(status));
+  put(records, layout::kConfig, layout::write_config(documents.config));
+  put(records, layout::kHistory, model::write_json(documents.history));
+  const std::string system = text_at(documents.patroni, "database_system_identifier");
+  if (!system.empty()) put(records, layout::kInitialize, system);
+  put_schedule(records, object_at(documents.cluster, "scheduled_switchover"));
+  return records;
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,35 @@
+#include "ctl/reaching/roster.hpp"
+
+#include <fmt/ostream.h>
+
+namespace matriarch::ctl {
+
+StoreAnswer<void> change_roster(Context& context, const std::string& cluster_name,
+                                const std::function<void(model::Cluster&)>& change) {
+  constexpr int kMostWrites = 5;
+  for (int attempt = 1;; ++attempt) {
+    const auto read = context.try_read(cluster_name);
+    if (!read) return tl::unexpected(read.error().what);
+    model::Cluster cluster = **read;
+    change(cluster);
+    if (cluster.roster == (*read)->roster) return {};
+    const auto written =
+        context.wait(context.store(cluster_name).write_roster(cluster.roster, context.store_timeout()));
+    if (written) return {};
+    if (written.error().failure == ports::StoreFailure::kRejected || attempt == kMostWrites)
+      return tl::unexpected(written.error().what);
+  }
+}
+
+void mark_as_removed(Context& context, const std::string& member) {
+  const auto changed = change_roster(context, context.settings().scope, [&](model::Cluster& cluster) {
+    const auto entry = cluster.roster.entries.find(model::MemberName(member));
+    if (entry != cluster.roster.entries.end()) entry->second.state = model::RosterEntry::State::kRemoved;
+  });
+  if (changed) return;
+  fmt::print(context.streams().err,
+             "Warning: {0} stays on the roster ({1}). On another node: matriarch member remove {0}\n", member,
+             changed.error());
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,231 @@
+#include "ctl/showing/event_text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/times.hpp"
+#include "ctl/showing/output.hpp"
+#include "model/authorship.hpp"
+#include "model/timestamp.hpp"
+#include "model/visible_text.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+enum class ShownIn { kStatus, kAudit, kBoth, kEventsOnly };
+
+// In a sentence {name} is a detail, and {*} all the others. A part in [brackets] is left out if it lacks a detail.
+struct EventRow {
+  std::string_view kind, severity, sentence;
+  ShownIn shown = ShownIn::kStatus;
+};
+
+constexpr EventRow kEventRows[] = {
+    {"promoted", "info",
+     "became primary[ in place of {replaces}][: {cause}][ (election {election_ms} ms, promotion {promotion_ms} ms)]"
+     "[; fence_command before that: {fence_ms} ms][; silence before that: {seal_ms} ms]"
+     "[; the election: last call {grace_ms} ms, fencing {cut_ms} ms, comparing {votes_ms} ms, store {store_ms} ms]"},
+    {"takeover_called_off", "warning",
+     "called a take-over off, as {primary} is alive; the next needs {patience_ms} ms of silence"},
+    {"fence_command_failed", "error", "could not fence {primary}: {reason}"},
+    {"leading", "info", "leads the cluster[ in place of {replaces}][: {cause}]"},
+    {"stepping_down", "warning", "gives up the lead: {cause}", ShownIn::kEventsOnly},
+    {"demoted", "info", "is no longer primary[ ({by})]"},
+    {"promotion_failed", "error", "gave the lease back after {attempts} failed promotions"},
+    {"gave_way", "error", "makes way for a standby: {reason}"},
+    {"request_refused", "warning", "refused a {action}: {reasons}"},
+    {"schedule_missed", "warning", "missed the {action} that was scheduled for {at}"},
+    {"unprotected", "warning", "has no synchronous standby"},
+    {"protected", "info", "no longer lacks a synchronous standby"},
+
+    {"member_lost", "warning", "has lost {name}[, last seen at {last_seen}]"},
+    {"member_back", "info", "sees {name} again"},
+    {"agent_started", "info", "started its agent, version {version}", ShownIn::kEventsOnly},
+    {"agent_stopping", "info", "ends its agent: {reason}", ShownIn::kEventsOnly},
+    {"process_ended", "error", "started its {process} again, which had ended: {reason}"},
+    {"postgres_died", "error", "found that PostgreSQL had ended unexpectedly"},
+    {"postgres_said", "error", "found in PostgreSQL's log: {reason}"},
+    {"start_failed", "error", "could not start PostgreSQL: {reason}"},
+    {"unresponsive", "error", "stops PostgreSQL: {reason}"},
+    {"disk_stalled", "error", "stops PostgreSQL because its disk stands still: {reason}"},
+    {"disk_trouble", "error", "has trouble with its disk: {reason}"},
+    {"disk_sound", "info", "has a working disk again"},
+    {"sessions_ended", "warning", "ended sessions ({sessions}): {reason}"},
+
+    {"copied", "info", "has a new copy of the data[ from {from}]"},
+    {"copy_failed", "error", "could not copy the data[ from {from}]: {reason}"},
+    {"rewind_failed", "error", "could not rewind[ from {from}]: {reason}"},
+    {"receives_nothing", "warning", "receives no WAL: {reason}"},
+    {"slot_copy_failed", "warning", "could not copy logical slots: {reason}"},
+    {"consumer_ahead", "error",
+     "found the consumer of slot {slot} ahead of its promotion at {promoted_at}: it has to be synchronised anew"},
+    {"slot_made", "warning", "made the slot {slot}: its consumer gets no change from before {lsn}"},
+    {"archive_trouble", "warning", "has trouble with the archive: {reason}"},
+    {"archive_given_up", "warning", "stopped reading the archive at {lsn}: {reason}"},
+    {"clients_held", "info", "held the clients of {pooler} for {held_ms} ms"},
+    {"pooler_trouble", "warning", "has trouble with {pooler}: {reason}"},
+
+    {"setting_refused", "error", "has a setting that PostgreSQL refuses: {reason}"},
+    {"override_removed", "warning", "undid ALTER SYSTEM for {settings}: {reason}"},
+    {"reload_refused", "error", "refused a reload: {reason}"},
+    {"store_moved", "info", "followed the cluster to the store {to}"},
+    {"operation_taken_over", "warning", "goes on with {operation}, because {from} has fallen silent"},
+    {"operation_ended", "info", "has driven {operation}: {outcome}"},
+    {"operation_failed", "error", "has driven {operation}, which has failed: {outcome}"},
+    {"reload_incomplete", "warning", "reloaded only in part: {reason}"},
+
+    {"config_changed", "info", "applied a new configuration: {*}", ShownIn::kBoth},
+    {"config_edited", "info", "noted that {by} changed the configuration", ShownIn::kAudit},
+    {"handover_requested", "info", "was asked by {by} for a {action}[ to {candidate}][ at {scheduled_at}]",
+     ShownIn::kAudit},
+    {"node_admitted", "info", "let {name} at {address} join", ShownIn::kBoth},
+    {"api_request", "info", "was asked by {actor} for {request} ({*})", ShownIn::kAudit},
+};
+
+// Of a later version.
+constexpr EventRow kUnknownEvent{"", "info", "reports {kind}[: {*}]"};
+
+const EventRow& row_of_event(const MemberEvent& event) {
+  const auto* row = std::ranges::find(kEventRows, event.kind, &EventRow::kind);
+  return row == std::end(kEventRows) ? kUnknownEvent : *row;
+}
+
+// Takes it out of `details`.
+std::string take_detail(std::string_view name, boost::json::object& details) {
+  std::vector<std::string> parts;
+  const auto* value = details.if_contains(name);
+  if (name == "*") {
+    for (const auto& detail : details)
+      parts.push_back(fmt::format("{}={}", std::string_view(detail.key()), cell_text(detail.value())));
+  } else if (value != nullptr && value->is_array()) {
+    std::ranges::transform(value->get_array(), std::back_inserter(parts), cell_text);
+  } else {
+    parts.push_back(checks::with_plain_times(cell_at(details, name)));
+  }
+  details.stable_erase(name);
+  return fmt::format("{}", fmt::join(parts, name == "*" ? " " : "; "));
+}
+
+std::string fill_sentence(std::string_view sentence, boost::json::object details) {
+  std::string text;
+  std::size_t bracket = 0;
+  bool is_complete = true;
+  for (std::size_t i = 0; i < sentence.size(); ++i) {
+    if (sentence[i] == '[') {
+      bracket = text.size();
+      is_complete = true;
+    } else if (sentence[i] == ']') {
+      if (!is_complete) text.resize(bracket);
+    } else if (sentence[i] == '{') {
+      const std::size_t end = sentence.find('}', i);
+      const std::string detail = take_detail(sentence.substr(i + 1, end - i - 1), details);
+      is_complete = is_complete && !detail.empty();
+      text += detail;
+      i = end;
+    } else {
+      text += sentence[i];
+    }
+  }
+  return model::on_one_line(text);
+}
+
+// ---- causes: the new primary knows only that the lease was free ----------------------------------------------------
+
+constexpr std::chrono::seconds kClockSkew{5};
+constexpr std::chrono::minutes kLongestHandover{15};
+
+bool takes_the_lead(const MemberEvent& event) {
+  return event.kind == "promoted" || event.kind == "leading";
+}
+model::WallTime time_of_event(const MemberEvent& event) {
+  return model::parse_timestamp(event.at).value_or(model::WallTime());
+}
+
+// The last request since the change before, else one from a clock that is ahead.
+std::string who_requested(const std::vector<MemberEvent>& events, const MemberEvent& change) {
+  const auto changed_at = time_of_event(change);
+  std::string by;
+  for (const auto& event : events) {
+    if (&event == &change && !by.empty()) break;
+    if (takes_the_lead(event) && !cell_at(event.details, "replaces").empty()) by.clear();
+    if (event.kind != "handover_requested") continue;
+    const auto due = model::parse_timestamp(cell_at(event.details, "scheduled_at")).value_or(time_of_event(event));
+    if (due < changed_at - kLongestHandover || due > changed_at + kClockSkew) continue;
+    by = cell_at(event.details, "by");
+    if (&event > &change) break;
+  }
+  return by;
+}
+
+// A fence after the change is its effect, and not its cause.
+std::string why_it_left(const std::vector<MemberEvent>& events, const MemberEvent& change, const std::string& former) {
+  std::string cause;
+  for (const auto& event : events) {
+    if (event.member != former || !(takes_the_lead(event) || event.kind == "stepping_down")) continue;
+    const bool is_later = &event > &change;
+    if (is_later && (takes_the_lead(event) || !cause.empty() || cell_at(event.details, "fenced") == cell_text(true) ||
+                     time_of_event(event) > time_of_event(change) + kClockSkew))
+      break;
+    cause = takes_the_lead(event) ? "" : cell_at(event.details, "cause");
+  }
+  return cause;
+}
+
+void find_cause(const std::vector<MemberEvent>& events, MemberEvent& change) {
+  const std::string former = cell_at(change.details, "replaces"), because = cell_at(change.details, "because");
+  if (former.empty() && change.kind == "leading") return;
+  if (const std::string by = who_requested(events, change);
+      because == "switchover" || because == "failover" || (change.kind == "leading" && !by.empty())) {
+    change.details["cause"] =
+        (because == "failover" ? "manual failover" : "switchover") + (by.empty() ? "" : " by " + by);
+    return;
+  }
+  change.severity = "warning";
+  // A former primary that is cut off misses the store, and says so; but the standbys have not waited for that.
+  const bool was_fenced = because == "take-over" || because == "fence_command";
+  if (const std::string cause = why_it_left(events, change, former); !cause.empty() && !was_fenced) {
+    change.details["cause"] = fmt::format("{} gave up the lead because {}", former, cause);
+  } else if (former.empty() || former == change.member) {
+    change.details["cause"] = "the cluster had no primary";
+  } else {
+    change.details["cause"] =
+        fmt::format("the host of {} went silent{}", former, was_fenced ? ", and it was fenced" : "");
+  }
+}
+
+}  // namespace
+
+void put_into_words(std::vector<MemberEvent>& events) {
+  for (MemberEvent& event : events) {
+    if (!event.text.empty()) continue;
+    const EventRow& row = row_of_event(event);
+    event.severity = row.severity;
+    if (takes_the_lead(event)) find_cause(events, event);
+    boost::json::object details = event.details;
+    if (cell_at(details, "replaces") == event.member) details.erase("replaces");
+    if (row.kind.empty()) details["kind"] = event.kind;
+    if (event.kind == "api_request") {
+      details["actor"] = model::author_of(event.details);
+      if (!cell_at(details, "status").starts_with('2')) event.severity = "warning";
+    }
+    event.text = fill_sentence(row.sentence, std::move(details));
+  }
+}
+
+bool is_audit(const MemberEvent& event) {
+  const ShownIn shown = row_of_event(event).shown;
+  return shown == ShownIn::kAudit || shown == ShownIn::kBoth;
+}
+
+bool is_notable(const MemberEvent& event) {
+  const ShownIn shown = row_of_event(event).shown;
+  return shown == ShownIn::kStatus || shown == ShownIn::kBoth;
+}
+
+boost::json::object event_json(const MemberEvent& event) {
+  return {{"at", event.at},     {"member", event.member},  {"kind", event.kind}, {"severity", event.severity},
+          {"text", event.text}, {"details", event.details}};
+}
+
+}  // namespace matriarch::ctl

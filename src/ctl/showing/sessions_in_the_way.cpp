@@ -1,0 +1,84 @@
+#include "ctl/showing/sessions_in_the_way.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include "model/json_text.hpp"
+#include "model/member_view.hpp"
+#include "model/visible_text.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+std::string replay_blockers_in(const boost::json::object& node) {
+  const auto* own = node.if_contains("matriarch");
+  return own != nullptr && own->is_object() ? model::text_at(own->get_object(), "replay_blockers") : "";
+}
+
+bool replay_waits_on_purpose(const boost::json::value& node) {
+  boost::system::error_code absent;
+  const auto* paused = node.find_pointer("/xlog/paused", absent);
+  return (paused != nullptr && *paused == true) || node.find_pointer("/matriarch/replay_delayed", absent) != nullptr;
+}
+
+std::string outside_receivers_in(const boost::json::object& node, const model::Cluster& cluster) {
+  const auto* senders = node.if_contains("replication");
+  if (senders == nullptr || !senders->is_array()) return {};
+  std::vector<std::string> receivers;
+  for (const auto& sender : senders->get_array()) {
+    if (!sender.is_object()) continue;
+    const std::string application = model::text_at(sender.get_object(), "application_name");
+    if (cluster.find(model::MemberName(application)) != nullptr) continue;
+    receivers.push_back(
+        fmt::format("user {}, application {}", model::text_at(sender.get_object(), "usename"), application));
+  }
+  return fmt::format("{}", fmt::join(receivers, "; "));
+}
+
+}  // namespace
+
+boost::json::object tell_sessions_in_the_way(Context& context, const model::Cluster& cluster,
+                                             const std::string& candidate) {
+  const bool is_synchronous = model::modes_of(cluster).synchronous != model::SynchronousMode::kOff;
+  const auto may_lead = [&](const model::Member& member) {
+    if (!candidate.empty()) return member.name.text == candidate;
+    return !member.tags.nofailover() && (!is_synchronous || cluster.sync.is_voter(member.name));
+  };
+  std::vector<const model::Member*> members;
+  std::vector<Call> calls;
+  for (const auto& [name, member] : cluster.members) {
+    if (member.api_url.empty() ||
+        !(cluster.is_led_by(name) || may_lead(member) || (is_synchronous && !member.tags.nosync())))
+      continue;
+    members.push_back(&member);
+    calls.push_back({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe});
+  }
+  const auto answers = context.call_all(std::move(calls));
+  boost::json::object ended;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    const model::MemberName& name = members[i]->name;
+    const auto node = answers[i] ? model::read_json(answers[i]->body) : std::nullopt;
+    if (!node || !node->is_object()) {
+      fmt::print(context.out(), "{} does not answer: which sessions would be ended there is not known\n", name);
+      continue;
+    }
+    const bool leads = cluster.is_led_by(name);
+    if (!leads && may_lead(*members[i]) && replay_waits_on_purpose(*node)) {
+      fmt::print(context.out(),
+                 "Replay on {} is paused or delayed: who would block it is not known yet. With over 16 MB left, a "
+                 "switchover is refused\n",
+                 name);
+    }
+    const std::string who =
+        leads ? outside_receivers_in(node->get_object(), cluster) : replay_blockers_in(node->get_object());
+    if (who.empty()) continue;
+    const char* when = leads                   ? "with all its other sessions"
+                       : may_lead(*members[i]) ? "in this order, until its replay goes on"
+                                               : "if commits need this standby";
+    fmt::print(context.out(), "Would end on {}, {}: {}\n", name, when, model::on_one_line(who));
+    ended[name.text] = who;
+  }
+  return ended;
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,411 @@
+#include "ctl/showing/status_report.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+#include "checks/backups.hpp"
+#include "checks/consumers.hpp"
+#include "checks/operation.hpp"
+#include "checks/outlook.hpp"
+#include "checks/reach.hpp"
+#include "checks/takeover_time.hpp"
+#include "checks/times.hpp"
+#include "checks/words.hpp"
+#include "ctl/showing/output.hpp"
+#include "ctl/showing/text_width.hpp"
+#include "model/json_text.hpp"
+#include "model/letter_case.hpp"
+#include "model/timestamp.hpp"
+#include "model/visible_text.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+namespace json = boost::json;
+
+std::string postgres_text(const Facts& facts) {
+  for (const auto& member : facts.members) {
+    if (const auto number = member.live.server_version) {
+      return number < 100000 ? fmt::format("{}.{}.{}", number / 10000, number / 100 % 100, number % 100) : fmt::format("{}.{}", number / 10000, number % 10000);
+    }
+  }
+  return "?";
+}
+
+checks::OperationNote operation_of(const Facts& facts) { return checks::read_operation(facts.cluster.operation.document); }
+
+std::vector<std::string> operation_lines(const Facts& facts) {
+  const checks::OperationNote note = operation_of(facts);
+  if (!note.is_under_way()) return {};
+  std::vector<std::string> lines = checks::detail_lines(note, facts.at);
+  lines.insert(lines.begin(), checks::position_text(note));
+  return lines;
+}
+
+// When the present leader took over: its last line in the history.
+std::optional<model::WallTime> leader_since(const Facts& facts) {
+  if (!facts.cluster.leader || !facts.cluster.history || facts.cluster.history->lines.empty()) return std::nullopt;
+  const auto& last = facts.cluster.history->lines.back();
+  if (last.new_leader != facts.cluster.leader->name.text) return std::nullopt;
+  return model::parse_timestamp(last.timestamp);
+}
+
+std::string age_text(model::WallTime since, model::WallTime now) {
+  return duration_text(std::max(std::chrono::duration_cast<std::chrono::seconds>(now - since), std::chrono::seconds{0}));
+}
+
+std::string since_text(const Facts& facts) {
+  const auto since = leader_since(facts);
+  return since ? fmt::format(" since {} ({})", checks::time_text(*since), age_text(*since, facts.at)) : "";
+}
+
+// Of the last hour. Only Matriarch notes whether a change was planned, and a restore has a reason of its own.
+std::string change_line(const Facts& facts) {
+  const auto since = leader_since(facts);
+  if (!since || *since < facts.at - std::chrono::hours(1)) return {};
+  const auto& last = facts.cluster.history->lines.back();
+  const bool is_known = !facts.lacks_records && facts.cluster.operation.document.empty() && last.reason == "no recovery target specified" &&
+                        std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.stored.data.contains("matriarch_version"); });
+  const char* how = facts.cluster.status.planned_ends.contains(last.timeline) ? "a planned change" : is_known ? "a failover" : "a change";
+  return fmt::format("{} {} ago made {} the primary; `events` tells why", how, age_text(*since, facts.at), last.new_leader);
+}
+
+std::string head_line(const Facts& facts, const Judgement& judgement) {
+  const auto timeline = facts.leader() ? facts.leader()->live.timeline : std::nullopt;
+  const std::string who = facts.cluster.leader ? fmt::format("{} {}{}", model::modes_of(facts.cluster).standby_cluster ? "standby leader" : "primary", facts.cluster.leader->name, since_text(facts))
+                          : facts.store_answered() ? std::string("no leader")
+                                                   : std::string("leader not known");
+  const std::string store = facts.store_answered() ? fmt::format("{} {} {} ms", facts.store_kind, facts.refused_writer() ? "refuses writes" : "ok", facts.store_milliseconds) : fmt::format("{} {}", facts.store_kind, facts.store_refuses ? "refuses" : "unreachable");
+  return fmt::format("{}  {:<7}  {}   PostgreSQL {}   TL {}   {}\n", facts.cluster_name, to_text(judgement.verdict), who, postgres_text(facts),
+                     timeline ? fmt::format("{}", *timeline) : "?", store);
+}
+
+std::string labelled(std::string_view label, const std::vector<std::string>& lines) {
+  std::string text;
+  for (std::size_t i = 0; i < lines.size(); ++i) text += fmt::format("  {:<9}{}\n", i == 0 ? label : "", model::on_one_line(lines[i]));
+  return text;
+}
+
+const json::object* section(const MemberFacts& member, std::string_view key) {
+  const auto* value = member.live.own.if_contains(key);
+  return value && value->is_object() ? &value->get_object() : nullptr;
+}
+
+// Silence is no proof: the leader may serve those who can reach it.
+std::string not_known_from_here(const Facts& facts) {
+  for (const auto& member : facts.members) {
+    if (!member.live.runs_as_primary()) continue;
+    const std::string waiting = member.live.commits_wait_for >= 2.0 ? ", and its commits wait for a standby" : "";
+    return fmt::format("not known from here: {} runs as a primary{}", member.name, waiting);
+  }
+  if (!facts.store_answered()) {
+    const bool has_heard_all = facts.members.size() > 1 && std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
+    if (has_heard_all && facts.life_elsewhere().empty()) return "not possible: no member runs as a primary";
+    return fmt::format("not known from here: {}", facts.life_elsewhere().empty() ? "the store does not answer" : "this host does not reach the store");
+  }
+  return fmt::format("not known from here: {} holds the leader key and does not answer", facts.cluster.leader->name);
+}
+
+std::string writes_line(const Facts& facts) {
+  const auto* leader = facts.leader();
+  if (!facts.store_answered() && !leader) return not_known_from_here(facts);
+  if (leader && !leader->live.there) return not_known_from_here(facts);
+  if (leader && leader->live.has_no_free_connection()) return fmt::format("possible on {}, for the sessions that it has", leader->name);
+  if (!leader || !leader->live.runs_as_primary()) return model::modes_of(facts.cluster).standby_cluster ? "none: a standby cluster" : "not possible";
+  if (const auto seconds = checks::seconds_commits_wait(facts)) return fmt::format("commits on {} have waited for {:.0f} s", leader->name, *seconds);
+  if (const auto dynamic = dynamic_of(facts); dynamic.synchronous() && dynamic.synchronous_mode_strict && !checks::somebody_can_confirm(facts, *leader, {})) {
+    return fmt::format("commits on {} wait for a standby", leader->name);
+  }
+  if (!checks::standbys_shut_out(facts).empty()) return fmt::format("possible on {} only for those who reach it, which its standbys do not", leader->name);
+  const auto margin = leader->live.lease_margin;
+  return fmt::format("possible on {}{}", leader->name, margin ? fmt::format(" (lease valid for {:.1f} s more)", *margin) : "");
+}
+
+std::string failover_line(const Facts& facts, const Judgement& judgement) {
+  if (model::modes_of(facts.cluster).paused) return "off: the cluster is paused";
+  std::string ready;
+  for (const auto& candidate : judgement.candidates) {
+    if (!candidate.eligible()) continue;
+    ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name, candidate.loss_bytes ? fmt::format(" ({} behind)", checks::bytes_text(*candidate.loss_bytes)) : "");
+  }
+  const std::string when = checks::takeover_time(facts, dynamic_of(facts));
+  if (!ready.empty() && facts.cluster.leader && !when.empty()) ready += (when.starts_with("after") ? "; take-over is on, " : "; ") + when;
+  return ready.empty() ? "nobody is ready to take over" : ready;
+}
+
+std::vector<std::string> unknown_lines(const Judgement& judgement) {
+  constexpr std::size_t kMostNamed = 4;
+  std::vector<std::string> lines;
+  for (const auto& [member, text, names] : judgement.unknowns) {
+    const std::string which = names.size() > kMostNamed ? fmt::format("{} checks", names.size()) : fmt::format("{}", fmt::join(names, ", "));
+    lines.push_back(fmt::format("{}: {}{}{}", which, member, member.empty() ? "" : " ", text));
+  }
+  return lines;
+}
+
+std::string blocked_line(const Candidate& candidate) {
+  std::string why;
+  for (const auto& gate : candidate.gates) {
+    if (!gate.ok) why += (why.empty() ? "" : "; ") + gate.says;
+  }
+  return fmt::format("{}  {}", candidate.name, why);
+}
+
+std::string planned_at(const std::string& schedule, const Facts& facts) {
+  const auto at = model::parse_timestamp(schedule);
+  if (!at || *at <= facts.at) return checks::with_plain_times(schedule);
+  return fmt::format("{} (in {})", checks::time_text(*at), duration_text(std::chrono::duration_cast<std::chrono::seconds>(*at - facts.at)));
+}
+
+std::vector<std::string> planned_lines(const Facts& facts) {
+  std::vector<std::string> lines;
+  if (const auto& order = facts.cluster.failover; order && order->scheduled_at) {
+    lines.push_back(fmt::format("switchover{} at {}", order->target().empty() ? "" : " to " + order->target(), planned_at(order->schedule, facts)));
+  }
+  for (const auto& member : facts.members) {
+    const auto* restart = member.stored.data.if_contains("scheduled_restart");
+    if (!restart || !restart->is_object()) continue;
+    lines.push_back(fmt::format("restart of {} at {}", member.name, planned_at(model::text_at(restart->get_object(), "schedule"), facts)));
+  }
+  return lines;
+}
+
+std::string role_text(const Facts& facts, const MemberFacts& member) {
+  if (!facts.store_answered() && facts.leads(member)) return "primary";
+  switch (member.view.role) {
+    case model::MemberRole::kLeader: return "primary";
+    case model::MemberRole::kStandbyLeader: return "leader";
+    case model::MemberRole::kSyncStandby: return "sync";
+    case model::MemberRole::kQuorumStandby: return "quorum";
+    case model::MemberRole::kReplica: return "replica";
+  }
+  return "replica";
+}
+
+std::string state_text(const MemberFacts& member) {
+  if (!member.live.there) return "missing";
+  if (member.live.needs_copy) return "diverged";
+  return member.live.replication_state.empty() ? member.live.state : member.live.replication_state;
+}
+
+std::string notes_of(const MemberFacts& member) {
+  std::string notes;
+  const auto add = [&](const std::string& note) { notes += (notes.empty() ? "" : ", ") + note; };
+  if (!member.live.there) add(member.live.error);
+  if (member.stored.tags.nofailover()) add("nofailover");
+  if (member.live.pending_restart) add("pending restart");
+  if (const auto upstream = member.stored.tags.replicatefrom()) add("follows " + upstream->text);
+  if (const auto* task = section(member, "task")) {
+    const auto text = [&](const char* key) { return task->contains(key) ? cell_text(task->at(key)) : std::string(); };
+    add(text("kind") + (text("progress").empty() ? "" : ": " + text("progress")));
+  }
+  if (member.live.there && !member.live.is_matriarch) add("Patroni " + member.live.version);
+  return notes;
+}
+
+std::string behind_text(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
+  if (facts.leads(member)) return "-";
+  const auto found = std::find_if(judgement.candidates.begin(), judgement.candidates.end(), [&](const Candidate& candidate) { return candidate.name == member.name; });
+  return found != judgement.candidates.end() && found->loss_bytes ? checks::bytes_text(*found->loss_bytes) : "?";
+}
+
+std::string lost_note(const checks::LostMember& member, model::WallTime now) {
+  if (!member.last_seen || *member.last_seen > now) return last_seen_text(member);
+  return fmt::format("{} ({} ago)", last_seen_text(member), duration_text(std::chrono::duration_cast<std::chrono::seconds>(now - *member.last_seen)));
+}
+
+std::string member_rows(const Facts& facts, const Judgement& judgement) {
+  std::vector<std::vector<std::string>> rows{{"MEMBER", "ROLE", "STATE", "BEHIND", "NOTES"}};
+  for (const auto& member : facts.members) rows.push_back({member.name, role_text(facts, member), state_text(member), behind_text(facts, member, judgement), notes_of(member)});
+  for (const auto& member : facts.lost) {
+    const auto stray = std::ranges::find(facts.strays, member.name, &MemberFacts::name);
+    if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
+    else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "answers, outside of this store: PostgreSQL is " + stray->live.state});
+  }
+  for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", "by " + operation_of(facts).kind});
+  std::sort(rows.begin() + 1, rows.end());
+  for (auto& row : rows) {
+    for (auto& cell : row) cell = model::on_one_line(cell);
+  }
+  std::vector<std::size_t> widths(rows[0].size());
+  for (const auto& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], text_width(row[i]));
+  }
+  std::string text;
+  for (const auto& row : rows) {
+    std::string line = " ";
+    for (std::size_t i = 0; i < row.size(); ++i) line += " " + pad(row[i], widths[i]) + " ";
+    while (line.ends_with(' ')) line.pop_back();
+    text += line + "\n";
+  }
+  return text;
+}
+
+std::string word_for(checks::Verdict verdict) { return model::lower(std::string(to_text(verdict))); }
+
+json::value lsn_or_null(model::Lsn lsn) { return lsn.known() ? json::value(model::format_lsn(lsn)) : json::value(nullptr); }
+
+json::object member_json(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
+  const auto& live = member.live;
+  json::object row{{"name", member.name}, {"role", to_text(member.view.role)}, {"state", or_null(live.there ? state_text(member) : member.view.state)}};
+  row["host"] = member.view.address ? json::value(member.view.address->host) : json::value(nullptr);
+  row["port"] = member.view.address ? json::value(member.view.address->port) : json::value(nullptr);
+  row["timeline"] = live.timeline ? json::value(*live.timeline) : json::value(nullptr);
+  row["receive_lsn"] = lsn_or_null(live.received);
+  row["replay_lsn"] = lsn_or_null(live.replayed);
+  row["receive_lag_bytes"] = nullptr;
+  row["live"] = live.there;
+  row["lost"] = false;
+  row["last_seen"] = live.there ? json::value(model::format_timestamp(facts.at)) : json::value(nullptr);
+  row["error"] = or_null(live.error);
+  row["pending_restart"] = live.pending_restart;
+  row["tags"] = member.stored.tags.custom;
+  row["server_version"] = live.server_version ? json::value(live.server_version) : json::value(nullptr);
+  json::array gates;
+  for (const auto& candidate : judgement.candidates) {
+    if (candidate.name != member.name) continue;
+    if (candidate.loss_bytes) row["receive_lag_bytes"] = *candidate.loss_bytes;
+    for (const auto& gate : candidate.gates) gates.push_back({{"gate", gate.name}, {"ok", gate.ok}, {"text", gate.says}});
+  }
+  row["gates"] = std::move(gates);
+  const auto* verdict = live.own.if_contains("verdict");
+  row["decision"] = verdict && verdict->is_object() ? *verdict : json::value(nullptr);
+  row["agent"] = !live.there ? json::value(nullptr) : json::value(live.is_matriarch ? "matriarch" : "patroni");
+  row["agent_version"] = or_null(live.version);
+  row["matriarch_version"] = or_null(model::text_at(member.stored.data, "matriarch_version"));
+  const auto margin = live.lease_margin;
+  row["lease_margin_seconds"] = margin ? json::value(*margin) : json::value(nullptr);
+  return row;
+}
+
+json::object lost_member_json(const Facts& facts, const checks::LostMember& lost, const Judgement& judgement) {
+  json::object row = member_json(facts, {.name = lost.name, .view = {.state = "lost", .address = lost.address}}, judgement);
+  row["lost"] = true;
+  if (lost.last_seen) row["last_seen"] = model::format_timestamp(*lost.last_seen);
+  return row;
+}
+
+}  // namespace
+
+std::string duration_text(std::chrono::seconds duration) {
+  const auto days = duration / std::chrono::days{1};
+  const auto hours = duration % std::chrono::days{1} / std::chrono::hours{1};
+  const auto minutes = duration % std::chrono::hours{1} / std::chrono::minutes{1};
+  if (days >= 2) return fmt::format("{} d", days);
+  if (days * 24 + hours) return fmt::format("{} h {} min", days * 24 + hours, minutes);
+  if (minutes) return fmt::format("{} min", minutes);
+  return fmt::format("{} s", duration.count());
+}
+
+std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service) {
+  std::string text = head_line(facts, judgement);
+  text += labelled("doing", operation_lines(facts));
+  if (tells_of_service) text += labelled("writes", {writes_line(facts)});
+  if (const std::string line = change_line(facts); tells_of_service && !line.empty()) text += labelled("changed", {line});
+  std::vector<std::string> because;
+  for (const auto* cause : checks::in_reading_order(judgement.causes)) {
+    because.push_back(fmt::format("{}{}{}{}", cause->follows ? "  so " : "", cause->member, cause->member.empty() ? "" : " ", cause->text));
+  }
+  text += labelled("because", because);
+  std::vector<std::string> next;
+  for (std::size_t i = 0; i < judgement.next.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.next[i]));
+  return text + labelled("next", next) + labelled("unknown", unknown_lines(judgement));
+}
+
+std::vector<std::string> consumer_lines(const Facts& facts) {
+  std::vector<std::string> lines;
+  if (std::string promised = checks::consumer_guarantee_of(facts); !promised.empty()) lines.push_back("consumers " + promised);
+  for (const auto& consumer : checks::consumers_of(facts)) {
+    lines.push_back(fmt::format("{} is {} behind{}{}", consumer.slot.name, checks::bytes_text(consumer.lag_bytes), consumer.slot.active ? "" : ", not connected",
+                                consumer.is_on_standby ? ", and unprotected: it reads from the standby " + consumer.member : ""));
+  }
+  return lines;
+}
+
+json::array consumers_json(const Facts& facts) {
+  json::array rows;
+  for (const auto& consumer : checks::consumers_of(facts)) {
+    rows.push_back({{"slot", consumer.slot.name}, {"database", consumer.slot.database}, {"member", consumer.member}, {"connected", consumer.slot.active},
+                    {"lag_bytes", consumer.lag_bytes}, {"on_standby", consumer.is_on_standby}});
+  }
+  return rows;
+}
+
+std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events) {
+  std::string text = verdict_text(facts, judgement, true);
+  if (facts.store_answered()) {
+    text += labelled("commits", {judgement.guarantee}) + labelled("slots", consumer_lines(facts));
+    if (facts.members.size() + facts.lost.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
+    std::vector<std::string> blocked;
+    for (const auto& candidate : judgement.candidates) {
+      if (!candidate.eligible()) blocked.push_back(blocked_line(candidate));
+    }
+    text += labelled("blocked", blocked);
+  }
+  if (const auto line = checks::backups_line(facts.cluster.backups.document); !line.empty()) text += labelled("backups", {checks::with_plain_times(line)});
+  text += labelled("planned", planned_lines(facts));
+  if (!facts.members.empty() || !facts.lost.empty() || !facts.held.empty()) text += member_rows(facts, judgement);
+  std::vector<std::string> last;
+  for (const auto& event : events) last.push_back(fmt::format("{}  {}  {}  {}", event.at, event.member, event.kind, event.text));
+  return text + labelled("events", last);
+}
+
+void add_verdict(const Judgement& judgement, json::object& document) {
+  document["verdict"] = word_for(judgement.verdict);
+  json::array because, unknown, results;
+  for (const auto& cause : judgement.causes) {
+    because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}, {"severity", word_for(cause.weight)}, {"next", json::value_from(cause.next)}, {"follows", nullptr}});
+    if (!cause.follows) continue;
+    const auto& first = judgement.causes[*cause.follows];
+    because.back().at("follows") = {{"code", first.code}, {"member", or_null(first.member)}, {"index", *cause.follows}};
+  }
+  for (const auto& one : judgement.unknowns) unknown.push_back({{"member", or_null(one.member)}, {"text", one.text}, {"checks", json::value_from(one.checks)}});
+  for (const auto& [check, state] : judgement.results) {
+    results.push_back({{"name", check->name}, {"severity", word_for(check->severity)}, {"state", state == check->severity ? "failed" : word_for(state)}});
+  }
+  document["because"] = std::move(because);
+  document["next"] = json::array(judgement.next.begin(), judgement.next.end());
+  document["unknown"] = std::move(unknown);
+  document["checks"] = std::move(results);
+}
+
+json::object status_json(const Facts& facts, const Judgement& judgement) {
+  json::object document{{"schema", "matriarch.status/1"}, {"generated_at", model::format_timestamp(facts.at)}, {"cluster", facts.cluster_name}, {"group", nullptr}};
+  add_verdict(judgement, document);
+  document["system_identifier"] = facts.cluster.system_id() ? json::value(facts.cluster.system_id()->text) : json::value(nullptr);
+  const auto* leader = facts.leader();
+  document["timeline"] = leader && leader->live.timeline ? json::value(*leader->live.timeline) : json::value(nullptr);
+  document["leader"] = facts.cluster.leader ? json::value(facts.cluster.leader->name.text) : json::value(nullptr);
+  const auto since = leader_since(facts);
+  document["leader_since"] = since ? json::value(model::format_timestamp(*since)) : json::value(nullptr);
+  const auto modes = model::modes_of(facts.cluster);
+  document["pause"] = {{"on", modes.paused}};
+  const bool scheduled = facts.cluster.failover && facts.cluster.failover->scheduled_at;
+  document["scheduled_switchover"] = scheduled ? json::value(model::format_timestamp(*facts.cluster.failover->scheduled_at)) : json::value(nullptr);
+  document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff ? "off" : modes.synchronous == model::SynchronousMode::kOn ? "on" : "quorum";
+  document["backups"] = or_null(checks::backups_line(facts.cluster.backups.document));
+  document["operation"] = operation_of(facts).is_under_way() ? json::value(checks::to_json(operation_of(facts))) : json::value(nullptr);
+  document["writes"] = writes_line(facts);
+  document["changed"] = or_null(change_line(facts));
+  document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
+  document["guarantee"] = judgement.guarantee;
+  document["consumer_guarantee"] = or_null(checks::consumer_guarantee_of(facts));
+  document["consumers"] = consumers_json(facts);
+  document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};
+  if (facts.store_members) {
+    const auto& silent = facts.store_members->silent_voters;
+    document["store"].get_object()["voters"] = facts.store_members->voters;
+    document["store"].get_object()["silent_voters"] = json::array(silent.begin(), silent.end());
+  }
+  const auto* best = judgement.candidates.empty() ? nullptr : &judgement.candidates.front();
+  document["failover"] = {{"possible", judgement.failover_is_ready}, {"best", best ? json::value(best->name) : json::value(nullptr)},
+                          {"loss_bytes", best && best->loss_bytes ? json::value(*best->loss_bytes) : json::value(nullptr)}};
+  json::array members;
+  for (const auto& member : facts.members) members.push_back(member_json(facts, member, judgement));
+  for (const auto& member : facts.lost) members.push_back(lost_member_json(facts, member, judgement));
+  for (const auto& name : facts.held) members.push_back(member_json(facts, {.name = name, .view = {.state = "held"}}, judgement));
+  document["members"] = std::move(members);
+  return document;
+}
+
+}  // namespace matriarch::ctl
