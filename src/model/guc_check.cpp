@@ -24,8 +24,10 @@ bool is_listed(const Guc& guc, std::string_view value) {
   for (const auto listed : listed_words(guc)) {
     if (equal_without_case(listed, value)) return true;
   }
-  // PostgreSQL's hidden alias.
-  return equal_without_case(value, "debug") && guc.values.find("debug2") != std::string_view::npos;
+  // What PostgreSQL accepts without listing it.
+  const auto is = [&](std::string_view word) { return equal_without_case(value, word); };
+  if (guc.name == "wal_level") return is("archive") || is("hot_standby");
+  return (is("debug") || is("info")) && guc.values.find("debug2") != std::string_view::npos;
 }
 
 // A bound as text in the setting's base unit.

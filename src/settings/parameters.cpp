@@ -23,7 +23,7 @@ std::optional<std::string> accepted(const model::SharedParameter& row, const jso
   const std::string text = lower_case(trimmed(model::comparison_text(value)));
   switch (row.kind) {
     case Kind::kOfTheNode: return std::nullopt;
-    case Kind::kWalLevel: return text == "logical" ? std::optional(text) : text == "replica" || text == "hot_standby" ? std::optional<std::string>("replica") : std::nullopt;
+    case Kind::kWalLevel: return text == "logical" ? std::optional(text) : text == "replica" || text == "hot_standby" || text == "archive" ? std::optional<std::string>("replica") : std::nullopt;
     case Kind::kAlwaysOn: return parse_bool(json::value(text)) == true ? std::optional<std::string>("on") : std::nullopt;
     case Kind::kBoolean: {
       const auto flag = parse_bool(json::value(text));
