@@ -181,6 +181,8 @@ asio::awaitable<FinishedTask> Tasks::bootstrap(TaskRequest request) {
 
 asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
   auto sources = sources_for(request);  // before the stop: one that was chosen as the leader has to be a primary, also if it leads no more
+  const auto view = world_.store.view();
+  const char* kind = view && view->is_led_by(request.source) ? "leader" : "replica";
   if (sources.empty() && request.source.empty()) sources.emplace_back();  // left to a method that needs nobody
   if (world_.postgres.node()->is_running) {
     ports::StopRequest stop{.mode = ports::StopMode::kImmediate, .limit = settings_->dynamic.timing.retry_timeout};
@@ -195,7 +197,7 @@ asio::awaitable<FinishedTask> Tasks::clone(TaskRequest request) {
   auto cloned = co_await world_.postgres.clone(std::move(sources), std::move(progress));
   if (!cloned) co_return failed(request, cloned.error().what);
   world_.journal.log(ports::Level::kInfo, request.source.empty() ? "bootstrapped (without leader)"
-                                                                 : fmt::format("bootstrapped from {}", request.source));
+                                                                 : fmt::format("bootstrapped from {} '{}'", kind, request.source));
   enter(TaskPhase::kStarting);
   co_return judged(request, co_await world_.postgres.start(request.role, request.upstream, request.timeout));
 }
