@@ -32,7 +32,7 @@ struct Timing {
 };
 
 enum class SynchronousMode { kOff, kOn, kQuorum };
-enum class CrossSite { kAny, kLocalOnly, kRemoteOnly, kPreferLocal, kPreferRemote };  // where synchronous standbys are
+enum class CrossSite { kAny, kLocalOnly, kRemoteOnly, kPreferLocal, kPreferRemote, kBalanced };  // where synchronous standbys are
 
 struct StandbyClusterSettings {
   std::string host, port;

@@ -38,7 +38,8 @@ void switch_to_site(Scene& scene, Random& dice) {
 }
 
 void change_cross_site(Scene& scene, Random& dice) {
-  const std::vector<std::string> policies{"any", "local_only", "remote_only", "prefer_local", "prefer_remote"};
+  const std::vector<std::string> policies{"any",          "local_only",    "remote_only",
+                                          "prefer_local", "prefer_remote", "balanced"};
   const std::string& policy = dice.one_of(policies);
   SimNode& asked = scene.some_node(dice);
   scene.say(-1, "synchronous_cross_site: " + policy);

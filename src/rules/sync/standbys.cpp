@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
 #include <tuple>
 
 #include "model/letter_case.hpp"
@@ -96,6 +97,30 @@ std::vector<Standby> without_laggards(const Situation& s, std::vector<Standby> s
   return standbys;
 }
 
+struct Ranked {
+  Standby standby;
+  SiteFit fit;
+};
+
+// In the order in which they are picked. Balanced: the best of each remote site, then of the primary's, then the second best of each.
+std::vector<Ranked> ranked_by_site(const Situation& s, const std::vector<Standby>& standbys) {
+  const std::string& here = s.seen.settings->site;
+  const bool is_balanced = s.seen.dynamic().synchronous_cross_site == model::CrossSite::kBalanced && !here.empty();
+  std::vector<Ranked> ranked;
+  std::map<std::string, int> seen_of_site;
+  std::map<MemberName, std::tuple<bool, bool, bool, int, bool>> place;
+  for (const Standby& standby : standbys) {
+    const Member& member = *cluster(s).find(standby.name);
+    const std::string site = member.site();
+    const int round = seen_of_site[site]++;
+    const bool adds_a_site = round == 0 && !site.empty() && site != here;
+    place[standby.name] = {standby.nofailover, member.data.contains("disk_trouble"), site.empty(), round, site == here};
+    ranked.push_back({standby, is_balanced && !adds_a_site ? SiteFit::kLastResort : site_fit_of(s, standby.name)});
+  }
+  if (is_balanced) std::ranges::stable_sort(ranked, {}, [&](const Ranked& one) { return place.at(one.standby.name); });
+  return ranked;
+}
+
 }  // namespace
 
 SiteFit site_fit_of(const Situation& s, const MemberName& name) {
@@ -129,8 +154,7 @@ Names live_standbys(const Situation& s) {
 Names picked_standbys(const Situation& s) {
   const auto wanted = static_cast<std::size_t>(sync_wanted(s));
   Names picked;
-  for (const Standby& standby : without_laggards(s, sync_candidates(s))) {
-    const SiteFit fit = site_fit_of(s, standby.name);
+  for (const auto& [standby, fit] : ranked_by_site(s, without_laggards(s, sync_candidates(s)))) {
     const bool is_one_too_many = picked.size() >= wanted && (!quorum_requested(s) || standby.nofailover || fit != SiteFit::kWanted);
     if ((!is_one_too_many && fit != SiteFit::kBarred) || joins_for_switchover(s, standby.name, *sender_of(s, standby.name))) picked.insert(standby.name);
   }

@@ -495,6 +495,29 @@ TEST(CrossSite, SaysWhoIsWaitedFor) {
   }
 }
 
+TEST(CrossSite, BalancedTakesOneOfEachRemoteSiteFirst) {
+  auto scene = in_two_sites(a_synchronous_leader({}, ""), CrossSite::kBalanced);
+  for (const auto& [name, site] : {std::pair("n4", "B"), {"n5", "C"}}) {
+    auto member = scene.member("n3");
+    auto sender = scene.seen.postgres.wal_senders.back();
+    sender.application_name = member.name = MemberName(name);
+    member.data["site"] = site;
+    scene.cluster.members.emplace(member.name, member);
+    scene.seen.postgres.wal_senders.push_back(sender);
+  }
+  const auto waited_for = [&](int count) {
+    scene.settings.dynamic.synchronous_node_count = count;
+    return actions_of<SetSyncNames>(decided(scene)).at(0).text;
+  };
+  EXPECT_EQ(waited_for(1), "n3");
+  EXPECT_EQ(waited_for(2), "2 (n3,n5)");
+  EXPECT_EQ(waited_for(3), "3 (n2,n3,n5)");
+  disconnect(scene, "n3");
+  EXPECT_EQ(waited_for(2), "2 (n4,n5)");
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
+  EXPECT_EQ(waited_for(1), "ANY 1 (n4,n5)");
+}
+
 TEST(CrossSite, InStrictModeNoBarredStandbyGoesOnConfirming) {
   auto scene = in_two_sites(a_synchronous_leader({"n2"}, "n2"), CrossSite::kRemoteOnly);
   scene.settings.dynamic.synchronous_mode_strict = true;
