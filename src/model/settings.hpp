@@ -356,6 +356,7 @@ struct Settings {
   Milliseconds fence_timeout{10'000};
   std::string health_command;
   Milliseconds health_timeout{5'000};
+  Milliseconds callback_timeout{0};  // 0: none
   std::string authority_keyfile;     // signs the certificates of new nodes
   std::string run_dir;               // holds the page and the sockets; empty: chosen by runtime
 

@@ -290,8 +290,8 @@ void run_callback(Site& site, const std::string& event) {
   argv->push_back(event);
   argv->emplace_back(to_text(role));
   argv->push_back(site.settings->scope);
-  const auto limit = std::max(2 * site.settings->dynamic.timing.loop_wait, model::Milliseconds(10'000));
-  site.callbacks.scripts.run(event, std::move(*argv), limit);
+  const auto undisturbed = std::max(2 * site.settings->dynamic.timing.loop_wait, model::Milliseconds(10'000));
+  site.callbacks.scripts.run(event, std::move(*argv), {.undisturbed = undisturbed, .limit = site.settings->callback_timeout});
 }
 
 asio::awaitable<Outcome> rewrite_and_reload(Site& site) {

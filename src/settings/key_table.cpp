@@ -33,7 +33,7 @@ constexpr std::string_view kThreads = "the threads are few and fixed; nothing wa
 constexpr std::string_view kIsDynamic = "belongs to the dynamic configuration: bootstrap.dcs, or edit-config";
 constexpr std::string_view kNotYet = "not supported yet";
 constexpr std::string_view kNotRun = "this program is never run: postgres is started, stopped and asked directly";
-constexpr std::string_view kCallbacks = "one after another; ended after twice loop_wait, at least 10 s";
+constexpr std::string_view kCallbacks = "one after another; the next one ends it only after twice loop_wait, at least 10 s";
 constexpr std::string_view kOwnTimes = "the embedded store has its own times: embedded.election_timeout, embedded.heartbeat";
 constexpr std::string_view kTextIsRead = "the text \"false\" is false";
 constexpr std::string_view kFractions = "fractions where no Python Patroni takes part";
@@ -420,6 +420,7 @@ void add_rest_of_node(Keys& keys) {
     {"matriarch.pgbouncer.resume_timeout", "time", R, "how long clients are held after that, at most", duration(AT(pgbouncer.resume_timeout), 1s, 10min)},
     {"matriarch.health.command", "command", R, "judges this node every loop_wait, at most every 2 s: exit code 0 is good, 2 gives the lead away, any other warns", text(AT(health_command))},
     {"matriarch.health.command_timeout", "time", R, "it is ended after this time, which warns", duration(AT(health_timeout), 100ms, 10min)},
+    {"matriarch.callback_timeout", "time", R, "a callback is ended after this time; 0: only when it holds up the next one", duration(AT(callback_timeout), 0ms, 24h)},
     {"matriarch.vip.address", "address/prefix", S, "a virtual IP that is on the host of the leader"},
     {"matriarch.vip.interface", "string", S, "its network interface on this host"},
     {"matriarch.history_dir", "path", S, "this node's events and the history of the configuration; not inside PGDATA", {}, {.default_text = "<postgresql.data_dir>.history"}},

@@ -64,6 +64,27 @@ TEST_F(Scripts, AHandOverWaitsAMomentForOnStopButNotForItsEnd) {
   loop.until([&] { return std::filesystem::exists(hook + ".ended"); });
 }
 
+TEST_F(Scripts, ACallbackRunsUntilItHoldsUpTheNextOneOrReachesItsLimit) {
+  const std::string slow = script("slow", "sleep 11.5; touch $0.ended; sleep 600"), limited = script("limited", "sleep 600"), next = script("next");
+  Member first(loop, directory.path(), "node-1", [&](model::Settings& s) {
+    s.dynamic.timing.loop_wait = 1s;
+    s.postgresql.callbacks = {{"on_restart", slow}, {"on_role_change", next}};
+  });
+  first.instance().run_callback("on_restart");
+  loop.until([&] { return std::filesystem::exists(slow + ".ended"); });
+  first.instance().run_callback("on_role_change");
+  loop.until([&] { return !calls("next").empty(); });
+
+  Member second(loop, directory.path(), "node-2", [&](model::Settings& s) {
+    s.callback_timeout = 500ms;
+    s.postgresql.callbacks = {{"on_restart", limited}, {"on_role_change", script("after")}};
+  });
+  const auto began = std::chrono::steady_clock::now();
+  for (const char* event : {"on_restart", "on_role_change"}) second.instance().run_callback(event);
+  loop.until([&] { return !calls("after").empty(); });
+  EXPECT_LT(std::chrono::steady_clock::now() - began, 8s);
+}
+
 TEST_F(Scripts, AFailedPrePromoteIsAnError) {
   Member first(loop, directory.path(), "node-1", [&](model::Settings& s) { s.postgresql.pre_promote = script("pre_promote", "exit 3"); });
   const auto outcome = loop.run(first.instance().pre_promote());

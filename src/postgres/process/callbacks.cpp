@@ -14,7 +14,7 @@ namespace {
 struct Call {
   std::string event;
   std::vector<std::string> argv;
-  model::Milliseconds limit;
+  Callbacks::Times times;
 };
 constexpr std::size_t kMaxWaiting = 16;
 
@@ -32,12 +32,18 @@ struct Callbacks::Line {
   Deadline last_queued{};
   Event drained;
 
+  static asio::awaitable<bool> may_go_on(std::shared_ptr<Line> line, Deadline undisturbed_until) {
+    co_return line->waiting.empty() || std::chrono::steady_clock::now() < undisturbed_until;
+  }
+
   static asio::awaitable<void> work(std::shared_ptr<Line> line) {
     while (!line->waiting.empty() && !line->closed) {
       const Call call = std::move(line->waiting.front());
       line->waiting.pop_front();
       ChildRequest request{.argv = call.argv, .captures_output = false, .grace = model::Milliseconds(200)};
-      const auto outcome = co_await run_child(line->threads, std::move(request), deadline_in(call.limit));
+      request.may_go_on = [line, until = deadline_in(call.times.undisturbed)](pid_t) { return may_go_on(line, until); };
+      const Deadline deadline = call.times.limit.count() > 0 ? deadline_in(call.times.limit) : Deadline::max();
+      const auto outcome = co_await run_child(line->threads, std::move(request), deadline);
       if (line->closed) break;
       if (!outcome) line->journal.log(ports::Level::kWarning, fmt::format("callback {} could not be started: {}", call.event, outcome.error()));
       else if (!outcome->success()) line->journal.log(ports::Level::kWarning, fmt::format("callback {} {}", call.event, outcome->describe()));
@@ -55,11 +61,11 @@ Callbacks::~Callbacks() {
   reloads_->closed = true;
 }
 
-void Callbacks::run(std::string event, std::vector<std::string> argv, model::Milliseconds limit) {
+void Callbacks::run(std::string event, std::vector<std::string> argv, Times times) {
   const auto& line = event == "on_reload" ? reloads_ : events_;
   std::erase_if(line->waiting, [&](const Call& call) { return call.event == event; });
   if (line->waiting.size() >= kMaxWaiting) line->waiting.pop_front();
-  line->waiting.push_back({std::move(event), std::move(argv), limit});
+  line->waiting.push_back({std::move(event), std::move(argv), times});
   line->last_queued = std::chrono::steady_clock::now();
   if (std::exchange(line->running, true)) return;
   asio::co_spawn(line->executor, Line::work(line), asio::detached);
