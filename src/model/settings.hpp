@@ -136,8 +136,8 @@ struct PostgresSettings {
   std::string krbsrvname;
   std::map<std::string, std::string> parameters;  // merged: dynamic, local, per role left to postgres/
   std::map<std::string, std::map<std::string, std::string>> role_parameters;  // "primary", "replica", "standby_leader"
-  std::vector<std::string> pg_hba, pg_ident;
-  std::map<std::string, std::vector<std::string>> role_pg_hba, role_pg_ident;
+  std::vector<std::string> pg_hba, pg_ident, pg_hosts;
+  std::map<std::string, std::vector<std::string>> role_pg_hba, role_pg_ident, role_pg_hosts;
   std::string custom_conf;
   std::map<std::string, std::string> recovery_conf;
   bool use_pg_rewind = false;

@@ -75,6 +75,10 @@ void fill_access_files(const Site& site, const Values& values, model::PostgresRo
     files.conf.ident_file = files.paths.ident();
     files.ident = for_role(p.role_pg_ident, p.pg_ident, role);
   }
+  if (site.major_version() >= 190000 && !is_elsewhere(values, "hosts_file", files.paths.hosts())) {
+    files.conf.parameters["hosts_file"] = files.paths.hosts();
+    files.hosts = for_role(p.role_pg_hosts, p.pg_hosts, role);
+  }
 }
 
 std::vector<std::string> needed_directories(const Site& site, const Values& values) {

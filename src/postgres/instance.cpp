@@ -273,7 +273,7 @@ void Instance::set_role(model::PostgresRole role) {
   const bool is_other = role_suffix(role) != role_suffix(site_->board.now().role);
   site_->board.set_role(role);
   const auto& p = site_->postgresql();
-  const bool has_overrides = !p.role_parameters.empty() || !p.role_pg_hba.empty() || !p.role_pg_ident.empty();
+  const bool has_overrides = !p.role_parameters.empty() || !p.role_pg_hba.empty() || !p.role_pg_ident.empty() || !p.role_pg_hosts.empty();
   if (is_other && has_overrides && site_->is_running()) asio::co_spawn(site_->executor, reload_in_background(site_), asio::detached);
 }
 void Instance::set_state(model::PostgresState state) { site_->set_state(state); }

@@ -21,7 +21,7 @@ constexpr std::size_t kLongest = 120;
 // A part of a path that holds one of these holds a secret, or something that was put in the place of one.
 constexpr std::array kSecretWords{"password", "secret", "token", "authentication", "auth_data", "credential", "users", "conninfo",
                                   // whose text often has a key or a password in it
-                                  "command", "callbacks", "pre_promote", "before_stop", "extra_headers", "post_bootstrap", "post_init"};
+                                  "command", "callbacks", "pre_promote", "before_stop", "extra_headers", "post_bootstrap", "post_init", "pg_hosts"};
 // Below `authentication` these are no secrets.
 constexpr std::array<std::string_view, 13> kOpenNames{
     "username", "sslmode",    "sslcert",       "sslkey",          "sslrootcert",         "sslcrl", "sslcrldir",

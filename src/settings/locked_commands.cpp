@@ -14,25 +14,15 @@ namespace {
 using Commands = std::map<std::string, boost::json::value>;  // by path
 
 // Programs and their options, and files that could name more of them.
-constexpr std::array kLockedNames{"callbacks",
-                                  "pre_promote",
-                                  "before_stop",
-                                  "bin_dir",
-                                  "bin_name",
-                                  "basebackup",
-                                  "rewind",
-                                  "custom_conf",
-                                  "config_base_name",
-                                  "jit_provider",
-                                  "include",
-                                  "include_dir",
-                                  "include_if_exists",
-                                  "config_file",
-                                  "data_directory",
-                                  "external_pid_file",
-                                  "log_directory",
-                                  "log_filename",
-                                  "extension_control_path",
+constexpr std::array kLockedNames{"callbacks",        "pre_promote",      "before_stop",
+                                  "bin_dir",          "bin_name",         "basebackup",
+                                  "rewind",           "custom_conf",
+                                  "pg_hosts",  // a line may name a command that gives a key's passphrase
+                                  "pg_hosts_primary", "pg_hosts_replica", "pg_hosts_standby_leader",
+                                  "hosts_file",       "config_base_name", "jit_provider",
+                                  "include",          "include_dir",      "include_if_exists",
+                                  "config_file",      "data_directory",   "external_pid_file",
+                                  "log_directory",    "log_filename",     "extension_control_path",
                                   "extension_destdir"};
 // Also of settings that later versions and extensions bring.
 constexpr std::array kLockedEndings{"_command", "_library", "_libraries", "_library_path"};

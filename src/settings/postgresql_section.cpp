@@ -100,7 +100,7 @@ Milliseconds read_pg_ctl_timeout(Reader& reader) {
 void read_roles(Reader& reader, model::PostgresSettings& settings) {
   for (const std::string_view role : kRoles) {
     const std::string name(role);
-    const std::string parameters = "parameters_" + name, hba = "pg_hba_" + name, ident = "pg_ident_" + name;
+    const std::string parameters = "parameters_" + name, hba = "pg_hba_" + name, ident = "pg_ident_" + name, hosts = "pg_hosts_" + name;
     if (const json::value* value = reader.find(parameters)) {
       if (value->is_object()) settings.role_parameters[name] = role_parameters(value->get_object(), reader.path_of(parameters), reader.complaints());
       else reader.warn(parameters, "is not a dictionary and is ignored");
@@ -108,6 +108,7 @@ void read_roles(Reader& reader, model::PostgresSettings& settings) {
     // Present but null: not managed in this role.
     if (reader.object().contains(hba)) settings.role_pg_hba[name] = reader.texts(hba);
     if (reader.object().contains(ident)) settings.role_pg_ident[name] = reader.texts(ident);
+    if (reader.object().contains(hosts)) settings.role_pg_hosts[name] = reader.texts(hosts);
   }
 }
 

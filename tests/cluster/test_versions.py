@@ -47,6 +47,18 @@ def test_bootstrap_makes_a_whole_cluster_of_this_version(herd):
         system.wait_until(lambda: set(SLOTS) <= slots_of(node), 30, f"the permanent slots on {node.name}")
 
 
+def test_pg_hosts_is_kept_from_version_19_on(herd):
+    herd.configure(**{"postgresql.pg_hosts": "['* all.crt all.key']", "postgresql.pg_hosts_primary": "['db primary.crt primary.key']",
+                      "postgresql.parameters.work_mem": "5MB"})
+    for node in herd.nodes:
+        system.wait_until(lambda: node.query("SHOW work_mem") == [("5MB",)], 30, "it has reloaded")
+        if int(node.query("SHOW server_version_num")[0][0]) < 190000:
+            assert node.query("SELECT pg_read_file('pg_hosts.conf', 0, 1000, true)") == [(None,)]
+        else:
+            [(text,)] = node.query("SELECT pg_read_file(current_setting('hosts_file'))")
+            assert text.splitlines()[-1] == ("db primary.crt primary.key" if node.is_leader() else "* all.crt all.key")
+
+
 def test_switchover_loses_nothing(herd):
     old, new = herd.leader(), herd.candidate()
     with Writer(herd.nodes) as writer:

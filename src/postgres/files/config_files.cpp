@@ -66,7 +66,7 @@ FileResult check_directory(const std::string& configured, const std::string& dat
 }
 
 std::vector<std::string> backed_up(const ConfigPaths& paths) {
-  std::vector<std::string> files = {paths.conf(), paths.hba(), paths.ident()};
+  std::vector<std::string> files = {paths.conf(), paths.hba(), paths.ident(), paths.hosts()};
   if (paths.custom_conf.empty()) files.push_back(paths.base_conf());
   return files;
 }
@@ -103,6 +103,7 @@ model::Result<bool, std::string> write_config(const ConfigFiles& files) {
   wanted.push_back({paths.conf(), render(conf), mode_for(paths.conf(), paths.data_directory)});
   if (files.hba) wanted.push_back({paths.hba(), render_lines(*files.hba), mode_for(paths.hba(), paths.data_directory)});
   if (files.ident) wanted.push_back({paths.ident(), render_lines(*files.ident), mode_for(paths.ident(), paths.data_directory)});
+  if (files.hosts) wanted.push_back({paths.hosts(), render_lines(*files.hosts), mode_for(paths.hosts(), paths.data_directory)});
   const std::string auto_conf = paths.auto_conf();
   if (files.cleans_auto_conf) {
     if (const auto content = system::read_file(auto_conf, kMaxConfigFile)) {

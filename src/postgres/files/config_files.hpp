@@ -18,12 +18,13 @@ struct ConfigPaths {
   std::string auto_conf() const { return data_directory + "/postgresql.auto.conf"; }
   std::string hba() const { return config_directory + "/pg_hba.conf"; }
   std::string ident() const { return config_directory + "/pg_ident.conf"; }
+  std::string hosts() const { return config_directory + "/pg_hosts.conf"; }
 };
 
 struct ConfigFiles {
   ConfigPaths paths;
   PostgresqlConf conf;                              // `include` is filled in here
-  std::optional<std::vector<std::string>> hba, ident;  // nothing: not ours
+  std::optional<std::vector<std::string>> hba, ident, hosts;  // nothing: not ours
   bool cleans_auto_conf = true;                     // removes recovery settings from postgresql.auto.conf
   std::optional<std::pair<std::string, std::string>> passfile;  // path, content; 0600
   std::vector<std::string> directories;             // to be there and writable; relative ones are below the data directory
