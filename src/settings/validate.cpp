@@ -131,15 +131,24 @@ void check_store_is_there(const json::object& local, Complaints& complaints) {
   for (const char* supported : {"consul", "embedded", "etcd", "etcd3", "exhibitor", "kubernetes", "raft", "zookeeper"}) complaints.push_back({.path = supported, .wrong = "is not defined."});
 }
 
+bool is_left_empty(const json::value& value) { return value.is_null() || (value.is_array() && value.get_array().empty()); }
+
+// Debian's stock file has such values.
+void excuse(Complaints& complaints, std::size_t from) {
+  for (Complaint& complaint : std::span(complaints).subspan(from)) {
+    complaint.severity = Severity::kWarning;
+    complaint.right = "only a warning: the node starts with that";
+  }
+}
+
 // What making settings complains of, where the schema has not complained already.
-void add_other_complaints(const json::object& local, const ValidateRules& rules, Complaints& complaints) {
+void add_other_complaints(Complaints of_settings, Complaints& complaints) {
   std::set<std::string> told;
   for (const Complaint& complaint : complaints) told.insert(complaint.path);
   const auto is_told = [&](const std::string& path) {
     return std::any_of(told.begin(), told.end(), [&](const std::string& other) { return path == other || path.starts_with(other + "."); });
   };
-  const Purpose purpose = is_witness(local) ? Purpose::kWitness : Purpose::kNode;
-  for (Complaint& complaint : make_settings(local, {}, {.purpose = purpose, .strict = rules.strict}).complaints) {
+  for (Complaint& complaint : of_settings) {
     const bool is_missing_store = complaint.about == Complaint::About::kMissingStore;
     if (!is_missing_store && (complaint.path.empty() || !is_told(complaint.path))) complaints.push_back(std::move(complaint));
   }
@@ -162,17 +171,20 @@ Complaints validate(const json::object& local, const Probes& probes, const Valid
   Complaints complaints;
   json::object root = local;
   if (json::value* postgresql = root.if_contains("postgresql"); postgresql != nullptr && postgresql->is_object()) {
-    postgresql->get_object().emplace("bin_dir", "");
+    if (json::value& bin_dir = postgresql->get_object()["bin_dir"]; bin_dir.is_null()) bin_dir = "";
   }
   const bool is_a_witness = is_witness(local);  // needs no section but the store's, and no name
+  Complaints of_settings = make_settings(local, {}, {.purpose = is_a_witness ? Purpose::kWitness : Purpose::kNode, .strict = rules.strict}).complaints;
   const CheckContext context{root, probes, rules, complaints};
   for (const Row& row : Schema().make()) {
     const Place place = place_of(root, row.path);
+    const std::size_t before = complaints.size();
     if (place.value != nullptr) row.check(context, row.path, *place.value);
     else if (row.mandatory && place.has_section && !(is_a_witness && row.path.find('.') == std::string::npos)) complaints.push_back({.path = row.path, .wrong = "is not defined."});
+    if (place.value != nullptr && is_left_empty(*place.value) && !has_errors(of_settings)) excuse(complaints, before);
   }
   check_store_is_there(local, complaints);
-  add_other_complaints(local, rules, complaints);
+  add_other_complaints(std::move(of_settings), complaints);
   add_settings_for_postgresql(local, complaints);
   return complaints;
 }

@@ -89,7 +89,6 @@ TEST(Validate, EachCheckInItsWords) {
       {"restapi: {connect_address: '127.0.0.1:8008'}",
        "restapi.connect_address 127.0.0.1:8008 didn't pass validation: must not contain \"127.0.0.1\", \"0.0.0.0\", \"*\", \"::1\", \"localhost\""},
       {"restapi: {verify_client: Required}", "restapi.verify_client Required didn't pass validation: Wrong value"},
-      {"restapi: {allowlist: []}", "restapi.allowlist [] is an empty list"},
       {"restapi: {allowlist: [5]}", "restapi.allowlist.0 5 is not a string"},
       {"restapi: {http_extra_headers: x}", "restapi.http_extra_headers *** is not a dictionary"},
       {"restapi: {request_queue_size: 4097}", "restapi.request_queue_size 4097 didn't pass validation: Wrong value"},
@@ -103,8 +102,6 @@ TEST(Validate, EachCheckInItsWords) {
       {"bootstrap: {dcs: {standby_cluster: {create_replica_methods: [a]}}}", "bootstrap.dcs.standby_cluster.host  is not defined."},
       {"bootstrap: {dcs: {standby_cluster: {port: '1'}}}", "bootstrap.dcs.standby_cluster.port 1 is not an integer"},
       {"bootstrap: {dcs: {postgresql: {use_slots: 1}}}", "bootstrap.dcs.postgresql.use_slots 1 is not a boolean"},
-      {"bootstrap: {dcs: {postgresql: {pg_hba: []}}}", "bootstrap.dcs.postgresql.pg_hba [] is an empty list"},
-      {"bootstrap: {dcs: {}, initdb: []}", "bootstrap.initdb [] is an empty list"},
       {"bootstrap: {dcs: {}, method: 5}", "bootstrap.method 5 is not a string"},
       {"bootstrap: {dcs: {}, method: restore}", "bootstrap.method restore names a method without a command: bootstrap.restore.command is not defined"},
       {"postgresql: {listen: '*,a:5432'}", "postgresql.listen *,a:5432 didn't pass validation: expecting '*' alone"},
@@ -127,6 +124,21 @@ TEST(Validate, EachCheckInItsWords) {
     if (object_of(row.yaml).contains("tags")) file["tags"] = object_of(row.yaml).at("tags");
     EXPECT_THAT("\n" + lines_of(a_valid_file(row.yaml)), HasSubstr(fmt::format("\n{}\n", row.line))) << row.yaml;
   }
+}
+
+TEST(Validate, AnEmptyValueThatTheNodeStartsWithIsAWarning) {
+  const ValidationCase rows[] = {
+      {"restapi: {allowlist: []}", "restapi.allowlist [] is an empty list"},
+      {"bootstrap: {dcs: {postgresql: {pg_hba: []}}}", "bootstrap.dcs.postgresql.pg_hba [] is an empty list"},
+      {"bootstrap: {dcs: {}, initdb: []}", "bootstrap.initdb [] is an empty list"},
+      {"postgresql: {authentication: {replication: {username: r}, superuser: {username: s, password: }}}", "is not a string"},
+  };
+  for (const ValidationCase& row : rows) {
+    const Complaints complaints = validate(a_valid_file(row.yaml), {}, {.check_files = false});
+    EXPECT_FALSE(has_errors(complaints)) << row.yaml;
+    EXPECT_THAT(to_validation_line(complaints.at(0)), HasSubstr(row.line));
+  }
+  EXPECT_THAT(lines_of(a_valid_file("postgresql: {data_dir: }")), HasSubstr("postgresql.data_dir"));
 }
 
 TEST(Validate, AKeyIsComplainedOfOnce) {
