@@ -1,6 +1,7 @@
 #include "ctl/reaching/facts.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "ctl/showing/output.hpp"
 #include "model/held.hpp"
@@ -53,6 +54,21 @@ void look_for_unattended_servers(Context& context, Facts& facts) {
   }
 }
 
+// Patroni before 3.0.4 does not say that a standby streams. Its upstream does.
+void infer_streaming(std::vector<MemberFacts>& members) {
+  std::set<std::string> served;
+  for (const auto& member : members) {
+    const auto* senders = member.live.document.if_contains("replication");
+    for (const auto& sender : senders && senders->is_array() ? senders->get_array() : json::array()) {
+      if (sender.is_object() && model::text_at(sender.get_object(), "state") == "streaming") served.insert(model::text_at(sender.get_object(), "application_name"));
+    }
+  }
+  for (auto& member : members) {
+    const bool keeps_quiet = member.live.there && !member.live.is_matriarch && member.live.state == "running" && member.live.replication_state.empty();
+    if (keeps_quiet && member.live.in_recovery && served.contains(member.name)) member.live.replication_state = "streaming";
+  }
+}
+
 // The lost ones too: that this store misses them does not mean that they are gone. Their address may be another's by now.
 void ask_members(Context& context, Facts& facts, model::Milliseconds timeout) {
   std::vector<Call> calls;
@@ -70,6 +86,7 @@ void ask_members(Context& context, Facts& facts, model::Milliseconds timeout) {
   auto next = answers.begin();
   const auto next_answer = [&] { return next += 2, answer_in(next[-2], next[-1]); };
   for (auto& member : facts.members) member.live = next_answer();
+  infer_streaming(facts.members);
   for (const auto& name : lost) {
     Answered live = next_answer();
     const auto& who = settings::mapping_at(live.document, "patroni");
