@@ -122,6 +122,9 @@ asio::awaitable<ProbeFindings> look_for_scripts(Site& site) {
   commands["pre_promote"] = site.postgresql().pre_promote;
   commands["before_stop"] = site.postgresql().before_stop;
   commands["fence_command"] = site.settings->fence_command;
+  for (const auto& method : site.postgresql().create_replica_methods) {
+    if (method.name != "basebackup") commands["replica method " + method.name] = method.command;
+  }
   std::erase_if(commands, [](const auto& one) { return one.second.empty(); });
   if (commands.empty()) co_return ProbeFindings();
   auto look = [commands] {
