@@ -37,5 +37,6 @@ set(CPACK_DEBIAN_PATRONI-NAMES_DESCRIPTION "Matriarch under the names of Patroni
 Links from patroni, patronictl and their like to matriarch, for scripts and
 units that use these names.")
 set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_DEPENDS "matriarch (>= ${PROJECT_VERSION})")
-set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_CONFLICTS patroni)
+set(CPACK_DEBIAN_PATRONI-NAMES_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/debian/patroni-names/preinst
+                                                     ${PROJECT_SOURCE_DIR}/packaging/debian/patroni-names/postrm)
 include(CPack)
