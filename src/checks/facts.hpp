@@ -39,7 +39,7 @@ Answered read_answer(const boost::json::object& patroni, const boost::json::obje
 
 // What `doctor` has learnt of a member's host.
 struct Examination {
-  boost::json::object measured;            // its answer to POST /matriarch/doctor (main/examination.hpp)
+  boost::json::object measured;            // its answer to POST /matriarch/doctor (node/host/examination.hpp)
   std::string error = "was not examined";  // empty: it was
   // How far its clock is ahead of ours: somewhere between these, since an answer takes time.
   struct ClockOffset {

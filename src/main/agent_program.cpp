@@ -21,22 +21,22 @@
 #include "agent/keeper.hpp"
 #include "agent/unexpected.hpp"
 #include "guardian/marks.hpp"
-#include "main/admission.hpp"
-#include "main/configuration.hpp"
-#include "main/endings.hpp"
+#include "node/requests/admission.hpp"
+#include "node/host/configuration.hpp"
+#include "runtime/endings.hpp"
 #include "main/guarded_launcher.hpp"
-#include "main/inquiries.hpp"
-#include "main/kubernetes_access.hpp"
+#include "node/requests/inquiries.hpp"
+#include "node/stores/kubernetes_access.hpp"
 #include "main/last_words.hpp"
-#include "main/node_history.hpp"
-#include "main/logins.hpp"
+#include "node/requests/node_history.hpp"
+#include "node/requests/logins.hpp"
 #include "main/programs.hpp"
-#include "main/reload.hpp"
-#include "main/open_store.hpp"
-#include "main/own_commands.hpp"
-#include "main/second_store.hpp"
-#include "main/steps.hpp"
-#include "main/store_disk.hpp"
+#include "node/host/reload.hpp"
+#include "node/stores/open_store.hpp"
+#include "node/requests/own_commands.hpp"
+#include "node/stores/second_store.hpp"
+#include "node/requests/steps.hpp"
+#include "node/stores/store_disk.hpp"
 #include "main/this_machine.hpp"
 #include "operations/driver/held_key.hpp"
 #include "peers/http_peers.hpp"
@@ -70,6 +70,8 @@
 #include "system/resident.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
 
 namespace asio = boost::asio;
 using ports::Level;
@@ -143,7 +145,7 @@ class AgentProgram {
  private:
   int fail(const std::string& why) {
     journal_.log(Level::kFatal, why);
-    leave_reason(run_directory_, "agent", why);
+    runtime::leave_reason(run_directory_, "agent", why);
     return kCannotWork;
   }
 
@@ -197,7 +199,7 @@ class AgentProgram {
                       .own_store = [this] { return ask_own_store(run_directory_); },
                       .rehearsed = [this] { return asio::co_spawn(main_, rehearsal_->report(), asio::use_awaitable); },
                       .write_refusal = [this] { return asio::co_spawn(main_, write_check_->refusal(), asio::use_awaitable); },
-                      .store_ended = [this] { return reason_of_end(run_directory_, "store"); },
+                      .store_ended = [this] { return runtime::reason_of_end(run_directory_, "store"); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
                         return refuse_config(before, after, settings::limits_of(settings.store_kind(), neighbours_on(board_)), settings.lock_commands);
                       },
@@ -357,7 +359,7 @@ class AgentProgram {
     asio::co_spawn(main_, agent_->run(), [this](std::exception_ptr thrown, int code) {
       if (thrown) journal_.log(Level::kFatal, "the agent ended with an exception");
       exit_code_ = thrown ? 1 : code;
-      if (!thrown && code != 0) leave_reason(run_directory_, "agent", agent_->reason_of_exit());
+      if (!thrown && code != 0) runtime::leave_reason(run_directory_, "agent", agent_->reason_of_exit());
       agent_ended_ = true;
       say_goodbye(!thrown);
     });
@@ -408,7 +410,7 @@ class AgentProgram {
       main_.run();
     } catch (const std::exception& error) {
       journal_.log(Level::kFatal, std::string("the agent ends: ") + error.what());
-      leave_reason(run_directory_, "agent", error.what());
+      runtime::leave_reason(run_directory_, "agent", error.what());
       journal_.finish(std::chrono::milliseconds(100));
       std::_Exit(1);
     }
@@ -496,7 +498,7 @@ class AgentProgram {
   runtime::KeptListeners kept_listeners_{api_loop_.executor(), run_directory_, journal_};
   std::unique_ptr<rest::Api> api_;
   std::shared_ptr<store::kubernetes::Signpost> signpost_;
-  std::optional<Endings> endings_;
+  std::optional<runtime::Endings> endings_;
   bool is_to_begin_anew_ = false;
   std::atomic<bool> keeper_ended_{false};
   bool agent_ended_ = false;

@@ -10,8 +10,8 @@
 #include <filesystem>
 #include <iostream>
 
-#include "main/configuration.hpp"
-#include "main/local_servers.hpp"
+#include "node/host/configuration.hpp"
+#include "node/host/local_servers.hpp"
 #include "main/programs.hpp"
 #include "main/this_machine.hpp"
 #include "settings/generate.hpp"
@@ -19,6 +19,9 @@
 #include "system/terminal.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
+
 namespace {
 
 int complain(const std::string& text) {

@@ -10,16 +10,16 @@
 #include <vector>
 
 #include "main/command_line.hpp"
-#include "main/configuration.hpp"
+#include "node/host/configuration.hpp"
 #include "main/operator.hpp"
 #include "main/programs.hpp"
-#include "main/steps.hpp"
 #include "model/version.hpp"
 #include "tools/tools.hpp"
 
 namespace {
 
 using namespace matriarch::main;
+using namespace matriarch::node;
 using Words = std::vector<std::string>;
 
 void print_service_help(std::FILE* stream, const std::string& name) {

@@ -8,16 +8,19 @@
 #include <unistd.h>
 
 #include "ctl/ctl.hpp"
-#include "main/configuration.hpp"
-#include "main/examination.hpp"
-#include "main/local_servers.hpp"
-#include "main/open_store.hpp"
+#include "node/host/configuration.hpp"
+#include "node/host/examination.hpp"
+#include "node/host/local_servers.hpp"
+#include "node/stores/open_store.hpp"
 #include "main/store_operator.hpp"
 #include "net/probe.hpp"
 #include "postgres/connection/statement.hpp"
 #include "system/clock.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
+
 namespace {
 
 boost::json::value typed(const std::optional<std::string>& text, postgres::ValueKind kind) {

@@ -2,13 +2,11 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace matriarch::main {
 
 inline constexpr int kCannotWork = 78;  // exit code: the guardian does not try again (sysexits.h EX_CONFIG)
-
-// A file that is empty or does not exist stands for the environment alone; kEnvironment for it among the arguments of processes.
-inline constexpr const char* kEnvironment = "-";
 
 // `matriarch [FILE]`: judges the settings, then becomes the guardian, which starts the other two.
 // `forms_alone`: with no peers a cluster of one is formed although PGDATA is not empty (--form-new-cluster).
@@ -24,5 +22,12 @@ int validate_configuration(const std::string& file, bool ignore_listen_port, boo
 int generate_sample(const std::string& output);
 // `matriarch --generate-config [--dsn DSN] [OUTPUT]`
 int generate_configuration(const std::string& dsn, const std::string& output);
+
+// `matriarch step FILE RUN_DIRECTORY REQUEST_FILE`
+int run_step_program(const std::string& file, const std::string& run_directory, const std::string& request_file);
+// `matriarch standby-from-backup`, a replica method.
+int run_standby_from_backup(const std::vector<std::string>& words);
+// `matriarch first-node --step=NAME ...`, which `create` and its bootstrap method run.
+int run_first_node_step(const std::vector<std::string>& words);
 
 }  // namespace matriarch::main

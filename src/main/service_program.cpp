@@ -7,13 +7,16 @@
 #include <filesystem>
 
 #include "guardian/job.hpp"
-#include "main/configuration.hpp"
-#include "main/preflight.hpp"
+#include "node/host/configuration.hpp"
+#include "node/host/preflight.hpp"
 #include "main/programs.hpp"
 #include "main/this_machine.hpp"
 #include "system/memory.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
+
 namespace {
 
 int complain(const std::string& text) {

@@ -2,8 +2,9 @@
 #include <boost/asio/io_context.hpp>
 
 #include "ctl/reaching/member_calls.hpp"
-#include "main/logins.hpp"
-#include "main/steps.hpp"
+#include "main/programs.hpp"
+#include "node/host/configuration.hpp"
+#include "node/requests/logins.hpp"
 #include "operations/steps/steps.hpp"
 #include "postgres/process/libpq_environment.hpp"
 #include "system/file.hpp"
@@ -11,6 +12,9 @@
 namespace matriarch::main {
 namespace {
 
+using node::Configuration;
+using node::process_environment;
+using node::why_files_are_closed;
 using operations::must;
 
 // From the primary that the store's record names, not the request: it gets this node's login.

@@ -5,13 +5,16 @@
 #include <memory>
 
 #include "consensus/admin.hpp"
-#include "main/configuration.hpp"
-#include "main/endings.hpp"
+#include "node/host/configuration.hpp"
+#include "runtime/endings.hpp"
 #include "main/member_settings.hpp"
-#include "main/store_access.hpp"
+#include "node/stores/store_access.hpp"
 #include "store/layout/restore.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
+
 namespace {
 
 namespace admin = consensus::admin;
@@ -41,7 +44,7 @@ tl::expected<admin::Target, std::string> find_store(const model::Settings& setti
 std::string why_ended(const model::Settings& settings) {
   for (const auto& directory : run_directories(settings)) {
     for (const std::string process : {"store", "agent"}) {
-      if (const std::string reason = reason_of_end(directory, process); !reason.empty()) return "the " + process + " of this node has ended: " + reason;
+      if (const std::string reason = runtime::reason_of_end(directory, process); !reason.empty()) return "the " + process + " of this node has ended: " + reason;
     }
   }
   return {};

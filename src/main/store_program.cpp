@@ -10,18 +10,21 @@
 #include "consensus/client_urls.hpp"
 #include "consensus/program.hpp"
 #include "guardian/last_resort.hpp"
-#include "main/configuration.hpp"
-#include "main/endings.hpp"
+#include "node/host/configuration.hpp"
+#include "runtime/endings.hpp"
 #include "main/last_words.hpp"
 #include "main/member_settings.hpp"
 #include "main/programs.hpp"
-#include "main/reload.hpp"
+#include "node/host/reload.hpp"
 #include "runtime/journal.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/former_server.hpp"
 #include "system/removed.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
+
 namespace {
 
 static_assert(model::kExitRemoved == system::kRemoved);
@@ -76,7 +79,7 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
   program.member.is_witness = is_witness;
   program.member.form_alone = may_form_alone;
   program.log = [&journal](consensus::LogLevel level, std::string text) { journal.log(to_level(level), "store: " + text); };
-  program.ends = [&](const std::string& why) { why.empty() ? outdate_reason(run_directory, "store") : leave_reason(run_directory, "store", why); };
+  program.ends = [&](const std::string& why) { why.empty() ? runtime::outdate_reason(run_directory, "store") : runtime::leave_reason(run_directory, "store", why); };
   return consensus::run_store(std::move(program));
 }
 

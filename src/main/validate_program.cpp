@@ -1,7 +1,7 @@
 // `matriarch --validate-config`: every complaint at once.
 #include <cstdio>
 
-#include "main/configuration.hpp"
+#include "node/host/configuration.hpp"
 #include "main/programs.hpp"
 #include "main/this_machine.hpp"
 #include "settings/local.hpp"
@@ -9,6 +9,9 @@
 #include "settings/yaml.hpp"
 
 namespace matriarch::main {
+
+using namespace node;
+
 namespace {
 
 // As it was read, with the one key that Patroni adds.

@@ -1,4 +1,4 @@
-// Are the hosts fit for production? The members measure (main/examination.hpp), and these rows judge.
+// Are the hosts fit for production? The members measure (node/host/examination.hpp), and these rows judge.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -13,7 +13,7 @@ inline constexpr const char* kHbaFile = "pg_hba.conf";
 
 struct ClusterHba {
   boost::json::object shared;                          // the dynamic configuration
-  std::map<std::string, boost::json::object> members;  // what they told (main/logins.cpp)
+  std::map<std::string, boost::json::object> members;  // what they told (node/requests/logins.cpp)
   HbaLines sought = {};                                // the lines that they were asked to find
 };
 

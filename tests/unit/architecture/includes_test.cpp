@@ -39,7 +39,8 @@ const std::map<std::string, Rooms> kMayInclude{
     {"checks", {"model", "succession", "rules", "settings"}},
     {"ctl", {"model", "ports", "rules", "checks", "operations", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
-    {"main", {"system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "operations", "tools"}},
+    {"node", {"model", "ports", "agent", "checks", "ctl", "operations", "store", "postgres", "rest", "runtime", "guardian", "settings", "setup", "net", "system"}},
+    {"main", {"node", "system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "operations", "tools"}},
 };
 
 struct Include {

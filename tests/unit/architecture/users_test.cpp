@@ -61,7 +61,8 @@ TEST(Users, EveryMethodOfAPortIsCalled) {
   const std::string ports = sources_of({"ports"});
   EXPECT_GT(found_in(ports, kVirtual).size(), 50u) << "the ports were not understood";
   // Whoever implements a port calls no other, so a call within these rooms is one of a user.
-  EXPECT_THAT(unused_methods(ports, sources_of({"agent", "rest", "ctl", "operations", "main"})), testing::IsEmpty());
+  EXPECT_THAT(unused_methods(ports, sources_of({"agent", "rest", "ctl", "operations", "node", "main"})),
+              testing::IsEmpty());
   EXPECT_THAT(unused_methods("virtual int used() = 0;\nvirtual void planted(int x) = 0;", "port.used()"),
               testing::ElementsAre("planted"));
 }
@@ -91,7 +92,7 @@ TEST(Users, EveryRequestIsMade) {
   const Names requests =
       found_in(body_of(sources_of({"ports"}), "struct Request {\n  enum class Kind {"), R"(\b(k\w+))");
   EXPECT_GT(requests.size(), 6u);
-  EXPECT_THAT(unused(requests, sources_of({"rest", "runtime", "main"}), "Kind::", R"(\b)"), testing::IsEmpty());
+  EXPECT_THAT(unused(requests, sources_of({"rest", "runtime", "node", "main"}), "Kind::", R"(\b)"), testing::IsEmpty());
 }
 
 }  // namespace

@@ -1,0 +1,274 @@
+#include "node/requests/admission.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/lost_members.hpp"
+#include "model/json_text.hpp"
+#include "node/stores/store_access.hpp"
+#include "node/stores/store_disk.hpp"
+#include "rest/gate.hpp"
+#include "setup/layout.hpp"
+#include "setup/peers_file.hpp"
+#include "setup/slips.hpp"
+#include "setup/tls_names.hpp"
+#include "store/etcd/commit.hpp"
+#include "store/layout/records.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::node {
+
+namespace asio = boost::asio;
+namespace json = boost::json;
+using rest::Answer;
+
+namespace {
+
+constexpr std::chrono::hours kInvitationLife{1};
+constexpr std::chrono::milliseconds kPatienceWithStore{5'000}, kPatienceWithRemoval{30'000};
+constexpr std::size_t kLongestPem = 64 << 10;
+constexpr int kAttempts = 5;  // while others change the same key
+
+bool flag_in(const json::object& object, std::string_view name) {
+  const auto* value = object.if_contains(name);
+  return value != nullptr && value->is_bool() && value->get_bool();
+}
+
+setup::Result<setup::Authority> read_authority(const model::Settings& settings) {
+  if (settings.authority_keyfile.empty() || settings.restapi.tls.cafile.empty())
+    return tl::unexpected(std::string(
+        "this node cannot let others in: it has no authority for certificates (matriarch.authority_keyfile, "
+        "restapi.cafile), as clusters made by `matriarch create` have"));
+  setup::Authority authority;
+  for (const auto& [path, text] : {std::pair(settings.restapi.tls.cafile, &authority.certificate),
+                                   std::pair(settings.authority_keyfile, &authority.key)}) {
+    auto content = system::read_file(path, kLongestPem);
+    if (!content) return tl::unexpected(fmt::format("{}: {}", path, content.error().message()));
+    *text = std::move(*content);
+  }
+  return authority;
+}
+
+std::string address_with_port(const std::string& host, std::uint16_t port) {
+  const bool is_ipv6 = host.find(':') != std::string::npos;
+  return fmt::format("{}{}{}:{}", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
+}
+
+// Where the new node finds the store; it joins by any of them.
+json::array store_members(const model::Settings& settings, const model::Cluster* cluster) {
+  const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store);
+  json::array members;
+  if (embedded == nullptr) return members;
+  const auto add = [&](const std::string& host) {
+    const json::string address(address_with_port(host, embedded->advertise.port));
+    if (std::find(members.begin(), members.end(), json::value(address)) == members.end()) members.emplace_back(address);
+  };
+  add(embedded->advertise.host);
+  if (cluster == nullptr) return members;
+  for (const auto& [name, member] : cluster->members) {
+    if (const auto host = rest::host_of_url(member.api_url); !host.empty()) add(host);
+  }
+  return members;
+}
+
+std::optional<Answer> refuse_name(const std::string& name, const model::Cluster* cluster) {
+  if (!setup::is_plain_name(name))
+    return rest::text(
+        400, "the name of a member is made of letters, digits, '.', '-' and '_', at most 63: choose one with --name");
+  if (cluster != nullptr && cluster->find(model::MemberName(name)) != nullptr)
+    return rest::text(409, fmt::format("this cluster has a member {} already: choose another name with --name", name));
+  return std::nullopt;
+}
+
+// It becomes a part of configurations.
+std::optional<Answer> refuse_address(const std::string& address) {
+  if (setup::is_host(address)) return std::nullopt;
+  return rest::text(400, "this is no address or name of a host: choose one with --address");
+}
+
+// A copy needs the same major version.
+std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::Snapshot& snapshot) {
+  const int major = snapshot.seen.postgres.server_version / 10000;
+  const auto* installed = guest.if_contains("postgresql");
+  if (flag_in(guest, "witness") || major == 0 || installed == nullptr || !installed->is_array()) return std::nullopt;
+  const auto& versions = installed->get_array();
+  if (std::find(versions.begin(), versions.end(), json::value(major)) != versions.end()) return std::nullopt;
+  return rest::text(409, fmt::format("this cluster runs PostgreSQL {}: {}", major, setup::how_to_install(major)));
+}
+
+// No client is led to a witness.
+setup::Result<setup::Subject> subject_for(const json::object& guest, const model::Settings& settings,
+                                          const setup::TlsNames& shared) {
+  const auto asked = setup::parse_tls_names({model::text_at(guest, "tls_names")});
+  if (!asked) return tl::unexpected(asked.error());
+  const setup::TlsNames own{model::text_at(guest, "address"), model::text_at(guest, "host_name")};
+  const std::string name = model::text_at(guest, "name");
+  if (flag_in(guest, "witness")) return setup::subject_of(name, {own, *asked});
+  return setup::subject_of(name, {own, *asked, shared, setup::ways_to_primary(settings)});
+}
+
+}  // namespace
+
+setup::Result<std::shared_ptr<store::etcd::Client>> Admission::client(const model::Settings& settings) {
+  if (client_ && client_made_for_ == settings.store) return client_;
+  auto access = store_client_settings(settings, world_.run_directory);
+  if (!access) return tl::unexpected(access.error());
+  if (client_) client_->close();
+  client_made_for_ = settings.store;
+  client_ = std::make_shared<store::etcd::Client>(world_.executor, std::move(*access), settings.key_prefix() + "leader",
+                                                  nullptr);
+  return client_;
+}
+
+asio::awaitable<std::optional<Answer>> Admission::change_invitations(const model::Settings& settings, Change change) {
+  if (!settings.uses_embedded_store() && settings.store_kind() != model::StoreKind::kEtcd) {
+    auto changed = change(own_invitations_);
+    if (!changed) co_return rest::text(403, changed.error());
+    own_invitations_ = std::move(*changed);
+    co_return std::nullopt;
+  }
+  const auto store = client(settings);
+  if (!store) co_return rest::text(503, store.error());
+  const std::string key = settings.key_prefix() + std::string(store::layout::kInvitations);
+  const auto deadline = store::etcd::Clock::now() + kPatienceWithStore;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    store::etcd::Request read{
+        .path = "/kv/range", .body = model::write_json(store::etcd::range(key)), .repeatable = true};
+    const auto found = co_await (*store)->call(std::move(read), deadline);
+    if (!found) co_return rest::text(503, "the store cannot be read: " + found.error().what);
+    const auto records = store::etcd::key_values_of(*found);
+    const auto kept = records.empty() ? std::optional<json::value>() : model::read_json(records.front().value);
+    auto changed = change(kept && kept->is_object() ? kept->get_object() : json::object());
+    if (!changed) co_return rest::text(403, changed.error());
+    const std::int64_t revision = records.empty() ? 0 : records.front().mod_revision;
+    store::etcd::Transaction transaction{
+        .compare = {store::etcd::has_mod_revision(key, revision)},
+        .success = {store::etcd::op_put(store::etcd::put(key, model::write_json(*changed)))}};
+    const auto written = co_await store::etcd::commit(*store, std::move(transaction), deadline);
+    if (!written) co_return rest::text(503, "the store cannot be written: " + written.error().what);
+    if (written->succeeded()) co_return std::nullopt;
+    // Whoever repeats a write whose answer was lost may meet his own, and must not take a token twice for used.
+    if (written->was_repeated) co_return rest::text(503, "the store's answer was lost: ask for a new token");
+  }
+  co_return rest::text(503, "others change the invitations all the time: try again");
+}
+
+asio::awaitable<Answer> Admission::invite() {
+  const auto snapshot = world_.board.latest();
+  if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started");
+  const auto settings = snapshot->seen.settings;
+  const auto authority = read_authority(*settings);
+  if (!authority) co_return rest::text(503, authority.error());
+  const auto invitation = setup::make_invitation(authority->certificate);
+  if (!invitation) co_return rest::text(500, invitation.error());
+  const auto now = world_.wall_now();
+  const auto expires_at = now + kInvitationLife;
+  Change add = [&](json::object kept) { return setup::with_invitation(std::move(kept), *invitation, expires_at, now); };
+  const auto refused = co_await change_invitations(*settings, std::move(add));
+  if (refused) co_return *refused;
+  const auto& address = settings->restapi.connect_address;
+  json::object answer{{"token", setup::to_token(*invitation)},
+                      {"host", address.host},
+                      {"port", address.port},
+                      {"minutes", std::chrono::minutes(kInvitationLife).count()}};
+  co_return rest::document(200, answer);
+}
+
+asio::awaitable<setup::Result<std::string>> Admission::find_replaced(const json::object& guest,
+                                                                     const model::Cluster* cluster) {
+  if (!guest.contains("replace")) co_return std::string();
+  const std::string named = model::text_at(guest, "replace");
+  if (!named.empty()) co_return named;
+  if (cluster == nullptr) co_return tl::unexpected(std::string("this node has not read the store yet: try again"));
+  const auto status = co_await ask_for_store_members(world_.run_directory);
+  co_return checks::member_to_replace(*cluster, checks::read_store_status(status), model::text_at(guest, "name"));
+}
+
+// By the operator's command, with all of its refusals.
+asio::awaitable<setup::Result<std::string>> Admission::remove_member(std::string name, bool is_dry_run) {
+  if (!setup::is_plain_name(name) || name.starts_with('-'))
+    co_return tl::unexpected(std::string("--replace needs the name of a member"));
+  std::vector<std::string> words{"member", "remove", std::move(name), "--json", is_dry_run ? "--dry-run" : "--force"};
+  co_return co_await run_command_(std::move(words), kPatienceWithRemoval);
+}
+
+asio::awaitable<Answer> Admission::admit(json::object guest) {
+  const auto snapshot = world_.board.latest();
+  if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started: try again");
+  const auto settings = snapshot->seen.settings;
+  const auto* cluster = snapshot->seen.store.cluster.get();
+  const auto authority = read_authority(*settings);
+  if (!authority) co_return rest::text(503, authority.error());
+  const auto invitation = setup::parse_token(model::text_at(guest, "token"));
+  const auto ours = setup::fingerprint(authority->certificate);
+  if (!invitation || !ours) co_return rest::text(400, "this is no token of `matriarch invite`");
+  if (invitation->fingerprint != *ours) co_return rest::text(403, "this token is of another cluster");
+  const setup::Place place{.name = model::text_at(guest, "name"),
+                           .address = model::text_at(guest, "address"),
+                           .data_dir = model::text_at(guest, "data_dir"),
+                           .bin_dir = model::text_at(guest, "bin_dir")};
+  if (auto refused = refuse_name(place.name, cluster)) co_return *refused;
+  if (auto refused = refuse_address(place.address)) co_return *refused;
+  if (auto refused = refuse_postgresql(guest, *snapshot)) co_return *refused;
+  const auto shared = setup::read_tls_names(settings->authority_keyfile);
+  if (!shared) co_return rest::text(503, shared.error());
+  const auto subject = subject_for(guest, *settings, *shared);
+  if (!subject) co_return rest::text(400, subject.error());
+  const auto certificate = setup::sign(model::text_at(guest, "request"), *subject, *authority);
+  if (!certificate) co_return rest::text(400, certificate.error());
+
+  const auto own = settings::load(world_.source);
+  if (!own.usable()) co_return rest::text(503, "the configuration file of this node cannot be read: see its log");
+  const auto replaced = co_await find_replaced(guest, cluster);
+  if (!replaced) co_return rest::text(409, replaced.error());
+  const auto members = co_await names_in_store(world_.run_directory);
+  if (place.name != *replaced && std::find(members.begin(), members.end(), place.name) != members.end()) {
+    co_return rest::text(409, fmt::format("the store of this cluster has a member {0} already: choose another name "
+                                          "with --name, or, if it is lost, take its place with --replace",
+                                          place.name));
+  }
+
+  const bool is_dry_run = flag_in(guest, "dry_run");
+  Change take = [&](json::object kept) {
+    auto changed = setup::with_guest(kept, *invitation, place.name, world_.wall_now());
+    return changed && is_dry_run ? setup::Result<json::object>(std::move(kept)) : changed;
+  };
+  const auto refused = co_await change_invitations(*settings, std::move(take));
+  if (refused) co_return *refused;
+  if (!replaced->empty()) {
+    const auto removed = co_await remove_member(*replaced, is_dry_run);
+    if (!removed)
+      co_return rest::text(
+          409, removed.error() + (is_dry_run ? "" : "; the token is used up: matriarch invite gives another"));
+  }
+  if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings->store);
+      embedded != nullptr && !is_dry_run) {
+    const auto remembered =
+        setup::add_peer(embedded->peers_file, address_with_port(place.address, embedded->advertise.port));
+    if (!remembered)
+      co_return rest::text(503, remembered.error() + "; the token is used up: matriarch invite gives another");
+  }
+
+  const bool is_witness = flag_in(guest, "witness");
+  const auto peers = store_members(*settings, cluster);
+  json::object configuration =
+      is_witness ? setup::witness(own.raw, place, peers) : setup::another_node(own.raw, place, peers);
+  json::object answer{{"cluster", settings->scope}};
+  if (!replaced->empty()) answer["replaces"] = *replaced;
+  answer["postgresql"] = snapshot->seen.postgres.server_version / 10000;
+  answer["tls_names"] = fmt::format("{}", fmt::join(*shared, ","));
+  if (is_dry_run) {
+    answer["configuration"] = setup::without_passwords(std::move(configuration));
+    co_return rest::document(200, answer);
+  }
+  answer["configuration"] = std::move(configuration);
+  answer["certificate"] = *certificate;
+  answer["authority"] = authority->certificate;
+  answer["authority_key"] = is_witness ? std::string() : authority->key;
+  world_.journal.event("node_admitted", {{"name", place.name}, {"address", place.address}, {"witness", is_witness}});
+  world_.journal.log(ports::Level::kInfo, fmt::format("let a node in: {} at {}", place.name, place.address));
+  co_return rest::document(200, answer);
+}
+
+}  // namespace matriarch::node

@@ -1,0 +1,57 @@
+// Lets new nodes into the cluster: gives tokens, takes them back, and hands out certificate and configuration. For the
+// API's thread.
+#pragma once
+
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
+#include <boost/json.hpp>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "model/observation.hpp"
+#include "node/requests/own_commands.hpp"
+#include "ports/board.hpp"
+#include "ports/journal.hpp"
+#include "rest/api.hpp"
+#include "settings/local.hpp"
+#include "setup/invitation.hpp"
+#include "setup/node_file.hpp"
+#include "store/etcd/client.hpp"
+
+namespace matriarch::node {
+
+class Admission {
+ public:
+  struct World {
+    boost::asio::any_io_executor executor;
+    const ports::Board& board;
+    ports::Journal& journal;
+    std::function<model::WallTime()> wall_now;
+    settings::LocalSource source;  // the configuration of this node, which that of another one is made of
+    std::string run_directory;
+  };
+  explicit Admission(World world) : world_(std::move(world)) {}
+
+  boost::asio::awaitable<rest::Answer> invite();
+  boost::asio::awaitable<rest::Answer> admit(boost::json::object guest);
+
+ private:
+  using Change = std::function<setup::Result<boost::json::object>(boost::json::object kept)>;
+  // Of what the store keeps of invitations; nothing when it was made.
+  boost::asio::awaitable<std::optional<rest::Answer>> change_invitations(const model::Settings& settings,
+                                                                         Change change);
+  setup::Result<std::shared_ptr<store::etcd::Client>> client(const model::Settings& settings);
+  // Whom a guest replaces; empty: it does not ask for that.
+  boost::asio::awaitable<setup::Result<std::string>> find_replaced(const boost::json::object& guest,
+                                                                   const model::Cluster* cluster);
+  boost::asio::awaitable<setup::Result<std::string>> remove_member(std::string name, bool is_dry_run);
+
+  World world_;
+  rest::RunCommand run_command_ = own_commands(world_.source);
+  std::shared_ptr<store::etcd::Client> client_;
+  decltype(model::Settings::store) client_made_for_;
+  boost::json::object own_invitations_;  // where the store does not keep them: only this agent takes its tokens
+};
+
+}  // namespace matriarch::node

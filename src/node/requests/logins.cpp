@@ -1,0 +1,229 @@
+#include "node/requests/logins.hpp"
+
+#include <fmt/format.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <array>
+
+#include "model/json_text.hpp"
+#include "model/secrets.hpp"
+#include "postgres/needed_logins.hpp"
+#include "rest/access.hpp"
+#include "rest/bodies.hpp"
+#include "rest/target.hpp"
+#include "setup/own_hba.hpp"
+#include "setup/passwords.hpp"
+
+namespace matriarch::node {
+
+namespace asio = boost::asio;
+namespace json = boost::json;
+using rest::Answer;
+
+namespace {
+
+using PasswordsByUser = std::map<std::string, std::string>;
+
+postgres::Deadline login_deadline() {
+  return postgres::deadline_in(model::Milliseconds(4'000));
+}
+
+std::string name_of_service_user() {
+  std::array<char, 4096> room{};
+  passwd entry{}, *found = nullptr;
+  ::getpwuid_r(::geteuid(), &entry, room.data(), room.size(), &found);
+  return found != nullptr ? found->pw_name : "";
+}
+
+bool server_has_next(const postgres::StoredPasswords& stored, const std::string& name, const setup::OwnUser& user) {
+  return !user.next_password.empty() && stored.verifiers.contains(name) &&
+         setup::verifies(stored.verifiers.at(name), name, user.next_password);
+}
+
+// Both edits are tried now, so that a rotation that begins can end.
+std::string obstacle_to_rotation(const settings::LocalSource& source, const model::Settings& settings,
+                                 const std::string& name, const setup::OwnUser& user) {
+  const auto& replication = settings.postgresql.replication;
+  if (name == replication.username && settings::variable(source.environment, "PGPASSWORD") == replication.password)
+    return "PostgreSQL would go on streaming with the PGPASSWORD of the service: restart it without";
+  setup::FileTexts files;
+  auto tried = setup::edit_password(source, user, setup::PasswordEdit::kOffer, "a trial", files);
+  if (tried) tried = setup::edit_password(source, user, setup::PasswordEdit::kAdopt, "a trial", files);
+  return tried ? "" : tried.error();
+}
+
+json::object describe_passwords(const settings::LocalSource& source, const model::Settings& settings,
+                                const postgres::StoredPasswords& stored) {
+  json::object users;
+  for (const auto& [name, user] : setup::own_users(settings.postgresql)) {
+    json::object& about = users[name].emplace_object();
+    about["sections"] = json::value_from(user.sections);
+    about["obstacle"] = why_files_are_closed(settings);
+    if (about["obstacle"] != "") continue;
+    about["obstacle"] = obstacle_to_rotation(source, settings, name, user);
+    about["next"] = setup::mark_of(user.next_password);
+    about["stored"] = stored.verifiers.contains(name) ? setup::mark_of(stored.verifiers.at(name)) : "";
+    about["server_has_next"] = server_has_next(stored, name, user);
+    json::array& streams = about["streams"].emplace_array();
+    for (const auto& [by, application] : stored.streams) {
+      if (by == name) streams.emplace_back(application);
+    }
+  }
+  return users;
+}
+
+// The passwords that the step is about. No step drops the one that the server has.
+setup::Result<PasswordsByUser> judge_step(const std::string& step, const json::object& asked,
+                                          const model::Settings& settings, const postgres::StoredPasswords& stored) {
+  const auto users = setup::own_users(settings.postgresql);
+  PasswordsByUser passwords;
+  for (const auto& entry : asked) {
+    const std::string name = entry.key();
+    if (!users.contains(name) || !entry.value().is_object())
+      return tl::unexpected(std::string("that is none of this node's users with a password"));
+    const setup::OwnUser& user = users.at(name);
+    const bool is_stored = server_has_next(stored, name, user);
+    if (model::text_at(entry.value().get_object(), "next") != setup::mark_of(user.next_password) ||
+        (step == "offer" && is_stored))
+      return tl::unexpected("another rotation is under way for " + name);
+    if (step == "adopt" && !is_stored) return tl::unexpected("this server does not have the new password of " + name);
+    passwords[name] = step == "offer" ? model::text_at(entry.value().get_object(), "password") : user.next_password;
+    if (step != "adopt" && !setup::is_fit_password(passwords[name]))
+      return tl::unexpected(std::string("a password is 1 to 99 printable ASCII characters"));
+  }
+  return passwords;
+}
+
+setup::Result<setup::FileTexts> files_with_passwords(const settings::LocalSource& source,
+                                                     const model::Settings& settings, setup::PasswordEdit edit,
+                                                     const PasswordsByUser& passwords) {
+  setup::FileTexts files;
+  for (const auto& [name, password] : passwords) {
+    const auto edited =
+        setup::edit_password(source, setup::own_users(settings.postgresql).at(name), edit, password, files);
+    if (!edited) return tl::unexpected(edited.error());
+  }
+  return files;
+}
+
+}  // namespace
+
+// Who sets the superuser's password or pg_hba can run programs on this host.
+std::string why_files_are_closed(const model::Settings& settings) {
+  if (settings.lock_commands) return "matriarch.lock_commands keeps the API away from this node's files";
+  return rest::is_unguarded(settings.restapi)
+             ? "its API is open to everybody, and changes no files: set restapi.authentication"
+             : "";
+}
+
+postgres::FileThreads& Logins::files() {
+  return files_ ? *files_ : files_.emplace(1);
+}
+
+asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
+  const auto body = rest::required_object(request);
+  if (!body) co_return body.error();
+  if (!board_.latest()) co_return rest::text(503, "this node has just been started");
+  const auto turn = co_await turn_.take(login_deadline());
+  if (!turn) co_return rest::text(503, "this node is busy with another change of its logins");
+  const std::string path = rest::parse_target(request.target).path, about = model::text_at(*body, "about");
+  if (path == "/matriarch/logins") {
+    if (about == "hba") co_return co_await look_at_hba(*body);
+    if (about == "passwords") co_return co_await look_at_passwords();
+    co_return rest::text(400, R"("about" is "hba" or "passwords")");
+  }
+  const auto settings = configuration_.settings();
+  if (auto why = why_files_are_closed(*settings); !why.empty()) co_return rest::text(409, std::move(why));
+  if (path == "/matriarch/passwords") co_return co_await change_passwords(*body);
+  std::function edit = [source = configuration_.source(), settings, change = *body] {
+    return setup::edit_hba(source, settings->postgresql, change);
+  };
+  std::string done =
+      body->contains("line") ? "added: " + model::without_secrets(model::text_at(*body, "line")) : "a line is removed";
+  co_return co_await change_files(std::move(edit), std::move(done));
+}
+
+asio::awaitable<Answer> Logins::look_at_hba(json::object asked) {
+  const auto settings = configuration_.settings();
+  const auto snapshot = board_.latest();
+  if (!snapshot->seen.store.cluster) co_return rest::no_store();
+  const auto lines = json::try_value_to<std::vector<std::string>>(asked["lines"]);
+  auto read = [source = configuration_.source(), settings, sought = lines ? *lines : std::vector<std::string>()] {
+    return std::pair(setup::own_hba_lists(source, settings->postgresql, sought), name_of_service_user());
+  };
+  const auto own = co_await postgres::on_file_thread(files(), std::move(read));
+  if (!own.first) co_return rest::text(503, own.first.error());
+  const auto logins = co_await postgres::needed_logins(settings, snapshot->seen.store.cluster, login_deadline());
+  // An agent that is locked out must still answer: the change may be the one that mends it.
+  const auto stored = co_await postgres::stored_passwords(settings, login_deadline());
+  json::object found;
+  found["lists"] = *own.first;
+  found["obstacle"] = why_files_are_closed(*settings);
+  found["has_hba_file"] = setup::has_hba_file_elsewhere(settings->postgresql);
+  found["system_user"] = own.second;
+  found["logins"] = logins;
+  found["version"] = snapshot->seen.postgres.server_version;
+  if (stored) {
+    found["takes_tls"] = stored->takes_tls;
+    json::array& refused = found["refused"].emplace_array();
+    for (const auto& why : stored->refused_hba) refused.emplace_back(model::without_secrets(why));
+    json::array& md5_users = found["md5_users"].emplace_array();
+    for (const auto& [name, verifier] : stored->verifiers) {
+      if (verifier.starts_with("md5")) md5_users.emplace_back(name);
+    }
+  }
+  co_return rest::document(200, found);
+}
+
+asio::awaitable<Answer> Logins::look_at_passwords() {
+  const auto settings = configuration_.settings();
+  const auto stored = co_await postgres::stored_passwords(settings, login_deadline());
+  if (!stored) co_return rest::text(503, stored.error());
+  auto describe = [source = configuration_.source(), settings, stored] {
+    return describe_passwords(source, *settings, *stored);
+  };
+  const auto users = co_await postgres::on_file_thread(files(), std::move(describe));
+  co_return rest::document(200, users);
+}
+
+asio::awaitable<Answer> Logins::change_passwords(json::object body) {
+  const std::string step = model::text_at(body, "step");
+  if ((step != "offer" && step != "store" && step != "adopt") || !body["users"].is_object())
+    co_return rest::text(400, R"("step" is "offer", "store" or "adopt", and "users" an object)");
+  const auto settings = configuration_.settings();
+  const auto stored = co_await postgres::stored_passwords(settings, login_deadline());
+  if (!stored) co_return rest::text(503, stored.error());
+  auto judge = [step, users = body["users"].get_object(), settings, stored] {
+    return judge_step(step, users, *settings, *stored);
+  };
+  const auto passwords = co_await postgres::on_file_thread(files(), std::move(judge));
+  if (!passwords) co_return rest::text(409, passwords.error());
+  std::string done = "done: " + step + " for";
+  for (const auto& entry : *passwords) done += " " + entry.first;
+  if (step == "store") {
+    const auto changed = co_await postgres::store_passwords(settings, *passwords, *stored, login_deadline());
+    if (!changed) co_return rest::text(503, changed.error());
+    co_return rest::text(200, done);
+  }
+  const auto kind = step == "offer" ? setup::PasswordEdit::kOffer : setup::PasswordEdit::kAdopt;
+  std::function edit = [source = configuration_.source(), settings, kind, passwords] {
+    return files_with_passwords(source, *settings, kind, *passwords);
+  };
+  co_return co_await change_files(std::move(edit), std::move(done));
+}
+
+asio::awaitable<Answer> Logins::change_files(std::function<setup::Result<setup::FileTexts>()> edit, std::string done) {
+  auto write = [edit] { return edit().and_then(setup::rewrite); };
+  const auto before = co_await postgres::on_file_thread(files(), std::move(write));
+  if (!before) co_return rest::text(409, before.error());
+  const auto in_force = configuration_.settings();
+  reload_();
+  if (configuration_.settings() != in_force) co_return rest::text(200, std::move(done));
+  auto undo = [before] { return setup::rewrite(*before); };
+  const auto undone = co_await postgres::on_file_thread(files(), std::move(undo));
+  co_return rest::text(409, "its configuration has a mistake and was not reloaded, see its log; " +
+                                (undone ? "nothing was changed" : undone.error()));
+}
+
+}  // namespace matriarch::node

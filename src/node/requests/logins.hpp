@@ -1,0 +1,42 @@
+// A node's side of `hba` and `rotate-password` (docs/logins.md). It keeps no state: how far a rotation has come is read
+// from the files and the server, and each step is refused unless it is safe by those.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "node/host/configuration.hpp"
+#include "ports/board.hpp"
+#include "postgres/stored_passwords.hpp"
+#include "rest/answer.hpp"
+#include "setup/own_files.hpp"
+
+namespace matriarch::node {
+
+// Empty: an admin may have the agent change this node's files.
+std::string why_files_are_closed(const model::Settings& settings);
+
+class Logins {
+ public:
+  Logins(const Configuration& configuration, const ports::Board& board, std::function<void()> reload)
+      : configuration_(configuration), board_(board), reload_(std::move(reload)) {}
+
+  // POST /matriarch/logins, /matriarch/hba and /matriarch/passwords. REQUIRES: the agent's thread; access was granted.
+  boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request);
+
+ private:
+  boost::asio::awaitable<rest::Answer> look_at_hba(boost::json::object asked);
+  boost::asio::awaitable<rest::Answer> look_at_passwords();
+  boost::asio::awaitable<rest::Answer> change_passwords(boost::json::object body);
+  boost::asio::awaitable<rest::Answer> change_files(std::function<setup::Result<setup::FileTexts>()> edit,
+                                                    std::string done);
+  postgres::FileThreads& files();
+
+  const Configuration& configuration_;
+  const ports::Board& board_;
+  std::function<void()> reload_;
+  postgres::Turn turn_;
+  std::optional<postgres::FileThreads> files_;  // most nodes never need the thread
+};
+
+}  // namespace matriarch::node

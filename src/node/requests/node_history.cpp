@@ -1,0 +1,192 @@
+#include "node/requests/node_history.hpp"
+
+#include <algorithm>
+#include <array>
+#include <boost/asio/bind_cancellation_slot.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include "ctl/reaching/member_calls.hpp"
+#include "model/json_text.hpp"
+#include "model/version.hpp"
+#include "net/percent.hpp"
+#include "settings/history.hpp"
+#include "system/clock.hpp"
+
+namespace matriarch::node {
+namespace {
+
+constexpr std::size_t kHistoryBudget = 512U << 10, kLongestDetail = 4096, kMostNews = 8, kLongestNews = 64U << 10;
+constexpr int kMostFetches = 8;
+constexpr std::chrono::milliseconds kLastNews{300};
+
+bool is_news(std::string_view kind) {
+  constexpr std::array<std::string_view, 5> kKinds{"promoted", "leading", "stepping_down", "handover_requested",
+                                                   "config_edited"};
+  return std::ranges::find(kKinds, kind) != kKinds.end();
+}
+
+std::chrono::microseconds since_epoch() {
+  return std::chrono::duration_cast<std::chrono::microseconds>(system::realtime());
+}
+
+}  // namespace
+
+// Ids begin at the time, so that they grow from run to run without a look at the disk.
+NodeHistory::NodeHistory(const settings::LocalSource& source, std::shared_ptr<const model::Settings> settings,
+                         runtime::Journal& journal)
+    : journal_(journal),
+      name_(settings->name.text),
+      directories_(settings::history_directories(settings::load(source).raw, *settings)),
+      first_id_(static_cast<std::uint64_t>(since_epoch().count())),
+      settings_(std::move(settings)),
+      next_record_(first_id_),
+      lead_events_(journal),
+      events_(place_of(settings::kEventsFile), kHistoryBudget, first_id_),
+      records_(place_of(settings::kConfigHistoryFile), kHistoryBudget, first_id_) {
+  journal_.on_event([this](const model::RecordedEvent& event) { take(event); });
+  journal_.event("agent_started", {{"version", model::kVersion}});
+}
+
+runtime::EventFile::Place NodeHistory::place_of(const char* file) const {
+  return [this, file, data_dir = settings_->postgresql.data_dir] {
+    return runtime::lasting_directory(directories_, data_dir).map([&](const std::string& directory) {
+      return directory + file;
+    });
+  };
+}
+
+void NodeHistory::take(model::RecordedEvent event) {
+  event.id += first_id_;
+  for (auto& detail : event.details) {
+    if (auto* text = detail.value().if_string()) text->resize(std::min(text->size(), kLongestDetail));
+  }
+  events_.add(event);
+  if (event.kind == "config_edited") keep_record(event);
+  if (!is_news(event.kind)) return;
+  const std::lock_guard lock(mutex_);
+  news_.emplace_back(model::write_event(event));
+  if (news_.size() > kMostNews) news_.erase(news_.begin());
+  ring_members();
+}
+
+void NodeHistory::keep_record(model::RecordedEvent record) {
+  const std::lock_guard lock(mutex_);
+  record.id = next_record_++;
+  if (record.at == model::WallTime()) record.at = model::WallTime(since_epoch());
+  records_.add(record);
+}
+
+void NodeHistory::follow(const ports::Snapshot& snapshot) {
+  const auto& cluster = snapshot.seen.store.cluster;
+  if (!cluster) return;
+  {
+    const std::lock_guard lock(mutex_);
+    settings_ = snapshot.seen.settings;
+  }
+  note_members(*cluster);
+  lead_events_.follow(snapshot.seen, snapshot.decision);
+  const auto& config = cluster->config;
+  if (!config || !config->valid || (config_ && config_->revision == config->revision)) return;
+  if (!config_ || config_->document != config->document)
+    keep_record(settings::version_record(*config, config_ ? &*config_ : nullptr));
+  config_ = config;
+}
+
+// A copy of the roster, for when the store is down. No other thread changes it.
+void NodeHistory::note_members(const model::Cluster& cluster) {
+  model::RecordedEvent record;
+  record.kind = "members";
+  for (const auto& [name, member] : cluster.members) record.details[name.text] = member.api_url;
+  for (const auto& [name, entry] : cluster.roster.entries) {
+    if (entry.is_removed())
+      record.details.erase(name.text);
+    else
+      record.details.emplace(name.text, entry.api_url);
+  }
+  if (record.details.empty() || record.details == members_) return;
+  keep_record(record);
+  const std::lock_guard lock(mutex_);
+  members_ = std::move(record.details);
+}
+
+// REQUIRES: mutex_. A member that misses the bell gets this news with the next.
+void NodeHistory::ring_members() {
+  for (const auto& member : members_) {
+    if (member.key() == name_) continue;
+    ++ringing_;
+    auto ring =
+        get(std::string(member.value().get_string()), "matriarch/history/bell?from=" + net::percent_encode(name_));
+    boost::asio::co_spawn(worker_, std::move(ring), [this](const std::exception_ptr&, const boost::json::value&) {
+      const std::lock_guard lock(mutex_);
+      --ringing_;
+      rung_.notify_all();
+    });
+  }
+}
+
+// Null without an answer.
+boost::asio::awaitable<boost::json::value> NodeHistory::get(std::string api_url, std::string endpoint) {
+  std::unique_lock lock(mutex_);
+  const auto calls = ctl::make_member_calls(worker_.get_executor(), *settings_, false);
+  lock.unlock();
+  ctl::Call call{.api_url = std::move(api_url), .endpoint = std::move(endpoint), .timeout = ctl::kProbe};
+  const auto answered = co_await calls->call(std::move(call));
+  if (!answered) co_return nullptr;
+  co_return model::read_json(answered->body, kLongestNews).value_or(nullptr);
+}
+
+boost::asio::awaitable<rest::Answer> NodeHistory::fetch_news(std::string member) {
+  std::unique_lock lock(mutex_);
+  const std::string api_url = model::text_at(members_, member);
+  lock.unlock();
+  if (api_url.empty() || member == name_) co_return rest::text(404, "there is no such other member: ?from=NAME");
+  if (fetching_ >= kMostFetches) co_return rest::text(503, "too many members have rung");
+  ++fetching_;
+  const auto news = co_await get(api_url, "matriarch/history/news");
+  --fetching_;
+  if (!news.is_array()) co_return rest::text(502, "that member tells no news");
+  const auto known = std::exchange(copied_[member], news.get_array());
+  for (const auto& row : news.get_array()) {
+    const auto event = model::read_event(row);
+    if (!event || !is_news(event->kind) || std::ranges::find(known, row) != known.end()) continue;
+    if (event->kind == "config_edited") keep_record(*event);
+    auto copy = model::write_event(*event);
+    copy["member"] = member;
+    journal_.event(std::string(model::kRelayed), std::move(copy));
+  }
+  co_return rest::text(200, "copied");
+}
+
+boost::asio::awaitable<rest::Answer> NodeHistory::answer(rest::Target target, bool is_admin) {
+  const std::string part = target.path.substr(rest::kHistoryPath.size());
+  const auto secrets = is_admin ? settings::Secrets::kShown : settings::Secrets::kMasked;
+  if (part == "config" || part == "unmasked")
+    co_return rest::document(200, settings::versions_in(records_.after(0), secrets));
+  if (part == "members") co_return rest::document(200, settings::members_in(records_.after(0)));
+  if (part == "bell") co_return co_await fetch_news(std::string(target.parameter("from").value_or("")));
+  const std::lock_guard lock(mutex_);
+  co_return rest::document(200, news_);
+}
+
+rest::History NodeHistory::for_api() {
+  rest::History history;
+  history.events = [this](std::uint64_t after, std::size_t last) { return events_.after(after, last); };
+  history.trouble = [this] { return events_.trouble().empty() ? records_.trouble() : events_.trouble(); };
+  history.answer = [this](rest::Target target, bool is_admin) {
+    // A client that hangs up must not reach into another thread.
+    auto undisturbed =
+        boost::asio::bind_cancellation_slot(boost::asio::cancellation_slot(), boost::asio::use_awaitable);
+    return boost::asio::co_spawn(worker_, answer(std::move(target), is_admin), std::move(undisturbed));
+  };
+  return history;
+}
+
+void NodeHistory::finish() {
+  events_.flush(kLastNews);
+  records_.flush(kLastNews);
+  std::unique_lock lock(mutex_);
+  rung_.wait_for(lock, kLastNews, [&] { return ringing_ == 0; });
+}
+
+}  // namespace matriarch::node

@@ -1,0 +1,166 @@
+#include "node/requests/steps.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <fstream>
+
+#include "agent/unexpected.hpp"
+#include "checks/backups.hpp"
+#include "model/quantity.hpp"
+#include "node/requests/logins.hpp"
+#include "node/requests/own_commands.hpp"
+#include "operations/driver/desk.hpp"
+#include "operations/steps/steps.hpp"
+#include "postgres/files/temporary_file.hpp"
+#include "postgres/process/child.hpp"
+#include "rest/target.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::node {
+
+namespace asio = boost::asio;
+namespace json = boost::json;
+using model::text_at;
+
+namespace {
+
+rest::Answer for_api(operations::Answer answer) {
+  if (answer.body.empty()) return rest::status_only(answer.status);
+  rest::Answer made = rest::text(answer.status, std::move(answer.body));
+  if (made.status < 300 && made.body.starts_with('{')) made.content_type = "application/json";
+  return made;
+}
+
+}  // namespace
+
+Steps::Steps(StepsPlace place)
+    : place_(std::move(place)),
+      is_held_(operations::is_held(*place_.configuration.settings())),
+      world_(world_of_agent(place_)),
+      gate_(place_.executor, place_.clock, place_.store, place_.journal, *this),
+      of_cluster_(world_, operations::Lane::kCluster, place_.journal),
+      of_backups_(world_, operations::Lane::kBackups, place_.journal) {
+  asio::co_spawn(place_.executor, of_cluster_.run(), agent::EndsTheAgent{});
+  asio::co_spawn(place_.executor, of_backups_.run(), agent::EndsTheAgent{});
+}
+
+void Steps::note_change_of_store() {
+  of_cluster_.wake();
+  of_backups_.wake();
+}
+
+void Steps::may_start(ports::Postgres& postgres, ports::Guardian& guardian) {
+  postgres_ = &postgres;
+  guardian_ = &guardian;
+}
+
+postgres::FileThreads& Steps::files() {
+  return files_ ? *files_ : files_.emplace(1);
+}
+
+asio::awaitable<rest::Answer> Steps::answer(net::HttpRequest request, std::string actor) {
+  const std::string path = rest::parse_target(request.target).path, last = path.substr(path.rfind('/') + 1);
+  if (request.body.empty()) request.body = "{}";
+  auto read = model::read_json(request.body);
+  if (!read || !read->is_object()) co_return rest::text(400, "expected a JSON object");
+  json::object body = std::move(read->get_object());
+  std::string id = text_at(body, "id");
+  const std::int64_t offset = model::parse_integer(text_at(body, "offset")).value_or(0);
+  if (last == "catalogs") co_return co_await read_catalogs(offset);
+  if (last == "progress") co_return for_api(co_await gate_.tell_progress(std::move(id)));
+  if (last == "steps") co_return for_api(co_await gate_.begin(std::move(body)));
+  operations::DeskRequest asked{last == "operation" ? "submit" : last, std::move(body), std::move(actor),
+                                why_files_are_closed()};
+  co_return for_api(co_await operations::answer_at_desk(world_, std::move(asked)));
+}
+
+std::optional<operations::Guard> Steps::guard_of(std::string_view step) const {
+  const operations::StepWork* found = operations::find_step(step);
+  return found != nullptr ? std::optional(found->guard) : std::nullopt;
+}
+
+std::string Steps::why_files_are_closed() const {
+  return node::why_files_are_closed(*place_.configuration.settings());
+}
+
+asio::awaitable<json::object> Steps::run(json::object request, OnProgress on_progress) {
+  auto write = [text = json::serialize(request)] { return postgres::TemporaryFile::create(text); };
+  const auto file = co_await postgres::on_file_thread(files(), std::move(write));
+  model::Result<postgres::ChildOutcome, std::string> outcome = tl::unexpected(file ? std::string() : file.error());
+  if (file) {
+    const std::string source =
+        place_.configuration.path().empty() ? std::string(kEnvironment) : place_.configuration.path();
+    postgres::ChildRequest child{.argv = {"/proc/self/exe", "step", source, place_.run_directory, (*file)->path()}};
+    for (const auto& [name, value] : place_.configuration.source().environment)
+      child.environment.push_back(fmt::format("{}={}", name, value));
+    child.on_error_line = [on_progress](std::string_view line) { on_progress(std::string(line)); };
+    outcome = co_await postgres::run_child(files(), std::move(child), postgres::deadline_in(operations::kLongestStep));
+  }
+  const auto told = outcome ? model::read_json(outcome->output) : std::nullopt;
+  json::object news;
+  if (told && told->is_object())
+    news = told->get_object();
+  else
+    news["failure"] = outcome ? "the step " + outcome->describe() : outcome.error();
+  if (json::object how = settings::mapping_at(settings::mapping_at(news, "result"), "agent_starts"); !how.empty()) {
+    auto start = operations::decode<operations::ServerStart>(how);
+    const std::string failure = co_await start_primary(std::move(start), request.at("dynamic").as_object());
+    if (!failure.empty()) news = json::object({{"failure", failure}});
+  }
+  if (news.contains("is_held") && news.at("is_held") != is_held_) std::_Exit(0);
+  co_return news;
+}
+
+// The node's file may name other programs by now. The next agent finds the server running, and takes the lock for it.
+asio::awaitable<std::string> Steps::start_primary(operations::ServerStart how, json::object dynamic) {
+  if (postgres_ == nullptr) co_return "this member is not held: its agent starts the server by the rules";
+  Configuration configuration = place_.configuration;
+  const auto made = configuration.make(std::move(dynamic), false);
+  if (!made) co_return made.error();
+  const auto settings = std::make_shared<model::Settings>(**made);
+  settings->postgresql.bin_dir = how.bin_dir;
+  postgres_->apply_settings(settings);
+  guardian_->publish_pause(true);
+  guardian_->publish_writable(true);
+  ports::PostgresResult<void> done;
+  if (!how.sync_names.empty()) done = co_await postgres_->set_sync_names(how.sync_names);
+  if (done) done = co_await postgres_->start(model::PostgresRole::kPrimary, std::nullopt, std::nullopt);
+  if (!postgres_->node()->is_running) guardian_->publish_writable(false);
+  co_return done ? std::string() : done.error().what;
+}
+
+asio::awaitable<rest::Answer> Steps::read_catalogs(std::int64_t offset) {
+  if (!is_held_) co_return rest::text(409, "this member is not being upgraded");
+  auto read = [settings = place_.configuration.settings(), offset] {
+    std::ifstream file(operations::work_directory(*settings) / "catalogs", std::ios::binary);
+    if (!file.seekg(offset)) return rest::text(404, "this member has no new catalogs");
+    rest::Answer part{.content_type = "application/octet-stream", .body = std::string(1U << 20U, '\0')};
+    part.body.resize(static_cast<std::size_t>(file.read(part.body.data(), std::ssize(part.body)).gcount()));
+    return part;
+  };
+  co_return co_await postgres::on_file_thread(files(), std::move(read));
+}
+
+bool Steps::is_idle() const {
+  return schedule_rests_until_ != postgres::kNever && gate_.is_idle();
+}
+
+void Steps::follow(const ports::Snapshot& snapshot) {
+  const model::Observation& seen = snapshot.seen;
+  if (!seen.is_leader() || !seen.postgres.is_primary || !seen.store.cluster ||
+      std::chrono::steady_clock::now() < schedule_rests_until_)
+    return;
+  if (!checks::backups_need_a_look(*seen.store.cluster, seen.dynamic().backup, seen.wall_now)) return;
+  schedule_rests_until_ = postgres::kNever;
+  asio::co_spawn(place_.executor, keep_schedule(), asio::detached);
+}
+
+asio::awaitable<void> Steps::keep_schedule() {
+  std::vector<std::string> words{"backup", "due"};
+  const auto command = own_commands(place_.configuration.source());
+  const auto said = co_await command(std::move(words), operations::kLongestStep);
+  if (!said) place_.journal.log(ports::Level::kWarning, said.error());
+  schedule_rests_until_ = postgres::deadline_in(std::chrono::seconds(said ? 2 : 60));
+}
+
+}  // namespace matriarch::node

@@ -1,0 +1,66 @@
+// This member's part in long operations (src/operations/README.md): the processes of its steps, and its drivers.
+#pragma once
+
+#include "node/host/configuration.hpp"
+#include "operations/driver/dispatcher.hpp"
+#include "operations/driver/step_gate.hpp"
+#include "ports/board.hpp"
+#include "ports/guardian.hpp"
+#include "ports/postgres.hpp"
+#include "postgres/process/waiting.hpp"
+#include "rest/answer.hpp"
+
+namespace matriarch::node {
+
+struct StepsPlace {
+  boost::asio::any_io_executor executor;
+  boost::asio::any_io_executor of_calls;  // they read certificates
+  const Configuration& configuration;
+  std::string run_directory;
+  ports::Store& store;
+  ports::Clock& clock;
+  ports::Journal& journal;
+  std::function<ports::Store*()> next_store;  // null: there is none
+};
+
+// All on the agent's thread.
+class Steps final : public operations::Host {
+ public:
+  explicit Steps(StepsPlace place);
+
+  // As it was when this agent began. The agent ends when that changes, and the guardian starts the next.
+  bool is_held() const override { return is_held_; }
+  // No step runs, and no backup of the schedule.
+  bool is_idle() const;
+  // Lets a step have the server of a held member started. Both outlive this.
+  void may_start(ports::Postgres& postgres, ports::Guardian& guardian);
+  // POST /matriarch/steps, /matriarch/operation, and below. REQUIRES: access was granted.
+  boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request, std::string actor);
+  void note_change_of_store();
+  // The primary runs `backup due` when it may be.
+  void follow(const ports::Snapshot& snapshot);
+
+ private:
+  std::optional<operations::Guard> guard_of(std::string_view step) const override;
+  std::string why_files_are_closed() const override;
+  boost::asio::awaitable<boost::json::object> run(boost::json::object request, OnProgress on_progress) override;
+  // Returns why it has failed.
+  boost::asio::awaitable<std::string> start_primary(operations::ServerStart how, boost::json::object dynamic);
+  boost::asio::awaitable<rest::Answer> read_catalogs(std::int64_t offset);
+  boost::asio::awaitable<void> keep_schedule();
+  postgres::FileThreads& files();
+
+  StepsPlace place_;
+  bool is_held_;
+  std::shared_ptr<operations::WorldWithStore> world_;
+  operations::StepGate gate_;
+  operations::Dispatcher of_cluster_, of_backups_;
+  ports::Postgres* postgres_ = nullptr;
+  ports::Guardian* guardian_ = nullptr;
+  postgres::Deadline schedule_rests_until_{};
+  std::optional<postgres::FileThreads> files_;  // most nodes never need the thread
+};
+
+std::shared_ptr<operations::WorldWithStore> world_of_agent(StepsPlace place);
+
+}  // namespace matriarch::node

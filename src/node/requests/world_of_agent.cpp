@@ -1,0 +1,56 @@
+// The agent's ports, as a driver needs them.
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include "ctl/context.hpp"
+#include "ctl/operations/command_world.hpp"
+#include "node/requests/steps.hpp"
+#include "setup/node_file.hpp"
+
+namespace matriarch::node {
+namespace {
+
+class AgentWorld final : public operations::WorldWithStore {
+ public:
+  explicit AgentWorld(StepsPlace place) : place_(std::move(place)) {}
+
+  boost::asio::any_io_executor executor() override { return place_.executor; }
+  ports::Clock& clock() override { return place_.clock; }
+  const model::Settings& settings() override { return *place_.configuration.settings(); }
+  std::string name() override { return settings().name.text; }
+  bool is_agent() const override { return true; }
+  ports::Store& store() override { return place_.store; }
+  std::string random_id() override { return ctl::random_id(); }
+  model::Result<std::string, std::string> make_password() override { return setup::make_password(); }
+
+  model::Result<ports::Store*, std::string> next_store() override {
+    if (ports::Store* next = place_.next_store()) return next;
+    return tl::unexpected(name() + " has not opened it");
+  }
+
+  Answered call(std::string api_url, operations::Call call) override {
+    ctl::Call request{std::move(api_url), std::move(call.method), std::move(call.endpoint), std::move(call.body),
+                      call.timeout};
+    auto calling = call_with(place_.of_calls, place_.configuration.settings(), std::move(request));
+    co_return co_await boost::asio::co_spawn(place_.of_calls, std::move(calling), boost::asio::use_awaitable);
+  }
+
+ private:
+  static Answered call_with(boost::asio::any_io_executor executor, std::shared_ptr<const model::Settings> settings,
+                            ctl::Call call) {
+    const auto calls = ctl::make_member_calls(std::move(executor), *settings, settings->ctl.insecure);
+    auto answer = co_await calls->call(std::move(call));
+    if (!answer) co_return tl::unexpected(ctl::describe(answer));
+    co_return operations::Answer{answer->status, std::move(answer->body)};
+  }
+
+  StepsPlace place_;
+};
+
+}  // namespace
+
+std::shared_ptr<operations::WorldWithStore> world_of_agent(StepsPlace place) {
+  return std::make_shared<AgentWorld>(std::move(place));
+}
+
+}  // namespace matriarch::node

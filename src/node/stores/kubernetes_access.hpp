@@ -1,0 +1,20 @@
+// How this node reaches Kubernetes: from within a Pod, or by kubectl's file.
+#pragma once
+
+#include <string>
+#include <tl/expected.hpp>
+
+#include "model/settings.hpp"
+#include "store/kubernetes/client.hpp"
+#include "store/kubernetes/place.hpp"
+
+namespace matriarch::node {
+
+// The error names the file and what is wrong with it. `user_timeout`: of connections on which nothing is confirmed.
+tl::expected<store::kubernetes::ClientSettings, std::string> kubernetes_client_settings(
+    const model::KubernetesSettings& settings, model::Milliseconds user_timeout);
+
+// Of this node in that cluster.
+store::kubernetes::Place kubernetes_place(const model::Settings& node, const model::KubernetesSettings& settings);
+
+}  // namespace matriarch::node

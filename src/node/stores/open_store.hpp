@@ -1,0 +1,38 @@
+// The store of a node, of whatever kind its settings name.
+#pragma once
+
+#include <boost/asio/any_io_executor.hpp>
+#include <functional>
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+
+#include "model/settings.hpp"
+#include "store/record_store.hpp"
+
+namespace matriarch::node {
+
+// Both ends, each on its own executor: the records for the agent, the lease for the keeper.
+class OpenStore {
+ public:
+  virtual ~OpenStore() = default;
+  virtual store::RecordStore& records() = 0;
+  virtual ports::LeaseStore& leases() = 0;
+  // Credentials and times that were read again. On the agent's executor.
+  virtual void apply(const model::Settings& settings) = 0;
+};
+
+struct StorePlace {
+  boost::asio::any_io_executor records, leases;
+  std::string run_directory;  // of the node whose embedded store is near
+  std::function<void(std::string)> report;
+};
+
+// The error names what is wrong with certificates.
+tl::expected<std::unique_ptr<OpenStore>, std::string> open_store(const model::Settings& settings, StorePlace place);
+
+// For a command: the records alone.
+tl::expected<std::unique_ptr<ports::Store>, std::string> open_records(boost::asio::any_io_executor executor,
+                                                                      const model::Settings& settings);
+
+}  // namespace matriarch::node

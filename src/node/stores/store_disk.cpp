@@ -1,0 +1,71 @@
+#include "node/stores/store_disk.hpp"
+
+#include <boost/asio/this_coro.hpp>
+#include <boost/json.hpp>
+
+#include "model/json_text.hpp"
+#include "net/http_client.hpp"
+#include "node/host/configuration.hpp"
+
+namespace matriarch::node {
+
+constexpr std::chrono::milliseconds kPatience(500), kPatienceWithOthers(1200);
+
+namespace {
+
+boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_directory, bool asks_others = false) {
+  // Named, since GCC 12 destroys some temporaries of an expression with co_await twice.
+  const auto executor = co_await boost::asio::this_coro::executor;
+  net::Endpoint store = net::UnixEndpoint{store_socket(run_directory)};
+  net::HttpClient client(executor, std::move(store));
+  net::HttpRequest request{.method = "POST",
+                           .target = "/matriarch/store/status",
+                           .headers = {{"Content-Type", "application/json"}},
+                           .body = asks_others ? R"({"look":true})" : "{}"};
+  const auto patience = asks_others ? kPatienceWithOthers : kPatience;
+  const auto answered = co_await client.request(std::move(request), patience);
+  const auto status = answered && answered->status == 200 ? model::read_json(answered->body) : std::nullopt;
+  co_return status && status->is_object() ? status->get_object() : boost::json::object();
+}
+
+}  // namespace
+
+boost::asio::awaitable<rest::OwnStore> ask_own_store(std::string run_directory) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  net::Endpoint store = net::UnixEndpoint{store_socket(run_directory)};
+  net::HttpClient client(executor, std::move(store));
+  net::HttpRequest request{.method = "GET", .target = "/health"};
+  const auto answered = co_await client.request(std::move(request), kPatience);
+  if (!answered) co_return rest::OwnStore::kSilent;
+  co_return answered->status == 200 ? rest::OwnStore::kTakesPart : rest::OwnStore::kWithoutLeader;
+}
+
+boost::asio::awaitable<std::optional<rest::StoreDisk>> ask_for_store_disk(std::string run_directory) {
+  const boost::json::object status = co_await ask_for_status(std::move(run_directory));
+  const auto* times = status.if_contains("fsync_ms");
+  if (times == nullptr || !times->is_object()) co_return std::nullopt;
+  const auto seconds = [&](const char* name) {
+    const auto* value = times->get_object().if_contains(name);
+    return value != nullptr && value->is_number() ? value->to_number<double>() / 1000 : 0.0;
+  };
+  co_return rest::StoreDisk{.median = seconds("median"), .p99 = seconds("p99"), .longest = seconds("longest")};
+}
+
+boost::asio::awaitable<boost::json::value> ask_for_store_members(std::string run_directory) {
+  boost::json::object status = co_await ask_for_status(std::move(run_directory), true);
+  if (status.empty()) co_return boost::json::value();
+  co_return boost::json::value(std::move(status));
+}
+
+boost::asio::awaitable<std::vector<std::string>> names_in_store(std::string run_directory) {
+  const boost::json::object status = co_await ask_for_status(std::move(run_directory));
+  std::vector<std::string> names;
+  const auto* members = status.if_contains("members");
+  if (members == nullptr || !members->is_array()) co_return names;
+  for (const auto& member : members->get_array()) {
+    if (member.is_object()) names.push_back(model::text_at(member.get_object(), "name"));
+  }
+  co_return names;
+}
+
+}  // namespace matriarch::node
