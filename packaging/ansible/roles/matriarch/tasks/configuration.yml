@@ -1,0 +1,44 @@
+---
+# Loops go over numbers: Ansible prints their items, and these may hold secrets.
+- name: Configure by one node
+  vars:
+    matriarch_on: "{{ matriarch_speaker }}"
+  block:
+    - name: Wait for a primary
+      ansible.builtin.include_tasks: run.yml
+      vars:
+        matriarch_words: [wait, --for, writable, --timeout, 5min]
+
+    - name: Set the dynamic configuration
+      ansible.builtin.include_tasks: run.yml
+      vars:
+        matriarch_words: >-
+          {{ ['edit-config', '--force']
+             + matriarch_settings.keys() | zip(matriarch_settings.values() | map('to_json')) | map('join', '=') | map('regex_replace', '^', '--set=') | list }}
+      when: matriarch_settings | length > 0
+
+    - name: Add lines to pg_hba
+      ansible.builtin.include_tasks: run.yml
+      vars:
+        matriarch_words: [hba, add, "{{ matriarch_hba[item] }}", --force]
+      loop: "{{ range(matriarch_hba | length) | list }}"
+
+    - name: Remove lines from pg_hba
+      ansible.builtin.include_tasks: run.yml
+      vars:
+        matriarch_words: [hba, remove, "{{ matriarch_hba_absent[item] }}", --force]
+        matriarch_done_if: there is no such line
+      loop: "{{ range(matriarch_hba_absent | length) | list }}"
+
+    - name: Make users and databases
+      ansible.builtin.include_tasks: users.yml
+      when: (matriarch_users + matriarch_databases) | length > 0
+
+    - name: Set up backups
+      ansible.builtin.include_tasks: run.yml
+      vars:
+        matriarch_words: >-
+          {{ ['backup', 'setup', '--force', '--repo', matriarch_backup_repo]
+             + matriarch_backup_options.items() | map('join', '=') | map('regex_replace', '^', '--option=') | list }}
+        matriarch_secrets: "{{ matriarch_backup_environment }}"
+      when: matriarch_backup_repo | length > 0
