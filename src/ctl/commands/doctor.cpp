@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/offers.hpp"
 #include "checks/sites.hpp"
 #include "checks/takeover_time.hpp"
 #include "ctl/asking/arguments.hpp"
@@ -107,6 +108,9 @@ boost::json::object doctor_json(const Context& context, const Facts& facts, cons
   auto& sites = document["sites"].emplace_array();
   for (const auto& loss : checks::losses_of_sites(facts))
     sites.push_back({{"site", loss.site}, {"survived", loss.remedy.empty()}, {"says", loss.says}});
+  auto& offers = document["offers"].emplace_array();
+  for (const auto& offer : checks::offers_for(facts, context.invocation()))
+    offers.push_back({{"name", offer.name}, {"gives", offer.gives}, {"command", offer.command}});
   return document;
 }
 
@@ -148,6 +152,8 @@ int run_doctor(Context& context, Words words) {
   if (const std::string borne = silence_borne_by(facts); !borne.empty())
     report += fmt::format("  bears    {}; docs/takeover.md says how to change that\n", borne);
   report += passed_text(judgement);
+  for (const auto& offer : checks::offers_for(facts, context.invocation()))
+    report += fmt::format("  offer    {}:\n           {}\n", offer.gives, offer.command);
   if (is_before_start)
     report.replace(0, report.find('\n'),
                    fmt::format("{}  {:<7}  this host alone: Matriarch does not run as {}", facts.cluster_name,

@@ -1,0 +1,38 @@
+#include "checks/offers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "settings/reader.hpp"
+
+namespace matriarch::checks {
+
+std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
+  const auto is_ours = [](const MemberFacts& member) { return member.live.is_matriarch; };
+  if (!facts.store_answered() || facts.leader() == nullptr || !std::ranges::all_of(facts.members, is_ours)) return {};
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  const auto& ours = settings::mapping_at(facts.configuration(), "matriarch");
+  const bool can_be_synchronous =
+      facts.members.size() > 1 && !dynamic.standby_cluster && facts.leader()->live.server_version >= 130000;
+  const std::string edit =
+      fmt::format("{} edit-config{}", program, dynamic.synchronous() ? "" : " -s synchronous_mode=true");
+
+  std::vector<Offer> offers;
+  if (can_be_synchronous && !settings::mapping_at(ours, "failover").contains("takeover"))
+    offers.push_back({"takeover", "failover in about a second, and no confirmed commit lost (docs/takeover.md)",
+                      edit + " -s matriarch.failover.takeover=true"});
+  if (can_be_synchronous && !ours.contains("protect_commits"))
+    offers.push_back({"protected_commits", "no cancelled commit counts as confirmed (docs/change-capture.md)",
+                      fmt::format("{} -s matriarch.protect_commits=true && {} rolling-restart", edit, program)});
+  if (facts.members.size() >= 3 && !facts.store_members && facts.store_kind != "embedded" &&
+      facts.store_kind != "kubernetes")
+    offers.push_back({"embedded_store", "no store to run beside the cluster (docs/store-move.md)",
+                      fmt::format("{} store move --to embedded", program)});
+  if (dynamic.backup.stanza.empty() && !facts.lacks_records)
+    offers.push_back({"backups", "backups on a schedule, and a restore by one command (docs/backups.md)",
+                      fmt::format("{} backup setup --repo PLACE", program)});
+  return offers;
+}
+
+}  // namespace matriarch::checks
