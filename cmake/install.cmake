@@ -2,7 +2,7 @@
 include(GNUInstallDirs)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(made ${PROJECT_BINARY_DIR}/packaging)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${packaging}/matriarch.service ${packaging}/completion/matriarch.bash ${packaging}/man/matriarch.1)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${packaging}/matriarch.service ${packaging}/man/commands.roff)
 
 install(TARGETS matriarch matriarch-guardian DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT matriarch)
 install(DIRECTORY ${packaging}/samples/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT matriarch)
@@ -16,17 +16,13 @@ file(CONFIGURE OUTPUT ${made}/matriarch@.service CONTENT "${unit}" @ONLY)
 install(FILES ${packaging}/matriarch.service ${made}/matriarch@.service DESTINATION lib/systemd/system COMPONENT matriarch)
 
 install(FILES ${packaging}/completion/matriarch.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME matriarch COMPONENT matriarch)
-# The names of the commands stand in the first.
-file(READ ${packaging}/completion/matriarch.bash completion)
-string(REGEX MATCH "commands=\"([^\"]+)\"" unused "${completion}")
-string(REGEX REPLACE "[ \n]+" " " commands "${CMAKE_MATCH_1} run witness store create invite join leave tls upgrade-minor")
-configure_file(${packaging}/completion/matriarch.zsh.in ${made}/matriarch.zsh @ONLY)
-configure_file(${packaging}/completion/matriarch.fish.in ${made}/matriarch.fish @ONLY)
-install(FILES ${made}/matriarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _matriarch COMPONENT matriarch)
-install(FILES ${made}/matriarch.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT matriarch)
+install(FILES ${packaging}/completion/matriarch.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions RENAME _matriarch COMPONENT matriarch)
+install(FILES ${packaging}/completion/matriarch.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT matriarch)
 
 # Debian wants it compressed, and always to the same bytes.
-execute_process(COMMAND gzip -9nc ${packaging}/man/matriarch.1 OUTPUT_FILE ${made}/matriarch.1.gz COMMAND_ERROR_IS_FATAL ANY)
+file(READ ${packaging}/man/commands.roff commands)
+configure_file(${packaging}/man/matriarch.1.in ${made}/matriarch.1 @ONLY)
+execute_process(COMMAND gzip -9nc ${made}/matriarch.1 OUTPUT_FILE ${made}/matriarch.1.gz COMMAND_ERROR_IS_FATAL ANY)
 install(FILES ${made}/matriarch.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT matriarch)
 
 # Patroni's names, for files and scripts that use them.

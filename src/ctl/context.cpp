@@ -69,6 +69,11 @@ std::string Context::invocation() const {
   return text;
 }
 
+void Context::begin(const Command& command) {
+  row_ = &command;
+  answers_in_json_ = false;
+}
+
 void Context::answer_in_json(UsageError instead_of_asking) {
   answers_in_json_ = true;
   prompt_.refuse(std::move(instead_of_asking));
@@ -95,6 +100,11 @@ settings::Loaded Context::local_configuration() const { return load_local(option
 
 void Context::load(const std::string& file) {
   options_.config_file = file;
+  load();
+}
+
+void Context::load(const settings::LocalSource& source) {
+  options_.of_service = source;
   load();
 }
 

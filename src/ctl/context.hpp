@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "ctl/command.hpp"
 #include "ctl/reaching/configuration.hpp"
 #include "ctl/ctl.hpp"
 #include "ctl/asking/prompt.hpp"
@@ -29,12 +30,19 @@ class Context {
   void load();
   // That of a file that this command has written.
   void load(const std::string& file);
+  // That of a service, with its environment in place of the operator's.
+  void load(const settings::LocalSource& source);
   const model::Settings& settings() const { return settings_; }
   // As it is written, read anew.
   settings::Loaded local_configuration() const;
   const std::string& program() const { return program_; }
+  // From now on that is the command. One may run another.
+  void begin(const Command& command);
+  const Command& row() const { return *row_; }
   // "patronictl list".
-  std::string command(std::string_view name) const { return program_ + " " + std::string(name); }
+  std::string command() const { return program_ + " " + std::string(row_->name); }
+  void only_look() { is_dry_run_ = true; }
+  bool is_dry_run() const { return is_dry_run_; }
   // How a command that is suggested begins, so that it finds the same cluster: "matriarch -c /etc/matriarch.yml".
   std::string invocation() const;
   // A refusal by a member makes the exit code 1.
@@ -42,6 +50,8 @@ class Context {
   Streams& streams() { return streams_; }
   // For people. Goes nowhere after `answer_in_json`.
   std::ostream& out() { return answers_in_json_ ? nowhere_ : streams_.out; }
+  // For what has been rendered in the format that was asked for.
+  std::ostream& result() { return streams_.out; }
   // What happens while a command waits.
   std::ostream& progress() { return answers_in_json_ ? streams_.err : streams_.out; }
   Prompt& prompt() { return prompt_; }
@@ -121,7 +131,9 @@ class Context {
   Streams streams_;
   GlobalOptions options_;
   Prompt prompt_;
+  const Command* row_ = nullptr;
   bool strict_ = true;
+  bool is_dry_run_ = false;
   bool answers_in_json_ = false;
   bool allows_unknown_cluster_ = false;
   bool sees_only_part_ = false;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace matriarch::ctl {
 
@@ -34,6 +35,9 @@ struct UsageError {
 
 struct HelpRequested {
   std::string text;
+  // Its parts, for the manual.
+  std::string positionals = {}, about = {};
+  std::vector<std::pair<std::string, std::string>> options = {};  // "-f, --format TEXT", and its words
 };
 
 }  // namespace matriarch::ctl

@@ -7,16 +7,12 @@
 #include "ctl/failure.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/showing/visible_stream.hpp"
+#include "model/json_text.hpp"
+#include "model/timestamp.hpp"
 #include "settings/support.hpp"
 
 namespace matriarch::ctl {
 namespace {
-
-const Command* find(std::string_view name) {
-  const auto commands = all_commands();
-  const auto found = std::find_if(commands.begin(), commands.end(), [&](const Command& command) { return command.name == name; });
-  return found == commands.end() ? nullptr : &*found;
-}
 
 struct Split {
   GlobalOptions options;
@@ -76,6 +72,17 @@ void print_usage(std::ostream& out, const std::string& program) {
   throw UsageError{fmt::format("Usage: {} [OPTIONS] COMMAND [ARGS]...", program), program, text};
 }
 
+[[noreturn]] void explain_family(const std::string& program, const Command& family, const Words& words) {
+  const std::string name = fmt::format("{} {}", program, family.name), usage = fmt::format("Usage: {} COMMAND [ARGS]...", name);
+  if (words.empty()) throw UsageError{usage, name, "Missing command."};
+  if (words.front() != "--help") throw UsageError{usage, name, fmt::format("No such command '{}'.", words.front())};
+  std::string text = usage + "\n\nCommands:\n";
+  for (const auto& command : all_commands()) {
+    if (command.family() == family.name) text += fmt::format("  {:<18} {}\n", command.name.substr(family.name.size() + 1), command.summary);
+  }
+  throw HelpRequested{text};
+}
+
 int dispatch(const std::string& program, const Split& split, const World& world, const Streams& streams) {
   if (split.help) {
     print_usage(streams.out, program);
@@ -86,13 +93,16 @@ int dispatch(const std::string& program, const Split& split, const World& world,
     print_usage(streams.out, program);
     return 2;
   }
-  const auto* command = find(split.command);
+  Words words = split.rest;
+  words.insert(words.begin(), split.command);
+  const auto* command = find_row(words);
   if (!command) fail_globally(program, fmt::format("No such command '{}'.", split.command));
+  if (command->run == nullptr) explain_family(program, *command, split.rest);
   Context context(program, world, streams, split.options);
   // Who asks for help may not have a configuration yet. Patroni's tool reads it first.
-  const bool asks_for_help = context.strict() && std::find(split.rest.begin(), split.rest.end(), "--help") != split.rest.end();
-  if (command->needs_cluster && !asks_for_help) context.load();
-  return command->run(context, split.rest);
+  const bool asks_for_help = (context.strict() || !command->family().empty()) && std::ranges::count(words, "--help") > 0;
+  if (command->configuration == Loads::kFirst && !asks_for_help) context.load();
+  return run_command(context, words);
 }
 
 }  // namespace
@@ -102,36 +112,49 @@ int run(const std::string& program, std::vector<std::string> arguments, const Wo
   VisibleBuffer out_buffer(terminal.out), err_buffer(terminal.err);
   std::ostream out(&out_buffer), err(&err_buffer);
   const Streams streams{.in = terminal.in, .out = out, .err = err, .out_is_terminal = terminal.out_is_terminal, .owns_process = terminal.owns_process};
+  const Split line = split(arguments);
+  // A script that has asked for a document gets one, unless the command has printed its own.
+  const auto fail = [&](const std::string& text, int code) {
+    if (std::ranges::count(line.rest, "--json") == 0 || out_buffer.is_used()) return code;
+    const boost::json::object document{{"schema", "matriarch.error/1"}, {"generated_at", model::format_timestamp(world.wall_now())},
+                                       {"ok", code == 4 ? boost::json::value() : boost::json::value(false)}, {"error", text}, {"exit_code", code}};
+    out << model::write_json(document, model::JsonSpacing::kSpaced) << std::endl;
+    return code;
+  };
   try {
-    const int code = dispatch(program, split(arguments), world, streams);
+    const int code = dispatch(program, line, world, streams);
     streams.out.flush();
     return code;
   } catch (const UsageError& error) {
     fmt::print(streams.err, "{}\nTry '{} --help' for help.\n\nError: {}\n", error.usage, error.command, error.text);
-    return 2;
+    return fail(error.text, 2);
   } catch (const HelpRequested& help) {
     streams.out << help.text;
     return 0;
   } catch (const Failure& failure) {
     streams.out.flush();
     fmt::print(streams.err, "Error: {}\n", failure.text);
-    return failure.exit_code;
+    return fail(failure.text, failure.exit_code);
   } catch (const Aborted&) {
     streams.out.flush();
     fmt::print(streams.err, "\nAborted!\n");
-    return 1;
+    return fail("aborted", 1);
   } catch (const std::exception& error) {
     streams.out.flush();
     fmt::print(streams.err, "Error: {}\n", error.what());
-    return 1;
+    return fail(error.what(), 1);
   }
 }
 
-bool is_command(std::string_view name) { return find(name) != nullptr; }
+bool is_command(std::string_view name) { return find_row({std::string(name)}) != nullptr; }
+
+bool is_store_command(std::string_view name) { return find_row({"store", std::string(name)})->run != nullptr; }
 
 std::optional<std::string> nearest_command(std::string_view name) {
   std::vector<std::string> names;
-  for (const auto& command : all_commands()) names.emplace_back(command.name);
+  for (const auto& command : all_commands()) {
+    if (command.family().empty()) names.emplace_back(command.name);
+  }
   return settings::nearest(name, names);
 }
 
@@ -141,6 +164,7 @@ void print_help(std::ostream& out) {
   fmt::print(out, "Commands:\n");
   std::string_view group;
   for (const auto& command : all_commands()) {
+    if (!command.family().empty()) continue;
     if (command.group != group) fmt::print(out, "  {}\n", command.group);
     group = command.group;
     fmt::print(out, "    {:<16} {}\n", command.name, command.summary);

@@ -13,29 +13,21 @@ namespace matriarch::ctl {
 namespace json = boost::json;
 using model::Member;
 
-Tally& Tally::add_to(Arguments& arguments) {
-  add_json_to(arguments.flag("--dry-run", dry_run_, "Say what would be sent to whom, change nothing"));
-  return *this;
-}
-
-Arguments& Tally::add_json_to(Arguments& arguments) { return arguments.flag("--json", as_json_, "The result as JSON (schema matriarch.change/1)"); }
-
-int Tally::carry_out(const Arguments& arguments, const std::string& cluster_name, const std::function<int()>& work) {
+int Tally::carry_out(const std::string& cluster_name, const std::function<int()>& work) {
   cluster_name_ = cluster_name;
-  if (as_json_) context_.answer_in_json(arguments.wrong("With --json nothing is asked: give the answers as options, and --force"));
   try {
     const int code = work();
-    if (as_json_) print_document(code, "");
+    if (as_json()) print_document(code, "");
     if (context_.strict()) return code;
     return everybody_answered_ ? 0 : std::min(code, 1);
   } catch (const Failure& failure) {
-    if (as_json_ && !results_.empty()) print_document(failure.exit_code, failure.text);
+    if (as_json()) print_document(failure.exit_code, failure.text);
     throw;
   }
 }
 
 std::optional<CallResult> Tally::send(const Member& member, Call call) {
-  if (dry_run_) {
+  if (is_dry_run()) {
     would_send(member.name.text, call.method, "/" + call.endpoint, call.body);
     return std::nullopt;
   }
@@ -59,8 +51,8 @@ void Tally::note(const std::string& member, const CallResult& answer) {
 }
 
 bool Tally::only_says(const std::string& method, const std::string& key) {
-  if (dry_run_) would_send(context_.store_kind(), method, context_.key_prefix(cluster_name_) + key, "");
-  return dry_run_;
+  if (is_dry_run()) would_send(context_.store_kind(), method, context_.key_prefix(cluster_name_) + key, "");
+  return is_dry_run();
 }
 
 void Tally::would_send(const std::string& to, const std::string& method, const std::string& path, const std::string& body) {
@@ -85,7 +77,7 @@ int Tally::exit_code() const {
 void Tally::print_document(int code, const std::string& error) {
   json::object document = context_.begin_document("change", cluster_name_);
   document["action"] = action_;
-  document["dry_run"] = dry_run_;
+  document["dry_run"] = is_dry_run();
   document["ok"] = code == 4 ? json::value(nullptr) : json::value(code == 0);
   document["error"] = or_null(error);
   for (const auto& detail : details) document[detail.key()] = detail.value();

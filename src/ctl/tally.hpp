@@ -15,20 +15,16 @@ namespace matriarch::ctl {
 
 class Tally {
  public:
-  // `action` is the command's name.
-  Tally(Context& context, std::string action) : context_(context), action_(std::move(action)) {}
-  // --dry-run and --json.
-  Tally& add_to(Arguments& arguments);
-  // For what cannot be said beforehand.
-  Arguments& add_json_to(Arguments& arguments);
+  // Without an `action`, the command's name.
+  explicit Tally(Context& context, const std::string& action = {}) : context_(context), action_(action.empty() ? context.row().name : action) {}
 
   // Does `work`, which returns 0, 1 (refused or failed) or 4 (not known, or not in time), and with --json prints the document
   // (docs/ctl.md). Members' refusals make the exit code, but only in strict mode; silence always does. A Failure goes on to the caller; the document
-  // comes first when somebody was asked before it.
-  int carry_out(const Arguments& arguments, const std::string& cluster_name, const std::function<int()>& work);
+  // comes first.
+  int carry_out(const std::string& cluster_name, const std::function<int()>& work);
 
-  bool is_dry_run() const { return dry_run_; }
-  bool as_json() const { return as_json_; }
+  bool is_dry_run() const { return context_.is_dry_run(); }
+  bool as_json() const { return context_.answers_in_json(); }
   // Nothing in a dry run, which only says what it would send. `call` needs no address.
   std::optional<CallResult> send(const model::Member& member, Call call);
   // What a member has answered to somebody else's request for this command.
@@ -51,7 +47,7 @@ class Tally {
 
   Context& context_;
   std::string action_, cluster_name_;
-  bool dry_run_ = false, as_json_ = false, everybody_answered_ = true;
+  bool everybody_answered_ = true;
   boost::json::object results_;  // by member, the last one of each
   boost::json::array would_send_;
 };

@@ -75,7 +75,9 @@ std::string to_token(const Invitation& invitation) {
 }
 
 std::optional<Invitation> parse_token(std::string_view token) {
-  token = settings::trimmed(token);
+  std::string unwrapped(token);  // a mail breaks long lines
+  std::erase_if(unwrapped, [](unsigned char letter) { return std::isspace(letter) != 0; });
+  token = unwrapped;
   if (token.starts_with("\xEF\xBB\xBF")) token.remove_prefix(3);  // of a file saved on Windows
   if (!token.starts_with(kBeginning)) return std::nullopt;
   const auto bytes = net::base64_decode(out_of_words(std::string(token.substr(kBeginning.size()))));

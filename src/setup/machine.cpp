@@ -149,6 +149,22 @@ bool resolves(const std::string& host) {
   return true;
 }
 
+// Debian's /etc/hosts gives the host's own name a loopback address.
+bool is_this_host(const std::string& host) {
+  if (std::ranges::any_of(own_names(),
+                          [&](const std::string& name) { return ::strcasecmp(name.c_str(), host.c_str()) == 0; }))
+    return true;
+  addrinfo* first = nullptr;
+  const addrinfo any{};
+  if (::getaddrinfo(host.c_str(), nullptr, &any, &first) != 0) return false;
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> all(first, ::freeaddrinfo);
+  const std::vector<std::string> own = own_addresses();
+  for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
+    if (std::ranges::count(own, text_of(*entry->ai_addr)) > 0) return true;
+  }
+  return false;
+}
+
 bool is_taken(std::uint16_t port) {
   const system::Fd socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const system::Fd old_socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));

@@ -18,6 +18,8 @@ std::string host_name();
 // That one, and the same with each domain that the kernel or the resolver knows it by.
 std::vector<std::string> own_names();
 bool resolves(const std::string& host);
+// By that name or address other hosts reach this one, as far as can be told here.
+bool is_this_host(const std::string& host);
 
 // Somebody listens there, on any address of this host.
 bool is_taken(std::uint16_t port);

@@ -7,6 +7,7 @@
 #include <array>
 #include <optional>
 
+#include "model/letter_case.hpp"
 #include "settings/address.hpp"
 #include "setup/layout.hpp"
 
@@ -83,8 +84,7 @@ json::object bootstrap_section(Pace pace) {
                                {"synchronous_mode", true},
                                {"matriarch", json::object{{"failover", failover}, {"protect_commits", true}}},
                                {"postgresql", postgresql}}},
-          {"initdb",
-           json::array{json::object{{"encoding", "UTF8"}}, json::object{{"locale", "C.UTF-8"}}, "data-checksums"}}};
+          {"initdb", initdb_options({})}};
 }
 
 json::object* section_of(json::object& tree, std::string_view name) {
@@ -144,6 +144,19 @@ Files::Files(const std::string& cluster, const std::string& above)
       authority_key(directory + "/authority.key"),
       peers(directory + "/peers") {}
 
+// Without an encoding initdb takes the locale's, and SQL_ASCII for C.
+json::array initdb_options(const Language& language) {
+  const std::string encoding = model::lower(language.encoding);
+  const bool is_unicode = encoding.empty() || encoding == "utf8" || encoding == "utf-8" || encoding == "unicode";
+  const std::string locale = !language.locale.empty() ? language.locale : is_unicode ? "C.UTF-8" : "C";
+  json::array options;
+  if (!encoding.empty() || locale == "C" || locale == "POSIX" || locale == "C.UTF-8")
+    options.push_back(json::object{{"encoding", is_unicode ? "UTF8" : language.encoding}});
+  options.push_back(json::object{{"locale", locale}});
+  options.emplace_back("data-checksums");
+  return options;
+}
+
 json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords, Pace pace) {
   const Files files(cluster);
   json::object api{{"listen", everywhere(place, kApiPort)},
@@ -177,6 +190,13 @@ json::object another_node(const json::object& own, const Place& place, const jso
   if (postgresql != nullptr && !place.bin_dir.empty()) (*postgresql)["bin_dir"] = place.bin_dir;
   name_peers(tree, peers);
   return tree;
+}
+
+void listen_on_kind_of(const std::string& address, json::object& configuration) {
+  if (address.find(':') == std::string::npos) return;
+  for (const char* name : {"restapi", "embedded"})
+    move_address(section_of(configuration, name), "listen", "0.0.0.0", "::");
+  move_address(section_of(configuration, "postgresql"), "listen", "0.0.0.0", "*");
 }
 
 void move_port(json::object& configuration, std::uint16_t port) {

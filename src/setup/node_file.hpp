@@ -37,6 +37,12 @@ struct Files {
 // How soon a silent primary is replaced (docs/takeover.md).
 enum class Pace { kCalm, kFast };
 
+// Of the databases that initdb makes. Empty: UTF-8, sorted by code points, or what goes with the other.
+struct Language {
+  std::string locale, encoding;
+};
+boost::json::array initdb_options(const Language& language);
+
 // Synchronous, and everything that crosses the network is encrypted and verified.
 boost::json::object first_node(const std::string& cluster, const Place& place, const Passwords& passwords,
                                Pace pace = Pace::kCalm);
@@ -44,6 +50,8 @@ boost::json::object first_node(const std::string& cluster, const Place& place, c
 // The same cluster, another node. `peers`: members of the embedded store that it can join by. An empty `data_dir` or
 // `bin_dir` is as on the node whose configuration `own` is.
 boost::json::object another_node(const boost::json::object& own, const Place& place, const boost::json::array& peers);
+// Whatever listens on all IPv4 addresses does so on IPv6 too, if `address` is of that kind.
+void listen_on_kind_of(const std::string& address, boost::json::object& configuration);
 // With PostgreSQL on another port.
 void move_port(boost::json::object& configuration, std::uint16_t port);
 // Of a node that votes and has no data: no password of PostgreSQL is in it.

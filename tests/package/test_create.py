@@ -65,7 +65,7 @@ def password_of(host):
 def test_a_second_create_changes_nothing(hosts):
     before = (hosts[0].root / "etc/matriarch/main.yml").read_text()
     said = hosts[0].type("matriarch create 2>&1; echo code $?")
-    assert "this host has a node already: /etc/matriarch/main.yml" in said and "code 1" in said
+    assert "is a node of main already. Nothing was changed" in said and "code 0" in said
     assert (hosts[0].root / "etc/matriarch/main.yml").read_text() == before
 
 

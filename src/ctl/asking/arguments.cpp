@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sstream>
 
+#include "ctl/context.hpp"
 #include "settings/support.hpp"
 
 namespace matriarch::ctl {
@@ -19,8 +20,9 @@ std::string option_name(const std::string& argument) { return argument.substr(0,
 
 }  // namespace
 
-Arguments::Arguments(std::string command, std::string positionals, std::string summary)
-    : command_(std::move(command)), positionals_(std::move(positionals)), summary_(std::move(summary)), app_(summary_) {
+Arguments::Arguments(Context& context, std::string positionals, std::string summary)
+    : context_(context), command_(context.command()), positionals_(std::move(positionals)),
+      summary_(summary.empty() ? std::string(context.row().summary) : std::move(summary)), app_(summary_) {
   app_.set_help_flag();
   app_.allow_extras(false);
   app_.positionals_at_end(false);
@@ -60,25 +62,29 @@ std::string Arguments::no_such_option(const std::string& name) const {
 }
 
 void Arguments::parse(std::vector<std::string> arguments) {
+  if (context_.row().effect == Effect::kChanges) flag("--dry-run", dry_run_, "Say what would be done, and change nothing");
+  flag("--json", as_json_, fmt::format("Ask nothing, and print JSON: {}", context_.row().result));
   app_.add_flag("--help", help_wanted_);
   rows_.emplace_back("--help", "Show this message and exit.");
   std::reverse(arguments.begin(), arguments.end());  // CLI11 takes vectors backwards
   try {
     app_.parse(arguments);
   } catch (const CLI::ExtrasError&) {
-    if (help_wanted_) throw HelpRequested{help()};
+    if (help_wanted_) throw help();
     const auto extras = app_.remaining();
     const auto option = std::find_if(extras.begin(), extras.end(), [](const std::string& extra) { return extra.size() > 1 && extra.front() == '-'; });
     if (option != extras.end()) fail(no_such_option(option_name(*option)));
     fail(fmt::format("Got unexpected extra argument ({})", extras.empty() ? "" : extras.front()));
   } catch (const CLI::ArgumentMismatch& error) {
-    if (help_wanted_) throw HelpRequested{help()};
+    if (help_wanted_) throw help();
     const std::string what = error.what();
     fail(fmt::format("Option '{}' requires an argument.", what.substr(0, what.find(':'))));
   } catch (const CLI::ParseError& error) {
     fail(error.what());
   }
-  if (help_wanted_) throw HelpRequested{help()};
+  if (help_wanted_) throw help();
+  if (dry_run_) context_.only_look();
+  if (as_json_) context_.answer_in_json(wrong("With --json nothing is asked: give the answers as options, and --force"));
 }
 
 // Within 78 columns, like the tool it stands in for: what does not fit goes below the first argument.
@@ -99,12 +105,12 @@ std::string Arguments::usage() const {
   return text;
 }
 
-std::string Arguments::help() const {
+HelpRequested Arguments::help() const {
   std::size_t width = 0;
   for (const auto& row : rows_) width = std::max(width, row.first.size());
   std::string text = fmt::format("{}\n\n  {}\n\nOptions:\n", usage(), summary_);
   for (const auto& [name, words] : rows_) text += fmt::format("  {:<{}}  {}\n", name, width, words);
-  return text;
+  return {text, positionals_, summary_, rows_};
 }
 
 UsageError Arguments::wrong(const std::string& text) const { return {usage(), command_, text}; }

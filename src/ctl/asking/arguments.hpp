@@ -7,14 +7,15 @@
 #include <string_view>
 #include <vector>
 
+#include "ctl/command.hpp"
 #include "ctl/failure.hpp"
 
 namespace matriarch::ctl {
 
 class Arguments {
  public:
-  // `command` is "patronictl list"; `positionals` stands in the usage line: "[CLUSTER_NAMES]...".
-  Arguments(std::string command, std::string positionals, std::string summary);
+  // Of the context's command. `positionals` stands in the usage line: "[CLUSTER_NAMES]...". Without a summary, the row's.
+  explicit Arguments(Context& context, std::string positionals = {}, std::string summary = {});
 
   // Each returns itself. Options given twice: the last one counts.
   Arguments& flag(const std::string& names, bool& value, const std::string& help);
@@ -23,7 +24,7 @@ class Arguments {
   // Everything that is not an option, in order.
   Arguments& rest(std::vector<std::string>& values);
 
-  // Throws UsageError or HelpRequested.
+  // Adds --json and --dry-run as the row says, and tells the context of them. Throws UsageError or HelpRequested.
   void parse(std::vector<std::string> arguments);
 
   [[noreturn]] void fail(const std::string& text) const;
@@ -34,12 +35,13 @@ class Arguments {
  private:
   std::string usage() const;
   std::string no_such_option(const std::string& name) const;
-  std::string help() const;
+  HelpRequested help() const;
 
+  Context& context_;
   std::string command_, positionals_, summary_;
   CLI::App app_;
   std::vector<std::pair<std::string, std::string>> rows_;  // of the help: "-f, --format TEXT", words
-  bool help_wanted_ = false;
+  bool help_wanted_ = false, as_json_ = false, dry_run_ = false;
 };
 
 }  // namespace matriarch::ctl

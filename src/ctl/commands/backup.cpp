@@ -21,21 +21,29 @@ model::BackupSettings backup_settings(Context& context) {
       .backup;
 }
 
+Console console_of_backups(Context& context) {
+  return {context, context.cluster_name(std::nullopt), operations::Lane::kBackups};
+}
+
 // Only a backup needs the turn, and is left to an agent. Throws Failure.
-Operation run_backup_for(Context& context, BackupPurpose purpose, const std::string& member = {},
+Operation run_backup_for(Context& context, Console& console, BackupPurpose purpose, const std::string& member = {},
                          const std::string& type = {}) {
   operations::BackupRun backup;
   backup.purpose = purpose;
   backup.member = member;
   backup.type = type;
-  Console console(context, context.cluster_name(std::nullopt), operations::Lane::kBackups);
+  Operation operation(backup);
+  operation.is_dry_run = context.is_dry_run();
   const bool takes = purpose == BackupPurpose::kTake || purpose == BackupPurpose::kTakeIfDue;
-  Operation ended = takes ? console.submit(Operation(backup)) : console.run_here(Operation(backup));
+  Operation ended = takes && !operation.is_dry_run ? console.submit(operation) : console.run_here(operation);
   console.exit_code(ended);
   return ended;
 }
 
-void backup_setup(Context& context, Arguments& arguments, Words words) {
+}  // namespace
+
+int run_backup_setup(Context& context, Words words) {
+  Arguments arguments(context);
   std::optional<std::string> repository, stanza;
   Words more;
   bool force = false;
@@ -60,24 +68,33 @@ void backup_setup(Context& context, Arguments& arguments, Words words) {
   if (stanza->empty()) stanza = cluster;
   if (!setup::is_plain_name(*stanza))
     arguments.fail(fmt::format("'{}' is no --stanza: letters, digits, '_', '.' and '-'", *stanza));
-  set_up_backups(context, cluster, *stanza, repository.value_or(""), more, force);
+  Console console = console_of_backups(context);
+  return console.carry_out([&] {
+    const bool has_changed = set_up_backups(context, console, *stanza, repository.value_or(""), more, force);
+    console.details()["changed"] = has_changed;
+    return 0;
+  });
 }
 
-void backup_now(Context& context, Arguments& arguments, Words words) {
+int run_backup_now(Context& context, Words words) {
+  Arguments arguments(context);
   std::optional<std::string> type, member;
   arguments.option("--type", type, "full, diff or incr (default: full if one is due, else diff)", "TYPE")
       .option("--member", member, "Read this member's files (default: a standby's)", "NAME")
       .parse(std::move(words));
   if (type && type != "full" && type != "diff" && type != "incr")
     arguments.fail_choice("'--type'", *type, "'full', 'diff', 'incr'");
-  run_backup_for(context, BackupPurpose::kTake, member.value_or(""), type.value_or(""));
+  Console console = console_of_backups(context);
+  return console.carry_out([&] {
+    return run_backup_for(context, console, BackupPurpose::kTake, member.value_or(""), type.value_or("")), 0;
+  });
 }
 
-void backup_list(Context& context, Arguments& arguments, Words words) {
-  bool as_json = false;
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.backups/1)").parse(std::move(words));
-  if (as_json) context.answer_in_json(arguments.wrong("backup list asks nothing"));
-  const operations::Survey survey = run_backup_for(context, BackupPurpose::kList).unwritten.survey;
+int run_backup_list(Context& context, Words words) {
+  Arguments arguments(context);
+  arguments.parse(std::move(words));
+  Console console = console_of_backups(context);
+  const operations::Survey survey = run_backup_for(context, console, BackupPurpose::kList).unwritten.survey;
   boost::json::object found = operations::encode(survey);
   for (const auto& [key, text] : operations::summary_of(survey)) found[key] = text;
   Table table{.columns = {{"Backup"}, {"Type"}, {"Ended"}, {"TL", true}, {"Size", true}, {"Note"}}};
@@ -101,56 +118,34 @@ void backup_list(Context& context, Arguments& arguments, Words words) {
                                  timeline);
   auto document = context.begin_document("backups", context.cluster_name(std::nullopt));
   document.insert(found.begin(), found.end());
-  if (as_json) context.print_json(document);
+  if (context.answers_in_json()) context.print_json(document);
+  return 0;
 }
 
-void backup_verify(Context& context, Arguments& arguments, Words words) {
+int run_backup_verify(Context& context, Words words) {
+  Arguments arguments(context);
   std::optional<std::string> member;
   arguments.option("--member", member, "On this member's host (default: a standby's)", "NAME").parse(std::move(words));
-  run_backup_for(context, BackupPurpose::kVerify, member.value_or(""));
+  Console console = console_of_backups(context);
+  return console.carry_out(
+      [&] { return run_backup_for(context, console, BackupPurpose::kVerify, member.value_or("")), 0; });
 }
 
 // By the repository, not by the store: a primary that was lost may have ended a backup without a note.
-void backup_due(Context& context, Arguments& arguments, Words words) {
+int run_backup_due(Context& context, Words words) {
+  Arguments arguments(context);
   arguments.parse(std::move(words));
   context.answer_in_json(arguments.wrong("backup due asks nothing"));
-  run_backup_for(context, BackupPurpose::kList);
+  Console console = console_of_backups(context);
+  run_backup_for(context, console, BackupPurpose::kList);
   const auto ledger = [&] { return context.read(context.cluster_name(std::nullopt))->backups.document; };
   const model::BackupSettings settings = backup_settings(context);
-  if (checks::backup_is_due(ledger(), settings, context.wall_now())) run_backup_for(context, BackupPurpose::kTakeIfDue);
+  if (checks::backup_is_due(ledger(), settings, context.wall_now()))
+    run_backup_for(context, console, BackupPurpose::kTakeIfDue);
   if (checks::verification_is_due(ledger(), settings, context.wall_now()))
-    run_backup_for(context, BackupPurpose::kVerify);
+    run_backup_for(context, console, BackupPurpose::kVerify);
   context.print_json(ledger());
-}
-
-struct BackupCommand {
-  const char *name, *summary;
-  void (*run)(Context&, Arguments&, Words);
-};
-constexpr std::array kBackupCommands{
-    BackupCommand{"setup", "Configure pgBackRest on all members, turn archiving on, and take a first backup",
-                  backup_setup},
-    BackupCommand{"now", "Take a backup, from a standby where possible", backup_now},
-    BackupCommand{"list", "List the backups, and the times that can be restored", backup_list},
-    BackupCommand{"verify", "Restore the last backup into a scratch directory, and read all of it", backup_verify},
-    BackupCommand{"due", "Do what the schedule asks for; the primary runs this by itself", backup_due},
-};
-
-}  // namespace
-
-int run_backup(Context& context, Words words) {
-  std::string summary = "Backups, by pgBackRest\n\nCommands:";
-  for (const BackupCommand& command : kBackupCommands) {
-    summary += fmt::format("\n  {:<7} {}", command.name, command.summary);
-    if (words.empty() || words.front() != command.name) continue;
-    Arguments arguments(context.command("backup " + words.front()), "", command.summary);
-    command.run(context, arguments, {words.begin() + 1, words.end()});
-    return 0;
-  }
-  Words names;
-  Arguments arguments(context.command("backup"), "COMMAND", summary);
-  arguments.rest(names).parse(std::move(words));
-  arguments.fail("expected one of setup, now, list, verify");
+  return 0;
 }
 
 }  // namespace matriarch::ctl

@@ -8,10 +8,9 @@
 namespace matriarch::ctl {
 
 int run_checks(Context& context, Words words) {
-  bool as_json = false;
-  Arguments arguments(context.command("checks"), "", "The checks that status and doctor make, as Markdown");
-  arguments.flag("--json", as_json, "As JSON").parse(std::move(words));
-  if (!as_json) {
+  Arguments arguments(context, "", "The checks that status and doctor make, as Markdown");
+  arguments.parse(std::move(words));
+  if (!context.answers_in_json()) {
     context.out() << checks::checks_as_markdown();
     return 0;
   }

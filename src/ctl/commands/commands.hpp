@@ -10,8 +10,6 @@
 
 namespace matriarch::ctl {
 
-using Words = std::vector<std::string>;
-
 int run_list(Context& context, Words words);
 int run_topology(Context& context, Words words);
 int run_history(Context& context, Words words);
@@ -28,6 +26,9 @@ int run_pause(Context& context, Words words);
 int run_resume(Context& context, Words words);
 int run_maintenance(Context& context, Words words);
 int run_drain(Context& context, Words words);
+int run_migrate_check(Context& context, Words words);
+int run_migrate_move(Context& context, Words words);
+int run_migrate_back(Context& context, Words words);
 int run_reload(Context& context, Words words);
 int run_restart(Context& context, Words words);
 int run_reinit(Context& context, Words words);
@@ -39,14 +40,23 @@ int run_status(Context& context, Words words);
 int run_why(Context& context, Words words);
 int run_why_no_leader(Context& context, Words words);
 int run_what_if(Context& context, Words words);
-int run_config(Context& context, Words words);
+int run_config_history(Context& context, Words words);
+int run_config_diff(Context& context, Words words);
+int run_config_rollback(Context& context, Words words);
+int run_config_explain(Context& context, Words words);
 int run_report(Context& context, Words words);
 int run_events(Context& context, Words words);
 int run_wait(Context& context, Words words);
 int run_hash_password(Context& context, Words words);
 int run_rules(Context& context, Words words);
+int run_commands(Context& context, Words words);
 int run_checks(Context& context, Words words);
-int run_store(Context& context, Words words);
+int run_store_status(Context& context, Words words);
+int run_store_add(Context& context, Words words);
+int run_store_remove(Context& context, Words words);
+int run_store_snapshot(Context& context, Words words);
+int run_store_restore(Context& context, Words words);
+int run_store_recover(Context& context, Words words);
 int run_store_move(Context& context, Words words);
 int run_create(Context& context, Words words);
 int run_invite(Context& context, Words words);
@@ -58,7 +68,11 @@ int run_tls(Context& context, Words words);
 int run_rolling_restart(Context& context, Words words);
 int run_upgrade_minor(Context& context, Words words);
 int run_upgrade_major(Context& context, Words words);
-int run_backup(Context& context, Words words);
+int run_backup_setup(Context& context, Words words);
+int run_backup_now(Context& context, Words words);
+int run_backup_list(Context& context, Words words);
+int run_backup_verify(Context& context, Words words);
+int run_backup_due(Context& context, Words words);
 int run_restore(Context& context, Words words);
 int run_operation(Context& context, Words words);
 int run_generate(Context& context, Words words);
@@ -70,14 +84,10 @@ std::string invite(Context& context);
 // This node's, with these names too.
 void renew_certificates(Context& context, const Words& added);
 
-struct Command {
-  std::string_view name;
-  std::string_view group;    // of the help
-  std::string_view summary;
-  int (*run)(Context& context, Words words);
-  bool needs_cluster = true;  // false: needs no configuration, or reads it itself
-};
-
 std::span<const Command> all_commands();
+// The row that `words` begin with; that of a family, if none of its own follows. Null: there is none.
+const Command* find_row(const Words& words);
+// `words` begin with the name of a row that is no family. Reads no configuration.
+int run_command(Context& context, const Words& words);
 
 }  // namespace matriarch::ctl

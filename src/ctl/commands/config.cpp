@@ -102,12 +102,11 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
 
 int run_show_config(Context& context, Words words) {
   Words names;
-  bool as_json = false;
-  Arguments arguments(context.command("show-config"), "[CLUSTER_NAME]", "Show cluster configuration");
-  arguments.flag("--json", as_json, "As JSON").rest(names).parse(std::move(words));
+  Arguments arguments(context, "[CLUSTER_NAME]", "Show cluster configuration");
+  arguments.rest(names).parse(std::move(words));
   context.allow_unknown_cluster();
   const auto cluster = context.read(context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0])));
-  if (as_json) context.print_json(cluster->config ? json::value(cluster->config->document) : json::value(nullptr));
+  if (context.answers_in_json()) context.print_json(cluster->config ? json::value(cluster->config->document) : json::value(nullptr));
   else if (cluster->config) context.out() << config_text(cluster->config->document) << "\n";
   return 0;
 }
@@ -115,8 +114,8 @@ int run_show_config(Context& context, Words words) {
 int run_edit_config(Context& context, Words words) {
   EditOptions options;
   Words names;
-  Tally tally(context, "edit-config");
-  Arguments arguments(context.command("edit-config"), "[CLUSTER_NAME]", "Edit cluster configuration");
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Edit cluster configuration");
   arguments.flag("-q,--quiet", options.quiet, "Do not show changes")
       .option("-s,--set", options.set, "Set specific configuration value. Can be specified multiple times", "CONFIG=VALUE")
       .option("-p,--pg", options.pg, "Set specific PostgreSQL parameter value. Shorthand for -s postgresql.parameters. Can be specified multiple times", "PARAMETER=VALUE")
@@ -124,11 +123,10 @@ int run_edit_config(Context& context, Words words) {
       .option("--replace", options.replace, "Apply configuration from file, replacing existing configuration. Use - for stdin.", "FILENAME")
       .flag("--force", options.force, "Do not ask for confirmation at any point")
       .rest(names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   if (tally.as_json() && options.interactive()) arguments.fail("With --json no editor is opened: name the change with --set, --pg, --apply or --replace");
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  return tally.carry_out(arguments, cluster_name, [&] { return edit_config(context, tally, cluster_name, options); });
+  return tally.carry_out(cluster_name, [&] { return edit_config(context, tally, cluster_name, options); });
 }
 
 }  // namespace matriarch::ctl

@@ -80,66 +80,6 @@ void print_masked_diff(Context& context, const json::object& before, const json:
   if (changes.empty()) context.out() << "Not changed\n";
 }
 
-int show_config_history(Context& context, Words words) {
-  Words names;
-  bool as_json = false;
-  Arguments arguments(context.command("config history"), "[CLUSTER_NAME]",
-                      "Who changed the dynamic configuration, when, and how");
-  arguments.flag("--json", as_json, "As JSON").rest(names).parse(std::move(words));
-  const auto cluster_name = cluster_before_versions(context, arguments, names, 0);
-  const auto versions = fetch_versions(context, find_history(context, cluster_name));
-  Records table{.columns = {{.name = "Version", .align_right = true},
-                            {.name = "Time"},
-                            {.name = "By"},
-                            {.name = "Changes", .has_lines = true}},
-                .rows = {}};
-  json::array rows;
-  for (std::size_t i = 0; i < versions.size(); ++i) {
-    const ConfigVersion& version = versions[i];
-    const json::object changes = changes_between(versions, i == 0 ? 0 : i - 1, i);
-    rows.push_back({{"version", model::read_json(version.number).value_or(nullptr)},
-                    {"at", model::format_timestamp(version.at)},
-                    {"by", or_null(version.by)},
-                    {"changes", changes}});
-    Words lines;
-    if (i == 0) lines.emplace_back("(the oldest that is kept)");
-    for (const auto& change : changes)
-      lines.push_back(fmt::format("{}: {}", model::on_one_line(change.key()), cell_text(change.value())));
-    table.rows.push_back({or_null(version.number),
-                          or_null(model::format_timestamp(std::chrono::floor<std::chrono::seconds>(version.at))),
-                          or_null(version.by.empty() ? "unknown" : version.by),
-                          json::string(fmt::format("{}", fmt::join(lines, "\n")))});
-  }
-  json::object document = context.begin_document("config-history", cluster_name);
-  document["versions"] = std::move(rows);
-  if (as_json)
-    context.print_json(document);
-  else
-    context.out() << render(table, Format::kPretty, {});
-  return 0;
-}
-
-int show_config_diff(Context& context, Words words) {
-  Words numbers;
-  bool as_json = false;
-  Arguments arguments(context.command("config diff"), "[CLUSTER_NAME] [FROM [TO]]",
-                      "Compare two versions. Without TO: the newest. Without FROM: the one before the last change");
-  arguments.flag("--json", as_json, "As JSON").rest(numbers).parse(std::move(words));
-  const auto cluster_name = cluster_before_versions(context, arguments, numbers, 2);
-  const auto versions = fetch_versions(context, find_history(context, cluster_name));
-  const std::size_t from =
-      numbers.empty() ? before_last_change(versions, {}) : find_version(context, versions, numbers[0]);
-  const std::size_t to = numbers.size() < 2 ? versions.size() - 1 : find_version(context, versions, numbers[1]);
-  const json::object changes = changes_between(versions, from, to);
-  json::object document = context.begin_document("config-diff", cluster_name);
-  document.insert({{"before", versions[from].document}, {"after", versions[to].document}, {"changes", changes}});
-  if (as_json)
-    context.print_json(document);
-  else
-    print_masked_diff(context, versions[from].document, versions[to].document, changes);
-  return 0;
-}
-
 int roll_back(Context& context, Tally& tally, const std::string& cluster_name, const Words& numbers, bool force) {
   const auto sources = find_history(context, cluster_name);
   if (!sources.store_error.empty()) throw Failure{sources.store_error};
@@ -168,19 +108,6 @@ int roll_back(Context& context, Tally& tally, const std::string& cluster_name, c
   return 0;
 }
 
-int run_config_rollback(Context& context, Words words) {
-  Words numbers;
-  bool force = false;
-  Tally tally(context, "config rollback");
-  Arguments arguments(context.command("config rollback"), "[CLUSTER_NAME] [VERSION]",
-                      "Go back to a version. Without one: undo the last change");
-  tally.add_to(arguments.flag("--force", force, "Do not ask for confirmation").rest(numbers));
-  arguments.parse(std::move(words));
-  const auto cluster_name = cluster_before_versions(context, arguments, numbers, 1);
-  return tally.carry_out(arguments, cluster_name,
-                         [&] { return roll_back(context, tally, cluster_name, numbers, force); });
-}
-
 settings::Layers layers_here(Context& context, const std::string& cluster_name) {
   const auto sources = find_history(context, cluster_name);
   settings::Layers layers;
@@ -207,16 +134,83 @@ settings::Layers layers_here(Context& context, const std::string& cluster_name) 
   return layers;
 }
 
+}  // namespace
+
+int run_config_history(Context& context, Words words) {
+  Words names;
+  Arguments arguments(context, "[CLUSTER_NAME]", "Who changed the dynamic configuration, when, and how");
+  arguments.rest(names).parse(std::move(words));
+  const auto cluster_name = cluster_before_versions(context, arguments, names, 0);
+  const auto versions = fetch_versions(context, find_history(context, cluster_name));
+  Records table{.columns = {{.name = "Version", .align_right = true},
+                            {.name = "Time"},
+                            {.name = "By"},
+                            {.name = "Changes", .has_lines = true}},
+                .rows = {}};
+  json::array rows;
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const ConfigVersion& version = versions[i];
+    const json::object changes = changes_between(versions, i == 0 ? 0 : i - 1, i);
+    rows.push_back({{"version", model::read_json(version.number).value_or(nullptr)},
+                    {"at", model::format_timestamp(version.at)},
+                    {"by", or_null(version.by)},
+                    {"changes", changes}});
+    Words lines;
+    if (i == 0) lines.emplace_back("(the oldest that is kept)");
+    for (const auto& change : changes)
+      lines.push_back(fmt::format("{}: {}", model::on_one_line(change.key()), cell_text(change.value())));
+    table.rows.push_back({or_null(version.number),
+                          or_null(model::format_timestamp(std::chrono::floor<std::chrono::seconds>(version.at))),
+                          or_null(version.by.empty() ? "unknown" : version.by),
+                          json::string(fmt::format("{}", fmt::join(lines, "\n")))});
+  }
+  json::object document = context.begin_document("config-history", cluster_name);
+  document["versions"] = std::move(rows);
+  if (context.answers_in_json())
+    context.print_json(document);
+  else
+    context.out() << render(table, Format::kPretty, {});
+  return 0;
+}
+
+int run_config_diff(Context& context, Words words) {
+  Words numbers;
+  Arguments arguments(context, "[CLUSTER_NAME] [FROM [TO]]",
+                      "Compare two versions. Without TO: the newest. Without FROM: the one before the last change");
+  arguments.rest(numbers).parse(std::move(words));
+  const auto cluster_name = cluster_before_versions(context, arguments, numbers, 2);
+  const auto versions = fetch_versions(context, find_history(context, cluster_name));
+  const std::size_t from =
+      numbers.empty() ? before_last_change(versions, {}) : find_version(context, versions, numbers[0]);
+  const std::size_t to = numbers.size() < 2 ? versions.size() - 1 : find_version(context, versions, numbers[1]);
+  const json::object changes = changes_between(versions, from, to);
+  json::object document = context.begin_document("config-diff", cluster_name);
+  document.insert({{"before", versions[from].document}, {"after", versions[to].document}, {"changes", changes}});
+  if (context.answers_in_json())
+    context.print_json(document);
+  else
+    print_masked_diff(context, versions[from].document, versions[to].document, changes);
+  return 0;
+}
+
+int run_config_rollback(Context& context, Words words) {
+  Words numbers;
+  bool force = false;
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME] [VERSION]", "Go back to a version. Without one: undo the last change");
+  arguments.flag("--force", force, "Do not ask for confirmation").rest(numbers);
+  arguments.parse(std::move(words));
+  const auto cluster_name = cluster_before_versions(context, arguments, numbers, 1);
+  return tally.carry_out(cluster_name, [&] { return roll_back(context, tally, cluster_name, numbers, force); });
+}
+
 int run_config_explain(Context& context, Words words) {
   Words names;
-  bool as_json = false, strict = false;
+  bool strict = false;
   Arguments arguments(
-      context.command("config explain"), "[CLUSTER_NAME] [KEY]",
+      context, "[CLUSTER_NAME] [KEY]",
       "A setting's value on this node, where it comes from, and what a change needs. Without KEY: all that are set");
-  arguments.flag("--json", as_json, "As JSON")
-      .flag("--strict", strict, "Fail if the configuration has unknown keys")
-      .rest(names)
-      .parse(std::move(words));
+  arguments.flag("--strict", strict, "Fail if the configuration has unknown keys").rest(names).parse(std::move(words));
   if (names.size() > 2) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[2]));
   const bool names_cluster = names.size() == 2 || (names.size() == 1 && names[0] == context.settings().scope);
   const auto cluster_name = context.cluster_name(names_cluster ? std::optional(names[0]) : std::nullopt);
@@ -243,7 +237,7 @@ int run_config_explain(Context& context, Words words) {
   }
   json::object document = context.begin_document("config-explain", cluster_name);
   document["keys"] = std::move(rows);
-  if (as_json)
+  if (context.answers_in_json())
     context.print_json(document);
   else
     context.out() << text;
@@ -254,21 +248,6 @@ int run_config_explain(Context& context, Words words) {
     if (fails) code = 1;
   }
   return code;
-}
-
-}  // namespace
-
-int run_config(Context& context, Words words) {
-  const std::string verb = words.empty() ? "" : words.front();
-  Words rest(words.begin() + (words.empty() ? 0 : 1), words.end());
-  if (verb == "history") return show_config_history(context, std::move(rest));
-  if (verb == "diff") return show_config_diff(context, std::move(rest));
-  if (verb == "rollback") return run_config_rollback(context, std::move(rest));
-  if (verb == "explain") return run_config_explain(context, std::move(rest));
-  Arguments arguments(context.command("config"), "{history|diff|rollback|explain} [ARGS]...",
-                      "The past of the dynamic configuration, and where a value comes from. Each has its own --help");
-  arguments.rest(rest).parse(std::move(words));
-  arguments.fail_choice("'COMMAND'", verb, "'history', 'diff', 'rollback', 'explain'");
 }
 
 }  // namespace matriarch::ctl

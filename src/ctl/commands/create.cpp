@@ -9,17 +9,20 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/nodes/first_repository.hpp"
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/operations/console.hpp"
-#include "ctl/operations/target_options.hpp"
+#include "ctl/nodes/repeated_node.hpp"
 #include "ctl/nodes/takeover.hpp"
 #include "ctl/nodes/vacancy.hpp"
+#include "ctl/operations/console.hpp"
+#include "ctl/operations/target_options.hpp"
 #include "model/json_text.hpp"
+#include "settings/reader.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/layout.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/tls_names.hpp"
 #include "setup/virtual_ip.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -58,7 +61,8 @@ struct CreateOptions {
   std::string stanza;
   boost::json::object target, vip;
   bool from_backup = false, is_drill = false;
-  setup::Pace pace = setup::Pace::kCalm;
+  std::optional<setup::Pace> pace;
+  std::optional<setup::Language> language;
   NodeOptions node;
   setup::Place place;
 };
@@ -66,12 +70,12 @@ struct CreateOptions {
 CreateOptions read_options(Context& context, Words words) {
   std::vector<std::string> names;
   CreateOptions options;
-  Arguments arguments(context.command("create"), "[CLUSTER]",
+  Arguments arguments(context, "[CLUSTER]",
                       "Make a cluster: its first node on this host, and the commands for the others");
   arguments.rest(names).option("--from", options.from,
                                "Take over the server that runs on this data directory; it is restarted once",
                                "DIRECTORY");
-  std::optional<std::string> repository, backup, stanza, superuser, pace, vip;
+  std::optional<std::string> repository, backup, stanza, superuser, pace, vip, locale, encoding;
   TargetOptions target;
   Words more;
   arguments.option("--backup-repo", repository, "Keep backups there from the start, as `backup setup --repo`", "PLACE")
@@ -89,11 +93,13 @@ CreateOptions read_options(Context& context, Words words) {
                    "calm (default): a host may be silent for a second. fast: for bare metal, where none pauses",
                    "[calm|fast]");
   arguments.option("--vip", vip, "A free address of this network, which follows the primary", "ADDRESS");
+  arguments
+      .option("--locale", locale, "Of the databases, as in de_DE.UTF-8; every host needs it [default: C.UTF-8]", "NAME")
+      .option("--encoding", encoding, "Of the databases [default: that of the locale]", "NAME");
   target.add_to(arguments);
   options.node.add_to(arguments);
   arguments.parse(std::move(words));
   if (names.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[1]));
-  if (options.node.as_json) context.answer_in_json(arguments.wrong("create asks nothing"));
   if (!names.empty()) options.cluster = names.front();
   check_name(arguments, options.cluster);
   if (options.from && (options.node.port || options.node.data_dir || options.node.no_start))
@@ -101,7 +107,10 @@ CreateOptions read_options(Context& context, Words words) {
         "--from does not go with --port, --data-dir and --no-start: the server keeps its port and data, and "
         "is not left off");
   if (pace && pace != "calm" && pace != "fast") arguments.fail_choice("'--failover'", *pace, "'calm', 'fast'");
-  if (pace == "fast") options.pace = setup::Pace::kFast;
+  if (pace) options.pace = pace == "fast" ? setup::Pace::kFast : setup::Pace::kCalm;
+  if (locale || encoding) options.language = {locale.value_or(""), encoding.value_or("")};
+  if (options.language && (options.from || backup))
+    arguments.fail("--locale and --encoding do not go with --from and --from-backup: that data has its own");
   if (repository && backup) arguments.fail("--from-backup does not go with --backup-repo");
   options.from_backup = backup.has_value();
   if (backup) repository = backup;
@@ -117,8 +126,23 @@ CreateOptions read_options(Context& context, Words words) {
   if (superuser) options.target["superuser"] = *superuser;
   options.place = options.node.place(arguments);
   if (vip) options.vip = value_of(setup::place_virtual_ip(*vip));
-  if (vip) value_of(setup::require_unused(options.vip));
   return options;
+}
+
+// The service would fail at it later, when the files are written.
+void try_language(const setup::Place& place, const boost::json::array& options) {
+  const std::string directory = fmt::format("{}/matriarch-trial-{}", setup::postgresql_home(), ::getpid());
+  Words command{"setpriv",   "--reuid=postgres", "--regid=postgres",     "--init-groups", place.bin_dir + "/initdb",
+                "--no-sync", "--auth=reject",    "--pgdata=" + directory};
+  for (const auto& option : options) {
+    for (const auto& [name, value] : option.is_object() ? option.get_object() : boost::json::object())
+      command.push_back(fmt::format("--{}={}", std::string(name), value.get_string().c_str()));
+  }
+  const auto tried = setup::output_of(std::move(command));
+  const auto removed = system::remove_tree(directory);
+  if (!tried)
+    throw Failure{"initdb refuses that locale or encoding, as it says above. `locale -a` lists this host's locales"};
+  if (!removed) throw Failure{removed.error().message()};
 }
 
 setup::Credentials make_credentials(const setup::Place& place, const std::string& vip) {
@@ -207,8 +231,8 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
         break;
     }
     const std::string failure = failure_in([&] {
-      set_up_backups(context, options.cluster, options.stanza, options.repository->place, options.repository->more,
-                     true);
+      Console console(context, options.cluster, operations::Lane::kBackups);
+      set_up_backups(context, console, options.stanza, options.repository->place, options.repository->more, true);
     });
     if (!failure.empty())
       throw Failure{failure + "\nThe cluster runs. When that is mended, go on with `backup setup --repo` and `invite`"};
@@ -216,13 +240,53 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
   return invite_others(context, node);
 }
 
+// What only counts when a cluster is made is compared with the file, in which a node that has joined has none of it.
+void compare_bootstrap(const RepeatedNode& node, const CreateOptions& options, const boost::json::object& file) {
+  const boost::json::value present = settings::mapping_at(file, "bootstrap");
+  const auto compare = [&](std::string_view option, const boost::json::value& wanted, std::string_view pointer) {
+    boost::system::error_code lacks;
+    if (const auto* found = present.find_pointer(pointer, lacks))
+      node.require_same(option, model::write_json(wanted), model::write_json(*found));
+  };
+  if (options.language) compare("--locale or --encoding", setup::initdb_options(*options.language), "/initdb");
+  if (options.pace)
+    compare("the ttl of --failover", setup::first_node("", {}, {}, *options.pace).at("bootstrap").at("dcs").at("ttl"),
+            "/dcs/ttl");
+}
+
+int create_again(Context& context, const CreateOptions& options, const std::string& file) {
+  RepeatedNode node(context, file, options.node, options.place);
+  const boost::json::object configuration = context.local_configuration().raw;
+  node.require_same("its cluster", options.cluster, context.settings().scope);
+  node.require_same("its kind", "member", node.is_witness() ? "witness" : "member");
+  if (!options.vip.empty())
+    node.require_same(
+        "--vip", model::text_at(options.vip, "address"),
+        model::text_at(settings::mapping_at(settings::mapping_at(configuration, "matriarch"), "vip"), "address"));
+  compare_bootstrap(node, options, configuration);
+  bool has_changed = node.start();
+  if (options.repository) {
+    Console console(context, options.cluster, operations::Lane::kBackups);
+    has_changed |=
+        set_up_backups(context, console, options.stanza, options.repository->place, options.repository->more, false);
+  }
+  auto document = node.tell(has_changed);
+  document.insert({{"join", boost::json::array()}, {"dashboard", dashboard_of(configuration)}});
+  if (context.answers_in_json()) context.print_json(document);
+  return 0;
+}
+
 }  // namespace
 
 int run_create(Context& context, Words words) {
   const CreateOptions options = read_options(context, std::move(words));
   setup::Place place = options.place;
-  if (!options.node.dry_run) require_root(context.command("create"));
+  if (!context.is_dry_run()) require_root(context.command());
+  // Of those two nobody can tell afterwards whether the node has the data that is meant.
+  if (const auto file = existing_node(); file && !options.from && !options.from_backup)
+    return create_again(context, options, *file);
   NewNode(context, options.cluster, place).check_host();
+  if (!options.vip.empty()) value_of(setup::require_unused(options.vip));
   std::optional<Takeover> former;
   if (options.from) former.emplace(context, *options.from).describe(place);
   std::optional<FirstRepository> repository;
@@ -232,7 +296,13 @@ int run_create(Context& context, Words words) {
   if (!former) vacancy.emplace(place, true, options.from_backup ? setup::kRecoveredData : "");
   check_store(options.cluster);
   NewNode node(context, options.cluster, place);
-  auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()), options.pace);
+  auto configuration = setup::first_node(options.cluster, place, value_of(setup::make_passwords()),
+                                         options.pace.value_or(setup::Pace::kCalm));
+  if (options.language) {
+    const boost::json::array initdb = setup::initdb_options(*options.language);
+    if (::geteuid() == 0) try_language(place, initdb);
+    configuration.at("bootstrap").at("initdb") = initdb;
+  }
   if (options.node.site) configuration["site"] = *options.node.site;
   if (former) configuration = former->configuration(std::move(configuration));
   if (!options.vip.empty()) configuration.at("matriarch").as_object()["vip"] = options.vip;
@@ -240,8 +310,8 @@ int run_create(Context& context, Words words) {
   value_of(setup::check_options_in(configuration));
   if (repository) check_repository(context, options, place, *repository);
   if (former) former->tell();
-  if (vacancy && options.node.dry_run) vacancy->tell(context);
-  if (options.node.dry_run) return node.show(configuration), 0;
+  if (vacancy && context.is_dry_run()) vacancy->tell(context);
+  if (context.is_dry_run()) return node.show(configuration), 0;
 
   fmt::print(context.progress(), "Cluster {}: {} at {}, data in {}\n", options.cluster, place.name, place.address,
              place.data_dir);

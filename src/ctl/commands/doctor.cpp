@@ -118,15 +118,12 @@ boost::json::object doctor_json(const Context& context, const Facts& facts, cons
 
 int run_doctor(Context& context, Words words) {
   Words files;
-  bool as_json = false;
   std::optional<std::string> cluster_option;
   Arguments arguments(
-      context.command("doctor"), "[FILE]",
+      context, "[FILE]",
       "The checks of status, and slower ones of every host. With the FILE of a node that does not run: of this host.\n"
       "  Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.doctor/1)")
-      .option("--cluster", cluster_option, "The cluster, when it is not the configured one")
-      .rest(files);
+  arguments.option("--cluster", cluster_option, "The cluster, when it is not the configured one").rest(files);
   arguments.parse(std::move(words));
   if (files.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", files[1]));
   if (files.empty())
@@ -141,7 +138,7 @@ int run_doctor(Context& context, Words words) {
   const bool is_before_start = is_node_file && (own == nullptr || !own->live.is_matriarch);
   const Judgement judgement =
       is_before_start ? examine_this_host(context, facts, files.front()) : examine_members(context, facts);
-  if (as_json) {
+  if (context.answers_in_json()) {
     context.print_json(doctor_json(context, facts, judgement));
     return exit_code(judgement.verdict);
   }

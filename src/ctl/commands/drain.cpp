@@ -8,12 +8,12 @@
 #include <algorithm>
 
 #include "checks/protection.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/asking/interrupt.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/configuring/config_write.hpp"
-#include "ctl/asking/durations.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/asking/interrupt.hpp"
 #include "ctl/configuring/maintenance_note.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "model/json_merge.hpp"
 #include "model/timestamp.hpp"
 #include "settings/reader.hpp"
@@ -173,14 +173,13 @@ int run_drain(Context& context, Words words) {
   bool ends = false;
   std::optional<std::string> timeout;
   AnnouncedMaintenance announced;
-  Tally tally(context, "drain");
-  Arguments arguments(context.command("drain"), "",
+  Tally tally(context);
+  Arguments arguments(context, "",
                       "Wait until this host may go down, and hand over what it does for the cluster "
                       "(docs/patch-night.md). Exit code: 0 it may, 1 refused, 4 not in time");
   arguments.option("--timeout", timeout, "How long to wait for the others (default 1h)", "DURATION")
       .flag("--end", ends, "Take part again without a reboot");
   announced.add_to(arguments);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   if (ends && (timeout || announced.duration || announced.reason))
     arguments.fail("Option '--end' takes no time and no reason.");
@@ -197,7 +196,7 @@ int run_drain(Context& context, Words words) {
   note();  // a slip is told before the wait
   const std::string cluster = context.cluster_name(std::nullopt);
   Drain drain(context, tally, cluster, duration_of(arguments, "--timeout", timeout, 1h));
-  return tally.carry_out(arguments, cluster, [&] {
+  return tally.carry_out(cluster, [&] {
     if (ends)
       drain.end();
     else

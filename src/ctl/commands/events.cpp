@@ -16,11 +16,11 @@ using namespace std::chrono_literals;
 
 int run_events(Context& context, Words words) {
   Words names;
-  bool as_json = false, follow = false, audit = false;
+  bool follow = false, audit = false;
   std::optional<std::string> since_text;
   context.allow_unknown_cluster();
-  Arguments arguments(context.command("events"), "[CLUSTER_NAME]", "What happened on every Matriarch member, merged by time");
-  arguments.option("--since", since_text, "Only the last part, as in 2h").flag("--follow", follow, "Go on with new events").flag("--json", as_json, "One JSON object per line").rest(names);
+  Arguments arguments(context, "[CLUSTER_NAME]", "What happened on every Matriarch member, merged by time");
+  arguments.option("--since", since_text, "Only the last part, as in 2h").flag("--follow", follow, "Go on with new events").rest(names);
   arguments.flag("--audit", audit, "Only who asked for a change, from where, with what result; and what changed in the configuration");
   arguments.parse(std::move(words));
   const auto since = duration_of(arguments, "--since", since_text, model::Milliseconds{0});
@@ -36,12 +36,12 @@ int run_events(Context& context, Words words) {
       const auto at = model::parse_timestamp(event.at);
       if (since_text && at && *at < begin) continue;
       if (audit && !is_audit(event)) continue;
-      if (as_json) context.print_json(event_json(event));
+      if (context.answers_in_json()) context.print_json(event_json(event));
       else fmt::print(context.out(), "{}  {:<10} {:<20} {:<7}  {}\n", checks::with_plain_times(event.at, checks::Precision::kMilliseconds), event.member, event.kind, event.severity, event.text);
     }
-    context.out().flush();
+    context.result().flush();
     if (!follow) return 0;
-    if (!context.out()) throw Aborted{};
+    if (!context.result()) throw Aborted{};
     context.sleep_for(500ms);
     if (const auto view = context.try_read(cluster_name)) sources.cluster = **view;
     events = story.read_on(context, sources);

@@ -67,10 +67,9 @@ int flush_switchover(Context& context, Tally& tally, const std::string& cluster_
 int run_flush(Context& context, Words words) {
   std::optional<std::string> role;
   Selection selection{.action = "flush"};
-  Tally tally(context, "flush");
-  Arguments arguments(context.command("flush"), cluster_argument(context) + " [MEMBER_NAMES]... {restart|switchover}", "Discard scheduled events");
+  Tally tally(context);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]... {restart|switchover}", "Discard scheduled events");
   arguments.option("-r,--role", role, "Flush only members with this role").flag("--force", selection.force, "Do not ask for confirmation at any point").rest(selection.names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   const bool names_only_target = context.strict() && (selection.names == Words{"restart"} || selection.names == Words{"switchover"});
   const auto cluster_name = names_only_target ? context.cluster_name(std::nullopt) : require_cluster(context, arguments, selection.names);
@@ -82,7 +81,7 @@ int run_flush(Context& context, Words words) {
   selection.role_name = role.value_or("any");
   tally.details["target"] = target;
   tally.details["written_to_store"] = false;
-  return tally.carry_out(arguments, cluster_name, [&] {
+  return tally.carry_out(cluster_name, [&] {
     return target == "restart" ? flush_restarts(context, tally, cluster_name, selection) : flush_switchover(context, tally, cluster_name);
   });
 }

@@ -7,14 +7,15 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "ctl/asking/arguments.hpp"
-#include "ctl/commands/commands.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/input.hpp"
+#include "ctl/commands/commands.hpp"
 #include "ctl/routing/lookout.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"
 #include "ctl/routing/stuck_clients.hpp"
 #include "ctl/routing/written_file.hpp"
+#include "ctl/showing/output.hpp"
 #include "model/quantity.hpp"
 #include "setup/slips.hpp"
 #include "system/file.hpp"
@@ -45,9 +46,7 @@ constexpr std::array kPrograms{
     ProgramRow{"grafana", Program::kGrafana, 0, ""},
 };
 
-constexpr std::string_view kSummary =
-    "Print a ready configuration for PROGRAM: haproxy, pgbouncer, pgpool, vip-manager, prometheus-alerts or grafana "
-    "(docs/routing.md)";
+constexpr std::string_view kSummary = "Print a ready configuration for that program (docs/routing.md)";
 constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
 
 // As it was written on the command line.
@@ -282,12 +281,23 @@ std::function<void()> reload_by_shell(const std::optional<std::string>& command)
 }
 
 void deliver(Context& context, const Wishes& wishes, const std::string& text, mode_t mode) {
-  if (!wishes.output) {
+  bool is_new = false;
+  if (wishes.output) {
+    WrittenFile file(*wishes.output, reload_by_shell(wishes.reload), mode);
+    is_new = context.is_dry_run() ? !file.has(text) : file.update(text);
+    fmt::print(context.out(), "{} {}\n", *wishes.output,
+               !is_new                ? "needs no change"
+               : context.is_dry_run() ? "would be written"
+                                      : "is written");
+  } else {
     context.out() << text;
-    return;
   }
-  const bool is_new = WrittenFile(*wishes.output, reload_by_shell(wishes.reload), mode).update(text);
-  fmt::print(context.out(), "{} {}\n", *wishes.output, is_new ? "is written" : "needs no change");
+  if (!context.answers_in_json()) return;
+  auto document = context.begin_document("generate", context.settings().scope);
+  document.insert({{"file", or_null(wishes.output.value_or(""))},
+                   {"text", or_null(wishes.output ? "" : text)},
+                   {"changed", is_new && !context.is_dry_run()}});
+  context.print_json(document);
 }
 
 // Until somebody ends it. What is wrong is said once; the last good file stays.
@@ -348,12 +358,16 @@ void check_texts(const Arguments& arguments, const Wishes& wishes) {
 
 int run_generate(Context& context, Words words) {
   Wishes wishes;
-  Arguments arguments(context.command("generate"), "PROGRAM [CLUSTER_NAME]", std::string(kSummary));
+  Arguments arguments(context,
+                      "haproxy | pgbouncer | pgpool | vip-manager | prometheus-alerts | grafana [CLUSTER_NAME]",
+                      std::string(kSummary));
   declare(arguments, wishes);
   arguments.parse(std::move(words));
   const auto& row = program_of(arguments, wishes);
   check_options(arguments, wishes, row);
   check_texts(arguments, wishes);
+  if (wishes.follow && context.answers_in_json())
+    arguments.fail("Option '--follow' never ends, and has no result for '--json'.");
   const bool names_members = row.takes.find("--from") != std::string_view::npos;
   if (!names_members) {
     const std::string text = fixed_text(context, arguments, wishes, row);
@@ -366,7 +380,7 @@ int run_generate(Context& context, Words words) {
   const auto render = render_for(context, arguments, wishes, row);
   if (wishes.remember && system::exists(*wishes.remember)) wishes.from = {*wishes.remember};
   Lookout lookout(context, members_for(context, wishes, row.program), forget_after, wishes.router.value_or(""));
-  if (wishes.follow)
+  if (wishes.follow && !context.is_dry_run())
     follow(context, wishes, row.program, wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port, lookout,
            render);
   deliver(context, wishes, render(lookout), 0644);

@@ -241,20 +241,19 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
 int run_handover(Context& context, Tally& tally, Arguments& arguments, Words words, Handover& order) {
   Words names;
   arguments.flag("--force", order.force, "Do not ask for confirmation at any point").rest(names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   if (order.site && order.site->empty()) arguments.fail("--site wants a name.");
   if (order.is_switchover() && order.site && order.candidate) arguments.fail("--site does not go with --candidate.");
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  return tally.carry_out(arguments, cluster_name, [&] { return hand_over(context, tally, cluster_name, order); });
+  return tally.carry_out(cluster_name, [&] { return hand_over(context, tally, cluster_name, order); });
 }
 
 }  // namespace
 
 int run_switchover(Context& context, Words words) {
   Handover order{.action = "switchover"};
-  Tally tally(context, order.action);
-  Arguments arguments(context.command(order.action), "[CLUSTER_NAME]", "Switchover to a replica");
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Switchover to a replica");
   arguments.option("--leader,--primary", order.leader, "The name of the current leader")
       .option("--candidate", order.candidate, "The name of the candidate")
       .option("--site", order.site, "The site of the new leader, in place of a candidate")
@@ -264,8 +263,8 @@ int run_switchover(Context& context, Words words) {
 
 int run_failover(Context& context, Words words) {
   Handover order{.action = "failover"};
-  Tally tally(context, order.action);
-  Arguments arguments(context.command(order.action), "[CLUSTER_NAME]", "Failover to a replica");
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Failover to a replica");
   arguments.option("--candidate", order.candidate, "The name of the candidate").option("--site", order.site, "Take the candidate from this site")
       .flag("--risk-two-primaries", order.risks_two_primaries, "Go on although another member may be a primary");
   return run_handover(context, tally, arguments, std::move(words), order);

@@ -9,10 +9,9 @@
 namespace matriarch::ctl {
 
 int run_hash_password(Context& context, Words words) {
-  bool as_json = false;
-  Arguments arguments(context.command("hash-password"), "",
+  Arguments arguments(context, "",
                       "Asks for a password, or reads a line from stdin, and prints its hash for matriarch.users");
-  arguments.flag("--json", as_json, "As JSON").parse(std::move(words));
+  arguments.parse(std::move(words));
   const Streams& streams = context.streams();
   const bool is_typed = streams.owns_process && ::isatty(STDIN_FILENO) != 0;
   std::ostream nowhere(nullptr);
@@ -23,7 +22,7 @@ int run_hash_password(Context& context, Words words) {
   if (is_typed && prompt.secret("Once more") != password) throw Failure{"the two passwords differ"};
   const auto hash = net::hash_password(password);
   if (!hash) throw Failure{"OpenSSL offers no scrypt here; is it in FIPS mode?"};
-  if (as_json) {
+  if (context.answers_in_json()) {
     context.print_json(boost::json::object{{"password", *hash}});
   } else {
     context.out() << *hash << "\n";

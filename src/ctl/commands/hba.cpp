@@ -37,7 +37,7 @@ bool is_line_number(const std::string& word) {
   return !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
 }
 
-int list_hba(Context& context, const std::string& cluster_name, bool as_json) {
+int list_hba(Context& context, const std::string& cluster_name) {
   std::map<std::string, std::string> silent;
   const auto lists = hba_lists(gather_hba(context, *context.read(cluster_name), silent));
   json::array rows;
@@ -63,7 +63,7 @@ int list_hba(Context& context, const std::string& cluster_name, bool as_json) {
   json::object document = context.begin_document("hba", cluster_name);
   document["lists"] = rows;
   document["unknown"] = json::value_from(silent);
-  if (as_json)
+  if (context.answers_in_json())
     context.print_json(document);
   else
     context.out() << text;
@@ -293,8 +293,8 @@ int run_hba(Context& context, Words words) {
   HbaOrder order;
   Words rest;
   std::optional<std::string> cluster;
-  Tally tally(context, "hba");
-  Arguments arguments(context.command("hba"), "{list | add LINE | remove LINE|NUMBER}",
+  Tally tally(context);
+  Arguments arguments(context, "{list | add LINE | remove LINE|NUMBER}",
                       "List or change the lines of pg_hba on all members. A LINE is as in pg_hba.conf: hostssl shop "
                       "shop 10.0.0.0/24 scram-sha-256");
   arguments.option("--before", order.before, "Add it before this line, not at the end", "LINE|NUMBER")
@@ -303,7 +303,6 @@ int run_hba(Context& context, Words words) {
       .option("--cluster", cluster, "Another cluster than that of the configuration")
       .flag("--force", order.force, "Do not ask for confirmation at any point")
       .rest(rest);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   if (rest.empty()) rest.emplace_back("list");
   order.step = rest.front();
@@ -316,10 +315,10 @@ int run_hba(Context& context, Words words) {
   order.line = fmt::format("{}", fmt::join(rest.begin() + 1, rest.end(), " "));
   if ((order.first && order.before) || ((order.first || order.before) && !order.adds()))
     arguments.fail("Only `add` takes a place: either --first or --before.");
-  if (order.step == "list") return list_hba(context, order.line.empty() ? cluster_name : order.line, tally.as_json());
+  if (order.step == "list") return list_hba(context, order.line.empty() ? cluster_name : order.line);
   if (order.line.empty()) arguments.fail("Missing argument 'LINE'.");
   if (order.adds()) check_new_hba_line(arguments, order.line);
-  return tally.carry_out(arguments, cluster_name, [&] { return change_hba(context, tally, cluster_name, order); });
+  return tally.carry_out(cluster_name, [&] { return change_hba(context, tally, cluster_name, order); });
 }
 
 }  // namespace matriarch::ctl

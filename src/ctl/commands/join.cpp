@@ -7,8 +7,10 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/reaching/roster.hpp"
+#include "ctl/nodes/repeated_node.hpp"
 #include "ctl/nodes/vacancy.hpp"
+#include "ctl/reaching/roster.hpp"
+#include "ctl/showing/output.hpp"
 #include "model/archive.hpp"
 #include "model/json_text.hpp"
 #include "net/http_client.hpp"
@@ -114,16 +116,36 @@ void begin(NewNode& node, Context& context, bool is_witness) {
              is_witness ? "store status" : "list");
 }
 
-}  // namespace
+// The token may be used up. It still tells which cluster is meant.
+int join_again(Context& context, RepeatedNode node, const setup::Invitation& invitation, bool is_witness) {
+  const std::string authority = setup::Files(context.settings().scope).authority;
+  const auto certificate = system::read_file(authority, 64U << 10U);
+  if (!certificate) throw Failure{"this host has a node already, and " + certificate.error().message()};
+  node.require_same("its cluster", "that of the token",
+                    value_of(setup::fingerprint(*certificate)) == invitation.fingerprint
+                        ? "that of the token"
+                        : "another " + context.settings().scope);
+  node.require_same("its kind", is_witness ? "witness" : "member", node.is_witness() ? "witness" : "member");
+  const auto document = node.tell(node.start());
+  if (context.answers_in_json()) context.print_json(document);
+  return 0;
+}
 
-std::string invite(Context& context) {
+model::Member inviting_member(Context& context) {
   const auto cluster = context.read(context.cluster_name(std::nullopt));
   const auto* leader = cluster->leader_member();
   if (leader == nullptr) throw Failure{"nobody leads this cluster: a new node could not be copied from anybody"};
-  const auto answer = context.call({.api_url = leader->api_url, .method = "POST", .endpoint = "matriarch/invitations"});
+  return *leader;
+}
+
+}  // namespace
+
+std::string invite(Context& context) {
+  const model::Member leader = inviting_member(context);
+  const auto answer = context.call({.api_url = leader.api_url, .method = "POST", .endpoint = "matriarch/invitations"});
   const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
   if (!document || !document->is_object())
-    throw Failure{fmt::format("{} gives no token: {}", cluster->leader->name, describe(answer))};
+    throw Failure{fmt::format("{} gives no token: {}", leader.name, describe(answer))};
   const auto& given = document->get_object();
   const auto* port = given.if_contains("port");
   // The end of an IPv6 address would be taken for a port.
@@ -134,15 +156,14 @@ std::string invite(Context& context) {
 }
 
 int run_invite(Context& context, Words words) {
-  bool as_json = false;
-  Arguments arguments(context.command("invite"), "",
-                      "Print the command that lets one more node into the cluster, once, within an hour");
-  arguments.flag("--json", as_json, "Print one JSON document");
+  Arguments arguments(context, "", "Print the command that lets one more node into the cluster, once, within an hour");
   arguments.parse(std::move(words));
-  if (as_json) context.answer_in_json(arguments.wrong("invite asks nothing"));
-  const std::string command = invite(context);
-  fmt::print(context.out(), "{}\n", command);
-  if (as_json) context.print_json(boost::json::object{{"join", command}});
+  const std::string command = context.is_dry_run() ? "" : invite(context);
+  if (context.is_dry_run())
+    fmt::print(context.out(), "{} would be asked for a token\n", inviting_member(context).name);
+  else
+    fmt::print(context.out(), "{}\n", command);
+  if (context.answers_in_json()) context.print_json(boost::json::object{{"join", or_null(command)}});
   return 0;
 }
 
@@ -151,7 +172,7 @@ int run_join(Context& context, Words words) {
   NodeOptions options;
   std::optional<std::string> token;
   bool is_witness = false, replaces = false;
-  Arguments arguments(context.command("join"), "ADDRESS [--replace [MEMBER]]",
+  Arguments arguments(context, "ADDRESS [--replace [MEMBER]]",
                       "Make this host a node of the cluster that gave the token");
   arguments.rest(members)
       .option("--token", token, "Of `matriarch invite`; also MATRIARCH_TOKEN in the environment")
@@ -162,12 +183,16 @@ int run_join(Context& context, Words words) {
   if (members.empty() || members.size() > (replaces ? 2 : 1))
     arguments.fail(members.empty() ? "Missing argument 'ADDRESS'."
                                    : fmt::format("Got unexpected extra argument ({})", members.back()));
-  if (options.as_json) context.answer_in_json(arguments.wrong("join asks nothing"));
   const auto invitation = read_token(arguments, context, std::move(token));
-  if (!options.dry_run) require_root(context.command("join"));
+  if (!context.is_dry_run()) require_root(context.command());
 
   setup::Place place = options.place(arguments);
+  if (const auto file = existing_node(); file && members.size() == 1)
+    return join_again(context, RepeatedNode(context, *file, options, place), invitation, is_witness);
   NewNode(context, "", place).check_host();
+  if (!setup::is_this_host(place.address))
+    throw Failure{fmt::format("--address {} does not lead other hosts to this one, which has {}", place.address,
+                              fmt::join(setup::own_addresses(), ", "))};
   const std::string key = value_of(setup::make_key());
   boost::json::object guest{
       {"token", setup::to_token(invitation)},
@@ -204,6 +229,7 @@ int run_join(Context& context, Words words) {
                                 model::text_at(configuration, "site"))};
     if (options.port) setup::move_port(configuration, place.port);
     fit_to_host(configuration, shown, place);
+    setup::listen_on_kind_of(place.address, configuration);
     without_vip = fit_virtual_ip(configuration);
     return configuration;
   };
@@ -214,7 +240,7 @@ int run_join(Context& context, Words words) {
   place.tls_names.push_back(model::text_at(shown, "tls_names"));
   place.tls_names = value_of(setup::parse_tls_names(place.tls_names));
   NewNode node(context, cluster, place);
-  if (options.dry_run) return node.show(proposed), 0;
+  if (context.is_dry_run()) return node.show(proposed), 0;
   check_store(cluster);
   std::optional<Vacancy> vacancy;
   if (!is_witness) vacancy.emplace(place_in(proposed), false);
@@ -331,13 +357,11 @@ std::string give_server_back(const model::Settings& settings) {
 }  // namespace
 
 int run_leave(Context& context, Words words) {
-  bool force = false, as_json = false;
-  Arguments arguments(context.command("leave"), "", "Take this host's node out of its cluster. PostgreSQL's data stay");
-  arguments.flag("--force", force, "Do not ask, and go on although the cluster does not answer")
-      .flag("--json", as_json, "Print one JSON document");
+  bool force = false;
+  Arguments arguments(context, "", "Take this host's node out of its cluster. PostgreSQL's data stay");
+  arguments.flag("--force", force, "Do not ask, and go on although the cluster does not answer");
   arguments.parse(std::move(words));
-  if (as_json) context.answer_in_json(arguments.wrong("a question cannot be answered with --json: add --force"));
-  require_root(context.command("leave"));
+  if (!context.is_dry_run()) require_root(context.command());
   const setup::Files files(context.settings().scope);
   if (!std::filesystem::exists(files.configuration))
     throw Failure{
@@ -360,8 +384,16 @@ int run_leave(Context& context, Words words) {
                             settings.name.text, settings.scope, settings.postgresql.data_dir)
               : fmt::format("Take {} out of {}?{}", settings.name.text, settings.scope,
                             is_witness ? "" : " Its data stay in " + settings.postgresql.data_dir);
-  if (!force && !context.prompt().confirm(question)) throw Aborted{};
+  if (!force && !context.is_dry_run() && !context.prompt().confirm(question)) throw Aborted{};
   if (cluster && !is_last && !force) check_vote(context);
+  const boost::json::object document{
+      {"left", settings.scope}, {"data_dir", settings.postgresql.data_dir}, {"changed", !context.is_dry_run()}};
+  if (context.is_dry_run()) {
+    fmt::print(context.out(), "{} would leave {}{}. Its service would stop, and {} would be removed\n",
+               settings.name.text, settings.scope, is_last ? ", which ends with it" : "", files.configuration);
+    if (context.answers_in_json()) context.print_json(document);
+    return 0;
+  }
   if (cluster && !is_last) hand_over_first(context, **cluster);
   if (cluster && !is_last && settings.uses_embedded_store()) give_up_vote(context, force);
   const bool may_go_back = !is_witness && (is_last || (!cluster && was_always_alone(settings)));
@@ -380,8 +412,7 @@ int run_leave(Context& context, Words words) {
   else if (!is_witness)
     fmt::print(context.out(), "Its data are in {}: remove them before this host joins again\n",
                settings.postgresql.data_dir);
-  if (as_json)
-    context.print_json(boost::json::object{{"left", settings.scope}, {"data_dir", settings.postgresql.data_dir}});
+  if (context.answers_in_json()) context.print_json(document);
   return 0;
 }
 

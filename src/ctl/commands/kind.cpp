@@ -84,13 +84,12 @@ int run_demote_cluster(Context& context, Words words) {
   Change change{.action = "demote", .target_role = "standby_leader", .done = "demoted"};
   std::optional<std::string> host, port, restore_command, slot, timeout;
   Words names;
-  Tally tally(context, "demote-cluster");
-  Arguments arguments(context.command("demote-cluster"), "[CLUSTER_NAME]", "Demote cluster to a standby cluster");
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Demote cluster to a standby cluster");
   arguments.option("--host", host, "Address of the remote node").option("--port", port, "Port of the remote node", "INTEGER")
       .option("--restore-command", restore_command, "Command to restore WAL records from the remote primary")
       .option("--primary-slot-name", slot, "Name of the slot on the remote node to use for replication")
       .option("--timeout", timeout, "Give up waiting after that time").flag("--force", change.force, "Do not ask for confirmation at any point").rest(names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   change.timeout = duration_of(arguments, "--timeout", timeout, 0ms);
   json::object section;
@@ -104,21 +103,20 @@ int run_demote_cluster(Context& context, Words words) {
   if (section.empty()) throw Failure{"At least --host, --port or --restore-command should be specified"};
   if (slot && !slot->empty()) section["primary_slot_name"] = *slot;
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  return tally.carry_out(arguments, cluster_name, [&] { return change_kind(context, tally, cluster_name, change, section); });
+  return tally.carry_out(cluster_name, [&] { return change_kind(context, tally, cluster_name, change, section); });
 }
 
 int run_promote_cluster(Context& context, Words words) {
   Change change{.action = "promote", .target_role = "primary", .done = "promoted"};
   std::optional<std::string> timeout;
   Words names;
-  Tally tally(context, "promote-cluster");
-  Arguments arguments(context.command("promote-cluster"), "[CLUSTER_NAME]", "Promote cluster, make it run standalone");
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Promote cluster, make it run standalone");
   arguments.option("--timeout", timeout, "Give up waiting after that time").flag("--force", change.force, "Do not ask for confirmation at any point").rest(names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   change.timeout = duration_of(arguments, "--timeout", timeout, 0ms);
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  return tally.carry_out(arguments, cluster_name, [&] { return change_kind(context, tally, cluster_name, change, nullptr); });
+  return tally.carry_out(cluster_name, [&] { return change_kind(context, tally, cluster_name, change, nullptr); });
 }
 
 }  // namespace matriarch::ctl

@@ -110,47 +110,43 @@ std::vector<std::pair<std::string, CallResult>> ask_versions(Context& context, c
 
 int run_list(Context& context, Words words) {
   ListingOptions options;
-  bool timestamp = false, as_json = false;
+  bool timestamp = false;
   std::optional<std::string> format;
   Words names;
   Watch watch;
-  Arguments arguments(context.command("list"), "[CLUSTER_NAMES]...", "List the members of a cluster");
+  Arguments arguments(context, "[CLUSTER_NAMES]...", "List the members of a cluster");
   arguments.flag("-e,--extended", options.extended, "Show some extra information")
       .option("--site", options.site, "Only the members of this site")
       .flag("-t,--timestamp", timestamp, "Print timestamp")
-      .option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml")
-      .flag("--json", as_json, "The same as --format json");
+      .option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
-  options.format = format_of(arguments, format, as_json ? Format::kJson : Format::kPretty);
+  options.format = format_of(arguments, format, context.answers_in_json() ? Format::kJson : Format::kPretty);
   watch.check(arguments);
-  return show_clusters(context, names, timestamp && !as_json, watch, [&](const model::Cluster& cluster, const std::string& name) { context.out() << list_members(cluster, name, options); });
+  return show_clusters(context, names, timestamp && !context.answers_in_json(), watch, [&](const model::Cluster& cluster, const std::string& name) { context.result() << list_members(cluster, name, options); });
 }
 
 int run_topology(Context& context, Words words) {
   Words names;
-  bool as_json = false;
   Watch watch;
-  Arguments arguments(context.command("topology"), "[CLUSTER_NAMES]...", "Prints ASCII topology for given cluster");
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.topology/1)");
+  Arguments arguments(context, "[CLUSTER_NAMES]...", "Prints ASCII topology for given cluster");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   watch.check(arguments);
   return show_clusters(context, names, false, watch, [&](const model::Cluster& cluster, const std::string& name) {
-    if (as_json) context.print_json(topology_document(context, cluster, name));
+    if (context.answers_in_json()) context.print_json(topology_document(context, cluster, name));
     else context.out() << list_members(cluster, name, {.format = Format::kTopology});
   });
 }
 
 int run_history(Context& context, Words words) {
   std::optional<std::string> format;
-  bool as_json = false;
   Words names;
-  Arguments arguments(context.command("history"), "[CLUSTER_NAME]", "Show the history of failovers/switchovers");
-  arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").flag("--json", as_json, "The same as --format json").rest(names);
+  Arguments arguments(context, "[CLUSTER_NAME]", "Show the history of failovers/switchovers");
+  arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").rest(names);
   arguments.parse(std::move(words));
   if (names.size() > 1) arguments.fail(fmt::format("Got unexpected extra argument ({})", names[1]));
-  const Format wanted = format_of(arguments, format, as_json ? Format::kJson : Format::kPretty);
+  const Format wanted = format_of(arguments, format, context.answers_in_json() ? Format::kJson : Format::kPretty);
   context.allow_unknown_cluster();
   const auto cluster = context.read(context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0])));
   Records records{.columns = {{"TL", {}, true}, {"LSN", {}, true}, {"Reason", {}}, {"Timestamp", {}}, {"New Leader", {}}}, .rows = {}};
@@ -159,18 +155,18 @@ int run_history(Context& context, Words words) {
       records.rows.push_back({line.timeline.value, line.lsn.value, text_or_empty(line.reason), text_or_empty(line.timestamp), text_or_empty(line.new_leader)});
     }
   }
-  context.out() << render(records, wanted, {});
+  context.result() << render(records, wanted, {});
   return 0;
 }
 
 int run_dsn(Context& context, Words words) {
   std::optional<std::string> role, member, use_name;
-  bool multi_host = false, as_json = false;
+  bool multi_host = false;
   Words names;
-  Arguments arguments(context.command("dsn"), "[CLUSTER_NAME]", "Generate a dsn for the provided member, defaults to a dsn of the leader");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Generate a dsn for the provided member, defaults to a dsn of the leader");
   arguments.option("-r,--role", role, "Give a dsn of any member with this role").option("-m,--member", member, "Generate a dsn for this member")
       .option("--for", use_name, "With the timeouts for that use, and every member or the virtual IP", "[app|bulk|subscription|jdbc]")
-      .flag("--all", multi_host, "One string with every member; libpq finds the one it needs").flag("--json", as_json, "As JSON (schema matriarch.dsn/1)").rest(names);
+      .flag("--all", multi_host, "One string with every member; libpq finds the one it needs").rest(names);
   arguments.parse(std::move(words));
   if (role && member) throw Failure{"--role and --member are mutually exclusive options"};
   const auto filter = parse_role(role.value_or("leader"));
@@ -210,7 +206,7 @@ int run_dsn(Context& context, Words words) {
   if (takes_vip) servers = {{vip.substr(0, vip.find('/')), context.settings().postgresql.connect_address.port}};
   if (use) dsn = connection_string(*use, servers, wanted);
   if (use == Use::kJdbc) fmt::print(context.streams().err, "Note: socketTimeout=10 also ends a query that takes longer than 10 s. Set more than your longest (docs/connecting.md)\n");
-  if (!as_json) {
+  if (!context.answers_in_json()) {
     fmt::print(context.out(), "{}\n", dsn);
     return 0;
   }
@@ -223,22 +219,21 @@ int run_dsn(Context& context, Words words) {
 
 int run_version(Context& context, Words words) {
   Words names;
-  bool as_json = false;
-  Arguments arguments(context.command("version"), "[CLUSTER_NAME] [MEMBER_NAMES]...", "Output version of this program or a running instance");
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.version/1)").rest(names).parse(std::move(words));
+  Arguments arguments(context, "[CLUSTER_NAME] [MEMBER_NAMES]...", "Output version of this program or a running instance");
+  arguments.rest(names).parse(std::move(words));
   if (!names.empty()) {
     const auto cluster_name = require_cluster(context, arguments, names);
     names.insert(names.begin(), cluster_name);
   }
   const auto own = context.program() == "patronictl" ? model::kPatroniVersion : model::kVersion;
-  if (!as_json) fmt::print(context.out(), "{} version {}\n{}", context.program(), own, names.empty() ? "" : "\n");
+  if (!context.answers_in_json()) fmt::print(context.out(), "{} version {}\n{}", context.program(), own, names.empty() ? "" : "\n");
   const auto answers = names.empty() ? std::vector<std::pair<std::string, CallResult>>() : ask_versions(context, names);
   json::array members;
   for (const auto& [name, answer] : answers) {
-    if (as_json) members.push_back(version_row(name, answer));
+    if (context.answers_in_json()) members.push_back(version_row(name, answer));
     else fmt::print(context.out(), "{}\n", version_line(name, answer, context.strict()));
   }
-  if (!as_json) return 0;
+  if (!context.answers_in_json()) return 0;
   json::object document = context.begin_document("version", names.empty() ? "" : names[0]);
   document["cluster"] = or_null(names.empty() ? "" : names[0]);
   document["program"] = context.program();

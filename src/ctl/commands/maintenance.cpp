@@ -79,12 +79,11 @@ int set_maintenance(Context& context, Tally& tally, const std::string& cluster_n
 int run_maintenance(Context& context, Words words) {
   Words names;
   AnnouncedMaintenance announced;
-  Tally tally(context, "maintenance");
-  Arguments arguments(context.command("maintenance"), "[CLUSTER_NAME] [MEMBER_NAME {on|off}]",
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME] [MEMBER_NAME {on|off}]",
                       "Work on one member while the others go on: its PostgreSQL is not started, it is not promoted, commits do not wait for it. Without a member: who is in maintenance");
   arguments.rest(names);
   announced.add_to(arguments);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   std::optional<std::string> member;
   std::optional<json::object> note;
@@ -98,7 +97,7 @@ int run_maintenance(Context& context, Words words) {
   }
   if (names.size() > 1) arguments.fail(fmt::format("'{}' is neither 'on' nor 'off'.", names.back()));
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  return tally.carry_out(arguments, cluster_name, [&] {
+  return tally.carry_out(cluster_name, [&] {
     return member ? set_maintenance(context, tally, cluster_name, *member, note) : show(context, tally, *context.read(cluster_name));
   });
 }

@@ -139,9 +139,8 @@ int run_member(Context& context, Words words) {
   const bool removes = !words.empty() && words.front() == "remove";
   Tally tally(context, allows ? "member allow" : "member remove");
   Arguments arguments(
-      context.command("member"), "remove|allow NAME",
+      context, "remove|allow NAME",
       "remove: take away the vote, slot and row of a lost member. allow: let a removed one start again");
-  tally.add_to(arguments);
   arguments.flag("--force", force, "Do not ask for confirmation")
       .option("--cluster", cluster_option, "The cluster, when it is not the configured one")
       .rest(given);
@@ -152,7 +151,7 @@ int run_member(Context& context, Words words) {
   const std::string cluster_name = context.cluster_name(cluster_option);
   const model::MemberName name(given[1]);
   context.store(cluster_name);  // a member's API will not do
-  return tally.carry_out(arguments, cluster_name, [&] {
+  return tally.carry_out(cluster_name, [&] {
     tally.details["member"] = name.text;
     if (allows)
       allow_member(context, tally, cluster_name, name);

@@ -43,24 +43,23 @@ void show_operation(Context& context, const std::string& cluster, const std::opt
 
 int run_operation(Context& context, Words words) {
   Words actions;
-  bool as_json = false;
   Arguments arguments(
-      context.command("operation"), "[show|follow|stop|resume|tables]",
+      context, "[show|follow|stop|resume|tables]",
       "The restore, upgrade, rolling restart, rotation, move of the store or backup that is under way\n\nCommands:\n"
       "  show    Its steps, and how far it is (the default)\n"
       "  follow  Print what it does until it ends; the exit code is that of its own command\n"
       "  stop    Ask the members for nothing more. What they are doing, they finish\n"
       "  resume  Let one that has stopped go on, and follow it\n"
       "  tables  Print what each kind does, as Markdown");
-  arguments.flag("--json", as_json, "With show: as JSON (schema matriarch.operation/1)")
-      .rest(actions)
-      .parse(std::move(words));
+  arguments.rest(actions).parse(std::move(words));
   const std::string action = actions.empty() ? "show" : actions.front();
   if (actions.size() > 1 || !operations::has({"show", "follow", "stop", "resume", "tables"}, action))
     arguments.fail("expected one of show, follow, stop, resume, tables");
-  if (as_json && action != "show") arguments.fail("--json goes with show");
-  if (action == "tables") return context.out() << operations::tables_in_markdown(), 0;
-  if (as_json) context.answer_in_json(arguments.wrong("operation show asks nothing"));
+  if (action == "tables") {
+    context.out() << operations::tables_in_markdown();
+    if (context.answers_in_json()) context.print_json(boost::json::object{{"text", operations::tables_in_markdown()}});
+    return 0;
+  }
   context.load();
   const std::string cluster = context.cluster_name(std::nullopt);
   const Lane lane = lane_in_use(context, cluster);
@@ -68,13 +67,17 @@ int run_operation(Context& context, Words words) {
   const auto found = console.find();
   if (action == "show") return show_operation(context, cluster, found), 0;
   context.store(cluster);  // only that has its lines
-  if (!found || (action != "follow" && found->state == operations::State::kEnded))
-    throw Failure{"no operation is under way"};
-  if (action == "follow") return console.exit_code(console.follow(true));
-  if (lane == Lane::kBackups) throw Failure{"a backup runs to its end"};
-  if (action == "resume") return console.exit_code(console.pass_on({}));
-  show_operation(context, cluster, console.pass_on({.what = operations::Word::What::kStop}));
-  return 0;
+  return console.carry_out([&] {
+    if (!found || (action != "follow" && found->state == operations::State::kEnded))
+      throw Failure{"no operation is under way"};
+    if (action != "follow" && lane == Lane::kBackups) throw Failure{"a backup runs to its end"};
+    if (context.is_dry_run()) return console.say(fmt::format("Would {} {}", action, found->name())), 0;
+    if (action != "stop") return console.exit_code(action == "follow" ? console.follow(true) : console.pass_on({}));
+    const Operation stopped = console.pass_on({.what = operations::Word::What::kStop});
+    console.details()["operation"] = operations::operation_document(stopped, stopped.said);
+    if (!context.answers_in_json()) show_operation(context, cluster, stopped);
+    return 0;
+  });
 }
 
 }  // namespace matriarch::ctl

@@ -99,20 +99,19 @@ int run_change_of_pause(Context& context, Words words, bool paused) {
   ChangeOfPause wanted{.paused = paused};
   Words names;
   const char* action = paused ? "pause" : "resume";
-  Tally tally(context, action);
-  Arguments arguments(context.command(action), "[CLUSTER_NAME]",
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]",
                       paused ? "Disable auto failover: nobody is promoted, demoted or started automatically until `resume`" : "Resume auto failover");
   arguments.flag("--wait", wanted.wait, fmt::format("Wait until {} is applied on all nodes", action)).rest(names);
   AnnouncedMaintenance announced;
   if (paused) announced.add_to(arguments);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   wanted.renews = announced.duration || announced.reason;
   // Patroni's tool says nothing of its own accord.
   if (paused && (context.strict() || wanted.renews)) wanted.note = announced.note(context, arguments);
   const std::string cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
   tally.details["not_yet"] = boost::json::array();
-  return tally.carry_out(arguments, cluster_name, [&] { return set_pause(context, tally, cluster_name, wanted); });
+  return tally.carry_out(cluster_name, [&] { return set_pause(context, tally, cluster_name, wanted); });
 }
 
 }  // namespace

@@ -28,7 +28,6 @@ struct Question {
   std::map<std::string, std::string> conninfo;  // without the member's address
   std::optional<Format> format;                 // nothing: a name that nobody knows, which prints nothing
   std::string delimiter = "\t";
-  bool as_json = false;                         // a failure is an error, never a row
 
   // What a server must be to count as one of that role.
   std::optional<bool> in_recovery() const {
@@ -84,7 +83,7 @@ Records as_row(const Context& context, const StatementFailure& failure, bool is_
 }
 
 int show_failure(Context& context, const Question& question, const StatementFailure& failure) {
-  if (context.strict() || question.as_json) {
+  if (context.strict() || context.answers_in_json()) {
     throw Failure{failure.sqlstate.empty() ? failure.what : fmt::format("{} (SQLSTATE {})", failure.what, failure.sqlstate)};
   }
   const Format format = question.format.value_or(Format::kTsv);
@@ -100,8 +99,8 @@ int show_failure(Context& context, const Question& question, const StatementFail
 int show(Context& context, const std::string& cluster_name, const Question& question) {
   const auto answer = ask(context, cluster_name, question);
   if (!answer) return show_failure(context, question, answer.error());
-  if (answer->columns.empty() && question.as_json) {
-    context.out() << "[]\n";
+  if (answer->columns.empty() && context.answers_in_json()) {
+    context.result() << "[]\n";
     return 0;
   }
   if (answer->columns.empty() && !context.strict()) {
@@ -113,7 +112,7 @@ int show(Context& context, const std::string& cluster_name, const Question& ques
   }
   Records records{.columns = {}, .rows = answer->rows};
   for (const auto& column : answer->columns) records.columns.push_back({column, {}, false, true});
-  if (question.format) context.out() << render(records, *question.format, {.delimiter = question.delimiter});
+  if (question.format) context.result() << render(records, *question.format, {.delimiter = question.delimiter});
   return 0;
 }
 
@@ -125,12 +124,12 @@ int run_query(Context& context, Words words) {
   Words names;
   Question question;
   Watch watch;
-  Arguments arguments(context.command("query"), "[CLUSTER_NAME]", "Query a member of a cluster");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Query a member of a cluster");
   arguments.option("-r,--role", question.role, "Ask any member with this role").option("-m,--member", question.member, "Ask this member")
       .option("-c,--command", command, "The SQL to execute").option("-f,--file", file, "Read the SQL from this file", "FILENAME")
       .option("-U,--username", user, "Database user").flag("--password", asks_password, "Prompt for the password")
       .option("-d,--dbname", database, "Database").option("--format", format, "Output format: pretty, tsv, json, yaml, yml")
-      .option("--delimiter", delimiter, "The column delimiter").flag("--json", question.as_json, "As --format json; a failure is an error, never a row");
+      .option("--delimiter", delimiter, "The column delimiter");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   watch.check(arguments);
@@ -141,8 +140,8 @@ int run_query(Context& context, Words words) {
   const auto filter = parse_role(question.role.value_or("leader"));
   if (!filter) arguments.fail_choice("'--role' / '-r'", *question.role, kRoleChoices);
   question.filter = *filter;
-  question.format = question.as_json ? Format::kJson : format ? parse_format(*format) : Format::kTsv;
-  if (question.as_json && asks_password) arguments.fail("With --json nothing is asked: give the password in PGPASSWORD or a password file");
+  question.format = context.answers_in_json() ? Format::kJson : format ? parse_format(*format) : Format::kTsv;
+  if (context.answers_in_json() && asks_password) arguments.fail("With --json nothing is asked: give the password in PGPASSWORD or a password file");
   if (!question.format && context.strict()) arguments.fail_choice("'--format'", *format, kFormatChoices);
   question.delimiter = delimiter.value_or("\t");
   question.sql = command ? *command : text_of(context, *file);

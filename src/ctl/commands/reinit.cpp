@@ -161,15 +161,14 @@ int run_reinit(Context& context, Words words) {
   Selection selection{.action = "reinitialize", .role = RoleFilter::kReplica, .role_name = "replica", .ask_for_name = true};
   ReinitOptions options;
   std::optional<std::string> timeout_text;
-  Tally tally(context, "reinit");
-  Arguments arguments(context.command("reinit"), cluster_argument(context) + " [MEMBER_NAMES]...", "Reinitialize cluster member");
+  Tally tally(context);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Reinitialize cluster member");
   arguments.flag("--force", selection.force, "Do not ask for confirmation at any point").flag("--from-leader", options.from_leader, "Get basebackup from leader")
       .flag("--wait", options.wait, "Wait until reinitialization completes").option("--timeout", timeout_text, "With --wait: give up after that time").rest(selection.names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   const auto cluster_name = require_cluster(context, arguments, selection.names);
   options.timeout = duration_of(arguments, "--timeout", timeout_text, model::Milliseconds::max());
-  return tally.carry_out(arguments, cluster_name, [&] { return reinitialize_members(context, tally, cluster_name, selection, options); });
+  return tally.carry_out(cluster_name, [&] { return reinitialize_members(context, tally, cluster_name, selection, options); });
 }
 
 }  // namespace matriarch::ctl

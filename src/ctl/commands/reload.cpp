@@ -44,15 +44,14 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
 int run_reload(Context& context, Words words) {
   std::optional<std::string> role;
   Selection selection{.action = "reload"};
-  Tally tally(context, "reload");
-  Arguments arguments(context.command("reload"), cluster_argument(context) + " [MEMBER_NAMES]...", "Reload cluster member configuration");
+  Tally tally(context);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Reload cluster member configuration");
   arguments.option("-r,--role", role, "Reload only members with this role").flag("--force", selection.force, "Do not ask for confirmation at any point").rest(selection.names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   const auto cluster_name = require_cluster(context, arguments, selection.names);
   selection.role = role_of(arguments, role);
   selection.role_name = role.value_or("any");
-  return tally.carry_out(arguments, cluster_name, [&] { return reload_members(context, tally, cluster_name, selection); });
+  return tally.carry_out(cluster_name, [&] { return reload_members(context, tally, cluster_name, selection); });
 }
 
 }  // namespace matriarch::ctl

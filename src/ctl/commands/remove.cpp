@@ -38,10 +38,9 @@ int run_remove(Context& context, Words words) {
   std::optional<std::string> format;
   bool force = false;
   Words names;
-  Tally tally(context, "remove");
-  Arguments arguments(context.command("remove"), cluster_argument(context), "Erase the whole cluster from the store. To take out one member: `member remove NAME`");
+  Tally tally(context);
+  Arguments arguments(context, cluster_argument(context), "Erase the whole cluster from the store. To take out one member: `member remove NAME`");
   arguments.option("-f,--format", format, "Output format: pretty, tsv, json, yaml, yml").flag("--force", force, "Do not ask for confirmation at any point").rest(names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   if (context.strict() && force && names.empty()) arguments.fail("Missing argument 'CLUSTER_NAME': with --force nobody is asked for it, and this erases the whole cluster.");
   const auto cluster_name = require_cluster(context, arguments, names);
@@ -50,7 +49,7 @@ int run_remove(Context& context, Words words) {
   }
   const auto wanted = parse_format(format.value_or("pretty"));
   if (!wanted) arguments.fail_choice("'--format' / '-f'", *format, kFormatChoices);
-  return tally.carry_out(arguments, cluster_name, [&] { return remove_cluster(context, tally, cluster_name, *wanted, force); });
+  return tally.carry_out(cluster_name, [&] { return remove_cluster(context, tally, cluster_name, *wanted, force); });
 }
 
 }  // namespace matriarch::ctl

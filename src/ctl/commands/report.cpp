@@ -6,9 +6,9 @@
 #include <sstream>
 
 #include "ctl/asking/arguments.hpp"
+#include "ctl/asking/local_zone.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/reaching/history_sources.hpp"
-#include "ctl/asking/local_zone.hpp"
 #include "ctl/showing/report_archive.hpp"
 #include "model/json_text.hpp"
 #include "model/version.hpp"
@@ -53,12 +53,11 @@ bool try_part(ReportArchive& archive, const std::string& name, const std::functi
 }
 
 void report_command(Context& context, ReportArchive& archive, const std::string& name, const Words& words) {
-  const auto commands = all_commands();
-  const auto command = std::ranges::find(commands, words.front(), &Command::name);
-  if (command == commands.end()) return archive.note_missing(name, "this program has no such command");
+  const Command& own = context.row();
   const Capture out(context.streams().out), err(context.streams().err);
-  if (try_part(archive, name, [&] { command->run(context, Words(words.begin() + 1, words.end())); }))
+  if (try_part(archive, name, [&] { run_command(context, words); }))
     archive.add(name, name.ends_with(".txt") ? err.text() + out.text() : out.text());
+  context.begin(own);
 }
 
 // Earlier versions too: a log may be older than the last change of a password.
@@ -162,12 +161,11 @@ void report_cluster(Context& context, ReportArchive& archive, const std::string&
 
 int run_report(Context& context, Words words) {
   Words names;
-  bool as_json = false;
   std::optional<std::string> output;
-  Arguments arguments(context.command("report"), "[CLUSTER_NAME]",
-                      "Write one archive for a bug report, with the secrets taken out");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Write one archive for a bug report, with the secrets taken out");
   arguments.option("-o,--output", output, "The file to create [default: matriarch-report-TIME.tar.gz]", "FILE");
-  arguments.flag("--json", as_json, "The result as JSON").rest(names).parse(std::move(words));
+  arguments.rest(names).parse(std::move(words));
+  const bool as_json = context.answers_in_json();
   if (names.size() > 1)
     arguments.fail(fmt::format("Got unexpected extra argument ({}). The file is named with --output", names[1]));
   std::string time = stamp(context.wall_now()), cluster_name;

@@ -172,8 +172,8 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
 int run_restart(Context& context, Words words) {
   RestartOptions options;
   Selection selection{.action = "restart"};
-  Tally tally(context, "restart");
-  Arguments arguments(context.command("restart"), cluster_argument(context) + " [MEMBER_NAMES]...", "Restart cluster member");
+  Tally tally(context);
+  Arguments arguments(context, cluster_argument(context) + " [MEMBER_NAMES]...", "Restart cluster member");
   arguments.option("-r,--role", options.role, "Restart only members with this role")
       .flag("--any", options.any, "Restart a single member only")
       .option("--scheduled", options.scheduled, "Timestamp of a scheduled restart in unambiguous format (e.g. ISO 8601)")
@@ -182,13 +182,12 @@ int run_restart(Context& context, Words words) {
       .option("--timeout", options.timeout, "Return error and fail over if necessary when restarting takes longer than this.")
       .flag("--force", options.force, "Do not ask for confirmation at any point")
       .rest(selection.names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   const auto cluster_name = require_cluster(context, arguments, selection.names);
   selection.role = role_of(arguments, options.role);
   selection.role_name = options.role.value_or("any");
   selection.force = options.force;
-  return tally.carry_out(arguments, cluster_name, [&] { return restart_members(context, tally, cluster_name, selection, options); });
+  return tally.carry_out(cluster_name, [&] { return restart_members(context, tally, cluster_name, selection, options); });
 }
 
 }  // namespace matriarch::ctl

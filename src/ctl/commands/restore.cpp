@@ -20,15 +20,15 @@ Operation new_restore(Context& context, const RestoreOptions& options, const ope
   restore.asked = options.target.to.value_or("");
   restore.member = options.member.value_or(context.settings().name.text);
   Operation operation(restore);
-  operation.is_dry_run = options.dry_run;
+  operation.is_dry_run = context.is_dry_run();
   operation.finishes = options.finish;
   operation.is_attached = options.attached;
   return operation;
 }
 
-int restore_in_place(Context& context, const RestoreOptions& options, const operations::RecoveryTarget& target) {
+int restore_in_place(Context& context, Console& console, const RestoreOptions& options,
+                     const operations::RecoveryTarget& target) {
   const std::string cluster = context.cluster_name(std::nullopt);
-  Console console(context, cluster);
   if (const auto found = console.find("restore")) {
     const auto& begun = std::get<operations::Restore>(found->kind);
     const bool has_its_target =
@@ -54,7 +54,7 @@ int restore_in_place(Context& context, const RestoreOptions& options, const oper
 
 int run_restore(Context& context, Words words) {
   RestoreOptions options;
-  Arguments arguments(context.command("restore"), "",
+  Arguments arguments(context, "",
                       "Bring back the data of an earlier time: in a separate server, or for the whole cluster");
   options.target.add_to(arguments);
   arguments
@@ -65,7 +65,6 @@ int run_restore(Context& context, Words words) {
       .flag("--finish", options.finish, "Go on from the pause at the target, or make none")
       .flag("--rollback", options.rollback, "Give an unfinished restore up, and serve the data of before")
       .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
-      .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
@@ -74,9 +73,11 @@ int run_restore(Context& context, Words words) {
   if (options.beside && (options.finish || options.rollback))
     arguments.fail("--beside does not go with --finish and --rollback");
   const operations::RecoveryTarget target = options.target.read(context.wall_now(), arguments);
-  if (!options.beside) return restore_in_place(context, options, target);
   Console console(context, context.cluster_name(std::nullopt));
-  return console.exit_code(console.run_here(new_restore(context, options, target)));
+  return console.carry_out([&] {
+    return options.beside ? console.exit_code(console.run_here(new_restore(context, options, target)))
+                          : restore_in_place(context, console, options, target);
+  });
 }
 
 }  // namespace matriarch::ctl

@@ -7,26 +7,25 @@
 namespace matriarch::ctl {
 namespace {
 
-int run_rolling(Context& context, Words words, const std::string& action, const std::string& summary, bool is_upgrade) {
+int run_rolling(Context& context, Words words, const std::string& summary, bool is_upgrade) {
   Words names;
   bool force = false, attached = false;
   std::optional<std::string> version, since;
-  Tally tally(context, action);
-  Arguments arguments(context.command(action), "[CLUSTER_NAME]", summary);
+  Tally tally(context);
+  Arguments arguments(context, "[CLUSTER_NAME]", summary);
   if (is_upgrade)
     arguments.option("--to", version, "The version that is installed on every node, as in 15.7", "VERSION");
   else
     arguments.option("--since", since, "Members that were restarted after this time are done", "TIME");
   add_attached(arguments, attached);
   arguments.flag("--force", force, "Do not ask").rest(names);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   if (is_upgrade && operations::version_number(version.value_or("")) == 0)
     arguments.fail("--to wants the new version, as `postgres --version` prints it: 15.7");
   if (since && !model::parse_timestamp(*since))
     arguments.fail(fmt::format("Invalid value for '--since': '{}' is no time as in 2030-05-29T04:32:00Z", *since));
   const auto cluster = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
-  return tally.carry_out(arguments, cluster, [&] {
+  return tally.carry_out(cluster, [&] {
     Console console(context, cluster);
     console.require_free_lane();
     const bool is_sure =
@@ -50,13 +49,13 @@ int run_rolling(Context& context, Words words, const std::string& action, const 
 }  // namespace
 
 int run_rolling_restart(Context& context, Words words) {
-  return run_rolling(context, std::move(words), "rolling-restart",
+  return run_rolling(context, std::move(words),
                      "Restart PostgreSQL everywhere: standbys, a switchover, the old primary. Stops at the first doubt",
                      false);
 }
 
 int run_upgrade_minor(Context& context, Words words) {
-  return run_rolling(context, std::move(words), "upgrade-minor",
+  return run_rolling(context, std::move(words),
                      "Take a new minor version of PostgreSQL into use, which is installed on every node already. Stops "
                      "at the first doubt",
                      true);

@@ -53,8 +53,8 @@ int run_rotate_password(Context& context, Words words) {
   operations::Rotation order;
   bool force = false, attached = false;
   std::optional<std::string> cluster, password_file, timeout;
-  Tally tally(context, "rotate-password");
-  Arguments arguments(context.command("rotate-password"), "[superuser|replication|rewind|USER_NAME]...",
+  Tally tally(context);
+  Arguments arguments(context, "[superuser|replication|rewind|USER_NAME]...",
                       "Give the cluster's own database users (default: all) new random passwords, in the database and "
                       "on all members. If it is interrupted, run it again");
   arguments.option("--password-file", password_file, "The new password of one user. Use - for stdin.", "FILENAME")
@@ -66,7 +66,6 @@ int run_rotate_password(Context& context, Words words) {
       .flag("--force", force, "Do not ask for confirmation at any point")
       .rest(order.users);
   add_attached(arguments, attached);
-  tally.add_to(arguments);
   arguments.parse(std::move(words));
   const auto cluster_name = context.cluster_name(cluster);
   order.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
@@ -77,7 +76,7 @@ int run_rotate_password(Context& context, Words words) {
   Operation operation(order);
   operation.is_attached = attached;
   if (password_file) operation.unwritten.secret = read_new_password(context, *password_file);
-  return tally.carry_out(arguments, cluster_name,
+  return tally.carry_out(cluster_name,
                          [&] { return rotate_passwords(context, tally, cluster_name, operation, force); });
 }
 

@@ -10,8 +10,8 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/configuring/config_write.hpp"
-#include "ctl/reaching/facts.hpp"
 #include "ctl/nodes/new_node.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/routing/members.hpp"
 #include "ctl/routing/pooler_setup.hpp"
 #include "ctl/routing/quoting.hpp"
@@ -32,14 +32,14 @@ struct RouteOptions {
   Words words;
   std::optional<std::string> port, address, name, interface;
   Words tls_names;
-  bool removes = false, is_dry_run = false, as_json = false;
+  bool removes = false;
 
   const std::string& way() const { return words.front(); }
 };
 
 RouteOptions read_route_options(Context& context, Words words) {
   RouteOptions options;
-  Arguments arguments(context.command("route"), "pgbouncer | haproxy | vip ADDRESS",
+  Arguments arguments(context, "pgbouncer | haproxy | vip ADDRESS",
                       "Set up a way in that follows the primary, on this host (docs/routing.md)");
   arguments.rest(options.words)
       .option("--port", options.port, "Where clients connect [default: 6432; for HAProxy 5000, and 5001 for reading]",
@@ -49,9 +49,7 @@ RouteOptions read_route_options(Context& context, Words words) {
       .option("--tls-name", options.tls_names, "pgbouncer: another name for its certificate; may be repeated")
       .option("--interface", options.interface, "vip: the interface [default: that of the address's network]", "NAME")
       .flag("--remove", options.removes, "Take it away again")
-      .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST")
-      .flag("--dry-run", options.is_dry_run, "Say what would change")
-      .flag("--json", options.as_json, "Print one JSON document");
+      .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST");
   arguments.parse(std::move(words));
   constexpr std::string_view kWays = "'pgbouncer', 'haproxy', 'vip'";
   if (options.words.empty()) arguments.fail(fmt::format("Missing argument: one of {}.", kWays));
@@ -72,7 +70,6 @@ RouteOptions read_route_options(Context& context, Words words) {
   refuse("--name", options.name.has_value(), !is_vip);
   if (const std::string host = options.name.value_or(setup::host_name()); !is_vip && !setup::is_plain_name(host))
     arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", host));
-  if (options.as_json) context.answer_in_json(arguments.wrong("route asks nothing"));
   return options;
 }
 
@@ -303,15 +300,15 @@ std::string route_by_service(Context& context, const RouteOptions& options, Chan
 
 int run_route(Context& context, Words words) {
   const RouteOptions options = read_route_options(context, std::move(words));
-  require_root(context.command("route"));
+  require_root(context.command());
   context.load();
-  Changes changes(context, options.is_dry_run);
+  Changes changes(context, context.is_dry_run());
   const std::string way = (options.way() == "vip" ? route_by_virtual_ip : route_by_service)(context, options, changes);
   if (changes.all().empty()) fmt::print(context.out(), "Nothing to change.\n");
   if (!way.empty()) fmt::print(context.out(), "Clients connect to: host={}\n", way);
-  if (!options.as_json) return 0;
+  if (!context.answers_in_json()) return 0;
   auto document = context.begin_document("route", context.cluster_name(std::nullopt));
-  document["changed"] = !changes.all().empty() && !options.is_dry_run;
+  document["changed"] = !changes.all().empty() && !context.is_dry_run();
   document["changes"] = boost::json::array(changes.all().begin(), changes.all().end());
   if (!way.empty()) document["dsn"] = "host=" + way;
   context.print_json(document);

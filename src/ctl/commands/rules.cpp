@@ -26,10 +26,10 @@ json::array rules_json() {
 }  // namespace
 
 int run_rules(Context& context, Words words) {
-  bool markdown = false, as_json = false;
-  Arguments arguments(context.command("rules"), "", "The tables of rules by which every decision is made, in their order");
-  arguments.flag("--markdown", markdown, "As Markdown, for documents").flag("--json", as_json, "As JSON").parse(std::move(words));
-  if (as_json) context.print_json(rules_json());
+  bool markdown = false;
+  Arguments arguments(context, "", "The tables of rules by which every decision is made, in their order");
+  arguments.flag("--markdown", markdown, "As Markdown, for documents").parse(std::move(words));
+  if (context.answers_in_json()) context.print_json(rules_json());
   else context.out() << (markdown ? rules::as_markdown(rules::the_house()) : rules::as_text(rules::the_house()));
   return 0;
 }

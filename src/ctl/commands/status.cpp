@@ -52,16 +52,16 @@ json::object document_of(const Facts& facts, const Judgement& judgement, const s
 
 int run_status(Context& context, Words words) {
   Words names;
-  bool as_json = false, quiet = false;
+  bool quiet = false;
   std::optional<std::string> format, probe, events_wanted;
   Watch watch;
-  Arguments arguments(context.command("status"), "[CLUSTER_NAMES]...", "Who leads, what is wrong first, what can be lost. Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.status/1)").option("-f,--format", format, "Output format: pretty, json, yaml").flag("-q,--quiet", quiet, "Only the exit code")
+  Arguments arguments(context, "[CLUSTER_NAMES]...", "Who leads, what is wrong first, what can be lost. Exit code: 0 fine, 1 attention, 2 bad, 3 unknown");
+  arguments.option("-f,--format", format, "Output format: pretty, json, yaml").flag("-q,--quiet", quiet, "Only the exit code")
       .option("--probe-timeout", probe, "How long to wait for members (default 1.5s)").option("--events", events_wanted, "How many of the last events [default: 5]", "INTEGER");
   watch.add_to(arguments);
   arguments.rest(names).parse(std::move(words));
   watch.check(arguments);
-  const auto wanted = parse_format(format.value_or(as_json ? "json" : "pretty"));
+  const auto wanted = parse_format(format.value_or(context.answers_in_json() ? "json" : "pretty"));
   if (!wanted || *wanted == Format::kTsv) arguments.fail_choice("'--format' / '-f'", format.value_or(""), "'pretty', 'json', 'yaml', 'yml'");
   const auto timeout = duration_of(arguments, "--probe-timeout", probe, kProbe);
   const auto count = events_wanted ? model::parse_integer(*events_wanted) : std::optional<std::int64_t>(kEvents);
@@ -79,9 +79,9 @@ int run_status(Context& context, Words words) {
       worst = std::max(worst, exit_code(judgement.verdict));
       if (quiet) continue;
       const auto events = shown > 0 ? latest_events(context, facts, shown) : std::vector<MemberEvent>();
-      if (*wanted == Format::kPretty) print_report(context.out(), status_text(facts, judgement, last_events(events, shown)), judgement.verdict, screen);
+      if (*wanted == Format::kPretty) print_report(context.result(), status_text(facts, judgement, last_events(events, shown)), judgement.verdict, screen);
       else if (*wanted == Format::kJson) context.print_json(document_of(facts, judgement, events, shown));
-      else context.out() << block_yaml(document_of(facts, judgement, events, shown)) << "\n\n";
+      else context.result() << block_yaml(document_of(facts, judgement, events, shown)) << "\n\n";
     }
   });
   return worst;

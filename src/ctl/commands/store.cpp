@@ -1,6 +1,5 @@
 // store: the members of the embedded store, its backup, and what is left when its quorum is lost.
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fmt/ostream.h>
@@ -19,39 +18,29 @@
 namespace matriarch::ctl {
 namespace {
 
-struct StoreStep {
-  std::string_view name;
-  std::string_view argument;
-  std::string_view summary;
-  int (*run)(Context& context, const StoreStep& step, Words words);
-};
-
-constexpr std::string_view kStoreCommand = "store";
-
 template <typename T>
 T answer_of(StoreAnswer<T> answer) {
   if (!answer) throw Failure{answer.error()};
   if constexpr (!std::is_void_v<T>) return std::move(*answer);
 }
 
-std::string action_of(const StoreStep& step) { return fmt::format("{} {}", kStoreCommand, step.name); }
-std::string step_name(const Context& context, const StoreStep& step) { return context.command(action_of(step)); }
-
 // The step's one argument, or none.
-std::string parse_step(Arguments& arguments, const StoreStep& step, Words words) {
+std::string parse_step(Arguments& arguments, std::string_view argument, Words words) {
   Words given;
   arguments.rest(given).parse(std::move(words));
-  const std::size_t wanted = step.argument.empty() ? 0 : 1;
-  if (given.size() < wanted) arguments.fail(fmt::format("Missing argument '{}'.", step.argument));
+  const std::size_t wanted = argument.empty() ? 0 : 1;
+  if (given.size() < wanted) arguments.fail(fmt::format("Missing argument '{}'.", argument));
   if (given.size() > wanted) arguments.fail(fmt::format("Got unexpected extra argument ({})", given[wanted]));
   return wanted == 0 ? std::string() : given.front();
 }
 
-// Says what can be lost, then asks, unless --force was given.
-void ask_first(Context& context, bool force, const std::string& warning, const std::string& question) {
-  if (force) return;
+// Says what can be lost, then asks, unless --force was given. False: a dry run, which ends here.
+bool ask_first(Context& context, bool force, const std::string& warning, const std::string& question) {
+  if (context.is_dry_run()) return context.out() << warning << "Nothing was changed\n", false;
+  if (force) return true;
   context.out() << warning;
   if (!context.prompt().confirm(question)) throw Aborted{};
+  return true;
 }
 
 // Led, and every voter there with all of the log: the loss of one more costs nothing then.
@@ -69,99 +58,6 @@ bool is_sound(const boost::json::value& status) {
     const auto* role = one.if_contains("role");
     const bool votes = role != nullptr && *role == "voter";
     return !votes || (flag(one, "alive", true) && flag(one, "caught_up", true));
-  });
-}
-
-int run_store_status(Context& context, const StoreStep& step, Words words) {
-  bool as_json = false;
-  Arguments arguments(step_name(context, step), "", "Members of the store, who leads, who does not answer. Exit code 1 without a leader, or when a voting member is missing or behind");
-  arguments.flag("--json", as_json, "As JSON");
-  parse_step(arguments, step, std::move(words));
-  const auto store = context.embedded_store();
-  const auto status = answer_of(store.status());
-  if (as_json) context.print_json(status);
-  else context.out() << store.render_status(status);
-  return is_sound(status) ? 0 : 1;
-}
-
-int run_store_add(Context& context, const StoreStep& step, Words words) {
-  Tally tally(context, action_of(step));
-  Arguments arguments(step_name(context, step), std::string(step.argument),
-                      "Let the node at this Raft address (its embedded.advertise) into the store. It must be running and belong to no cluster.\n"
-                      "  A node whose embedded.peers names any member joins by itself; this is for one whose list leads nowhere.");
-  tally.add_json_to(arguments);
-  const auto address = parse_step(arguments, step, std::move(words));
-  return tally.carry_out(arguments, context.cluster_name({}), [&] {
-    answer_of(context.embedded_store().add(address));
-    tally.details["member"] = address;
-    fmt::print(context.out(), "The node at {} is a member of the store\n", address);
-    return 0;
-  });
-}
-
-int run_store_remove(Context& context, const StoreStep& step, Words words) {
-  bool force = false;
-  Tally tally(context, action_of(step));
-  Arguments arguments(step_name(context, step), std::string(step.argument),
-                      "Take a member (its name, address or id) out of the store, with its vote. Refused when those that remain would be no majority.");
-  tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation");
-  const auto member = parse_step(arguments, step, std::move(words));
-  return tally.carry_out(arguments, context.cluster_name({}), [&] {
-    const auto store = context.embedded_store();
-    ask_first(context, force,
-              fmt::format("{} loses its vote and its copy of the store is of no use any more. Its service ends; its data are not touched.\n"
-                          "To let it back in, its consensus directory must be moved away first.\n", member),
-              fmt::format("Take {} out of the store?", member));
-    const auto members = context.store_members().value_or(StoreMembers());
-    const auto* known = members.find(member);
-    const bool is_this_node = known != nullptr && known->name == context.settings().name.text;
-    if (is_this_node) mark_as_removed(context, known->name);  // afterwards it reaches the store no more
-    answer_of(store.remove(member));
-    if (known != nullptr && !is_this_node) mark_as_removed(context, known->name);
-    tally.details["member"] = member;
-    fmt::print(context.out(), "{} was taken out of the store\n", member);
-    return 0;
-  });
-}
-
-int run_store_snapshot(Context& context, const StoreStep& step, Words words) {
-  bool force = false;
-  Tally tally(context, action_of(step));
-  Arguments arguments(step_name(context, step), std::string(step.argument), "Write all keys of the store with their revisions to a file");
-  tally.add_json_to(arguments).flag("--force", force, "Replace the file if it exists");
-  const auto file = parse_step(arguments, step, std::move(words));
-  return tally.carry_out(arguments, context.cluster_name({}), [&] {
-    std::error_code failed;
-    if (!force && std::filesystem::exists(file, failed)) throw Failure{fmt::format("{} exists; --force replaces it", file)};
-    const auto bytes = answer_of(context.embedded_store().snapshot(file));
-    tally.details["file"] = file;
-    tally.details["bytes"] = bytes;
-    fmt::print(context.out(), "{} bytes in {}\n", bytes, file);
-    return 0;
-  });
-}
-
-int run_store_restore(Context& context, const StoreStep& step, Words words) {
-  bool force = false, all_keys = false;
-  Tally tally(context, action_of(step));
-  Arguments arguments(step_name(context, step), std::string(step.argument), "Replace the keys of the running store by those of a snapshot");
-  tally.add_json_to(arguments)
-      .flag("--all-keys", all_keys, "Also set back the synchronous state, positions and history: for data that went back too")
-      .flag("--force", force, "Do not ask for confirmation");
-  const auto file = parse_step(arguments, step, std::move(words));
-  return tally.carry_out(arguments, context.cluster_name({}), [&] {
-    const auto store = context.embedded_store();
-    answer_of(store.check_snapshot(file));
-    const std::string what_stays = all_keys ? "" : "The synchronous state, positions and history stay where the store's are newer.\n";
-    ask_first(context, force,
-              fmt::format("The keys of the store are replaced by what {} holds; whatever changed since is lost.\n{}"
-                          "A synchronous state from before a failover, or before a change of the synchronous standby, may let a node lead that\n"
-                          "lacks commits. All leases end: a running primary takes the lock anew, or stops.\n", file, what_stays),
-              "Replace the content of the store?");
-    answer_of(store.restore(file, all_keys));
-    tally.details["file"] = file;
-    fmt::print(context.out(), "The store holds what {} held\n{}", file, what_stays);
-    return 0;
   });
 }
 
@@ -191,29 +87,128 @@ std::string objection_to_recovery(Context& context, const StoreOperations& store
   return fmt::format("the majority is not lost: the agents of {} answer, and only their stores cannot be reached. Mend the network", fmt::join(living, ", "));
 }
 
-int run_store_recover(Context& context, const StoreStep& step, Words words) {
+}  // namespace
+
+int run_store_status(Context& context, Words words) {
+  Arguments arguments(context, "", "Members of the store, who leads, who does not answer. Exit code 1 without a leader, or when a voting member is missing or behind");
+  parse_step(arguments, "", std::move(words));
+  const auto store = context.embedded_store();
+  const auto status = answer_of(store.status());
+  if (context.answers_in_json()) context.print_json(status);
+  else context.out() << store.render_status(status);
+  return is_sound(status) ? 0 : 1;
+}
+
+int run_store_add(Context& context, Words words) {
+  Tally tally(context);
+  Arguments arguments(context, "ADDRESS",
+                      "Let the node at this Raft address (its embedded.advertise) into the store. It must be running and belong to no cluster.\n"
+                      "  A node whose embedded.peers names any member joins by itself; this is for one whose list leads nowhere.");
+  const auto address = parse_step(arguments, "ADDRESS", std::move(words));
+  return tally.carry_out(context.cluster_name({}), [&] {
+    const auto store = context.embedded_store();
+    tally.details["member"] = address;
+    if (context.is_dry_run()) return fmt::print(context.out(), "The node at {} would become a member of the store\n", address), 0;
+    answer_of(store.add(address));
+    fmt::print(context.out(), "The node at {} is a member of the store\n", address);
+    return 0;
+  });
+}
+
+int run_store_remove(Context& context, Words words) {
+  bool force = false;
+  Tally tally(context);
+  Arguments arguments(context, "MEMBER",
+                      "Take a member (its name, address or id) out of the store, with its vote. Refused when those that remain would be no majority.");
+  arguments.flag("--force", force, "Do not ask for confirmation");
+  const auto member = parse_step(arguments, "MEMBER", std::move(words));
+  return tally.carry_out(context.cluster_name({}), [&] {
+    const auto store = context.embedded_store();
+    const bool goes_on = ask_first(context, force,
+        fmt::format("{} loses its vote and its copy of the store is of no use any more. Its service ends; its data are not touched.\n"
+                    "To let it back in, its consensus directory must be moved away first.\n", member),
+        fmt::format("Take {} out of the store?", member));
+    if (!goes_on) return 0;
+    const auto members = context.store_members().value_or(StoreMembers());
+    const auto* known = members.find(member);
+    const bool is_this_node = known != nullptr && known->name == context.settings().name.text;
+    if (is_this_node) mark_as_removed(context, known->name);  // afterwards it reaches the store no more
+    answer_of(store.remove(member));
+    if (known != nullptr && !is_this_node) mark_as_removed(context, known->name);
+    tally.details["member"] = member;
+    fmt::print(context.out(), "{} was taken out of the store\n", member);
+    return 0;
+  });
+}
+
+int run_store_snapshot(Context& context, Words words) {
+  bool force = false;
+  Tally tally(context);
+  Arguments arguments(context, "FILE", "Write all keys of the store with their revisions to a file");
+  arguments.flag("--force", force, "Replace the file if it exists");
+  const auto file = parse_step(arguments, "FILE", std::move(words));
+  return tally.carry_out(context.cluster_name({}), [&] {
+    std::error_code failed;
+    if (!force && std::filesystem::exists(file, failed)) throw Failure{fmt::format("{} exists; --force replaces it", file)};
+    const auto store = context.embedded_store();
+    tally.details["file"] = file;
+    if (context.is_dry_run()) return fmt::print(context.out(), "{} would be written\n", file), 0;
+    const auto bytes = answer_of(store.snapshot(file));
+    tally.details["bytes"] = bytes;
+    fmt::print(context.out(), "{} bytes in {}\n", bytes, file);
+    return 0;
+  });
+}
+
+int run_store_restore(Context& context, Words words) {
+  bool force = false, all_keys = false;
+  Tally tally(context);
+  Arguments arguments(context, "FILE", "Replace the keys of the running store by those of a snapshot");
+  arguments
+      .flag("--all-keys", all_keys, "Also set back the synchronous state, positions and history: for data that went back too")
+      .flag("--force", force, "Do not ask for confirmation");
+  const auto file = parse_step(arguments, "FILE", std::move(words));
+  return tally.carry_out(context.cluster_name({}), [&] {
+    const auto store = context.embedded_store();
+    answer_of(store.check_snapshot(file));
+    const std::string what_stays = all_keys ? "" : "The synchronous state, positions and history stay where the store's are newer.\n";
+    const bool goes_on = ask_first(context, force,
+        fmt::format("The keys of the store are replaced by what {} holds; whatever changed since is lost.\n{}"
+                    "A synchronous state from before a failover, or before a change of the synchronous standby, may let a node lead that\n"
+                    "lacks commits. All leases end: a running primary takes the lock anew, or stops.\n", file, what_stays),
+        "Replace the content of the store?");
+    if (!goes_on) return 0;
+    answer_of(store.restore(file, all_keys));
+    tally.details["file"] = file;
+    fmt::print(context.out(), "The store holds what {} held\n{}", file, what_stays);
+    return 0;
+  });
+}
+
+int run_store_recover(Context& context, Words words) {
   bool force = false, risks_two_primaries = false;
-  Tally tally(context, action_of(step));
-  Arguments arguments(step_name(context, step), "",
+  Tally tally(context);
+  Arguments arguments(context, "",
                       "When a majority of the members is gone for good: make this node the only member of a cluster of its own, with what its\n"
                       "  log holds. The node's service must be stopped. The others join anew, after their consensus directories were removed.");
-  tally.add_json_to(arguments).flag("--force", force, "Do not ask for confirmation")
+  arguments.flag("--force", force, "Do not ask for confirmation")
       .flag("--risk-two-primaries", risks_two_primaries, "Go on although a member that answers knows a living majority, or is a primary");
-  parse_step(arguments, step, std::move(words));
-  return tally.carry_out(arguments, context.cluster_name({}), [&] {
+  parse_step(arguments, "", std::move(words));
+  return tally.carry_out(context.cluster_name({}), [&] {
     const auto store = context.embedded_store();
     answer_of(store.check_recovery());
     if (const auto objection = risks_two_primaries ? "" : objection_to_recovery(context, store); !objection.empty()) {
       throw Failure{fmt::format("{}.\nNothing was changed. A recovery would make a second cluster, with a primary of its own; to insist: --risk-two-primaries", objection)};
     }
     const auto& embedded = std::get<model::EmbeddedStoreSettings>(context.settings().store);
-    ask_first(context, force,
-              fmt::format("This makes {} the only member of a new cluster, with the keys that its own log in {} holds.\n"
-                          "Lost is whatever the other members acknowledged and this one did not receive: do it only when a majority is gone for\n"
-                          "good, and on the node that was in use last. If the others still run, or come back, there are two clusters and two\n"
-                          "primaries: make sure they are off, and remove their consensus directories before they are started again.\n",
-                          context.settings().name.text, embedded.data_dir),
-              "Make a new cluster of this node alone?");
+    const bool goes_on = ask_first(context, force,
+        fmt::format("This makes {} the only member of a new cluster, with the keys that its own log in {} holds.\n"
+                    "Lost is whatever the other members acknowledged and this one did not receive: do it only when a majority is gone for\n"
+                    "good, and on the node that was in use last. If the others still run, or come back, there are two clusters and two\n"
+                    "primaries: make sure they are off, and remove their consensus directories before they are started again.\n",
+                    context.settings().name.text, embedded.data_dir),
+        "Make a new cluster of this node alone?");
+    if (!goes_on) return 0;
     answer_of(store.recover());
     tally.details["member"] = context.settings().name.text;
     fmt::print(context.out(), "{} is the only member of a new cluster. Start its service; then remove the consensus directories of the others and start them.\n"
@@ -221,44 +216,6 @@ int run_store_recover(Context& context, const StoreStep& step, Words words) {
                context.settings().name.text);
     return 0;
   });
-}
-
-constexpr std::array kSteps{
-    StoreStep{"status", "", "Show the members, who leads and who does not answer", run_store_status},
-    StoreStep{"add", "ADDRESS", "Let a node in whose own list of peers leads nowhere", run_store_add},
-    StoreStep{"remove", "MEMBER", "Take a member out, with its vote", run_store_remove},
-    StoreStep{"move", "--to STORE", "Take the cluster from any store to another one, while it serves",
-              [](Context& context, const StoreStep&, Words words) { return run_store_move(context, std::move(words)); }},
-    StoreStep{"snapshot", "FILE", "Write all keys to a file", run_store_snapshot},
-    StoreStep{"restore", "FILE", "Replace the keys by those of a file", run_store_restore},
-    StoreStep{"recover", "", "The quorum is lost for good: go on with this node alone", run_store_recover},
-    StoreStep{"force-new-cluster", "", "The same as recover", run_store_recover},
-};
-
-std::string store_usage(const Context& context) { return fmt::format("Usage: {} COMMAND [ARGS]...", context.command(kStoreCommand)); }
-
-std::string store_help(const Context& context) {
-  std::string text = fmt::format("{}\n\n  The embedded store of this node's cluster: its members, its backup, its recovery; and the move to another store\n\nCommands:\n", store_usage(context));
-  for (const auto& step : kSteps) text += fmt::format("  {:<26} {}\n", fmt::format("{} {}", step.name, step.argument), step.summary);
-  return text;
-}
-
-}  // namespace
-
-bool is_store_command(std::string_view name) {
-  return std::any_of(kSteps.begin(), kSteps.end(), [&](const StoreStep& step) { return step.name == name; });
-}
-
-int run_store(Context& context, Words words) {
-  const auto fail = [&](std::string what) { throw UsageError{store_usage(context), context.command(kStoreCommand), std::move(what)}; };
-  if (words.empty()) fail("Missing command.");
-  if (words.front() == "--help") throw HelpRequested{store_help(context)};
-  const auto step = std::find_if(kSteps.begin(), kSteps.end(), [&](const StoreStep& one) { return one.name == words.front(); });
-  if (step == kSteps.end()) fail(fmt::format("No such command '{}'.", words.front()));
-  words.erase(words.begin());
-  // Help needs no configuration.
-  if (std::find(words.begin(), words.end(), "--help") == words.end()) context.load();
-  return step->run(context, *step, std::move(words));
 }
 
 }  // namespace matriarch::ctl

@@ -63,13 +63,12 @@ int begin_move(Context& context, Console& console, const MoveOptions& options) {
       console.say(fmt::format("The witness {} is not needed afterwards: stop it then", member.name));
   }
   for (const std::string& line : operations::plan_in_words(operation)) console.say(line);
-  if (options.dry_run) return 0;
+  if (context.is_dry_run()) return 0;
   if (!options.force && !context.prompt().confirm("Move the cluster?")) throw Aborted{};
   return console.exit_code(console.submit(std::move(operation)));
 }
 
-int move_store(Context& context, const MoveOptions& options) {
-  Console console(context, context.cluster_name({}));
+int move_store(Context& context, Console& console, const MoveOptions& options) {
   const auto found = console.find(model::kStoreMove);
   const std::string to = found ? std::get<operations::StoreMove>(found->kind).to : "";
   const bool is_another = !found || options.to.value_or(to) != to;
@@ -80,7 +79,7 @@ int move_store(Context& context, const MoveOptions& options) {
   const int code = is_another ? begin_move(context, console, options)
                               : console.go_on(*found, options, next_section(context, options, true));
   if (const auto left = console.find();
-      code == 0 && !options.dry_run && left && left->state == operations::State::kWaits)
+      code == 0 && !context.is_dry_run() && left && left->state == operations::State::kWaits)
     throw Failure{fmt::format("The cluster serves, but {}.\nTo go on: {} {}", left->stopped, context.invocation(),
                               operations::command_of(*left))};
   return code;
@@ -92,15 +91,14 @@ int run_store_move(Context& context, Words words) {
   MoveOptions options;
   Words keys;
   const Words stores{"embedded", "etcd3", "etcd", "consul", "zookeeper", "kubernetes"};
-  Arguments arguments(context.command("store move"), "",
-                      "Take the cluster to another store while PostgreSQL serves. Run it on a member's host");
+  Arguments arguments(context, "",
+                      "Take the cluster to another store while PostgreSQL serves. Run it on a member's host. A dry run "
+                      "makes no connection to the new store");
   arguments.option("--to", options.to, fmt::format("One of {}", fmt::join(stores, ", ")), "STORE")
       .option("--set", keys, "A key of the new section, as in hosts=a:2379,b:2379; may be repeated", "KEY=VALUE")
       .flag("--finish", options.finish, "Go on with a move that has stopped")
       .flag("--rollback", options.rollback, "Stay in the old store, if it is not closed yet")
       .option("--without", options.without, "Go on or back without this member, which is lost", "MEMBER")
-      .flag("--dry-run", options.dry_run,
-            "Check the members' files and show the steps, without a connection to the new store")
       .flag("--force", options.force, "Do not ask");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
@@ -116,7 +114,8 @@ int run_store_move(Context& context, Words words) {
     const auto read = settings::parse_yaml(text, key);
     options.set[key] = read && !settings::is_secret(key) ? read->value : json::value(text);
   }
-  return move_store(context, options);
+  Console console(context, context.cluster_name({}));
+  return console.carry_out([&] { return move_store(context, console, options); });
 }
 
 }  // namespace matriarch::ctl

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 
 #include "ctl/commands/commands.hpp"
@@ -7,61 +8,103 @@ namespace {
 
 constexpr std::string_view kLook = "Look", kChange = "Change", kConfigure = "Configure", kExplain = "Explain", kSetUp = "Set up";
 
+constexpr std::string_view kResultOfChange = "matriarch.change/1";
+constexpr Effect kLooks = Effect::kLooks, kChanges = Effect::kChanges;
+
 constexpr std::array kCommands{
-    Command{"create", kSetUp, "Make a cluster: its first node, on this host", run_create, false},
-    Command{"invite", kSetUp, "Print the command that lets one more node in", run_invite},
-    Command{"join", kSetUp, "Make this host a node of a cluster", run_join, false},
-    Command{"leave", kSetUp, "Take this host's node out of its cluster", run_leave},
-    Command{"member", kSetUp, "Remove a lost member: its vote, slot and row", run_member},
-    Command{"route", kSetUp, "pgbouncer, haproxy, vip: a way in that follows the primary", run_route, false},
-    Command{"doctor", kSetUp, "The checks of status, and slower ones of every host", run_doctor, false},
-    Command{"tls", kSetUp, "Show or renew the certificates of this node", run_tls},
-    Command{"status", kLook, "One screen at 3 a.m.: who leads, what is wrong, what can be lost", run_status},
-    Command{"list", kLook, "List the members of a cluster", run_list},
-    Command{"topology", kLook, "Show who follows whom", run_topology},
-    Command{"history", kLook, "Show the history of failovers and switchovers", run_history},
-    Command{"events", kLook, "Show what happened on every member, merged by time", run_events},
-    Command{"dsn", kLook, "Print a connection string of a member", run_dsn},
-    Command{"version", kLook, "Print the version of this program and of a running cluster", run_version},
-    Command{"query", kLook, "Query a member of a cluster", run_query},
-    Command{"switchover", kChange, "Hand the leader role over to a healthy replica", run_switchover},
-    Command{"failover", kChange, "Make a replica the leader although the leader may be gone", run_failover},
-    Command{"restart", kChange, "Restart PostgreSQL of members, now or later", run_restart},
-    Command{"rolling-restart", kChange, "Restart PostgreSQL everywhere with one switchover", run_rolling_restart},
-    Command{"upgrade-minor", kChange, "Take a new minor version of PostgreSQL into use everywhere", run_upgrade_minor},
-    Command{"upgrade-major", kChange, "Take the cluster to a new major version of PostgreSQL, in place", run_upgrade_major},
-    Command{"backup", kChange, "setup, now, list, verify: backups by pgBackRest", run_backup},
-    Command{"restore", kChange, "Bring back the data of an earlier time, beside the cluster or in its place", run_restore},
-    Command{"operation", kChange, "Show, follow or stop the restore, upgrade or other long operation under way", run_operation, false},
-    Command{"reload", kChange, "Reload the configuration of members", run_reload},
-    Command{"reinit", kChange, "Build a replica anew", run_reinit},
-    Command{"pause", kChange, "Disable automatic failover", run_pause},
-    Command{"resume", kChange, "Enable automatic failover again", run_resume},
-    Command{"maintenance", kChange, "Work on one member while the others go on", run_maintenance},
-    Command{"drain", kChange, "Wait until this host may go down, and hand over its roles", run_drain},
-    Command{"flush", kChange, "Discard scheduled restarts or a scheduled switchover", run_flush},
-    Command{"demote-cluster", kChange, "Turn a cluster into a standby cluster", run_demote_cluster},
-    Command{"promote-cluster", kChange, "Turn a standby cluster into one of its own", run_promote_cluster},
-    Command{"remove", kChange, "Erase the whole cluster from the store (one member: `member remove`)", run_remove},
-    Command{"store", kChange, "Look after the embedded store, or move to another one (see `store --help`)", run_store, false},
-    Command{"wait", kChange, "Wait until a condition holds (for scripts)", run_wait},
-    Command{"config", kConfigure, "history, diff, rollback, explain: who changed what, and where a value comes from", run_config},
-    Command{"show-config", kConfigure, "Show the dynamic configuration", run_show_config},
-    Command{"edit-config", kConfigure, "Edit the dynamic configuration", run_edit_config},
-    Command{"generate", kConfigure, "Print files for HAProxy, PgBouncer, Pgpool-II, vip-manager, Prometheus, Grafana", run_generate, false},
-    Command{"hba", kConfigure, "List, add or remove lines of pg_hba", run_hba},
-    Command{"rotate-password", kConfigure, "Give the cluster's own database users new passwords, on all members", run_rotate_password},
-    Command{"hash-password", kConfigure, "Print the hash of a password, for a user of the API", run_hash_password, false},
-    Command{"why", kExplain, "Show what each member decided last, and why", run_why},
-    Command{"why-no-leader", kExplain, "Show for each candidate why it does not lead", run_why_no_leader},
-    Command{"what-if", kExplain, "Who would lead if these members were gone", run_what_if},
-    Command{"report", kExplain, "Write one archive for a bug report, with the secrets taken out", run_report, false},
-    Command{"rules", kExplain, "Print the rules by which every decision is made", run_rules, false},
-    Command{"checks", kExplain, "Print the checks that status and doctor make", run_checks, false},
+    Command{"create", kSetUp, kChanges, "the node", "Make a cluster: its first node, on this host", run_create, Loads::kItself},
+    Command{"invite", kSetUp, kChanges, "the line for `join`", "Print the command that lets one more node in", run_invite},
+    Command{"join", kSetUp, kChanges, "the node", "Make this host a node of a cluster", run_join, Loads::kItself},
+    Command{"leave", kSetUp, kChanges, "what was left", "Take this host's node out of its cluster", run_leave},
+    Command{"member", kSetUp, kChanges, kResultOfChange, "Remove a lost member: its vote, slot and row", run_member},
+    Command{"migrate", kSetUp, kLooks, "", "check, move, back: from Patroni to Matriarch, host by host", nullptr},
+    Command{"migrate check", kSetUp, kLooks, "matriarch.migration/1", "Check this host's running Patroni, and print the plan", run_migrate_check, Loads::kItself},
+    Command{"migrate move", kSetUp, kChanges, kResultOfChange, "Let Patroni's unit on this host run Matriarch", run_migrate_move, Loads::kItself},
+    Command{"migrate back", kSetUp, kChanges, kResultOfChange, "Let that unit run Patroni again", run_migrate_back, Loads::kItself},
+    Command{"route", kSetUp, kChanges, "matriarch.route/1", "pgbouncer, haproxy, vip: a way in that follows the primary", run_route, Loads::kItself},
+    Command{"doctor", kSetUp, kLooks, "matriarch.doctor/1", "The checks of status, and slower ones of every host", run_doctor, Loads::kItself},
+    Command{"tls", kSetUp, kChanges, "the certificates", "Show or renew the certificates of this node", run_tls},
+    Command{"status", kLook, kLooks, "matriarch.status/1", "One screen at 3 a.m.: who leads, what is wrong, what can be lost", run_status},
+    Command{"list", kLook, kLooks, "the rows", "List the members of a cluster", run_list},
+    Command{"topology", kLook, kLooks, "matriarch.topology/1", "Show who follows whom", run_topology},
+    Command{"history", kLook, kLooks, "the rows", "Show the history of failovers and switchovers", run_history},
+    Command{"events", kLook, kLooks, "one event a line", "Show what happened on every member, merged by time", run_events},
+    Command{"dsn", kLook, kLooks, "matriarch.dsn/1", "Print a connection string of a member", run_dsn},
+    Command{"version", kLook, kLooks, "matriarch.version/1", "Print the version of this program and of a running cluster", run_version},
+    Command{"query", kLook, kLooks, "the rows", "Query a member of a cluster", run_query},
+    Command{"switchover", kChange, kChanges, kResultOfChange, "Hand the leader role over to a healthy replica", run_switchover},
+    Command{"failover", kChange, kChanges, kResultOfChange, "Make a replica the leader although the leader may be gone", run_failover},
+    Command{"restart", kChange, kChanges, kResultOfChange, "Restart PostgreSQL of members, now or later", run_restart},
+    Command{"rolling-restart", kChange, kChanges, kResultOfChange, "Restart PostgreSQL everywhere with one switchover", run_rolling_restart},
+    Command{"upgrade-minor", kChange, kChanges, kResultOfChange, "Take a new minor version of PostgreSQL into use everywhere", run_upgrade_minor},
+    Command{"upgrade-major", kChange, kChanges, kResultOfChange, "Take the cluster to a new major version of PostgreSQL, in place", run_upgrade_major},
+    Command{"backup", kChange, kLooks, "", "setup, now, list, verify: backups by pgBackRest", nullptr},
+    Command{"backup setup", kChange, kChanges, kResultOfChange, "Configure pgBackRest on all members, turn archiving on, and take a first backup", run_backup_setup},
+    Command{"backup now", kChange, kChanges, kResultOfChange, "Take a backup, from a standby where possible", run_backup_now},
+    Command{"backup list", kChange, kLooks, "matriarch.backups/1", "List the backups, and the times that can be restored", run_backup_list},
+    Command{"backup verify", kChange, kChanges, kResultOfChange, "Restore the last backup into a scratch directory, and read all of it", run_backup_verify},
+    Command{"backup due", kChange, kChanges, "the store's note of the backups", "Do what the schedule asks for; the primary runs this by itself", run_backup_due},
+    Command{"restore", kChange, kChanges, kResultOfChange, "Bring back the data of an earlier time, beside the cluster or in its place", run_restore},
+    Command{"operation", kChange, kChanges, "matriarch.operation/1; else matriarch.change/1", "Show, follow or stop the restore, upgrade or other long operation under way", run_operation, Loads::kItself},
+    Command{"reload", kChange, kChanges, kResultOfChange, "Reload the configuration of members", run_reload},
+    Command{"reinit", kChange, kChanges, kResultOfChange, "Build a replica anew", run_reinit},
+    Command{"pause", kChange, kChanges, kResultOfChange, "Disable automatic failover", run_pause},
+    Command{"resume", kChange, kChanges, kResultOfChange, "Enable automatic failover again", run_resume},
+    Command{"maintenance", kChange, kChanges, kResultOfChange, "Work on one member while the others go on", run_maintenance},
+    Command{"drain", kChange, kChanges, kResultOfChange, "Wait until this host may go down, and hand over its roles", run_drain},
+    Command{"flush", kChange, kChanges, kResultOfChange, "Discard scheduled restarts or a scheduled switchover", run_flush},
+    Command{"demote-cluster", kChange, kChanges, kResultOfChange, "Turn a cluster into a standby cluster", run_demote_cluster},
+    Command{"promote-cluster", kChange, kChanges, kResultOfChange, "Turn a standby cluster into one of its own", run_promote_cluster},
+    Command{"remove", kChange, kChanges, kResultOfChange, "Erase the whole cluster from the store (one member: `member remove`)", run_remove},
+    Command{"store", kChange, kLooks, "", "Look after the embedded store, or move to another one (see `store --help`)", nullptr},
+    Command{"store status", kChange, kLooks, "the members", "Show the members, who leads and who does not answer", run_store_status},
+    Command{"store add", kChange, kChanges, kResultOfChange, "Let a node in whose own list of peers leads nowhere", run_store_add},
+    Command{"store remove", kChange, kChanges, kResultOfChange, "Take a member out, with its vote", run_store_remove},
+    Command{"store move", kChange, kChanges, kResultOfChange, "Take the cluster from any store to another one, while it serves", run_store_move},
+    Command{"store snapshot", kChange, kChanges, kResultOfChange, "Write all keys to a file", run_store_snapshot},
+    Command{"store restore", kChange, kChanges, kResultOfChange, "Replace the keys by those of a file", run_store_restore},
+    Command{"store recover", kChange, kChanges, kResultOfChange, "The quorum is lost for good: go on with this node alone", run_store_recover},
+    Command{"store force-new-cluster", kChange, kChanges, kResultOfChange, "The same as recover", run_store_recover},
+    Command{"wait", kChange, kLooks, "matriarch.wait/1", "Wait until a condition holds (for scripts)", run_wait},
+    Command{"config", kConfigure, kLooks, "", "history, diff, rollback, explain: who changed what, and where a value comes from", nullptr},
+    Command{"config history", kConfigure, kLooks, "the versions", "Who changed the dynamic configuration, and when", run_config_history},
+    Command{"config diff", kConfigure, kLooks, "the changes", "What differs between two versions", run_config_diff},
+    Command{"config rollback", kConfigure, kChanges, kResultOfChange, "Bring an earlier version back", run_config_rollback},
+    Command{"config explain", kConfigure, kLooks, "the values", "Where the value of a key comes from", run_config_explain},
+    Command{"show-config", kConfigure, kLooks, "the configuration", "Show the dynamic configuration", run_show_config},
+    Command{"edit-config", kConfigure, kChanges, kResultOfChange, "Edit the dynamic configuration", run_edit_config},
+    Command{"generate", kConfigure, kChanges, "matriarch.generate/1", "Print files for HAProxy, PgBouncer, Pgpool-II, vip-manager, Prometheus, Grafana", run_generate, Loads::kItself},
+    Command{"hba", kConfigure, kChanges, "matriarch.change/1; of list, the lines", "List, add or remove lines of pg_hba", run_hba},
+    Command{"rotate-password", kConfigure, kChanges, kResultOfChange, "Give the cluster's own database users new passwords, on all members", run_rotate_password},
+    Command{"hash-password", kConfigure, kLooks, "the hash", "Print the hash of a password, for a user of the API", run_hash_password, Loads::kItself},
+    Command{"why", kExplain, kLooks, "the decisions", "Show what each member decided last, and why", run_why},
+    Command{"why-no-leader", kExplain, kLooks, "matriarch.status/1", "Show for each candidate why it does not lead", run_why_no_leader},
+    Command{"what-if", kExplain, kLooks, "matriarch.what-if/1", "Who would lead if these members were gone", run_what_if},
+    Command{"report", kExplain, kLooks, "matriarch.report/1", "Write one archive for a bug report, with the secrets taken out", run_report, Loads::kItself},
+    Command{"rules", kExplain, kLooks, "the tables", "Print the rules by which every decision is made", run_rules, Loads::kItself},
+    Command{"checks", kExplain, kLooks, "the checks", "Print the checks that status and doctor make", run_checks, Loads::kItself},
+    Command{"commands", kExplain, kLooks, "the commands", "Print every command with its options", run_commands, Loads::kItself},
 };
 
 }  // namespace
 
 std::span<const Command> all_commands() { return kCommands; }
+
+const Command* find_row(const Words& words) {
+  const auto named = [](const std::string& name) {
+    const auto* const found = std::ranges::find(kCommands, name, &Command::name);
+    return found == kCommands.end() ? nullptr : found;
+  };
+  const Command* row = words.empty() ? nullptr : named(words[0]);
+  if (row != nullptr && !row->family().empty()) return nullptr;  // two words in one
+  const Command* own = row != nullptr && words.size() > 1 ? named(words[0] + " " + words[1]) : nullptr;
+  return own != nullptr ? own : row;
+}
+
+int run_command(Context& context, const Words& words) {
+  const Command& row = *find_row(words);
+  context.begin(row);
+  return row.run(context, Words(words.begin() + (row.family().empty() ? 1 : 2), words.end()));
+}
 
 }  // namespace matriarch::ctl

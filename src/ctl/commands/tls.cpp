@@ -43,7 +43,7 @@ std::vector<Used> certificates_in(const model::Settings& settings) {
   return used;
 }
 
-int show_certificates(Context& context, bool as_json) {
+int show_certificates(Context& context) {
   if (context.asks_member()) throw Failure{"run this as root or postgres, who may read the node's configuration"};
   const auto now = std::chrono::floor<std::chrono::seconds>(context.wall_now());
   boost::json::array all;
@@ -65,7 +65,7 @@ int show_certificates(Context& context, bool as_json) {
     if (!hosts.empty()) fmt::print(context.out(), "{:<11} for {}\n", "", fmt::join(hosts, ", "));
   }
   if (all.empty()) fmt::print(context.out(), "this node's configuration names no certificates\n");
-  if (as_json) context.print_json(all);
+  if (context.answers_in_json()) context.print_json(all);
   return are_sound ? 0 : 1;
 }
 
@@ -118,6 +118,11 @@ void renew_certificates(Context& context, const Words& added) {
   const auto subject =
       setup::subject_of(settings.name.text, {addresses, setup::own_names(), shared, setup::ways_to_primary(settings)});
   const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
+  if (context.is_dry_run()) {
+    fmt::print(context.progress(), "These would be replaced, by a certificate for {}:\n",
+               fmt::join(setup::hosts_in(certificate), ", "));
+    return;
+  }
   value_of(setup::write_tls_names(settings.authority_keyfile, shared));
   std::set<std::string> written;
   for (const auto& one : certificates_in(settings)) {
@@ -135,20 +140,17 @@ void renew_certificates(Context& context, const Words& added) {
 
 int run_tls(Context& context, Words words) {
   std::vector<std::string> steps, names;
-  bool as_json = false;
-  Arguments arguments(context.command("tls"), "status|renew",
+  Arguments arguments(context, "status|renew",
                       "Show the certificates of this node and when they end, or make new ones");
-  arguments.rest(steps)
-      .option("--tls-name", names, "With renew: another name or address, such as a router's; may be repeated")
-      .flag("--json", as_json, "Print one JSON document");
+  arguments.rest(steps).option("--tls-name", names,
+                               "With renew: another name or address, such as a router's; may be repeated");
   arguments.parse(std::move(words));
-  if (as_json) context.answer_in_json(arguments.wrong("tls asks nothing"));
   const auto added = setup::parse_tls_names(names);
   if (!added) arguments.fail("Invalid value for '--tls-name': " + added.error());
   if (!names.empty() && steps != Words{"renew"}) arguments.fail("--tls-name goes with renew");
   if (steps != Words{"status"} && steps != Words{"renew"}) arguments.fail("name one of: status, renew");
   if (steps == Words{"renew"}) renew_certificates(context, *added);
-  return show_certificates(context, as_json);
+  return show_certificates(context);
 }
 
 }  // namespace matriarch::ctl

@@ -10,9 +10,8 @@ struct UpgradeOptions : OperationOptions {
   bool check = false;
 };
 
-int upgrade_major(Context& context, const UpgradeOptions& options) {
+int upgrade_major(Context& context, Console& console, const UpgradeOptions& options) {
   const std::string cluster = context.cluster_name(std::nullopt);
-  Console console(context, cluster);
   if (const auto found = console.find("upgrade-major")) {
     const auto& begun = std::get<operations::MajorUpgrade>(found->kind);
     const std::string& to = begun.to;
@@ -26,7 +25,7 @@ int upgrade_major(Context& context, const UpgradeOptions& options) {
   if (!options.to || options.rollback) throw Failure{"no upgrade is under way"};
   Operation operation(operations::MajorUpgrade{
       {.to = *options.to, .bin_dir = options.bin_dir.value_or(""), .keep_back = options.keep_back.value_or("")}});
-  operation.is_dry_run = options.dry_run && !options.check;
+  operation.is_dry_run = context.is_dry_run() && !options.check;
   operation.finishes = options.finish;
   operation.is_attached = options.attached;
   operation = console.check(std::move(operation));
@@ -44,7 +43,7 @@ int upgrade_major(Context& context, const UpgradeOptions& options) {
 int run_upgrade_major(Context& context, Words words) {
   UpgradeOptions options;
   Arguments arguments(
-      context.command("upgrade-major"), "",
+      context, "",
       "Take the whole cluster to a new major version of PostgreSQL, which is installed on every node already");
   arguments.option("--to", options.to, "The new version, as in 18", "VERSION")
       .option("--bin-dir", options.bin_dir,
@@ -55,7 +54,6 @@ int run_upgrade_major(Context& context, Words words) {
       .flag("--finish", options.finish, "Give the standby that was kept back the new version too")
       .flag("--rollback", options.rollback, "Go back to the old version")
       .option("--without", options.without, "Go on or back without this member, which is lost for good", "MEMBER")
-      .flag("--dry-run", options.dry_run, "Check, and show the steps")
       .flag("--force", options.force, "Do not ask");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
@@ -64,7 +62,8 @@ int run_upgrade_major(Context& context, Words words) {
     arguments.fail("--to wants a major version, as in 18");
   if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
   if (options.bin_dir && !options.bin_dir->starts_with('/')) arguments.fail("--bin-dir wants a whole path");
-  return upgrade_major(context, options);
+  Console console(context, context.cluster_name(std::nullopt));
+  return console.carry_out([&] { return upgrade_major(context, console, options); });
 }
 
 }  // namespace matriarch::ctl

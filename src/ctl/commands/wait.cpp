@@ -91,12 +91,10 @@ void show_conditions(Context& context, const std::string& cluster_name, bool met
 
 int run_wait(Context& context, Words words) {
   Words names, conditions;
-  bool as_json = false;
   std::optional<std::string> timeout_text, stable_text;
-  Arguments arguments(context.command("wait"), "[CLUSTER_NAME]", "Wait until every condition holds. Exit code: 0 met, 4 not in time");
+  Arguments arguments(context, "[CLUSTER_NAME]", "Wait until every condition holds. Exit code: 0 met, 4 not in time");
   arguments.option("--for", conditions, "primary, writable, leader=NAME, streaming=NAME, streaming=all, protected, sync, no-pending-restart, timeline>=N, paused, resumed, verdict=ok", "CONDITION")
-      .option("--timeout", timeout_text, "How long to wait (default 60s)").option("--stable", stable_text, "It must hold that long")
-      .flag("--json", as_json, "As JSON (schema matriarch.wait/1)").rest(names);
+      .option("--timeout", timeout_text, "How long to wait (default 60s)").option("--stable", stable_text, "It must hold that long").rest(names);
   arguments.parse(std::move(words));
   if (conditions.empty()) arguments.fail("Missing option '--for'.");
   const Patience patience{.timeout = duration_of(arguments, "--timeout", timeout_text, 60s), .stable = duration_of(arguments, "--stable", stable_text, 0s)};
@@ -105,10 +103,10 @@ int run_wait(Context& context, Words words) {
   try {
     wait_for(context, arguments, cluster_name, conditions, patience, looked);
   } catch (const Failure&) {
-    if (as_json) show_conditions(context, cluster_name, false, std::move(looked));
+    if (context.answers_in_json()) show_conditions(context, cluster_name, false, std::move(looked));
     throw;
   }
-  if (as_json) show_conditions(context, cluster_name, true, std::move(looked));
+  if (context.answers_in_json()) show_conditions(context, cluster_name, true, std::move(looked));
   return 0;
 }
 

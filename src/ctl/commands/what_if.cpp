@@ -82,9 +82,8 @@ std::string loss_text(const Outlook& outlook) {
 
 int run_what_if(Context& context, Words words) {
   Words names;
-  bool as_json = false;
-  Arguments arguments(context.command("what-if"), "[CLUSTER_NAME] {MEMBER=down | site=NAME=down}...", "Who would lead if these members or sites were gone, by the rules that decide in earnest. Nothing is changed");
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.what-if/1)").rest(names).parse(std::move(words));
+  Arguments arguments(context, "[CLUSTER_NAME] {MEMBER=down | site=NAME=down}...", "Who would lead if these members or sites were gone, by the rules that decide in earnest. Nothing is changed");
+  arguments.rest(names).parse(std::move(words));
   const auto named = take_members(arguments, names);
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
   const auto facts = gather(context, cluster_name, kProbe);
@@ -92,7 +91,7 @@ int run_what_if(Context& context, Words words) {
   const auto down = members_meant(facts, named);
   const Outlook outlook = without_members(facts, down);
   const std::string writes = writes_text(facts, outlook), lost = loss_text(outlook);
-  if (as_json) {
+  if (context.answers_in_json()) {
     json::object document = context.begin_document("what-if", cluster_name);
     document["down"] = json::array(down.begin(), down.end());
     json::array members;

@@ -119,10 +119,9 @@ Facts membership_of(Context& context, const model::Cluster& cluster, const Words
 
 int run_why(Context& context, Words words) {
   Words names;
-  bool as_json = false;
   std::optional<std::string> cluster_option, count;
-  Arguments arguments(context.command("why"), "[MEMBER]...", "Each member's last decision: rule, sentence, the inputs that made it fire, since when");
-  arguments.option("-n", count, "How many earlier decisions to show (default 3, 20 for a single member)", "N").flag("--json", as_json, "As JSON")
+  Arguments arguments(context, "[MEMBER]...", "Each member's last decision: rule, sentence, the inputs that made it fire, since when");
+  arguments.option("-n", count, "How many earlier decisions to show (default 3, 20 for a single member)", "N")
       .option("--cluster", cluster_option, "The cluster, when it is not the configured one").rest(names);
   arguments.parse(std::move(words));
   const auto shown = count ? model::parse_integer(*count) : std::optional<std::int64_t>(names.size() == 1 ? 20 : 3);
@@ -136,7 +135,7 @@ int run_why(Context& context, Words words) {
     if (std::ranges::find(lost, name, &checks::LostMember::name) != lost.end()) continue;
     if (!cluster->find(model::MemberName(name))) throw Failure{fmt::format("{} is not a member of {}", name, cluster_name)};
   }
-  if (cluster->members.empty() && !as_json) fmt::print(context.streams().err, "{} has no members in the store: the log of a node says what keeps it out\n", cluster_name);
+  if (cluster->members.empty() && !context.answers_in_json()) fmt::print(context.streams().err, "{} has no members in the store: the log of a node says what keeps it out\n", cluster_name);
   std::vector<const model::Member*> members;
   std::vector<Call> calls;
   for (const auto& [name, member] : cluster->members) {
@@ -151,7 +150,7 @@ int run_why(Context& context, Words words) {
   for (std::size_t i = 0; i < members.size(); ++i) {
     const auto decisions = object_in(answers[3 * i]), own = object_in(answers[3 * i + 1]);
     rows.push_back({{"member", members[i]->name.text}, {"decisions", decisions}, {"status", own}});
-    if (as_json) continue;
+    if (context.answers_in_json()) continue;
     if (context.asks_member() && own.contains("store")) facts.store_kind = model::text_at(settings::mapping_at(own, "store"), "kind");
     facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = read_answer(object_in(answers[3 * i + 2]), own)});
     const bool is_ours = decisions.contains("current");
@@ -161,11 +160,11 @@ int run_why(Context& context, Words words) {
   for (const auto& member : lost) {
     rows.push_back({{"member", member.name}, {"decisions", json::object()}, {"status", json::object()}, {"lost", true},
                     {"last_seen", or_null(member.last_seen ? model::format_timestamp(*member.last_seen) : "")}});
-    if (!as_json) fmt::print(context.out(), "{}  is lost, {}\n", model::on_one_line(member.name), last_seen_text(member));
+    if (!context.answers_in_json()) fmt::print(context.out(), "{}  is lost, {}\n", model::on_one_line(member.name), last_seen_text(member));
   }
-  const std::string when = as_json || !names.empty() || !cluster->leader ? "" : checks::takeover_time(facts, dynamic_of(facts));
+  const std::string when = context.answers_in_json() || !names.empty() || !cluster->leader ? "" : checks::takeover_time(facts, dynamic_of(facts));
   if (!when.empty() && std::ranges::any_of(checks::candidates_of(facts), &Candidate::eligible)) fmt::print(context.out(), "A lost primary would be replaced {}\n", when);
-  if (as_json) context.print_json(rows);
+  if (context.answers_in_json()) context.print_json(rows);
   const bool anybody = std::any_of(answers.begin(), answers.end(), [](const CallResult& answer) { return answer.has_value(); });
   return is_alone && !anybody ? 1 : 0;
 }

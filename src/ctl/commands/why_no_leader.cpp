@@ -61,13 +61,12 @@ std::string loss_text(const Facts& facts, const Candidate& candidate) {
 
 int run_why_no_leader(Context& context, Words words) {
   Words names;
-  bool as_json = false;
-  Arguments arguments(context.command("why-no-leader"), "[CLUSTER_NAME]", "For each candidate the reason why it does not lead, and what would make it lead");
-  arguments.flag("--json", as_json, "As JSON (schema matriarch.status/1)").rest(names).parse(std::move(words));
+  Arguments arguments(context, "[CLUSTER_NAME]", "For each candidate the reason why it does not lead, and what would make it lead");
+  arguments.rest(names).parse(std::move(words));
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
   const auto facts = gather(context, cluster_name, kProbe);
   const auto judgement = judge(facts, context.invocation());
-  if (as_json) {
+  if (context.answers_in_json()) {
     context.print_json(status_json(facts, judgement));
     return exit_code(judgement.verdict);
   }

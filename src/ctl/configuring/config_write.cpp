@@ -4,8 +4,8 @@
 #include <fmt/ostream.h>
 
 #include "ctl/configuring/config_change.hpp"
-#include "ctl/failure.hpp"
 #include "ctl/configuring/hba_warning.hpp"
+#include "ctl/failure.hpp"
 #include "model/authorship.hpp"
 #include "model/json_text.hpp"
 #include "settings/dynamic.hpp"

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "ctl/configuring/config_write.hpp"
-#include "ctl/failure.hpp"
 #include "ctl/configuring/member_logins.hpp"
+#include "ctl/failure.hpp"
 #include "ctl/showing/output.hpp"
 
 namespace matriarch::ctl {

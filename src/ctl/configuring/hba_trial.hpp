@@ -2,8 +2,8 @@
 // it refuses that: so the change is made, judged, and taken back before a server has to start with it.
 #pragma once
 
-#include "ctl/context.hpp"
 #include "ctl/configuring/hba_lists.hpp"
+#include "ctl/context.hpp"
 
 namespace matriarch::ctl {
 

@@ -1,8 +1,8 @@
 // Says on stderr whom a change of pg_hba would lock out, before it is made.
 #pragma once
 
-#include "ctl/context.hpp"
 #include "ctl/configuring/hba_lists.hpp"
+#include "ctl/context.hpp"
 
 namespace matriarch::ctl {
 

@@ -58,14 +58,6 @@ std::string disks_unit(const fs::path& data_dir) {
   return unit;
 }
 
-std::optional<std::string> existing_node(const setup::Files& files) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(fs::path(files.configuration).parent_path(), error)) {
-    if (entry.path().extension() == ".yml" || entry.path().extension() == ".yaml") return entry.path();
-  }
-  return std::nullopt;
-}
-
 boost::json::object section_in(const boost::json::object& object, std::string_view name) {
   const auto* value = object.if_contains(name);
   return value != nullptr && value->is_object() ? value->get_object() : boost::json::object();
@@ -81,6 +73,14 @@ std::string describe_step(const boost::json::object& status) {
 }
 
 }  // namespace
+
+std::optional<std::string> existing_node() {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(fs::path(setup::Files("").configuration).parent_path(), error)) {
+    if (entry.path().extension() == ".yml" || entry.path().extension() == ".yaml") return entry.path();
+  }
+  return std::nullopt;
+}
 
 std::string address_of_this_host(const std::optional<std::string>& given) {
   const auto own = setup::own_addresses();
@@ -101,9 +101,7 @@ void NodeOptions::add_to(Arguments& arguments) {
       .option("--data-dir", data_dir, "Where PostgreSQL keeps its data", "DIRECTORY")
       .option("--bin-dir", bin_dir, "PostgreSQL's programs [default: the newest that are installed]", "DIRECTORY")
       .option("--tls-name", tls_names, "Another name or address for certificates, such as a router's; may be repeated")
-      .flag("--no-start", no_start, "Write the files and start nothing")
-      .flag("--dry-run", dry_run, "Show the configuration and change nothing")
-      .flag("--json", as_json, "Print one JSON document");
+      .flag("--no-start", no_start, "Write the files and start nothing");
 }
 
 setup::Place NodeOptions::place(const Arguments& arguments) const {
@@ -126,7 +124,7 @@ setup::Place NodeOptions::place(const Arguments& arguments) const {
 }
 
 void NewNode::check_host() const {
-  if (const auto file = existing_node(files_))
+  if (const auto file = existing_node())
     throw Failure{
         fmt::format("this host has a node already: {0}. Nothing was changed. See how it is: {1} -c {0} status; take it "
                     "out: {1} -c {0} leave",
@@ -140,7 +138,8 @@ void NewNode::check_host() const {
 void NewNode::show(const boost::json::object& configuration) {
   const auto visible = setup::without_passwords(configuration);
   if (context_.answers_in_json())
-    return context_.print_json(boost::json::object{{"file", files_.configuration}, {"configuration", visible}});
+    return context_.print_json(
+        boost::json::object{{"file", files_.configuration}, {"configuration", visible}, {"changed", false}});
   fmt::print(context_.out(), "# {}\n{}", files_.configuration, settings::to_yaml(visible));
 }
 
@@ -233,7 +232,8 @@ boost::json::object NewNode::document() const {
   return {{"name", place_.name},
           {"address", place_.address},
           {"file", files_.configuration},
-          {"service", service_of(cluster_)}};
+          {"service", service_of(cluster_)},
+          {"changed", true}};
 }
 
 bool streams_or_leads(const boost::json::object& status) {

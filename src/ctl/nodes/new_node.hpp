@@ -17,7 +17,7 @@ namespace matriarch::ctl {
 struct NodeOptions {
   std::optional<std::string> name, site, address, port, data_dir, bin_dir;
   std::vector<std::string> tls_names;
-  bool no_start = false, dry_run = false, as_json = false;
+  bool no_start = false;
 
   void add_to(Arguments& arguments);
   // Of this host, where nothing was said. Throws UsageError for a slip, Failure for what does not fit this host.
@@ -70,6 +70,9 @@ std::string disks_unit_of(const std::string& cluster);
 
 // What lets it set a virtual IP.
 std::string virtual_ip_unit_of(const std::string& cluster);
+
+// The file of this host's node, if it has one.
+std::optional<std::string> existing_node();
 
 // The one that is given, if it is this host's; else that of the interface that leads out. Throws Failure.
 std::string address_of_this_host(const std::optional<std::string>& given);

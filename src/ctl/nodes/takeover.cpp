@@ -17,7 +17,7 @@ namespace {
 Takeover::Owner owner_of_server(const std::string& data_dir) {
   if (auto found = setup::debian_cluster_on(data_dir)) return std::move(*found);
   std::error_code error;
-  for (auto& unit : value_of(setup::server_units())) {
+  for (auto& unit : ctl::value_of(setup::server_units())) {
     if (std::filesystem::equivalent(unit.data_dir, data_dir, error)) return std::move(unit);
   }
   const std::string what = std::filesystem::exists(data_dir, error)

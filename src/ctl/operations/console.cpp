@@ -2,8 +2,9 @@
 
 #include "checks/judgement.hpp"
 #include "checks/operation.hpp"
-#include "ctl/reaching/actor.hpp"
 #include "ctl/asking/interrupt.hpp"
+#include "ctl/reaching/actor.hpp"
+#include "operations/driver/desk.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -33,7 +34,15 @@ Console::Console(Context& context, const std::string& cluster, operations::Lane 
   context.read(cluster);  // says so at once if there is no such cluster
 }
 
-void Console::say(const std::string& text) const {
+int Console::carry_out(const std::function<int()>& work) {
+  tally_.details = {{"operation", nullptr}, {"lines", boost::json::array()}};
+  int code = 0;  // also under the name patronictl
+  tally_.carry_out(cluster_, [&] { return code = work(); });
+  return code;
+}
+
+void Console::say(const std::string& text) {
+  if (auto* lines = tally_.details.if_contains("lines")) lines->as_array().emplace_back(in_words(text));
   (context_.progress() << in_words(text) << '\n').flush();
 }
 
@@ -107,7 +116,7 @@ int Console::go_on(const Operation& found, const OperationOptions& options, cons
   using What = operations::Word::What;
   operations::Word word{options.rollback ? What::kRollback : What::kGoOn, options.finish, options.force,
                         options.attached, options.without};
-  if (options.dry_run && found.state != State::kEnded) {
+  if (context_.is_dry_run() && found.state != State::kEnded) {
     try {
       Operation planned = operations::after(word, found, operations::reports_of(*world_, context_.read(cluster_)));
       planned.is_dry_run = true;
@@ -118,7 +127,7 @@ int Console::go_on(const Operation& found, const OperationOptions& options, cons
     }
   }
   if (found.state == State::kEnded) say("It has ended while nobody followed it:");
-  follower_.notes_end = !options.dry_run;
+  follower_.notes_end = !context_.is_dry_run();
   Operation operation = pass_on(word, unwritten);
   if (options.rollback && operation.needs_consent) {
     say(operation.refusal);
@@ -133,7 +142,8 @@ int Console::go_on(const Operation& found, const OperationOptions& options, cons
   return operation.goes_back() && !options.rollback ? 1 : code;
 }
 
-int Console::exit_code(const Operation& operation) const {
+int Console::exit_code(const Operation& operation) {
+  tally_.details["operation"] = operations::operation_document(operation, operation.said);
   if (operation.state == State::kEnded && !operation.failure.empty())
     throw Failure{in_words(operation.failure), operation.exit_code};
   if (operation.state == State::kEnded || operation.state == State::kWaits) return operation.exit_code;
@@ -176,14 +186,19 @@ void note_answers(Tally& tally, const Operation& operation) {
   }
 }
 
-void set_up_backups(Context& context, const std::string& cluster, const std::string& stanza,
-                    const std::string& repository, const Words& options, bool may_restart) {
+bool set_up_backups(Context& context, Console& console, const std::string& stanza, const std::string& repository,
+                    const Words& options, bool may_restart) {
   operations::BackupRun setup;
   setup.purpose = operations::BackupPurpose::kSetUp;
   setup.stanza = stanza;
   setup.place = repository;
-  Console console(context, cluster, operations::Lane::kBackups);
-  Operation operation = console.check(Operation(setup));
+  const auto configuration = [&] {
+    return context.read(context.cluster_name({}))->config.value_or(model::ConfigKey()).document;
+  };
+  const boost::json::object before = configuration();
+  Operation operation(setup);
+  operation.is_dry_run = context.is_dry_run();
+  operation = console.check(std::move(operation));
   if (operation.state == State::kRunning) {
     if (std::get<operations::BackupRun>(operation.kind).needs_restart && !may_restart &&
         !context.prompt().confirm("Archiving needs a restart of every member, with one switchover. Go on?"))
@@ -193,6 +208,8 @@ void set_up_backups(Context& context, const std::string& cluster, const std::str
     operation = console.submit(std::move(operation));
   }
   console.exit_code(operation);
+  const auto& done = std::get<operations::BackupRun>(operation.kind);
+  return !context.is_dry_run() && (done.has_new_file || done.takes || done.needs_restart || configuration() != before);
 }
 
 }  // namespace matriarch::ctl

@@ -14,7 +14,7 @@ using operations::Operation;
 // What the commands whose operation can be taken back have in common.
 struct OperationOptions {
   Words without;
-  bool finish = false, rollback = false, dry_run = false, force = false, attached = false;
+  bool finish = false, rollback = false, force = false, attached = false;
 
   struct Repeated {
     std::string_view name;
@@ -30,6 +30,9 @@ void add_attached(Arguments& arguments, bool& attached);
 class Console {
  public:
   Console(Context& context, const std::string& cluster, operations::Lane lane = operations::Lane::kCluster);
+
+  // Does `work`, and with --json prints its document, with what was said and the operation as it was seen last.
+  int carry_out(const std::function<int()>& work);
 
   // Whatever is on record.
   std::optional<Operation> find();
@@ -49,8 +52,9 @@ class Console {
   // For one that was found, as the options say. Returns the exit code.
   int go_on(const Operation& found, const OperationOptions& options, const operations::Unwritten& unwritten = {});
   // Throws if it has failed, or is stuck.
-  int exit_code(const Operation& operation) const;
-  void say(const std::string& text) const;
+  int exit_code(const Operation& operation);
+  void say(const std::string& text);
+  boost::json::object& details() { return tally_.details; }
   std::string in_words(const std::string& text) const { return world_->in_words(text); }
 
  private:
@@ -58,6 +62,7 @@ class Console {
 
   Context& context_;
   std::string cluster_;
+  Tally tally_{context_};
   std::shared_ptr<CommandWorld> world_;
   operations::Follower follower_;
   std::optional<std::chrono::steady_clock::time_point> stuck_since_;
@@ -66,8 +71,9 @@ class Console {
 
 // For --json: the members' answers to what was changed.
 void note_answers(Tally& tally, const Operation& operation);
-// Also for `create`. Without a repository the members have a configuration already.
-void set_up_backups(Context& context, const std::string& cluster, const std::string& stanza,
-                    const std::string& repository, const Words& options, bool may_restart);
+// Also for `create`. Without a repository the members have a configuration already. Returns whether anything has
+// changed.
+bool set_up_backups(Context& context, Console& console, const std::string& stanza, const std::string& repository,
+                    const Words& options, bool may_restart);
 
 }  // namespace matriarch::ctl

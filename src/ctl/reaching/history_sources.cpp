@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "ctl/reaching/facts.hpp"
 #include "ctl/failure.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "model/event_book.hpp"
 #include "model/json_text.hpp"
 #include "settings/history.hpp"

@@ -20,6 +20,7 @@ class WrittenFile {
   // True: the file was replaced. Throws Failure when it could not be written, or when the reload failed: then that
   // is tried again by a later call, not more often than every five seconds.
   bool update(const std::string& text);
+  bool has(const std::string& text) const { return content_ == text; }
 
  private:
   void tell();

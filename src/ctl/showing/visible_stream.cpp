@@ -16,6 +16,7 @@ VisibleBuffer::int_type VisibleBuffer::overflow(int_type c) {
 }
 
 std::streamsize VisibleBuffer::xsputn(const char* text, std::streamsize size) {
+  is_used_ = true;
   pending_.append(text, static_cast<std::size_t>(size));
   if (const auto end = pending_.rfind('\n'); end != std::string::npos) hand_on(end + 1);
   return target_ ? size : 0;

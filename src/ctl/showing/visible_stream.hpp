@@ -17,6 +17,7 @@ class VisibleBuffer : public std::streambuf {
   VisibleBuffer& operator=(const VisibleBuffer&) = delete;
 
   void write_as_is(std::string_view text);
+  bool is_used() const { return is_used_; }
 
  protected:
   int_type overflow(int_type c) override;
@@ -28,6 +29,7 @@ class VisibleBuffer : public std::streambuf {
 
   std::ostream& target_;
   std::string pending_;
+  bool is_used_ = false;
 };
 
 // For colours and cursor movements of our own.

@@ -29,14 +29,14 @@ void Watch::repeat(Context& context, bool clears_screen, const std::function<voi
   if (!seconds_) return show();
   while (true) {
     const auto began = std::chrono::steady_clock::now();
-    if (clears_screen && context.streams().out_is_terminal) write_as_is(context.out(), "\x1b[2J\x1b[H");
+    if (clears_screen && context.streams().out_is_terminal) write_as_is(context.result(), "\x1b[2J\x1b[H");
     try {
       show();
     } catch (const Failure& failure) {
       fmt::print(context.streams().err, "Error: {}\n", failure.text);
     }
-    context.out().flush();
-    if (!context.out()) throw Aborted{};  // nobody reads any more
+    context.result().flush();
+    if (!context.result()) throw Aborted{};  // nobody reads any more
     const auto took = std::chrono::steady_clock::now() - began;
     const auto interval = std::chrono::duration<double>(*seconds_);
     if (interval > took) context.sleep_for(std::chrono::duration_cast<model::Milliseconds>(interval - took));

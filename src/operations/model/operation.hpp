@@ -89,12 +89,12 @@ struct BackupRun : Recovering {
   std::string mishap;  // of the last source, or of the trial
   // Of a setup.
   std::string stanza, place;
-  bool needs_restart = false, is_first = false, has_backups = false, has_retention = false;
+  bool needs_restart = false, is_first = false, has_backups = false, has_retention = false, has_new_file = false;
 };
 BOOST_DESCRIBE_STRUCT(BackupRun, (Recovering),
                       (purpose, type, revision, newest_file, lacking, looked_at, occasion, doubt, unread, takes,
-                       sources, lent, taken, mishap, stanza, place, needs_restart, is_first, has_backups,
-                       has_retention))
+                       sources, lent, taken, mishap, stanza, place, needs_restart, is_first, has_backups, has_retention,
+                       has_new_file))
 
 struct Rotation {
   Words users, without;

@@ -77,6 +77,7 @@ Rows make_options() {
             if (!options) throw Failed(options.error());
             own.options = *options;
             backup_of(turn).has_retention = options->contains("repo1-retention-full");
+            backup_of(turn).has_new_file = former != *options || !backup_of(turn).lacking.empty();
             tell_changes(turn, former, *options);
           })};
 }

@@ -669,6 +669,7 @@ TEST_F(Commands, HelpNeedsNoConfiguration) {
   desk.environment.clear();
   desk.program = "matriarch";
   for (const Command& command : all_commands()) {
+    if (!command.family().empty()) continue;
     EXPECT_EQ(desk.run({std::string(command.name), "--help"}), 0) << command.name << ": " << desk.err;
     EXPECT_THAT(desk.out, HasSubstr("Usage: matriarch")) << command.name;
     EXPECT_EQ(desk.run({"-c", "/nonexistent", std::string(command.name), "--help"}), 0) << command.name << ": " << desk.err;

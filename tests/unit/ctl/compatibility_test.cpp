@@ -21,21 +21,15 @@ Names options_in(const std::string& help) {
   for (std::string line; std::getline(lines, line) && line.starts_with("  -");) {
     for (const auto& option : document::matches_in(line.substr(0, line.find("  ", 3)), R"((-[-a-zA-Z]+))")) options.insert(option);
   }
-  options.erase("--help");
+  for (const char* common : {"--help", "--json", "--dry-run"}) options.erase(common);
   return options;
 }
 
-Names commands_in_the_code(Desk& desk) {
+Names commands_in_the_code() {
   Names names;
-  for (const auto& command : all_commands()) names.emplace(command.name);
-  names.erase("store");
-  EXPECT_EQ(desk.run({"store", "--help"}), 0);
-  for (const auto& step : document::matches_in(desk.out, R"(\n  ([a-z-]+) )")) {
-    if (is_store_command(step)) names.insert("store " + step);
+  for (const auto& command : all_commands()) {
+    if (command.run != nullptr) names.emplace(command.name);
   }
-  names.erase("config");
-  EXPECT_EQ(desk.run({"config", "--help"}), 0);
-  for (const auto& verb : document::matches_in(desk.out, R"([{|](\w+))")) names.insert("config " + verb);
   return names;
 }
 
@@ -78,7 +72,7 @@ TEST(Compatibility, CommandsAndOptionsAreThoseOfTheHelp) {
   Names commands = document.commands, options;
   for (const auto& [command, option] : document.refused) commands.insert(command);
   Desk desk;
-  document::expect_same(commands, commands_in_the_code(desk));
+  document::expect_same(commands, commands_in_the_code());
   for (const auto& command : document.commands) options.merge(options_of(desk, command));
   document::expect_same(document.options, options);
 }

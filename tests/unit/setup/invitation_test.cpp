@@ -26,6 +26,7 @@ TEST_F(Invitations, ATokenSaysEverythingInOneWord) {
   EXPECT_EQ(token.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"),
             std::string::npos);
   EXPECT_EQ(parse_token(token), invitation);
+  EXPECT_EQ(parse_token(token.substr(0, 40) + "\r\n " + token.substr(40) + " "), invitation);
   for (const std::string& other :
        {std::string(), std::string("M1"), token + "A", token.substr(2), "M2" + token.substr(2)})
     EXPECT_EQ(parse_token(other), std::nullopt) << other;

@@ -1,0 +1,77 @@
+#include "ctl/nodes/repeated_node.hpp"
+
+#include <fmt/format.h>
+
+#include "model/json_text.hpp"
+#include "setup/machine.hpp"
+#include "setup/tls_names.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+std::string address_in(const model::Settings& settings) {
+  const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store);
+  return embedded != nullptr && settings.postgresql.data_dir.empty() ? embedded->advertise.host
+                                                                     : settings.restapi.connect_address.host;
+}
+
+}  // namespace
+
+RepeatedNode::RepeatedNode(Context& context, std::string file, const NodeOptions& options, setup::Place place)
+    : context_(context), file_(std::move(file)), place_(std::move(place)), may_start_(!options.no_start) {
+  context.load(file_);
+  const model::Settings& settings = context.settings();
+  require_same("its file", setup::Files(settings.scope).configuration, file_);
+  // Also where it was not given: a host that was cloned has the node of another.
+  require_same("its name", place_.name, settings.name.text);
+  if (options.address) require_same("--address", place_.address, address_in(settings));
+  if (options.site) require_same("--site", *options.site, settings.site);
+  place_.address = address_in(settings);
+  if (is_witness()) return;
+  const auto& postgresql = settings.postgresql;
+  if (options.port)
+    require_same("--port", std::to_string(place_.port), std::to_string(postgresql.connect_address.port));
+  if (options.data_dir) require_same("--data-dir", place_.data_dir, postgresql.data_dir);
+  if (options.bin_dir) require_same("--bin-dir", place_.bin_dir, postgresql.bin_dir);
+  for (const std::string& name : place_.tls_names) {
+    if (std::ranges::count(value_of(setup::read_tls_names(settings.authority_keyfile)), name) == 0)
+      throw Failure{
+          fmt::format("this host has a node already, without the name {0}. To add it: {1} tls renew --tls-name {0}",
+                      name, context.program())};
+  }
+}
+
+void RepeatedNode::require_same(std::string_view what, const std::string& wanted, const std::string& present) const {
+  if (wanted == present) return;
+  throw Failure{
+      fmt::format("this host has a node already: {0}. It differs in {2}: '{3}', not '{4}'. Nothing was changed. "
+                  "See how it is: {1} -c {0} status; take it out: {1} -c {0} leave",
+                  file_, context_.program(), what, present, wanted)};
+}
+
+bool RepeatedNode::start() {
+  if (!may_start_) return false;
+  const std::string service = service_of(context_.settings().scope);
+  const bool has_to = !setup::run({"systemctl", "is-enabled", "--quiet", service}) ||
+                      !setup::run({"systemctl", "is-active", "--quiet", service});
+  if (context_.is_dry_run()) {
+    if (has_to) context_.progress() << service << " would be started\n";
+    return false;
+  }
+  NewNode node(context_, context_.settings().scope, place_);
+  if (has_to) node.start_service();
+  if (!is_witness())
+    node.follow([](const boost::json::object& status) { return model::text_at(status, "state") == "running"; });
+  return has_to;
+}
+
+boost::json::object RepeatedNode::tell(bool has_changed) const {
+  const std::string& cluster = context_.settings().scope;
+  context_.out() << fmt::format("{} is a node of {} already{}\n", place_.name, cluster,
+                                has_changed ? "" : ". Nothing was changed");
+  boost::json::object document = NewNode(context_, cluster, place_).document();
+  document["changed"] = has_changed;
+  return document;
+}
+
+}  // namespace matriarch::ctl
