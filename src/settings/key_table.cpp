@@ -496,6 +496,7 @@ void add_own(Keys& keys) {
     {"matriarch.pause.by", "string", D, "who began it"},
     {"matriarch.pause.reason", "string", D, "why"},
     {"matriarch.maintenance.**", "mapping", D, "members that somebody works on; written by matriarch maintenance"},
+    {"matriarch.migration", "name", D, "the member that is changing between Patroni and Matriarch; written by matriarch migrate"},
     {"matriarch.routers.**", "mapping", D, "the routers that status looks at; written by matriarch route"},
     {"matriarch.paused_primary", "name", D, "a primary that was lost during a pause; written and removed by the members"},
     {"matriarch.failover.takeover", "boolean", D, "in a synchronous mode, the standbys fence a silent primary and replace it without waiting for its lease", flag(AT(dynamic.takeover))},

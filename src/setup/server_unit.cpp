@@ -4,21 +4,19 @@
 
 #include <array>
 #include <iomanip>
-#include <map>
 #include <sstream>
 
 #include "setup/machine.hpp"
 #include "setup/server_files.hpp"
 #include "setup/sorted_entries.hpp"
+#include "setup/unit_properties.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::setup {
 namespace {
 
 namespace fs = std::filesystem;
-using UnitProperties = std::map<std::string, std::string>;
 
-constexpr const char* kOwnUnits = "/etc/systemd/system";
 constexpr std::array kServerFiles{"/postgresql.conf", "/postgresql.auto.conf", "/pg_hba.conf", "/pg_ident.conf"};
 
 std::string drop_in_of(const std::string& unit) {
@@ -37,19 +35,6 @@ std::string drop_in_text(const std::string& unit, const std::string& data_dir) {
 
 Result<void> add_drop_in(const std::string& unit, const std::string& text) {
   return write_for_system(drop_in_of(unit), text).and_then([] { return run({"systemctl", "daemon-reload"}); });
-}
-
-// NAME=VALUE, and an empty line between two units.
-std::vector<UnitProperties> properties_in(const std::string& shown) {
-  std::vector<UnitProperties> units(1);
-  std::istringstream lines(shown);
-  for (std::string line; std::getline(lines, line);) {
-    if (const auto sign = line.find('='); sign != std::string::npos)
-      units.back()[line.substr(0, sign)] = line.substr(sign + 1);
-    else
-      units.emplace_back();
-  }
-  return units;
 }
 
 ServerUnit server_unit_of(UnitProperties& properties) {
@@ -72,9 +57,7 @@ ServerUnit server_unit_of(UnitProperties& properties) {
   }
   unit.port = static_cast<std::uint16_t>(std::atoi(port.c_str()));
   unit.version = version_of_data(unit.data_dir);
-  // "{ path=/usr/bin/postgres ; argv[]=..."
-  const std::string program = properties["ExecStart"].substr(0, properties["ExecStart"].find(" ;"));
-  unit.bin_dir = fs::path(program.substr(program.find('=') + 1)).parent_path();
+  unit.bin_dir = fs::path(program_in(properties["ExecStart"])).parent_path();
   return unit;
 }
 
@@ -96,11 +79,9 @@ Result<void> restore_unit(const std::string& unit, const std::string& data_dir) 
 
 Result<std::vector<ServerUnit>> server_units() {
   std::vector<ServerUnit> found;
-  if (!system::exists("/run/systemd/system")) return found;
-  const auto shown = output_of({"systemctl", "show", "--all", "postgresql*.service",
-                                "--property=Id,MainPID,UnitFileState,Environment,EnvironmentFiles,ExecStart"});
+  auto shown = properties_of("postgresql*.service", "Id,MainPID,UnitFileState,Environment,EnvironmentFiles,ExecStart");
   if (!shown) return tl::unexpected(shown.error());
-  for (auto& properties : properties_in(*shown)) {
+  for (auto& properties : *shown) {
     const bool would_start = properties["UnitFileState"] == "enabled" && !system::exists(drop_in_of(properties["Id"]));
     if (properties["MainPID"] == "0" && !would_start) continue;
     if (auto unit = server_unit_of(properties); !unit.data_dir.empty()) found.push_back(std::move(unit));
@@ -118,10 +99,10 @@ Result<std::vector<std::string>> keep_units_off(const std::string& data_dir) {
       const bool is_server =
           name.starts_with("postgresql") && name.ends_with(".service") && !name.ends_with("@.service");
       if (!is_server || system::exists(drop_in_of(name))) continue;
-      const auto shown = output_of({"systemctl", "show", name, "--property=Environment"});
+      auto shown = properties_of(name, "Id,Environment");
       if (!shown) return tl::unexpected(shown.error());
       std::error_code error;
-      if (!fs::equivalent(server_unit_of(properties_in(*shown).front()).data_dir, data_dir, error)) continue;
+      if (!fs::equivalent(server_unit_of(shown->at(0)).data_dir, data_dir, error)) continue;
       const auto added = add_drop_in(
           name, fmt::format("# {} has the data of a node of Matriarch. Remove this file when it has not.\n{}", data_dir,
                             refusal_to_start(name)));

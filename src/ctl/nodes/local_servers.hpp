@@ -1,11 +1,14 @@
-// How `create --from` reaches a server that nobody manages yet: main/ brings the database client.
+// How `create --from` reaches a server that nobody manages yet: node/ brings the database client.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <tl/expected.hpp>
 
+#include "ctl/migration/remark.hpp"
+#include "model/cluster.hpp"
 #include "model/settings.hpp"
+#include "settings/environment.hpp"
 #include "setup/former_server.hpp"
 
 namespace matriarch::ctl {
@@ -18,6 +21,10 @@ struct LocalServers {
       make_users;
   // For `doctor FILE`: this host's measurements, while the node of that file does not run.
   std::function<boost::json::object(const std::string& file, const model::Cluster& cluster)> examine = {};
+  // For `migrate`: the programs and logins of a node, as the user and with the environment of its service.
+  std::function<Remarks(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
+                        const settings::Environment& environment)>
+      try_start = {};
 };
 
 }  // namespace matriarch::ctl

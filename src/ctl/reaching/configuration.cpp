@@ -11,6 +11,7 @@
 #include "net/http_url.hpp"
 #include "settings/effective.hpp"
 #include "setup/node_card.hpp"
+#include "setup/patroni_unit.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -62,6 +63,21 @@ std::string find_file(const GlobalOptions& options, const settings::Environment&
   const auto files = usual_files(environment, patroni_name);
   const auto found = std::find_if(files.begin(), files.end(), is_readable);
   return found == files.end() ? std::string() : *found;
+}
+
+// A host that runs Patroni, or came from it, has its file wherever the unit says, and perhaps variables there.
+std::optional<settings::LocalSource> source_of_only_unit() {
+  const auto units = setup::patroni_units();
+  if (!units || units->size() != 1 || !settings::load(units->front().source).usable()) return std::nullopt;
+  return units->front().source;
+}
+
+settings::LocalSource find_source(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name) {
+  if (options.of_service) return *options.of_service;
+  const settings::LocalSource named{find_file(options, environment, patroni_name), environment};
+  const bool is_told = options.dcs_url || !settings::variable(environment, "DCS_URL").empty();
+  if (patroni_name || is_told || !named.path.empty() || settings::load(named).usable()) return named;
+  return source_of_only_unit().value_or(named);
 }
 
 // Patroni's words first: scripts may look for them.
@@ -116,14 +132,16 @@ std::optional<Configuration> by_card() {
 }  // namespace
 
 settings::Loaded load_local(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name) {
-  return settings::load({find_file(options, environment, patroni_name), environment});
+  return settings::load(find_source(options, environment, patroni_name));
 }
 
 Configuration load_configuration(const GlobalOptions& options, const settings::Environment& environment, bool patroni_name) {
   std::optional<std::string> dcs_url = options.dcs_url;
   if (const auto given = settings::variable(environment, "DCS_URL"); !dcs_url && !given.empty()) dcs_url = given;
-  const std::string file = find_file(options, environment, patroni_name);
-  auto loaded = settings::load({file, environment});
+  if (options.of_service) dcs_url.reset();
+  const settings::LocalSource source = find_source(options, environment, patroni_name);
+  const std::string& file = source.path;
+  auto loaded = settings::load(source);
   if (!patroni_name && dcs_url && is_api(*dcs_url)) return by_api(std::move(loaded.raw), *dcs_url);
   const bool is_nothing = !loaded.usable() && file.empty() && loaded.complaints.back().wrong == "Config is empty.";
   if (is_nothing && dcs_url) loaded = {};  // the URL says all that is needed

@@ -12,6 +12,7 @@ namespace matriarch::ctl {
 struct GlobalOptions {
   std::optional<std::string> config_file, dcs_url;
   bool insecure = false;
+  std::optional<settings::LocalSource> of_service = {};  // counts in place of any other configuration
 };
 
 struct Configuration {

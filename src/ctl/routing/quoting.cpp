@@ -37,4 +37,15 @@ std::string host_and_port(const model::HostPort& address) {
   return fmt::format("{}:{}", bracketed(address.host), address.port);
 }
 
+// systemd.service(5), "Command lines"
+std::string unit_line(const std::vector<std::string>& words) {
+  std::string line;
+  for (const std::string& word : words) {
+    std::string plain;
+    for (const char c : word) plain.append(c == '%' || c == '$' ? 2 : 1, c);
+    line += (line.empty() ? "" : " ") + (word.find_first_of(" \t\"'\\;") == word.npos ? plain : double_quoted(plain));
+  }
+  return line;
+}
+
 }  // namespace matriarch::ctl

@@ -46,17 +46,6 @@ ProtectHome=yes
 WantedBy=multi-user.target
 )";
 
-// systemd.service(5), "Command lines"
-std::string unit_line(const std::vector<std::string>& words) {
-  std::string line;
-  for (const std::string& word : words) {
-    std::string plain;
-    for (const char c : word) plain.append(c == '%' || c == '$' ? 2 : 1, c);
-    line += (line.empty() ? "" : " ") + (word.find_first_of(" \t\"'\\;") == word.npos ? plain : double_quoted(plain));
-  }
-  return line;
-}
-
 std::string unit_file(const std::string& unit) {
   return "/etc/systemd/system/" + unit + ".service";
 }

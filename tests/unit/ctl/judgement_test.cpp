@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "checks/migration.hpp"
+#include "checks/offers.hpp"
 #include "checks/unkept_slots.hpp"
 #include "checks/times.hpp"
 #include "checks/words.hpp"
@@ -63,6 +65,43 @@ TEST(UnkeptSlots, AreThoseThatNobodyCopies) {
   EXPECT_THAT(remedy("{}"), HasSubstr("sync_replication_slots=on"));
   member(facts, "pg-b").live.logical_slots->push_back(slot);
   EXPECT_EQ(remedy("{}"), "");
+}
+
+TEST(Migration, GoesOneAtATimeAndThePrimaryLast) {
+  Facts facts = healthy();
+  const auto waits = [&](const char* name) { return why_must_wait(facts, name, Software::kPatroni); };
+  EXPECT_THAT(left_to_move(facts, Software::kPatroni), testing::ElementsAre("pg-b", "pg-c", "pg-a"));
+  EXPECT_THAT(waits("pg-a"), HasSubstr("goes last: run this command on pg-b, pg-c"));
+  EXPECT_EQ(waits("pg-b"), "");
+  facts.cluster.config->document["matriarch"] = {{"migration", "pg-c"}};
+  EXPECT_THAT(waits("pg-b"), HasSubstr("the turn of pg-c"));
+  member(facts, "pg-c").live = {};
+  EXPECT_EQ(waits("pg-c"), "") << "one that does not work may go back";
+  EXPECT_NE(why_must_wait(facts, "pg-c", Software::kMatriarch), "");
+  facts.cluster.config->document.erase("matriarch");
+  EXPECT_THAT(waits("pg-b"), HasSubstr("pg-c"));
+}
+
+TEST(Migration, InAPauseAMemberMustHaveSeenIt) {
+  Facts facts = healthy();
+  facts.cluster.config->document["pause"] = true;
+  EXPECT_THAT(why_must_wait(facts, "pg-a", Software::kPatroni), HasSubstr("has not seen the pause"));
+  member(facts, "pg-a").stored.paused = true;
+  EXPECT_EQ(why_must_wait(facts, "pg-a", Software::kPatroni), "");
+}
+
+TEST(Offers, EndWhenTheyAreTakenOrDeclined) {
+  Facts facts = healthy();
+  const auto names = [&] {
+    std::vector<std::string_view> found;
+    for (const Offer& offer : offers_for(facts, "matriarch")) found.push_back(offer.name);
+    return found;
+  };
+  EXPECT_THAT(names(), testing::ElementsAre("takeover", "protected_commits", "backups"));
+  facts.cluster.config->document = object(R"({"matriarch":{"failover":{"takeover":false},"protect_commits":true}})");
+  EXPECT_THAT(names(), testing::ElementsAre("backups"));
+  member(facts, "pg-b").live.is_matriarch = false;
+  EXPECT_THAT(names(), testing::IsEmpty());
 }
 
 TEST(Judgement, NamesTheWorstFirst) {

@@ -1,0 +1,73 @@
+#include "checks/migration.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/protection.hpp"
+#include "model/json_text.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::checks {
+
+std::string_view to_text(Software software) {
+  return software == Software::kMatriarch ? "Matriarch" : "Patroni";
+}
+
+bool runs(const MemberFacts& member, Software software) {
+  const bool is_matriarch =
+      member.live.there ? member.live.is_matriarch : member.stored.data.contains("matriarch_version");
+  return is_matriarch == (software == Software::kMatriarch);
+}
+
+std::vector<std::string> left_to_move(const Facts& facts, Software to) {
+  std::vector<std::string> left;
+  for (const MemberFacts& member : facts.members) {
+    if (!runs(member, to)) left.push_back(member.name);
+  }
+  std::ranges::stable_partition(left, [&](const std::string& name) { return !facts.leads(*facts.find(name)); });
+  return left;
+}
+
+std::string migrating_member(const Facts& facts) {
+  return model::text_at(settings::mapping_at(facts.configuration(), "matriarch"), "migration");
+}
+
+std::string why_not_settled(const Facts& facts, const std::string& apart_from) {
+  Judgement judgement = judge(facts, "matriarch");
+  std::erase_if(judgement.causes, [](const Cause& cause) { return cause.code == "paused"; });
+  if (std::string why = why_not_whole(facts, judgement, apart_from); !why.empty()) return why;
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  const bool one_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
+    return member.name != apart_from && !facts.leads(member) && member.live.streams() && !member.stored.tags.nosync() &&
+           !member.stored.tags.replicatefrom();
+  });
+  const bool is_due = dynamic.synchronous() && !dynamic.pause && one_could;
+  return is_due && facts.cluster.sync.voters.empty() ? "no standby is synchronous yet" : "";
+}
+
+std::string why_cannot_move(const Facts& facts, const std::string& name) {
+  const std::string why = dynamic_of(facts).pause ? "" : why_indispensable(facts, name);
+  if (why.empty()) return {};
+  return fmt::format("writes would stop without {}: {}. After `matriarch pause --wait` it moves without a restart",
+                     name, why);
+}
+
+std::string why_must_wait(const Facts& facts, const std::string& name, Software to) {
+  if (const std::string other = migrating_member(facts); !other.empty() && other != name)
+    return fmt::format("it is the turn of {}; if its command has ended, repeat it there", other);
+  const MemberFacts* own = facts.find(name);
+  const bool leads = own != nullptr && facts.leads(*own);
+  // A standby that does not work is the best reason to take it back.
+  if (std::string why = why_not_settled(facts, to == Software::kPatroni && !leads ? name : ""); !why.empty())
+    return why;
+  if (facts.cluster.failover) return "a switchover is scheduled or under way";
+  if (dynamic_of(facts).pause) return own == nullptr || own->stored.paused ? "" : name + " has not seen the pause yet";
+  if (!leads) return {};
+  std::vector<std::string> before = left_to_move(facts, to);
+  std::erase(before, name);
+  if (!before.empty()) return fmt::format("the primary goes last: run this command on {}", fmt::join(before, ", "));
+  return why_primary_must_stay(judge(facts, "matriarch"));
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,316 @@
+// migrate check, move and back: this host changes between Patroni and Matriarch (docs/migrating-from-patroni.md).
+//
+// A host takes its turn by writing its name over a configuration that has nobody's, so two never go together. The turn
+// does not expire: Patroni forgets a member that stays away, and the next host would find the cluster whole without it.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "checks/migration.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/asking/interrupt.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/configuring/config_write.hpp"
+#include "ctl/migration/review.hpp"
+#include "ctl/nodes/new_node.hpp"
+#include "ctl/reaching/facts.hpp"
+#include "ctl/routing/quoting.hpp"
+#include "ctl/showing/output.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+using namespace std::chrono_literals;
+using checks::Software;
+using setup::PatroniUnit;
+
+// Relative paths of its configuration then mean what they mean to the service.
+PatroniUnit enter_unit(Context& context, const std::optional<std::string>& wanted) {
+  require_root(context.command());
+  std::vector<PatroniUnit> units = value_of(setup::patroni_units());
+  std::vector<std::string> names;
+  std::ranges::transform(units, std::back_inserter(names), &PatroniUnit::name);
+  if (wanted)
+    std::erase_if(units, [&](const auto& unit) { return unit.name != *wanted && unit.name != *wanted + ".service"; });
+  if (names.empty())
+    throw Failure{"no unit of systemd runs Patroni on this host. Start it, or see docs/migrating-by-hand.md"};
+  if (units.size() != 1) throw Failure{fmt::format("say with --unit which one is meant: {}", fmt::join(names, ", "))};
+  const PatroniUnit& unit = units.front();
+  if (unit.runs == PatroniUnit::Runs::kMatriarch && !unit.has_drop_in)
+    throw Failure{unit.name + " runs Matriarch, but `migrate move` has not set that up: see docs/migrating-by-hand.md"};
+  if (!unit.directory.empty()) std::filesystem::current_path(unit.directory);
+  return unit;
+}
+
+bool has_obstacle(const Remarks& remarks) {
+  return std::ranges::count(remarks, Remark::Weight::kObstacle, &Remark::weight) > 0;
+}
+
+void print_remarks(Context& context, const Remarks& remarks, Remark::Weight least) {
+  for (const auto& [topic, weight, text] : remarks) {
+    const char* mark = weight == Remark::Weight::kObstacle ? "STOP" : weight == Remark::Weight::kNote ? "note" : "ok";
+    if (weight >= least) fmt::print(context.progress(), "  {:<4}  {:<9}  {}\n", mark, topic, text);
+  }
+}
+
+// The facts are there unless the unit's own obstacles hide the cluster.
+std::pair<Remarks, std::optional<Facts>> review_for_matriarch(Context& context, const PatroniUnit& unit) {
+  Remarks remarks = review_unit(unit);
+  if (has_obstacle(remarks)) return {remarks, std::nullopt};
+  context.load(unit.source);
+  Facts facts = gather(context, context.cluster_name(std::nullopt), kProbe);
+  std::ranges::move(review_move(context, unit, facts), std::back_inserter(remarks));
+  const bool is_left = !has_obstacle(remarks) && unit.runs == PatroniUnit::Runs::kPatroni;
+  if (std::string why = is_left ? checks::why_cannot_move(facts, context.settings().name.text) : ""; !why.empty())
+    remarks.push_back({"cluster", Remark::Weight::kObstacle, std::move(why)});
+  return {remarks, facts};
+}
+
+std::string what_happens_to(const Facts& facts, const std::string& name) {
+  if (checks::dynamic_of(facts).pause) return "PostgreSQL goes on, since the cluster is paused";
+  const MemberFacts* member = facts.find(name);
+  return member != nullptr && facts.leads(*member) ? "a switchover, then its PostgreSQL restarts as a standby"
+                                                   : "its PostgreSQL restarts";
+}
+
+class Migration {
+ public:
+  Migration(Context& context, Tally& tally, PatroniUnit unit, Software to, model::Milliseconds patience)
+      : context_(context),
+        tally_(tally),
+        unit_(std::move(unit)),
+        to_(to),
+        patience_(patience),
+        cluster_(context.cluster_name(std::nullopt)),
+        name_(context.settings().name.text) {}
+
+  void run() {
+    const Facts facts = look();
+    const bool is_done = unit_.runs == (to_ == Software::kMatriarch ? Runs::kMatriarch : Runs::kPatroni);
+    const bool has_rest = checks::migrating_member(facts) == name_ || (to_ == Software::kPatroni && unit_.has_drop_in);
+    tally_.details["unit"] = unit_.name;
+    tally_.details["changed"] = !tally_.is_dry_run() && (!is_done || has_rest);
+    if (is_done && !has_rest) return say(fmt::format("{} runs {} already", name_, to_text(to_)));
+    if (tally_.is_dry_run()) return say_what_would_be(facts);
+    say_on_interrupt("Repeat this command to go on: other hosts may be waiting for it.\n");
+    if (!is_done && unit_.runs != Runs::kNothing) make_ready();
+    if (!is_done) switch_program();
+    if (is_done && to_ == Software::kPatroni) value_of(setup::remove_drop_in(unit_));
+    await(fmt::format("{} does not work under {} yet. See `journalctl -u {}`; then repeat this command{}", name_,
+                      to_text(to_), unit_.name, to_ == Software::kMatriarch ? ", or run `matriarch migrate back`" : ""),
+          [this](const Facts& seen) { return why_not_arrived(seen); });
+    end_turn();
+    say_what_is_left(look());
+  }
+
+ private:
+  using Runs = PatroniUnit::Runs;
+
+  Facts look() { return gather(context_, cluster_, kProbe); }
+  bool leads(const Facts& facts) const { return facts.cluster.is_led_by(model::MemberName(name_)); }
+
+  void say(const std::string& text) {
+    if (std::exchange(said_, text) != text) (context_.progress() << text << '\n').flush();
+  }
+
+  // `step` does what can be done, and names what it waits for.
+  void await(const std::string& or_else, const std::function<std::string(const Facts&)>& step) {
+    const auto deadline = std::chrono::steady_clock::now() + patience_;
+    for (std::string why; !(why = step(look())).empty(); context_.sleep_for(1s)) {
+      if (std::chrono::steady_clock::now() >= deadline) throw Failure{fmt::format("{} ({})", or_else, why), 4};
+      say("waiting: " + why);
+    }
+  }
+
+  // Returns why it could not be written.
+  std::string write_turn(const Facts& facts, bool is_taken) {
+    if (!facts.store_answered()) return "the store cannot be read: " + facts.store_error;
+    if ((checks::migrating_member(facts) == name_) == is_taken) return {};
+    boost::json::object document = facts.configuration(), ours = settings::mapping_at(document, "matriarch");
+    ours.erase("migration");
+    if (is_taken) ours["migration"] = name_;
+    document.erase("matriarch");
+    if (!ours.empty()) document["matriarch"] = ours;
+    return failure_in([&] { write_configuration(context_, cluster_, facts.cluster, document); });
+  }
+
+  void end_turn() {
+    await("the turn was not ended: repeat this command",
+          [this](const Facts& facts) { return write_turn(facts, false); });
+  }
+
+  // Afterwards it is this member's turn, and it is a standby or the cluster is paused.
+  void make_ready() {
+    const bool had_turn = checks::migrating_member(look()) == name_;
+    try {
+      await(name_ + " was not moved", [this](const Facts& facts) -> std::string {
+        if (std::string why = checks::why_must_wait(facts, name_, to_); !why.empty()) return why;
+        if (std::string why = write_turn(facts, true); !why.empty()) return why;
+        return leads(facts) && !checks::dynamic_of(facts).pause ? switch_over(facts) : "";
+      });
+    } catch (const Failure&) {
+      if (const std::string why = had_turn ? "" : write_turn(look(), false); !why.empty()) say(why);
+      throw;
+    }
+  }
+
+  std::string switch_over(const Facts& facts) {
+    if (std::exchange(has_switched_, true))
+      throw Failure{name_ + " leads again after its switchover, and was not moved"};
+    say("handing the primary over");
+    const std::string body = model::write_json(boost::json::object{{"leader", name_}});
+    const auto answer = tally_.send(facts.leader()->stored,
+                                    {.method = "POST", .endpoint = "switchover", .body = body, .timeout = 120s});
+    if (answer && (!*answer || (*answer)->status != 200))
+      throw Failure{fmt::format("the switchover failed, and {} was not moved: {}", name_, describe(*answer))};
+    return "the others follow the new primary";
+  }
+
+  void switch_program() {
+    say(fmt::format("restarting {} with {}", unit_.name, to_text(to_)));
+    if (to_ == Software::kPatroni) return value_of(setup::switch_to_patroni(unit_));
+    std::vector<std::string> command{std::filesystem::read_symlink("/proc/self/exe"), "run"};
+    if (!unit_.source.path.empty()) command.push_back(unit_.source.path);
+    const auto switched = setup::switch_to_matriarch(unit_, unit_line(command));
+    if (switched) return;
+    say("Matriarch does not start: going back to Patroni");
+    value_of(setup::switch_to_patroni(unit_));
+    to_ = Software::kPatroni;
+    await("neither does Patroni work", [this](const Facts& facts) { return why_not_arrived(facts); });
+    end_turn();
+    tally_.details["changed"] = false;
+    throw Failure{fmt::format("{} runs Patroni again. `journalctl -u {}` says why Matriarch did not start ({})", name_,
+                              unit_.name, switched.error())};
+  }
+
+  std::string why_not_arrived(const Facts& facts) const {
+    const MemberFacts* own = facts.find(name_);
+    if (own == nullptr || !own->live.there || !checks::runs(*own, to_) || !own->stored.is_running())
+      return own == nullptr || own->live.complaint.empty() ? name_ + " starts" : name_ + ": " + own->live.complaint;
+    return checks::why_not_settled(facts);
+  }
+
+  void say_what_would_be(const Facts& facts) {
+    const std::string why = checks::why_must_wait(facts, name_, to_);
+    tally_.details["waits_for"] = or_null(why);
+    if (!why.empty()) say("It would wait: " + why);
+    say(fmt::format("{} would run {} in {}: {}. Nothing was changed.", name_, to_text(to_), unit_.name,
+                    what_happens_to(facts, name_)));
+  }
+
+  void say_what_is_left(const Facts& facts) {
+    const std::vector<std::string> left = checks::left_to_move(facts, to_);
+    tally_.details["left"] = boost::json::array(left.begin(), left.end());
+    const char* then = checks::dynamic_of(facts).pause ? " End the pause: matriarch resume"
+                       : to_ == Software::kMatriarch   ? " See what it can have now: matriarch doctor"
+                                                       : "";
+    fmt::print(context_.out(), "{} runs {}. {}\n", name_, to_text(to_),
+               left.empty() ? fmt::format("So does all of {}.{}", cluster_, then)
+                            : fmt::format("Still to do: {}", fmt::join(left, ", ")));
+  }
+
+  Context& context_;
+  Tally& tally_;
+  PatroniUnit unit_;
+  Software to_;
+  model::Milliseconds patience_;
+  std::string cluster_, name_, said_;
+  bool has_switched_ = false;
+};
+
+Remarks review_for_patroni(Context& context, const PatroniUnit& unit) {
+  context.load(unit.source);
+  if (unit.runs == PatroniUnit::Runs::kPatroni) return {};
+  const Facts facts = gather(context, context.cluster_name(std::nullopt), kProbe);
+  Remarks remarks = review_way_back(unit, facts);
+  const bool serves = unit.runs == PatroniUnit::Runs::kMatriarch && facts.store_answered();
+  if (std::string why = serves ? checks::why_cannot_move(facts, context.settings().name.text) : ""; !why.empty())
+    remarks.push_back({"cluster", Remark::Weight::kObstacle, std::move(why)});
+  return remarks;
+}
+
+int migrate_to(Software to, Context& context, Words words) {
+  std::optional<std::string> wanted, timeout;
+  Arguments arguments(context);
+  arguments.option("--unit", wanted, "Which of several units of Patroni on this host", "NAME")
+      .option("--timeout", timeout, "How long to wait for the turn, and again for the cluster (default 15min)",
+              "DURATION");
+  arguments.parse(std::move(words));
+  const model::Milliseconds patience = duration_of(arguments, "--timeout", timeout, 15min);
+  const PatroniUnit unit = enter_unit(context, wanted);
+  Remarks remarks;
+  if (to == Software::kPatroni)
+    remarks = review_for_patroni(context, unit);
+  else if (unit.runs == PatroniUnit::Runs::kMatriarch)
+    context.load(unit.source);
+  else
+    remarks = review_for_matriarch(context, unit).first;
+  print_remarks(context, remarks, to == Software::kPatroni ? Remark::Weight::kNote : Remark::Weight::kObstacle);
+  if (const auto first = std::ranges::find(remarks, Remark::Weight::kObstacle, &Remark::weight); first != remarks.end())
+    throw Failure{"nothing was changed: " + first->text};
+  Tally tally(context);
+  return tally.carry_out(context.cluster_name(std::nullopt), [&] {
+    Migration(context, tally, unit, to, patience).run();
+    return 0;
+  });
+}
+
+boost::json::object check_json(Context& context, const PatroniUnit& unit, const Remarks& remarks,
+                               const std::vector<std::string>& plan) {
+  boost::json::object document = context.begin_document("migration", context.settings().scope);
+  document.insert({{"ok", !has_obstacle(remarks)}, {"unit", unit.name}, {"file", or_null(unit.source.path)}});
+  auto& listed = document["remarks"].emplace_array();
+  for (const auto& [topic, weight, text] : remarks) {
+    const char* kind = weight == Remark::Weight::kObstacle ? "obstacle"
+                       : weight == Remark::Weight::kNote   ? "note"
+                                                           : "fact";
+    listed.push_back({{"topic", topic}, {"kind", kind}, {"text", text}});
+  }
+  document["plan"] = boost::json::array(plan.begin(), plan.end());
+  return document;
+}
+
+}  // namespace
+
+int run_migrate_check(Context& context, Words words) {
+  std::optional<std::string> wanted;
+  Arguments arguments(context, "",
+                      "Check this host's running Patroni, and print the plan. Exit code: 0 it can move, 1 not");
+  arguments.option("--unit", wanted, "Which of several units of Patroni on this host", "NAME");
+  arguments.parse(std::move(words));
+  const PatroniUnit unit = enter_unit(context, wanted);
+  auto [remarks, facts] = review_for_matriarch(context, unit);
+  if (std::string why = facts && facts->store_answered() ? checks::why_not_settled(*facts) : ""; !why.empty())
+    remarks.push_back({"cluster", Remark::Weight::kObstacle, std::move(why)});
+  const auto plan =
+      has_obstacle(remarks) ? std::vector<std::string>() : checks::left_to_move(*facts, Software::kMatriarch);
+  if (context.answers_in_json())
+    context.print_json(check_json(context, unit, remarks, plan));
+  else
+    print_remarks(context, remarks, Remark::Weight::kFact);
+  if (has_obstacle(remarks)) {
+    fmt::print(context.out(), "\nMend what is marked STOP, and check again.\n");
+    return 1;
+  }
+  fmt::print(context.out(), "\n{}\n",
+             plan.empty()
+                 ? "Every member runs Matriarch. See what the cluster can have now: matriarch doctor"
+                 : "The plan: `matriarch migrate move` on each of these hosts. `matriarch migrate back` undoes it.");
+  int number = 0;
+  for (const std::string& name : plan)
+    fmt::print(context.out(), "  {}. {}: {}\n", ++number, name, what_happens_to(*facts, name));
+  return 0;
+}
+
+int run_migrate_move(Context& context, Words words) {
+  return migrate_to(Software::kMatriarch, context, std::move(words));
+}
+
+int run_migrate_back(Context& context, Words words) {
+  return migrate_to(Software::kPatroni, context, std::move(words));
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,144 @@
+#include "ctl/migration/review.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "settings/effective.hpp"
+#include "settings/reader.hpp"
+#include "settings/support.hpp"
+#include "settings/timing.hpp"
+#include "setup/noted_programs.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+using Weight = Remark::Weight;
+using setup::PatroniUnit;
+
+settings::Effective effective_of(const settings::Loaded& loaded, const checks::Facts& facts) {
+  settings::DynamicSources dynamic;
+  if (facts.cluster.config) dynamic.store = facts.cluster.config->document;
+  return settings::make_settings(loaded, dynamic, {.neighbours = model::Neighbours::kPatroni});
+}
+
+void add_complaints(const settings::Complaints& complaints, Remarks& remarks) {
+  for (const auto& complaint : complaints) {
+    const bool is_error = complaint.severity == settings::Severity::kError;
+    remarks.push_back({"file", is_error ? Weight::kObstacle : Weight::kNote, settings::to_sentence(complaint)});
+  }
+}
+
+// The notes of docs/compatibility.md, for the keys that this site has. Those about a boolean are about its spelling.
+void add_differing_keys(const boost::json::object& tree, const std::string& parent, Remarks& remarks) {
+  for (const auto& entry : tree) {
+    const std::string path = parent + std::string(entry.key());
+    const settings::Key* key = settings::find_key(settings::local_keys(), path);
+    if (key == nullptr && entry.value().is_object() && path != "bootstrap")
+      add_differing_keys(entry.value().get_object(), path + ".", remarks);
+    else if (key != nullptr && key->more.support == settings::Support::kDiffers && !entry.value().is_bool())
+      remarks.push_back({"differs", Weight::kNote, fmt::format("{}: {}", path, key->more.note)});
+  }
+}
+
+void add_differences(const model::Settings& settings, Remarks& remarks) {
+  const auto note = [&](std::string text) { remarks.push_back({"differs", Weight::kNote, std::move(text)}); };
+  const auto& parameters = settings.postgresql.parameters;
+  if (const auto mode = parameters.find("archive_mode"); mode != parameters.end() && mode->second != "off")
+    note("a slot matriarch_archive keeps the WAL that is not archived yet");
+  if (settings.postgresql.recovery_conf.contains("restore_command"))
+    note("restore_command is wrapped, so that a failover need not wait for it");
+  if (settings.dynamic.synchronous()) note("ALTER SYSTEM SET synchronous_standby_names is undone");
+  note(
+      "the agent's sessions are called 'Matriarch ...', and its log has other lines: see to alerts that filter by "
+      "them");
+}
+
+Remark version_of(const checks::MemberFacts& member) {
+  if (member.live.is_matriarch) return {"version", Weight::kFact, "this host runs Matriarch"};
+  const std::string& version = member.stored.version;
+  if (std::atoi(version.c_str()) >= 3) return {"version", Weight::kFact, "Patroni " + version};
+  return {"version", Weight::kNote, fmt::format("Patroni {}: only 3.0 and later were tried beside Matriarch", version)};
+}
+
+}  // namespace
+
+Remarks review_unit(const PatroniUnit& unit) {
+  Remarks remarks{{"unit", Weight::kFact, fmt::format("{}, as {}", unit.name, unit.user.empty() ? "root" : unit.user)}};
+  const auto obstacle = [&](const char* topic, std::string text) {
+    remarks.push_back({topic, Weight::kObstacle, std::move(text)});
+  };
+  if (!unit.is_enabled) remarks.push_back({"unit", Weight::kNote, "it is not enabled, and does not start at a boot"});
+  if (unit.user.empty()) obstacle("unit", "Matriarch does not run as root: give the unit a User=");
+  if (unit.runs == PatroniUnit::Runs::kNothing) obstacle("unit", "it does not run: systemctl start " + unit.name);
+  if (!unit.starts_patroni_directly() || unit.runs == PatroniUnit::Runs::kOther)
+    obstacle("unit", fmt::format("it starts {}, and what that does beside starting Patroni is not known: "
+                                 "see docs/migrating-by-hand.md",
+                                 unit.program));
+  if (remarks.back().weight == Weight::kObstacle) return remarks;
+
+  const settings::Loaded loaded = settings::load(unit.source);
+  remarks.push_back({"file", Weight::kFact, unit.source.path.empty() ? "none" : unit.source.path});
+  if (!loaded.consumed.empty())
+    remarks.push_back({"variables", Weight::kFact, fmt::format("{}", fmt::join(loaded.consumed, ", "))});
+  add_complaints(loaded.complaints, remarks);
+  if (loaded.raw.contains("raft") && unit.runs == PatroniUnit::Runs::kPatroni)
+    obstacle("file", "Matriarch cannot join Patroni's Raft: take the cluster to etcd first");
+  return remarks;
+}
+
+Remarks review_move(Context& context, const PatroniUnit& unit, const checks::Facts& facts) {
+  const std::string& name = context.settings().name.text;
+  if (!facts.store_answered())
+    return {{"cluster", Weight::kObstacle, "its store cannot be read: " + facts.store_error}};
+  const checks::MemberFacts* own = facts.find(name);
+  if (own == nullptr)
+    return {{"cluster", Weight::kObstacle, fmt::format("{} has no member {}", facts.cluster_name, name)}};
+
+  const settings::Loaded loaded = settings::load(unit.source);
+  const settings::Effective effective = effective_of(loaded, facts);
+  Remarks remarks{version_of(*own)};
+  add_complaints(effective.complaints, remarks);
+  add_complaints(effective.rejected, remarks);
+  if (!effective.usable()) return remarks;
+  for (Remark& remark :
+       context.local_servers().try_start(effective.settings, facts.cluster, unit.user, unit.source.environment))
+    remarks.push_back(std::move(remark));
+  if (own->live.pending_restart)
+    remarks.push_back({"differs", Weight::kNote, "settings that wait for a restart come into force with the move"});
+  add_differing_keys(loaded.raw, "", remarks);
+  add_differing_keys(settings::mapping_at(facts.configuration(), "postgresql"), "postgresql.", remarks);
+  add_differences(effective.settings, remarks);
+  return remarks;
+}
+
+Remarks review_way_back(const PatroniUnit& unit, const checks::Facts& facts) {
+  Remarks remarks;
+  const auto add = [&](bool holds, Weight weight, std::string text) {
+    if (holds) remarks.push_back({"back", weight, std::move(text)});
+  };
+  std::error_code is_missing;
+  const auto program = std::filesystem::canonical(unit.program, is_missing);
+  add(bool(is_missing), Weight::kObstacle, unit.program + " is gone: install Patroni again");
+  add(program.filename() == "matriarch", Weight::kObstacle,
+      unit.program + " is Matriarch: remove the package matriarch-patroni-names");
+
+  const settings::Loaded loaded = settings::load(unit.source);
+  const model::Settings node = effective_of(loaded, facts).settings;
+  add(loaded.raw.contains("embedded") || !loaded.other.empty(), Weight::kObstacle,
+      "Patroni cannot use the embedded store, or two stores: see `matriarch store move --help`");
+  add(!node.vip.address.empty(), Weight::kObstacle, "Patroni would not set the address of matriarch.vip");
+  add(!node.restapi.users.empty() && node.restapi.username.empty(), Weight::kObstacle,
+      "Patroni does not know matriarch.users, and would let everybody in: set restapi.authentication");
+  add(setup::noted_programs(node.postgresql.data_dir, loaded.raw).has_value(), Weight::kObstacle,
+      "postgresql.bin_dir still names the programs from before the major upgrade");
+  const auto times = settings::read_timing(facts.configuration(), settings::TimingLimits::kPatroni);
+  add(!times || !times->warnings.empty(), Weight::kObstacle,
+      "the times are too short for Patroni: matriarch edit-config -s ttl=30 -s loop_wait=10 -s retry_timeout=10");
+  add(node.dynamic.takeover, Weight::kNote, "there is no take-over while a member runs Patroni");
+  add(node.dynamic.protect_commits, Weight::kNote, "Patroni does not load the library of matriarch.protect_commits");
+  add(!node.dynamic.backup.stanza.empty(), Weight::kNote, "no backup is taken while Patroni leads: schedule your own");
+  return remarks;
+}
+
+}  // namespace matriarch::ctl

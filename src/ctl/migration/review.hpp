@@ -1,0 +1,20 @@
+// What stands in the way of running this host with the other program, and what would be different then.
+#pragma once
+
+#include "checks/facts.hpp"
+#include "ctl/context.hpp"
+#include "ctl/migration/remark.hpp"
+#include "setup/patroni_unit.hpp"
+
+namespace matriarch::ctl {
+
+// Without the cluster. After an obstacle here, its store may not be readable.
+Remarks review_unit(const setup::PatroniUnit& unit);
+
+// For the move to Matriarch. REQUIRES: the context has the unit's configuration.
+Remarks review_move(Context& context, const setup::PatroniUnit& unit, const checks::Facts& facts);
+
+// For the way back. The store need not have answered.
+Remarks review_way_back(const setup::PatroniUnit& unit, const checks::Facts& facts);
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,179 @@
+#include "setup/patroni_unit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+
+#include "model/json_text.hpp"
+#include "setup/machine.hpp"
+#include "setup/sorted_entries.hpp"
+#include "setup/unit_properties.hpp"
+#include "system/file.hpp"
+#include "system/proc.hpp"
+
+namespace matriarch::setup {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The last one counts, and `systemctl edit` writes override.conf.
+constexpr const char* kMigrationDropIn = "zz-matriarch.conf";
+constexpr std::string_view kOriginMark = "# Before: ";
+
+// packaging/matriarch.service has the reasons. These hold while either program stops.
+constexpr std::string_view kForStopping = R"([Service]
+KillMode=process
+Delegate=yes
+TimeoutSec=900
+RuntimeDirectory=matriarch
+RuntimeDirectoryPreserve=yes
+)";
+constexpr std::string_view kForRunning = R"(Type=notify
+NotifyAccess=all
+ExecReload=
+ExecReload=/bin/kill -HUP $MAINPID
+OOMPolicy=continue
+OOMScoreAdjust=-900
+Environment=PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj PG_OOM_ADJUST_VALUE=0
+Restart=always
+RestartSec=1
+RestartPreventExitStatus=79
+AmbientCapabilities=CAP_SYS_NICE CAP_IPC_LOCK
+LimitMEMLOCK=infinity
+
+[Unit]
+StartLimitIntervalSec=0
+)";
+
+bool is_named(const std::string& program, std::string_view beginning) {
+  return fs::path(program).filename().native().starts_with(beginning);
+}
+
+std::vector<std::string> arguments_of(const std::string& pid) {
+  return system::process_arguments(std::atoi(pid.c_str())).value_or(std::vector<std::string>());
+}
+
+settings::Environment environment_of(const std::string& pid) {
+  settings::Environment environment;
+  std::istringstream entries(system::read_file(fmt::format("/proc/{}/environ", pid), 4U << 20U).value_or(""));
+  for (std::string entry; std::getline(entries, entry, '\0');) {
+    if (const auto sign = entry.find('='); sign != std::string::npos)
+      environment[entry.substr(0, sign)] = entry.substr(sign + 1);
+  }
+  return environment;
+}
+
+std::string heading_of(const PatroniUnit& unit) {
+  return fmt::format("# By `matriarch migrate move`. `matriarch migrate back` removes it.\n{}{}\n", kOriginMark,
+                     model::write_json(boost::json::object{{"program", unit.program}, {"file", unit.source.path}}));
+}
+
+void read_drop_in(PatroniUnit& unit) {
+  std::istringstream lines(system::read_file(unit.drop_in(), 64U << 10U).value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    const auto origin =
+        line.starts_with(kOriginMark) ? model::read_json(line.substr(kOriginMark.size())) : std::nullopt;
+    if (!origin || !origin->is_object()) continue;
+    unit.has_drop_in = true;
+    unit.program = model::text_at(origin->get_object(), "program");
+    unit.source.path = model::text_at(origin->get_object(), "file");
+  }
+}
+
+PatroniUnit patroni_unit_of(UnitProperties properties) {
+  const std::string pid = properties["MainPID"];
+  PatroniUnit unit{.name = properties["Id"],
+                   .user = properties["User"] == "root" ? "" : properties["User"],
+                   .is_enabled = properties["UnitFileState"].starts_with("enabled"),
+                   .program = program_in(properties["ExecStart"])};
+  read_drop_in(unit);
+  const std::vector<std::string> arguments = arguments_of(pid);
+  if (arguments.empty()) return unit;
+  unit.source.environment = environment_of(pid);
+  unit.directory = system::process_directory(std::atoi(pid.c_str())).value_or("/");
+  const auto file = patroni_file_in(arguments);
+  using Runs = PatroniUnit::Runs;
+  unit.runs = is_named(arguments.front(), "matriarch") ? Runs::kMatriarch : file ? Runs::kPatroni : Runs::kOther;
+  if (file) unit.source.path = file->empty() ? "" : (fs::path(unit.directory) / *file).string();
+  return unit;
+}
+
+Result<void> restart_with(const PatroniUnit& unit, const std::string& drop_in) {
+  return write_for_system(unit.drop_in(), drop_in)
+      .and_then([] {
+        return run({"systemctl", "daemon-reload"});
+      })
+      .and_then([&] {
+        return run({"systemctl", "restart", "--", unit.name});
+      });
+}
+
+}  // namespace
+
+std::string PatroniUnit::drop_in() const {
+  return fmt::format("{}/{}.d/{}", kOwnUnits, name, kMigrationDropIn);
+}
+
+bool PatroniUnit::starts_patroni_directly() const {
+  return fs::path(program).filename() == "patroni" || is_named(program, "python");
+}
+
+// `patroni FILE`, `python3 /opt/venv/bin/patroni FILE`, `python3 -u -m patroni FILE`, `python3 patroni.py FILE`
+std::optional<std::string> patroni_file_in(const std::vector<std::string>& arguments) {
+  const auto is_operand = [](const std::string& word) { return !word.empty() && !word.starts_with('-'); };
+  auto program = arguments.begin();
+  if (program != arguments.end() && is_named(*program, "python"))
+    program = std::find_if(program + 1, arguments.end(), is_operand);
+  if (program == arguments.end()) return std::nullopt;
+  if (const fs::path name = fs::path(*program).filename(); name != "patroni" && name != "patroni.py")
+    return std::nullopt;
+  const auto file = std::find_if(program + 1, arguments.end(), is_operand);
+  return file == arguments.end() ? "" : *file;
+}
+
+Result<std::vector<PatroniUnit>> patroni_units() {
+  auto loaded = properties_of("*.service", "Id,MainPID");
+  if (!loaded) return tl::unexpected(loaded.error());
+  std::set<std::string> names;
+  for (auto& unit : *loaded) {
+    const std::vector<std::string> arguments = arguments_of(unit["MainPID"]);
+    const bool bears_name = unit["Id"] == "patroni.service" || unit["Id"].starts_with("patroni@");
+    if (patroni_file_in(arguments) || (bears_name && !arguments.empty())) names.insert(unit["Id"]);
+  }
+  for (const auto& directory : sorted_entries(kOwnUnits)) {
+    if (system::exists(directory / kMigrationDropIn)) names.insert(directory.stem());
+  }
+  std::vector<PatroniUnit> units;
+  for (const std::string& name : names) {
+    const auto shown = properties_of(name, "Id,MainPID,User,UnitFileState,ExecStart");
+    if (!shown) return tl::unexpected(shown.error());
+    for (const auto& properties : *shown) units.push_back(patroni_unit_of(properties));
+  }
+  return units;
+}
+
+std::string drop_in_text(const PatroniUnit& unit, const std::string& command) {
+  return fmt::format("{}{}ExecStart=\nExecStart={}\n{}", heading_of(unit), kForStopping, command, kForRunning);
+}
+
+Result<void> switch_to_matriarch(const PatroniUnit& unit, const std::string& command) {
+  return restart_with(unit, drop_in_text(unit, command));
+}
+
+Result<void> switch_to_patroni(const PatroniUnit& unit) {
+  return restart_with(unit, heading_of(unit) + std::string(kForStopping)).and_then([&] {
+    return remove_drop_in(unit);
+  });
+}
+
+Result<void> remove_drop_in(const PatroniUnit& unit) {
+  if (const auto removed = system::remove_tree(unit.drop_in()); !removed)
+    return tl::unexpected(removed.error().message());
+  std::error_code has_others;
+  fs::remove(fs::path(unit.drop_in()).parent_path(), has_others);
+  return run({"systemctl", "daemon-reload"});
+}
+
+}  // namespace matriarch::setup

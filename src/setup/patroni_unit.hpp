@@ -1,0 +1,44 @@
+// The systemd unit that runs Patroni on this host. One drop-in makes it run Matriarch instead, so its name, user,
+// environment and dependencies stay, and the two programs can never run side by side.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "settings/local.hpp"
+#include "setup/certificates.hpp"
+
+namespace matriarch::setup {
+
+struct PatroniUnit {
+  enum class Runs { kNothing, kPatroni, kMatriarch, kOther };
+
+  std::string name;  // patroni@15-main.service
+  std::string user;  // empty: root
+  Runs runs = Runs::kNothing;
+  bool has_drop_in = false;
+  bool is_enabled = false;
+  std::string program;           // that the unit starts without the drop-in
+  settings::LocalSource source;  // the environment is that of its process, which only root can read
+  std::string directory;         // of that process
+
+  std::string drop_in() const;
+  // Patroni itself, or Python with it. What a wrapper does besides would be lost.
+  bool starts_patroni_directly() const;
+};
+
+// Those that run Patroni or bear its name, and those that have the drop-in. None without systemd.
+Result<std::vector<PatroniUnit>> patroni_units();
+
+// The configuration file in the command line of a process; nothing if that is not Patroni, empty if it has no file.
+std::optional<std::string> patroni_file_in(const std::vector<std::string>& arguments);
+
+// `command` is the value of ExecStart.
+std::string drop_in_text(const PatroniUnit& unit, const std::string& command);
+
+// Each restarts the unit by one job of systemd, which goes on if the caller is interrupted.
+Result<void> switch_to_matriarch(const PatroniUnit& unit, const std::string& command);
+Result<void> switch_to_patroni(const PatroniUnit& unit);
+Result<void> remove_drop_in(const PatroniUnit& unit);
+
+}  // namespace matriarch::setup

@@ -1,0 +1,199 @@
+"""docs/migrating-from-patroni.md under load: Debian's Patroni with its stock file, in and back."""
+import json
+import subprocess
+import time
+
+import pytest
+from base_system import download
+from manual import blocks, until
+from routers import LOGIN
+from writers import Writer
+
+(_, CHECK, MOVE), (BACK,) = blocks("docs/migrating-from-patroni.md", "# Migrating", "\n## ")
+FILE = "/etc/patroni/15-main.yml"
+PATRONICTL = f"patronictl -c {FILE}"
+ETCD = "http://10.0.0.20:2379"
+# As pip's users write it: another name, Python by its path, a file relative to the directory, and a password in the environment.
+OWN_UNIT = """[Service]
+User=postgres
+WorkingDirectory=/etc/patroni
+Environment=PATRONI_REPLICATION_PASSWORD=rep-pass
+ExecStart=/usr/bin/python3 /usr/bin/patroni own.yml
+KillMode=process
+[Install]
+WantedBy=multi-user.target
+"""
+UNITS = {"db1": "patroni@15-main", "db2": "patroni", "db3": "database"}
+
+
+class DebianSite:
+    def __init__(self, site):
+        download(site.layers[-1], "patroni, python3-etcd, etcd-server")
+        self.app, *self.hosts = site.begin("app", *UNITS)
+        self.app.write("/etc/default/etcd", f"ETCD_LISTEN_CLIENT_URLS={ETCD}\nETCD_ADVERTISE_CLIENT_URLS={ETCD}\n")
+        self.app.type("pg_dropcluster --stop 15 main; apt-get install -qq --no-install-recommends -o Dpkg::Options::=--force-confold etcd-server", quiet=True)
+        for host in self.hosts:
+            host.type("pg_dropcluster --stop 15 main; apt-get install -qq --no-install-recommends patroni python3-etcd", quiet=True)
+            host.write("/etc/patroni/dcs.yml", "etcd3:\n  host: 10.0.0.20:2379\n")
+            host.type("ip route add default via 10.0.0.254 && pg_createconfig_patroni 15 main")
+        _, second, third = self.hosts
+        second.type(f"ln -s {FILE} /etc/patroni/config.yml")
+        third.type(f"sed '/rep-pass/d' {FILE} > /etc/patroni/own.yml")
+        third.write("/etc/systemd/system/database.service", OWN_UNIT)
+        for host in self.hosts:
+            host.type(f"systemctl enable --now {UNITS[host.name]}")
+            until(lambda: host.ask("SELECT 1", may_fail=True, quiet=True), 90, f"{host.name} runs")
+        primary = self.primary()
+        # The line that the stock file offers for applications; and without a synchronous mode nothing is promised.
+        primary.ask("CREATE ROLE app LOGIN PASSWORD 'secret'")
+        self.hosts[0].type(f"{PATRONICTL} show-config | sed 's/^  pg_hba:/&\\n  - host all all 10.0.0.0\\/24 md5/' > /root/config"
+                           f" && {PATRONICTL} edit-config --force --replace /root/config && {PATRONICTL} edit-config --force -s synchronous_mode=true")
+        self.hosts[0].type("matriarch wait --for primary --for streaming=all --for sync --timeout 90s")
+
+    def primary(self):
+        [primary] = [host for host in self.hosts if host.ask("SELECT pg_is_in_recovery()", quiet=True) == "f"]
+        return primary
+
+    def standbys(self):
+        primary = self.primary()
+        return [host for host in self.hosts if host is not primary]
+
+    def timeline(self):
+        return int(self.primary().ask("SELECT pg_walfile_name(pg_current_wal_lsn())")[:8], 16)
+
+    def programs(self):
+        return [host.type(f"basename $(readlink /proc/$(systemctl show -P MainPID {UNITS[host.name]})/exe)").startswith("matriarch") and "matriarch" or "patroni"
+                for host in self.hosts]
+
+    def all_at_once(self, command):
+        running = [subprocess.Popen(host.shell(command), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for host in self.hosts]
+        said = [one.communicate(timeout=400)[0] for one in running]
+        print(*said, sep="\n")
+        assert [one.returncode for one in running] == [0, 0, 0], said
+
+    def reinit(self, standby):
+        """By Patroni's tool, and judged by the files."""
+        mark = "/var/lib/postgresql/15/main/from-before"
+        standby.type(f"runuser -u postgres touch {mark} && {PATRONICTL} reinit 15-main {standby.name} --force")
+        until(lambda: not (standby.root / mark[1:]).exists(), 60, "the old directory is gone")
+        until(lambda: standby.ask("SELECT status FROM pg_stat_wal_receiver", may_fail=True, quiet=True) == "streaming", 90, "it streams again")
+        standby.type("matriarch wait --for streaming=all --for sync --timeout 90s")
+
+
+@pytest.fixture(scope="module")
+def cluster(site):
+    return DebianSite(site)
+
+
+@pytest.fixture(scope="module")
+def writer(cluster):
+    writer = Writer(cluster.app, "direct", [f"host={host.name} {LOGIN}" for host in cluster.hosts])
+    writer.start(cluster.primary())
+    until(lambda: writer.writes_since(0), 40, "it writes")
+    return writer
+
+
+def document(host, command):
+    return json.loads(host.type(f"{command} --json", may_fail=True))
+
+
+def state(cluster):
+    return [host.type(f"ls -R /etc/systemd/system; head -1 /var/lib/postgresql/15/main/postmaster.pid; {PATRONICTL} show-config", quiet=True) for host in cluster.hosts]
+
+
+def test_the_check_passes_and_changes_nothing(cluster, writer):
+    before = state(cluster)
+    for host in cluster.hosts:
+        said = host.type(CHECK)
+        assert UNITS[host.name] in said and "Patroni 3.0.2" in said and "pg_clonecluster_patroni comes with Patroni" in said and "rep-pass" not in said
+        assert document(host, CHECK)["plan"][-1] == cluster.primary().name
+        assert document(host, f"{MOVE} --dry-run")["changed"] is False and document(host, BACK)["changed"] is False
+    assert "PATRONI_REPLICATION_PASSWORD" in said
+    cluster.hosts[0].type(f"runuser -u postgres -- matriarch --validate-config -i {FILE}")
+    assert state(cluster) == before
+
+
+def test_what_would_keep_a_standby_from_coming_back_stops_the_move(cluster):
+    standby, before = cluster.hosts[1], state(cluster)
+    good = standby.read(FILE)
+    for change, named in [(("rep-pass", "wrong"), "to stream"), (("15/bin", "15/gone"), "bin_dir"), (("(?m)^restapi:", "citus: {group: 0}\nrestapi:"), "citus")]:
+        standby.change(FILE, change)
+        assert [remark for remark in document(standby, CHECK)["remarks"] if remark["kind"] == "obstacle" and named in remark["text"]]
+        assert named in document(standby, MOVE)["error"]
+        standby.write(FILE, good)
+    assert "the primary goes last" in document(cluster.primary(), f"{MOVE} --timeout 2s")["error"]
+    assert state(cluster) == before
+
+
+def test_a_matriarch_that_does_not_start_leaves_patroni_running(cluster):
+    standby = cluster.hosts[1]
+    standby.type("chmod o-x /usr/bin/matriarch-guardian")
+    assert "runs Patroni again" in document(standby, MOVE)["error"]
+    standby.type("chmod o+x /usr/bin/matriarch-guardian")
+    assert cluster.programs() == ["patroni"] * 3 and "migration" not in standby.type(f"{PATRONICTL} show-config")
+
+
+def test_in_host_by_host(cluster, writer, record_property):
+    timeline, began = cluster.timeline(), time.time()
+    first, second = cluster.standbys()
+    cluster.reinit(first)
+    first.type(MOVE)
+    assert cluster.programs().count("matriarch") == 1 and document(first, MOVE)["changed"] is False
+    cluster.reinit(first)
+    cluster.reinit(second)
+    second.type(MOVE)
+    former = cluster.primary()
+    former.type(MOVE)
+    assert cluster.programs() == ["matriarch"] * 3 and cluster.timeline() == timeline + 1
+    cluster.reinit(former)
+    record_property("moving in, longest time between two commits", f"{writer.longest_stop_since(began):.1f} s")
+
+
+def test_a_moved_host_boots_and_keeps_its_replica_method_under_our_names(cluster):
+    standby = cluster.hosts[0]
+    standby.type("dpkg -i /src/build/packages/matriarch-patroni-names_*.deb")
+    standby.cut_power()
+    standby.site.boot([standby])
+    standby.type("sleep 5; matriarch wait --for streaming=all --for sync --timeout 90s")
+    cluster.reinit(standby)
+    assert "matriarch-patroni-names" in document(standby, BACK)["error"]
+    standby.type("dpkg -r matriarch-patroni-names && patroni --version | grep -x 'patroni 3.0.2'")
+
+
+def test_doctor_offers_what_the_site_can_have_now(cluster):
+    host = cluster.hosts[2]
+    offers = {offer["name"]: offer["command"] for offer in document(host, "matriarch doctor")["offers"]}
+    assert list(offers) == ["takeover", "protected_commits", "embedded_store", "backups"]
+    host.type(offers["takeover"], "y\n")
+    host.type("matriarch wait --for protected --timeout 60s")
+    assert "takeover" not in [offer["name"] for offer in document(host, "matriarch doctor")["offers"]]
+    host.type("matriarch edit-config --force -s ttl=5 -s loop_wait=1 -s retry_timeout=2")
+    refusal = document(host, BACK)["error"]
+    host.type(refusal[refusal.index("matriarch edit-config"):] + " --force")
+
+
+def test_back_all_at_once(cluster, writer, record_property):
+    timeline, began = cluster.timeline(), time.time()
+    cluster.all_at_once(BACK)
+    assert cluster.programs() == ["patroni"] * 3 and cluster.timeline() == timeline + 1
+    assert not any(host.type("ls /etc/systemd/system/*/zz-*", may_fail=True) for host in cluster.hosts)
+    cluster.reinit(cluster.standbys()[0])
+    record_property("going back, longest time between two commits", f"{writer.longest_stop_since(began):.1f} s")
+
+
+def test_in_a_pause_no_server_is_restarted(cluster, writer):
+    def started():
+        return [host.ask("SELECT pg_postmaster_start_time(), pg_is_in_recovery()") for host in cluster.hosts]
+    before = started()
+    cluster.hosts[0].type("matriarch pause --wait")
+    for command, program in (MOVE, "matriarch"), (BACK, "patroni"):
+        cluster.all_at_once(command)
+        assert cluster.programs() == [program] * 3 and started() == before
+    cluster.hosts[0].type("matriarch resume --wait")
+
+
+def test_no_confirmed_commit_was_lost(cluster, writer, record_property):
+    until(lambda: writer.writes_since(time.time() - 5), 30, "it still writes")
+    writer.stop()
+    writer.check(cluster.primary())
+    record_property("confirmed commits", len(writer.confirmed()))
