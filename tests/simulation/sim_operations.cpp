@@ -8,6 +8,7 @@
 #include "operations/driver/held_key.hpp"
 #include "simulation/sim_node.hpp"
 #include "simulation/sim_process.hpp"
+#include "store/sightings.hpp"
 
 namespace matriarch::simulation {
 
@@ -74,6 +75,21 @@ operations::Driver::Tables tables_in(Stage& stage) {
   };
 }
 
+// As store::Registrar does. Without the roster a restore would begin although a member is away with its old data.
+asio::awaitable<void> keep_roster(AgentProcess& process) {
+  store::Sightings sightings;
+  while (co_await process.clock.sleep_until(process.clock.now() + Milliseconds(2'000))) {
+    const auto cluster = process.store.view();
+    if (!cluster || !process.store.connected()) {
+      sightings.interrupt();
+      continue;
+    }
+    sightings.note(*cluster, process.clock.wall_now(), process.settings->dynamic.timing.ttl, Milliseconds(0));
+    auto next = sightings.next_roster(*cluster, process.clock.wall_now());
+    if (next) (void)co_await process.store.write_roster(std::move(*next), Milliseconds(5'000));  // or the next time
+  }
+}
+
 // GET /patroni, as far as the tables read it.
 json::object state_of(const SimInstance& server) {
   json::object state{{"patroni", json::object()}, {"state", server.accepts_connections() ? "running" : "stopped"}};
@@ -119,6 +135,7 @@ void SimMember::begin() {
   });
   asio::co_spawn(executor, of_cluster_.run(), agent::EndsTheAgent{});
   asio::co_spawn(executor, of_backups_.run(), agent::EndsTheAgent{});
+  asio::co_spawn(executor, keep_roster(process), agent::EndsTheAgent{});
   if (!is_held_) return;
   // One thread does for both: a crash destroys them one after the other.
   const operations::HeldMember member{process.store, process.held_leases, executor, process.clock, process.settings};
