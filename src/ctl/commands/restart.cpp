@@ -49,7 +49,7 @@ struct RestartOptions {
 
 std::optional<model::WrittenTime> restart_time(Context& context, const RestartOptions& options) {
   std::string text = options.scheduled.value_or("");
-  if (!options.scheduled && !options.force) {
+  if (!options.scheduled && !options.force && !context.is_dry_run()) {
     text = context.prompt().text(fmt::format("When should the restart take place (e.g. {}) ", example_time(context.wall_now())), "now");
   }
   const auto time = parse_schedule(text, context.wall_now());
@@ -150,7 +150,7 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
   json::object body;
   if (options.pending) body["restart_pending"] = true;
   std::string version = options.version.value_or("");
-  if (!options.version && !options.force) version = context.prompt().text("Restart if the PostgreSQL version is less than provided (e.g. 9.5.2) ", "");
+  if (!options.version && !options.force && !tally.is_dry_run()) version = context.prompt().text("Restart if the PostgreSQL version is less than provided (e.g. 9.5.2) ", "");
   if (!version.empty()) {
     check_version(version);
     body["postgres_version"] = version;
