@@ -206,6 +206,21 @@ Result<void> write_backup_file(const settings::Environment& environment, const B
       fmt::format("{0} cannot be written. It must belong to PostgreSQL's user: chown postgres: {0}", file.path));
 }
 
+namespace {
+
+// Debian's stock file leaves `parameters:` empty. That is nobody's choice, and must not wipe a default.
+void erase_nulls_over(const json::object& defaults, json::object& chosen) {
+  for (const auto& entry : defaults) {
+    json::value* value = chosen.if_contains(entry.key());
+    if (value != nullptr && value->is_null())
+      chosen.erase(entry.key());
+    else if (value != nullptr && value->is_object() && entry.value().is_object())
+      erase_nulls_over(entry.value().get_object(), value->get_object());
+  }
+}
+
+}  // namespace
+
 json::object with_backups(const json::object& dynamic, const std::string& stanza, const json::object& schedule) {
   const json::object method{{"command", "matriarch standby-from-backup"}, {"stanza", stanza}, {"keep_data", true}};
   const json::object parameters{{"archive_timeout", 60},
@@ -216,7 +231,9 @@ json::object with_backups(const json::object& dynamic, const std::string& stanza
                                                {"create_replica_methods", json::array{"from_backup", "basebackup"}},
                                                {"from_backup", method}}},
                    {"matriarch", json::object{{"backup", schedule}}}};
-  model::merge_patch(all, dynamic, model::NestedNulls::kKeep);
+  json::object chosen = dynamic;
+  erase_nulls_over(all, chosen);
+  model::merge_patch(all, chosen, model::NestedNulls::kKeep);
   model::merge_patch(all, {{"postgresql", json::object{{"parameters", json::object{{"archive_mode", "on"}}}}},
                            {"matriarch", json::object{{"backup", json::object{{"stanza", stanza}}}}}});
   return all;
