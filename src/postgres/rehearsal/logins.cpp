@@ -31,6 +31,11 @@ std::string step_to_mend(const FailedLogin& login) {
         "for {})",
         login.user);
   }
+  if (error.what.find("no password supplied") != std::string::npos) {
+    return fmt::format(
+        "give {} a password in the database and in postgresql.authentication.{} of each node, then reload", login.user,
+        login.section);
+  }
   if (error.sqlstate == kWrongPassword) {
     return fmt::format(
         "give {} the same password in the database and in postgresql.authentication.{} of each node, then reload       "
