@@ -28,10 +28,10 @@ std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
   if (facts.members.size() >= 3 && !facts.store_members && facts.store_kind != "embedded" &&
       facts.store_kind != "kubernetes")
     offers.push_back({"embedded_store", "no store to run beside the cluster (docs/store-move.md)",
-                      fmt::format("{} store move --to embedded", program)});
+                      fmt::format("{} store move --to embedded", program), true});
   if (dynamic.backup.stanza.empty() && !facts.lacks_records)
     offers.push_back({"backups", "backups on a schedule, and a restore by one command (docs/backups.md)",
-                      fmt::format("{} backup setup --repo PLACE", program)});
+                      fmt::format("{} backup setup --repo PLACE", program), true});
   return offers;
 }
 

@@ -12,6 +12,7 @@ namespace matriarch::checks {
 struct Offer {
   std::string_view name, gives;
   std::string command;
+  bool changes_files = false;  // of the members, which only a guarded API does
 };
 
 // None while a member runs Patroni. What the configuration says no to is not offered.

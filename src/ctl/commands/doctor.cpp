@@ -149,8 +149,12 @@ int run_doctor(Context& context, Words words) {
   if (const std::string borne = silence_borne_by(facts); !borne.empty())
     report += fmt::format("  bears    {}; docs/takeover.md says how to change that\n", borne);
   report += passed_text(judgement);
-  for (const auto& offer : checks::offers_for(facts, context.invocation()))
+  const bool lacks_login = !context.asks_member() && context.settings().ctl.username.empty();
+  for (const auto& offer : checks::offers_for(facts, context.invocation())) {
     report += fmt::format("  offer    {}:\n           {}\n", offer.gives, offer.command);
+    if (offer.changes_files && lacks_login)
+      report += "           first set restapi.authentication in each node's file, and reload\n";
+  }
   if (is_before_start)
     report.replace(0, report.find('\n'),
                    fmt::format("{}  {:<7}  this host alone: Matriarch does not run as {}", facts.cluster_name,
