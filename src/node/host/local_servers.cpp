@@ -1,6 +1,8 @@
 #include "node/host/local_servers.hpp"
 
 #include <fmt/format.h>
+#include <pwd.h>
+#include <unistd.h>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -14,7 +16,6 @@
 #include "postgres/process/libpq_environment.hpp"
 #include "postgres/users.hpp"
 #include "settings/parameters.hpp"
-#include "system/acting_user.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::node {
@@ -26,6 +27,24 @@ using postgres::Outcome;
 constexpr std::chrono::seconds kPatience{30};
 constexpr std::size_t kLongestPidFile = 4096;
 constexpr const char* kUser = "postgres";
+
+// pg_hba's "peer" asks the kernel who connects, which says the effective user.
+class InTheNameOfPostgres {
+ public:
+  InTheNameOfPostgres() {
+    const passwd* user = ::getpwnam(kUser);
+    if (::geteuid() != 0 || user == nullptr) return;
+    is_acting_ = ::setegid(user->pw_gid) == 0 && ::seteuid(user->pw_uid) == 0;
+  }
+  InTheNameOfPostgres(const InTheNameOfPostgres&) = delete;
+  InTheNameOfPostgres& operator=(const InTheNameOfPostgres&) = delete;
+  ~InTheNameOfPostgres() {
+    if (is_acting_ && (::seteuid(0) != 0 || ::setegid(0) != 0)) std::abort();
+  }
+
+ private:
+  bool is_acting_ = false;
+};
 
 template <typename T>
 T wait(boost::asio::awaitable<T> work, T answer) {
@@ -90,7 +109,7 @@ model::Result<std::map<std::string, std::string>, std::string> file_settings(con
 }
 
 model::Result<setup::FormerServer, std::string> describe(const std::string& data_dir) {
-  const system::ActingUser acting(kUser);
+  const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
   if (!conninfo) return tl::unexpected(conninfo.error());
   postgres::Conninfo plain = *conninfo;
@@ -132,7 +151,7 @@ boost::asio::awaitable<Outcome> make_all(postgres::Conninfo conninfo, model::Pos
 }
 
 model::Result<void, std::string> make_users(const std::string& data_dir, const model::PostgresSettings& agents) {
-  const system::ActingUser acting(kUser);
+  const InTheNameOfPostgres postgres;
   const auto conninfo = socket_of(data_dir);
   if (!conninfo) return tl::unexpected(conninfo.error());
   const auto made = wait<Outcome>(make_all(*conninfo, agents), postgres::failure("no answer"));

@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <cstdlib>
+#include <iomanip>
+#include <sstream>
 
-#include "node/host/configuration.hpp"
 #include "node/host/preflight.hpp"
 #include "postgres/connection/statement.hpp"
 #include "postgres/formats/local_address.hpp"
@@ -13,7 +14,7 @@
 #include "postgres/process/libpq_environment.hpp"
 #include "postgres/rehearsal/logins.hpp"
 #include "postgres/source_server.hpp"
-#include "system/acting_user.hpp"
+#include "system/as_user.hpp"
 #include "system/file.hpp"
 #include "system/find_program.hpp"
 
@@ -21,23 +22,6 @@ namespace matriarch::node {
 namespace {
 
 using Weight = ctl::Remark::Weight;
-
-// libpq looks there for its files, and programs are looked for in its PATH.
-class BorrowedEnvironment {
- public:
-  explicit BorrowedEnvironment(const settings::Environment& environment) { become(environment); }
-  BorrowedEnvironment(const BorrowedEnvironment&) = delete;
-  BorrowedEnvironment& operator=(const BorrowedEnvironment&) = delete;
-  ~BorrowedEnvironment() { become(own_); }
-
- private:
-  static void become(const settings::Environment& environment) {
-    ::clearenv();
-    for (const auto& [name, value] : environment) ::setenv(name.c_str(), value.c_str(), 1);
-  }
-
-  settings::Environment own_ = process_environment();
-};
 
 // By what names each.
 std::map<std::string, std::string> commands_of(const model::Settings& settings) {
@@ -86,7 +70,27 @@ ctl::Remark try_login(postgres::Conninfo conninfo, const std::string& where, con
   const std::string login = fmt::format("{} at {}, {}", conninfo["user"], where, purpose);
   const auto result = postgres::run_statement(conninfo, "SHOW server_version", std::nullopt);
   if (result) return {"logins", Weight::kFact, login};
-  return {"logins", if_refused, fmt::format("{}: {}", login, postgres::causes_in(result.error().what))};
+  const std::string cause = postgres::causes_in(result.error().what);
+  const bool lacks_password = cause.find("no password supplied") != std::string::npos;
+  return {"logins", if_refused,
+          fmt::format("{}: {}{}", login, cause, lacks_password ? "; it needs one in postgresql.authentication" : "")};
+}
+
+// Those of the configuration's `slots` have a copy on the standbys, and so have PostgreSQL's own with `failover`.
+void look_for_unkept_slots(const model::Settings& settings, const postgres::Conninfo& conninfo, ctl::Remarks& remarks) {
+  const auto slots =
+      postgres::run_statement(conninfo,
+                              "SELECT slot_name FROM pg_catalog.pg_replication_slots s WHERE slot_type = 'logical' "
+                              "AND NOT temporary AND to_jsonb(s)->>'failover' IS DISTINCT FROM 'true'",
+                              std::nullopt);
+  if (!slots) return;  // the login has been tried, and told of
+  for (const auto& row : slots->rows) {
+    const std::string name = row.at(0).value_or("");
+    if (settings.dynamic.slots.contains(name)) continue;
+    remarks.push_back(
+        {"slots", Weight::kObstacle,
+         fmt::format("the switchover would lose the logical slot {}: move in a pause, or switch over yourself", name)});
+  }
 }
 
 void try_logins(const model::Settings& settings, const model::Cluster& cluster, ctl::Remarks& remarks) {
@@ -115,11 +119,24 @@ void try_logins(const model::Settings& settings, const model::Cluster& cluster, 
 
 ctl::Remarks try_start(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
                        const settings::Environment& environment) {
-  const BorrowedEnvironment borrowed(environment);
-  const system::ActingUser acting(user);
+  const auto told = system::as_user(user, std::chrono::minutes(5), [&] {
+    // libpq looks there for its files, and programs are looked for in its PATH.
+    ::clearenv();
+    for (const auto& [name, value] : environment) ::setenv(name.c_str(), value.c_str(), 1);
+    ctl::Remarks remarks;
+    try_programs(settings, remarks);
+    try_logins(settings, cluster, remarks);
+    std::ostringstream text;
+    for (const auto& remark : remarks)
+      text << remark.topic << ' ' << static_cast<int>(remark.weight) << ' ' << std::quoted(remark.text) << '\n';
+    return text.str();
+  });
+  if (!told) return {{"unit", Weight::kObstacle, told.error()}};
   ctl::Remarks remarks;
-  try_programs(settings, remarks);
-  try_logins(settings, cluster, remarks);
+  std::istringstream text(*told);
+  ctl::Remark remark;
+  for (int weight = 0; text >> remark.topic >> weight >> std::quoted(remark.text); remarks.push_back(remark))
+    remark.weight = static_cast<Weight>(weight);
   return remarks;
 }
 

@@ -5,7 +5,7 @@
 
 namespace matriarch::node {
 
-// Programs and logins. Changes nothing. REQUIRES: no other thread uses the environment.
+// Programs and logins. Changes nothing. REQUIRES: this is root.
 ctl::Remarks try_start(const model::Settings& settings, const model::Cluster& cluster, const std::string& user,
                        const settings::Environment& environment);
 
