@@ -83,7 +83,7 @@ def test_every_command_has_a_document_and_a_dry_run_changes_nothing(cluster, rep
 
 
 def test_a_cluster_gets_the_locale_and_encoding_that_it_is_given(site):
-    [host] = site.begin("alone")
+    [host] = site.begin("db9")
     code, [document] = ask(host, "create --locale C.UTF-8 --encoding LATIN1")
     assert code == 1 and "initdb refuses" in document["error"] and not host.type("ls /etc/matriarch/*.yml", may_fail=True)
     assert has_changed(host, "create --encoding LATIN1")

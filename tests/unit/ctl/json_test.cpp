@@ -119,7 +119,7 @@ TEST_F(Json, NothingIsAsked) {
                            {"edit-config", "-s", "ttl=40"}, {"edit-config", "--apply", "-"}, {"demote-cluster", "--host", "h"}}) {
     EXPECT_EQ(desk.run(with(line, {"--json"}), "ttl: 40\n"), 2) << line[0];
     EXPECT_THAT(desk.err, AllOf(StartsWith("Usage: matriarch " + line[0]), EndsWith("Error: With --json nothing is asked: give the answers as options, and --force\n")));
-    EXPECT_THAT(desk.out, IsEmpty());
+    EXPECT_THAT(desk.out, AllOf(StartsWith("{"), HasSubstr("nothing is asked")));
   }
   EXPECT_EQ(desk.run({"edit-config", "--json", "--force"}), 2);
   EXPECT_THAT(desk.err, HasSubstr("no editor is opened"));
@@ -168,7 +168,7 @@ TEST_F(Json, WhatIsNotKnownIsNull) {
   EXPECT_EQ(desk.err, "Error: Switchover result unknown: no answer in 30 s\n");
   desk.shelf.cluster.leader.reset();
   EXPECT_EQ(desk.run({"switchover", "--force", "--json"}), 1);
-  EXPECT_THAT(desk.out, IsEmpty()) << "nobody was asked";
+  EXPECT_THAT(desk.out, HasSubstr(R"("ok": false, "error": "This cluster has no leader", "members": [])"));
   EXPECT_EQ(desk.err, "Error: This cluster has no leader\n");
 }
 
@@ -237,7 +237,8 @@ TEST_F(Json, QueriesGiveRowsOrAnError) {
   outcome = tl::unexpected(StatementFailure{.what = "refused"});
   desk.program = "patronictl";
   EXPECT_EQ(desk.run({"query", "-c", "x", "--json"}), 1);
-  EXPECT_EQ(desk.out + desk.err, "Error: No connection is available\n");
+  EXPECT_THAT(desk.out, HasSubstr(R"("error": "No connection is available")"));
+  EXPECT_EQ(desk.err, "Error: No connection is available\n");
 }
 
 TEST_F(Json, WaitSaysWhichConditionsHold) {

@@ -76,7 +76,6 @@ TEST(Validate, EachCheckInItsWords) {
       {"log: [a]", "log [\"a\"] is not a dictionary"},
       {"log: {type: xml}", "log.type xml didn't pass validation: Wrong value"},
       {"log: {level: info}", "log.level info didn't pass validation: Wrong value"},
-      {"log: {format: []}", "log.format [] didn't pass validation: should contain at least one item"},
       {"log: {format: [5]}", "log.format [5] didn't pass validation: each item should be a string or a dictionary with string values"},
       {"log: {format: 5}", "log.format 5 didn't pass validation: Should be a string or a list"},
       {"log: {mode: 512}", "log.mode 512 didn't pass validation: Wrong value"},
@@ -128,6 +127,7 @@ TEST(Validate, EachCheckInItsWords) {
 
 TEST(Validate, AnEmptyValueThatTheNodeStartsWithIsAWarning) {
   const ValidationCase rows[] = {
+      {"log: {format: []}", "log.format [] didn't pass validation: should contain at least one item"},
       {"restapi: {allowlist: []}", "restapi.allowlist [] is an empty list"},
       {"bootstrap: {dcs: {postgresql: {pg_hba: []}}}", "bootstrap.dcs.postgresql.pg_hba [] is an empty list"},
       {"bootstrap: {dcs: {}, initdb: []}", "bootstrap.initdb [] is an empty list"},
