@@ -42,12 +42,12 @@ void hold_only_the_primary(Table& table) {
 std::vector<NamedBug> operation_bugs() {
   return {
       {"old-driver-obeyed", "a member runs a step whoever asks for it", 2, in_operations({.obeys_any_driver = true})},
-      {"hold-is-volatile", "a held member takes part again after a power cut", 18,
+      {"hold-is-volatile", "a held member takes part again after a power cut", 26,
        in_operations({.hold_is_volatile = true})},
       {"nothing-kept-aside", "a restore replaces the primary's data without keeping it", 236,
        in_operations({.keeps_nothing_aside = true})},
       {"standbys-not-held", "only the primary is taken out of the cluster", 9, with_table(hold_only_the_primary)},
-      {"promotion-not-noted", "a restore offers its way back after the new timeline has begun", 5,
+      {"promotion-not-noted", "a restore offers its way back after the new timeline has begun", 10,
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEndRecovery, "no-way-back"); })},
       {"start-not-noted", "an upgrade offers its way back after the new server has run", 2,
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kStartPrimary, "may-run"); })},
@@ -57,7 +57,7 @@ std::vector<NamedBug> operation_bugs() {
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kReset, "reset-store"); })},
       {"clients-left-waiting", "the way back does not let PgBouncer's clients in", 6,
        with_table([](Table& table) { leave_out_row(table, Way::kBack, Phase::kResumeClients, "tell-poolers"); })},
-      {"silent-ones-forgotten", "members whose part was left for later stay held", 12, with_table([](Table& table) {
+      {"silent-ones-forgotten", "members whose part was left for later stay held", 38, with_table([](Table& table) {
          std::erase_if(table.stages, [](const operations::Stage& stage) { return stage.phase == Phase::kLate; });
        })},
   };
