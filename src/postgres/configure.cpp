@@ -292,7 +292,8 @@ void run_callback(Site& site, const std::string& event) {
   }
   const auto role = site.board.now().role == model::PostgresRole::kPromoted ? model::PostgresRole::kPrimary : site.board.now().role;
   argv->push_back(event);
-  argv->emplace_back(to_text(role));
+  const char* own_word = role == model::PostgresRole::kPrimary ? std::getenv("MATRIARCH_CALLBACK_PRIMARY") : nullptr;
+  argv->emplace_back(own_word != nullptr ? own_word : to_text(role));
   argv->push_back(site.settings->scope);
   const auto undisturbed = std::max(2 * site.settings->dynamic.timing.loop_wait, model::Milliseconds(10'000));
   site.callbacks.scripts.run(event, std::move(*argv), {.undisturbed = undisturbed, .limit = site.settings->callback_timeout});

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <sstream>
 
@@ -67,7 +68,8 @@ settings::Environment environment_of(const std::string& pid) {
 
 std::string heading_of(const PatroniUnit& unit) {
   return fmt::format("# By `matriarch migrate move`. `matriarch migrate back` removes it.\n{}{}\n", kOriginMark,
-                     model::write_json(boost::json::object{{"program", unit.program}, {"file", unit.source.path}}));
+                     model::write_json(boost::json::object{
+                         {"program", unit.program}, {"file", unit.source.path}, {"says_master", unit.says_master}}));
 }
 
 void read_drop_in(PatroniUnit& unit) {
@@ -77,6 +79,8 @@ void read_drop_in(PatroniUnit& unit) {
         line.starts_with(kOriginMark) ? model::read_json(line.substr(kOriginMark.size())) : std::nullopt;
     if (!origin || !origin->is_object()) continue;
     unit.has_drop_in = true;
+    const auto* says_master = origin->get_object().if_contains("says_master");
+    unit.says_master = says_master != nullptr && *says_master == true;
     unit.program = model::text_at(origin->get_object(), "program");
     unit.source.path = model::text_at(origin->get_object(), "file");
   }
@@ -85,10 +89,14 @@ void read_drop_in(PatroniUnit& unit) {
 PatroniUnit patroni_unit_of(UnitProperties properties) {
   const std::string pid = properties["MainPID"];
   PatroniUnit unit{.name = properties["Id"],
-                   .user = properties["User"] == "root" ? "" : properties["User"],
+                   .user = properties["User"] == "root" || properties["User"] == "0" ? "" : properties["User"],
                    .is_enabled = properties["UnitFileState"].starts_with("enabled"),
                    .program = program_in(properties["ExecStart"])};
   read_drop_in(unit);
+  for (const char* hook : {"ExecStop", "ExecStopPost"}) {
+    const std::string program = program_in(properties[hook]);
+    if (!program.empty() && !is_named(program, "kill")) unit.stop_hook = program;
+  }
   const std::vector<std::string> arguments = arguments_of(pid);
   if (arguments.empty()) return unit;
   unit.source.environment = environment_of(pid);
@@ -98,6 +106,18 @@ PatroniUnit patroni_unit_of(UnitProperties properties) {
   unit.runs = is_named(arguments.front(), "matriarch") ? Runs::kMatriarch : file ? Runs::kPatroni : Runs::kOther;
   if (file) unit.source.path = file->empty() ? "" : (fs::path(unit.directory) / *file).string();
   return unit;
+}
+
+bool bears_patronis_name(const std::string& unit) {
+  return unit == "patroni.service" || unit.starts_with("patroni@");
+}
+
+// A process chooses its own command line. Only root writes a unit: "{ path=... ; argv[]=WORDS ; ...".
+bool is_defined_as_patroni(const std::string& exec_start) {
+  constexpr std::string_view kWords = "argv[]=";
+  const std::size_t begin = exec_start.find(kWords);
+  std::istringstream words(begin == std::string::npos ? "" : exec_start.substr(begin + kWords.size()));
+  return patroni_file_in({std::istream_iterator<std::string>(words), {}}).has_value();
 }
 
 Result<void> restart_with(const PatroniUnit& unit, const std::string& drop_in) {
@@ -139,23 +159,27 @@ Result<std::vector<PatroniUnit>> patroni_units() {
   std::set<std::string> names;
   for (auto& unit : *loaded) {
     const std::vector<std::string> arguments = arguments_of(unit["MainPID"]);
-    const bool bears_name = unit["Id"] == "patroni.service" || unit["Id"].starts_with("patroni@");
-    if (patroni_file_in(arguments) || (bears_name && !arguments.empty())) names.insert(unit["Id"]);
+    if (patroni_file_in(arguments) || (bears_patronis_name(unit["Id"]) && !arguments.empty())) names.insert(unit["Id"]);
   }
   for (const auto& directory : sorted_entries(kOwnUnits)) {
     if (system::exists(directory / kMigrationDropIn)) names.insert(directory.stem());
   }
   std::vector<PatroniUnit> units;
   for (const std::string& name : names) {
-    const auto shown = properties_of(name, "Id,MainPID,User,UnitFileState,ExecStart");
+    auto shown = properties_of(name, "Id,MainPID,User,UnitFileState,ExecStart,ExecStop,ExecStopPost");
     if (!shown) return tl::unexpected(shown.error());
-    for (const auto& properties : *shown) units.push_back(patroni_unit_of(properties));
+    for (auto& properties : *shown) {
+      PatroniUnit unit = patroni_unit_of(properties);
+      if (unit.has_drop_in || bears_patronis_name(name) || is_defined_as_patroni(properties["ExecStart"]))
+        units.push_back(std::move(unit));
+    }
   }
   return units;
 }
 
 std::string drop_in_text(const PatroniUnit& unit, const std::string& command) {
-  return fmt::format("{}{}ExecStart=\nExecStart={}\n{}", heading_of(unit), kForStopping, command, kForRunning);
+  return fmt::format("{}{}ExecStart=\nExecStart={}\n{}{}", heading_of(unit), kForStopping, command,
+                     unit.says_master ? "Environment=MATRIARCH_CALLBACK_PRIMARY=master\n" : "", kForRunning);
 }
 
 Result<void> switch_to_matriarch(const PatroniUnit& unit, const std::string& command) {
@@ -163,9 +187,12 @@ Result<void> switch_to_matriarch(const PatroniUnit& unit, const std::string& com
 }
 
 Result<void> switch_to_patroni(const PatroniUnit& unit) {
-  return restart_with(unit, heading_of(unit) + std::string(kForStopping)).and_then([&] {
-    return remove_drop_in(unit);
-  });
+  return restart_with(unit, heading_of(unit) + std::string(kForStopping));
+}
+
+bool has_ended(const PatroniUnit& unit) {
+  auto shown = properties_of(unit.name, "ActiveState").value_or(std::vector<UnitProperties>());
+  return !shown.empty() && (shown[0]["ActiveState"] == "failed" || shown[0]["ActiveState"] == "inactive");
 }
 
 Result<void> remove_drop_in(const PatroniUnit& unit) {

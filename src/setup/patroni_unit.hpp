@@ -18,7 +18,9 @@ struct PatroniUnit {
   Runs runs = Runs::kNothing;
   bool has_drop_in = false;
   bool is_enabled = false;
+  bool says_master = false;      // to callbacks, as Patroni did before version 4
   std::string program;           // that the unit starts without the drop-in
+  std::string stop_hook;         // a program other than kill that it runs at a stop; empty: none
   settings::LocalSource source;  // the environment is that of its process, which only root can read
   std::string directory;         // of that process
 
@@ -38,7 +40,10 @@ std::string drop_in_text(const PatroniUnit& unit, const std::string& command);
 
 // Each restarts the unit by one job of systemd, which goes on if the caller is interrupted.
 Result<void> switch_to_matriarch(const PatroniUnit& unit, const std::string& command);
+// A rest of the drop-in stays, by which the unit is found if Patroni does not start.
 Result<void> switch_to_patroni(const PatroniUnit& unit);
+// And systemd does not start it again.
+bool has_ended(const PatroniUnit& unit);
 Result<void> remove_drop_in(const PatroniUnit& unit);
 
 }  // namespace matriarch::setup

@@ -12,10 +12,11 @@ from writers import Writer
 (_, CHECK, MOVE), (BACK,) = blocks("docs/migrating-from-patroni.md", "# Migrating", "\n## ")
 FILE = "/etc/patroni/15-main.yml"
 PATRONICTL = f"patronictl -c {FILE}"
+CERTIFICATE = "/etc/ssl/certs/ssl-cert-snakeoil.pem"
 ETCD = "http://10.0.0.20:2379"
-# As pip's users write it: another name, Python by its path, a file relative to the directory, and a password in the environment.
+# As pip's users write it: another name, the user by number, Python by its path, a file relative to the directory, and a password in the environment.
 OWN_UNIT = """[Service]
-User=postgres
+User=USER
 WorkingDirectory=/etc/patroni
 Environment=PATRONI_REPLICATION_PASSWORD=rep-pass
 ExecStart=/usr/bin/python3 /usr/bin/patroni own.yml
@@ -36,10 +37,13 @@ class DebianSite:
             host.type("pg_dropcluster --stop 15 main; apt-get install -qq --no-install-recommends patroni python3-etcd", quiet=True)
             host.write("/etc/patroni/dcs.yml", "etcd3:\n  host: 10.0.0.20:2379\n")
             host.type("ip route add default via 10.0.0.254 && pg_createconfig_patroni 15 main")
+            host.write("/usr/local/bin/note-role", '#!/bin/sh\necho "$2" > /tmp/role\n')
+            host.type("chmod 755 /usr/local/bin/note-role")
+            host.change(FILE, ("(?m)^postgresql:", "postgresql:\n  callbacks: {on_role_change: /usr/local/bin/note-role}"))
         _, second, third = self.hosts
         second.type(f"ln -s {FILE} /etc/patroni/config.yml")
         third.type(f"sed '/rep-pass/d' {FILE} > /etc/patroni/own.yml")
-        third.write("/etc/systemd/system/database.service", OWN_UNIT)
+        third.write("/etc/systemd/system/database.service", OWN_UNIT.replace("USER", third.type("id -u postgres").strip()))
         for host in self.hosts:
             host.type(f"systemctl enable --now {UNITS[host.name]}")
             until(lambda: host.ask("SELECT 1", may_fail=True, quiet=True), 90, f"{host.name} runs")
@@ -116,7 +120,8 @@ def test_the_check_passes_and_changes_nothing(cluster, writer):
 def test_what_would_keep_a_standby_from_coming_back_stops_the_move(cluster):
     standby, before = cluster.hosts[1], state(cluster)
     good = standby.read(FILE)
-    for change, named in [(("rep-pass", "wrong"), "to stream"), (("15/bin", "15/gone"), "bin_dir"), (("(?m)^restapi:", "citus: {group: 0}\nrestapi:"), "citus")]:
+    for change, named in [(("rep-pass", "wrong"), "to stream"), (("15/bin", "15/gone"), "bin_dir"), (("(?m)^restapi:", "citus: {group: 0}\nrestapi:"), "citus"),
+                          (("(?m)^restapi:", f"restapi:\n  verify_client: optional\n  certfile: {CERTIFICATE}\n  cafile: {CERTIFICATE}"), "ctl.certfile")]:
         standby.change(FILE, change)
         assert [remark for remark in document(standby, CHECK)["remarks"] if remark["kind"] == "obstacle" and named in remark["text"]]
         assert named in document(standby, MOVE)["error"]
@@ -145,6 +150,7 @@ def test_in_host_by_host(cluster, writer, record_property):
     former = cluster.primary()
     former.type(MOVE)
     assert cluster.programs() == ["matriarch"] * 3 and cluster.timeline() == timeline + 1
+    assert cluster.primary().read("/tmp/role") == "master\n"
     cluster.reinit(former)
     record_property("moving in, longest time between two commits", f"{writer.longest_stop_since(began):.1f} s")
 
@@ -160,6 +166,21 @@ def test_a_moved_host_boots_and_keeps_its_replica_method_under_our_names(cluster
     standby.type("dpkg -r matriarch-patroni-names && patroni --version | grep -x 'patroni 3.0.2'")
 
 
+def test_a_patroni_that_does_not_start_leaves_matriarch_running(cluster):
+    standby = cluster.standbys()[0]
+    standby.type("! dpkg -r matriarch && mv /usr/lib/python3/dist-packages/etcd /root")
+    assert "runs Matriarch again" in document(standby, BACK)["error"]
+    standby.type("mv /root/etcd /usr/lib/python3/dist-packages")
+    assert cluster.programs() == ["matriarch"] * 3 and "migration" not in standby.type("matriarch show-config")
+
+
+def test_a_process_that_only_calls_itself_patroni_is_not_believed(cluster):
+    cluster.app.write("/srv/patroni", "import time; time.sleep(600)")
+    cluster.app.write("/srv/c.yml", "scope: other\netcd3: {host: 10.0.0.20:2379}\n")
+    cluster.app.type("systemd-run --uid=nobody sh -c 'exec python3 /srv/patroni /srv/c.yml' && sleep 1")
+    assert "Name a file with -c" in document(cluster.app, "matriarch list")["error"]
+
+
 def test_doctor_offers_what_the_site_can_have_now(cluster):
     host = cluster.hosts[2]
     offers = {offer["name"]: offer["command"] for offer in document(host, "matriarch doctor")["offers"]}
@@ -167,6 +188,11 @@ def test_doctor_offers_what_the_site_can_have_now(cluster):
     host.type(offers["takeover"], "y\n")
     host.type("matriarch wait --for protected --timeout 60s")
     assert "takeover" not in [offer["name"] for offer in document(host, "matriarch doctor")["offers"]]
+    for member in cluster.hosts:
+        member.type("sed -i --follow-symlinks 's/^restapi:/&\\n  authentication: {username: admin, password: secret}/' /etc/patroni/{15-main,own}.yml;"
+                    f" systemctl reload {UNITS[member.name]}; chown postgres /etc/pgbackrest.conf")
+    host.type(f"install -d -o postgres /mnt/nfs/backups && {offers['backups'].replace('PLACE', '/mnt/nfs/backups')} --force")
+    assert document(host, "matriarch backup list")["backups"]
     host.type("matriarch edit-config --force -s ttl=5 -s loop_wait=1 -s retry_timeout=2")
     refusal = document(host, BACK)["error"]
     host.type(refusal[refusal.index("matriarch edit-config"):] + " --force")
@@ -185,11 +211,25 @@ def test_in_a_pause_no_server_is_restarted(cluster, writer):
     def started():
         return [host.ask("SELECT pg_postmaster_start_time(), pg_is_in_recovery()") for host in cluster.hosts]
     before = started()
-    cluster.hosts[0].type("matriarch pause --wait")
+    primary = cluster.primary()
+    primary.type("matriarch pause --wait")
+    hook = f"/etc/systemd/system/{UNITS[primary.name]}.service.d/fence.conf"
+    primary.write(hook, "[Service]\nExecStopPost=/usr/bin/pkill postgres\n")
+    assert "its stop runs /usr/bin/pkill" in document(primary, f"systemctl daemon-reload; {MOVE}")["error"]
+    primary.type(f"rm {hook}; systemctl daemon-reload")
     for command, program in (MOVE, "matriarch"), (BACK, "patroni"):
         cluster.all_at_once(command)
         assert cluster.programs() == [program] * 3 and started() == before
     cluster.hosts[0].type("matriarch resume --wait")
+
+
+def test_the_primary_stays_while_a_logical_slot_would_be_lost(cluster):
+    primary = cluster.primary()
+    primary.type("""matriarch edit-config --force -p wal_level=logical -s 'ignore_slots=[{name: feed}]'""")
+    until(lambda: "Pending restart" in primary.type(f"{PATRONICTL} list"), 30, "Patroni has seen it")
+    primary.type(f"sleep 10; {PATRONICTL} restart 15-main {primary.name} --force")
+    primary.ask("SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
+    assert "would lose the logical slot feed" in document(primary, MOVE)["error"]
 
 
 def test_no_confirmed_commit_was_lost(cluster, writer, record_property):

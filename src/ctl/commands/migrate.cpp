@@ -91,6 +91,8 @@ class Migration {
     const Facts facts = look();
     const bool is_done = unit_.runs == (to_ == Software::kMatriarch ? Runs::kMatriarch : Runs::kPatroni);
     const bool has_rest = checks::migrating_member(facts) == name_ || (to_ == Software::kPatroni && unit_.has_drop_in);
+    if (const MemberFacts* own = facts.find(name_); own != nullptr && !is_done && to_ == Software::kMatriarch)
+      unit_.says_master = is_before_patroni_4(*own);
     tally_.details["unit"] = unit_.name;
     tally_.details["changed"] = !tally_.is_dry_run() && (!is_done || has_rest);
     if (is_done && !has_rest) return say(fmt::format("{} runs {} already", name_, to_text(to_)));
@@ -169,26 +171,47 @@ class Migration {
     return "the others follow the new primary";
   }
 
-  void switch_program() {
-    say(fmt::format("restarting {} with {}", unit_.name, to_text(to_)));
-    if (to_ == Software::kPatroni) return value_of(setup::switch_to_patroni(unit_));
+  // Returns why it has not started. Systemd calls Patroni started at once, so that has to answer first.
+  std::string start(Software software) {
+    constexpr auto kAnswersWithin = 90s;
+    say(fmt::format("restarting {} with {}", unit_.name, to_text(software)));
     std::vector<std::string> command{std::filesystem::read_symlink("/proc/self/exe"), "run"};
     if (!unit_.source.path.empty()) command.push_back(unit_.source.path);
-    const auto switched = setup::switch_to_matriarch(unit_, unit_line(command));
-    if (switched) return;
-    say("Matriarch does not start: going back to Patroni");
-    value_of(setup::switch_to_patroni(unit_));
-    to_ = Software::kPatroni;
-    await("neither does Patroni work", [this](const Facts& facts) { return why_not_arrived(facts); });
+    const auto started = software == Software::kPatroni ? setup::switch_to_patroni(unit_)
+                                                        : setup::switch_to_matriarch(unit_, unit_line(command));
+    if (!started || software == Software::kMatriarch) return started ? "" : started.error();
+    for (const auto end = std::chrono::steady_clock::now() + kAnswersWithin; !answers_as(look(), software);
+         context_.sleep_for(1s)) {
+      if (setup::has_ended(unit_)) return "it has ended";
+      if (std::chrono::steady_clock::now() >= end) return "it does not answer";
+    }
+    value_of(setup::remove_drop_in(unit_));
+    return {};
+  }
+
+  // If the other program does not start, the former one runs again.
+  void switch_program() {
+    const Software wanted = to_;
+    const std::string why = start(wanted);
+    if (why.empty()) return;
+    to_ = wanted == Software::kPatroni ? Software::kMatriarch : Software::kPatroni;
+    const std::string failure =
+        fmt::format("{} did not start ({}): see `journalctl -u {}`", to_text(wanted), why, unit_.name);
+    if (!start(to_).empty()) throw Failure{fmt::format("{}. Neither does {}", failure, to_text(to_))};
+    await(failure, [this](const Facts& facts) { return why_not_arrived(facts); });
     end_turn();
     tally_.details["changed"] = false;
-    throw Failure{fmt::format("{} runs Patroni again. `journalctl -u {}` says why Matriarch did not start ({})", name_,
-                              unit_.name, switched.error())};
+    throw Failure{fmt::format("{}. {} runs {} again", failure, name_, to_text(to_))};
+  }
+
+  bool answers_as(const Facts& facts, Software software) const {
+    const MemberFacts* own = facts.find(name_);
+    return own != nullptr && own->live.there && checks::runs(*own, software);
   }
 
   std::string why_not_arrived(const Facts& facts) const {
     const MemberFacts* own = facts.find(name_);
-    if (own == nullptr || !own->live.there || !checks::runs(*own, to_) || !own->stored.is_running())
+    if (!answers_as(facts, to_) || !own->stored.is_running())
       return own == nullptr || own->live.complaint.empty() ? name_ + " starts" : name_ + ": " + own->live.complaint;
     return checks::why_not_settled(facts);
   }

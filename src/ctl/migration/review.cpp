@@ -54,6 +54,30 @@ void add_differences(const model::Settings& settings, Remarks& remarks) {
       "them");
 }
 
+void add_changes_of_patroni_4(const model::Settings& settings, Remarks& remarks) {
+  remarks.push_back({"differs", Weight::kNote,
+                     "as in Patroni 4, the API says primary for master, and /metrics has no patroni_master"});
+  if (!settings.postgresql.callbacks.empty())
+    remarks.push_back({"differs", Weight::kFact, "callbacks go on getting the role master"});
+}
+
+// Patroni before 3.1 showed the API's own certificate. Without any, a switchover and failsafe_mode are refused.
+void add_client_certificate(const model::Settings& settings, Remarks& remarks) {
+  const bool is_wanted = settings.restapi.tls.enabled() && settings.restapi.verify_client != model::VerifyClient::kNone;
+  if (is_wanted && settings.ctl.certfile.empty())
+    remarks.push_back({"file", Weight::kObstacle,
+                       "restapi.verify_client wants a client certificate: set ctl.certfile and ctl.keyfile"});
+}
+
+void add_stop_hook(const PatroniUnit& unit, const checks::Facts& facts, Remarks& remarks) {
+  if (unit.stop_hook.empty()) return;
+  const bool is_paused = checks::dynamic_of(facts).pause;
+  remarks.push_back(
+      {"unit", is_paused ? Weight::kObstacle : Weight::kNote,
+       fmt::format("its stop runs {}{}", unit.stop_hook,
+                   is_paused ? ", which may stop PostgreSQL: take that out for the move, or end the pause" : "")});
+}
+
 Remark version_of(const checks::MemberFacts& member) {
   if (member.live.is_matriarch) return {"version", Weight::kFact, "this host runs Matriarch"};
   const std::string& version = member.stored.version;
@@ -62,6 +86,10 @@ Remark version_of(const checks::MemberFacts& member) {
 }
 
 }  // namespace
+
+bool is_before_patroni_4(const checks::MemberFacts& member) {
+  return std::atoi(member.stored.version.c_str()) < 4;
+}
 
 Remarks review_unit(const PatroniUnit& unit) {
   Remarks remarks{{"unit", Weight::kFact, fmt::format("{}, as {}", unit.name, unit.user.empty() ? "root" : unit.user)}};
@@ -81,7 +109,7 @@ Remarks review_unit(const PatroniUnit& unit) {
   remarks.push_back({"file", Weight::kFact, unit.source.path.empty() ? "none" : unit.source.path});
   if (!loaded.consumed.empty())
     remarks.push_back({"variables", Weight::kFact, fmt::format("{}", fmt::join(loaded.consumed, ", "))});
-  add_complaints(loaded.complaints, remarks);
+  if (!loaded.usable()) add_complaints(loaded.complaints, remarks);  // its warnings come with those of the settings
   if (loaded.raw.contains("raft") && unit.runs == PatroniUnit::Runs::kPatroni)
     obstacle("file", "Matriarch cannot join Patroni's Raft: take the cluster to etcd first");
   return remarks;
@@ -104,6 +132,9 @@ Remarks review_move(Context& context, const PatroniUnit& unit, const checks::Fac
   for (Remark& remark :
        context.local_servers().try_start(effective.settings, facts.cluster, unit.user, unit.source.environment))
     remarks.push_back(std::move(remark));
+  add_stop_hook(unit, facts, remarks);
+  add_client_certificate(effective.settings, remarks);
+  if (is_before_patroni_4(*own)) add_changes_of_patroni_4(effective.settings, remarks);
   if (own->live.pending_restart)
     remarks.push_back({"differs", Weight::kNote, "settings that wait for a restart come into force with the move"});
   add_differing_keys(loaded.raw, "", remarks);
@@ -117,6 +148,7 @@ Remarks review_way_back(const PatroniUnit& unit, const checks::Facts& facts) {
   const auto add = [&](bool holds, Weight weight, std::string text) {
     if (holds) remarks.push_back({"back", weight, std::move(text)});
   };
+  add_stop_hook(unit, facts, remarks);
   std::error_code is_missing;
   const auto program = std::filesystem::canonical(unit.program, is_missing);
   add(bool(is_missing), Weight::kObstacle, unit.program + " is gone: install Patroni again");
@@ -126,7 +158,7 @@ Remarks review_way_back(const PatroniUnit& unit, const checks::Facts& facts) {
   const settings::Loaded loaded = settings::load(unit.source);
   const model::Settings node = effective_of(loaded, facts).settings;
   add(loaded.raw.contains("embedded") || !loaded.other.empty(), Weight::kObstacle,
-      "Patroni cannot use the embedded store, or two stores: see `matriarch store move --help`");
+      "Patroni cannot use the embedded store, or two stores: first `matriarch store move --to etcd3`, or to another");
   add(!node.vip.address.empty(), Weight::kObstacle, "Patroni would not set the address of matriarch.vip");
   add(!node.restapi.users.empty() && node.restapi.username.empty(), Weight::kObstacle,
       "Patroni does not know matriarch.users, and would let everybody in: set restapi.authentication");

@@ -8,6 +8,8 @@
 
 namespace matriarch::ctl {
 
+bool is_before_patroni_4(const checks::MemberFacts& member);
+
 // Without the cluster. After an obstacle here, its store may not be readable.
 Remarks review_unit(const setup::PatroniUnit& unit);
 

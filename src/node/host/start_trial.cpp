@@ -100,6 +100,8 @@ void try_logins(const model::Settings& settings, const model::Cluster& cluster, 
   const auto postmaster = postgres::parse_postmaster_file(pid_file.value_or("")).value_or(postgres::PostmasterFile());
   remarks.push_back(try_login(postgres::local_conninfo(settings, postmaster, "migrate"), "this server", "for the agent",
                               Weight::kObstacle));
+  if (cluster.is_led_by(settings.name) && !settings.dynamic.pause)
+    look_for_unkept_slots(settings, postgres::local_conninfo(settings, postmaster, "migrate"), remarks);
   for (const auto& target : postgres::login_targets(settings, cluster, true)) {
     const std::string& where = target.source.name.text;
     if (auto conninfo = postgres::source_conninfo(settings, target.source, postgresql.replication)) {
