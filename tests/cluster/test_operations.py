@@ -187,7 +187,8 @@ def test_a_stopped_restore_keeps_what_another_primary_has_confirmed_since(build,
             if node is not old:
                 node.start()
         system.wait_until(lambda: cluster.ctl("resume", node=other).returncode == 0, 30, "the pause ends")
-        system.wait_until(lambda: cluster.ctl("failover", "--candidate", other.name, "--force", node=other) and other.status().get("role") == "primary", 60, "another leads")
+        system.wait_until(lambda: cluster.ctl("failover", "--candidate", other.name, "--force", node=other) and other.status().get("role") == "primary",
+                          60, "another leads")
         rows = cluster.add_row()
         cluster.ctl("pause", "--wait", node=other)
         old.start()

@@ -77,9 +77,9 @@ class DebianSite:
 
     def reinit(self, standby):
         """By Patroni's tool, and judged by the files."""
-        mark = "/var/lib/postgresql/15/main/from-before"
+        mark = "/var/lib/postgresql/15/main/base/1/from-before"
         standby.type(f"runuser -u postgres touch {mark} && {PATRONICTL} reinit 15-main {standby.name} --force")
-        until(lambda: not (standby.root / mark[1:]).exists(), 60, "the old directory is gone")
+        until(lambda: not (standby.root / mark[1:]).exists(), 60, "the old data is gone")
         until(lambda: standby.ask("SELECT status FROM pg_stat_wal_receiver", may_fail=True, quiet=True) == "streaming", 90, "it streams again")
         standby.type("matriarch wait --for streaming=all --for sync --timeout 90s")
 
