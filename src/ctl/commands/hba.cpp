@@ -138,11 +138,13 @@ std::size_t place_of_new_line(const HbaList& list, const HbaOrder& order, const 
 
 void warn_if_shadowed(Context& context, const HbaChange& change, const std::string& line) {
   const HbaRule added = parse_hba({line}).front();
+  HbaRule with_tls = added;  // which is how most clients come
+  if (added.type == "host" && added.method == "reject") with_tls.type = "hostssl";
   for (const auto& rule : parse_hba(change.list.lines)) {
-    if (rule.at >= change.at || !shadows(rule, added)) continue;
+    if (rule.at >= change.at || !shadows(rule, with_tls)) continue;
     fmt::print(context.streams().err,
-               "Warning: there it has no effect (see --before and --first): '{}' matches first\n",
-               model::without_secrets(rule.text));
+               "Warning: there it has no effect{} (see --before and --first): '{}' matches first\n",
+               shadows(rule, added) ? "" : " on connections with TLS", model::without_secrets(rule.text));
     return;
   }
 }
