@@ -36,6 +36,10 @@ std::string migrating_member(const Facts& facts) {
 std::string why_not_settled(const Facts& facts, const std::string& apart_from) {
   Judgement judgement = judge(facts, "matriarch");
   std::erase_if(judgement.causes, [](const Cause& cause) { return cause.code == "paused"; });
+  for (const LostMember& lost : facts.lost) {
+    if (lost.name != apart_from)
+      return fmt::format("{0} is away: start it, or `matriarch member remove {0}`", lost.name);
+  }
   if (std::string why = why_not_whole(facts, judgement, apart_from); !why.empty()) return why;
   const model::DynamicSettings dynamic = dynamic_of(facts);
   const bool one_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
@@ -47,7 +51,16 @@ std::string why_not_settled(const Facts& facts, const std::string& apart_from) {
 }
 
 std::string why_cannot_move(const Facts& facts, const std::string& name) {
-  const std::string why = dynamic_of(facts).pause ? "" : why_indispensable(facts, name);
+  if (facts.cluster.failover && facts.cluster.failover->scheduled_at)
+    return "a switchover is scheduled: wait for it, or `matriarch flush switchover`";
+  if (dynamic_of(facts).pause) return {};
+  const auto may_follow = [&](const MemberFacts& other) {
+    return other.name != name && !other.stored.tags.nofailover();
+  };
+  std::string why = why_indispensable(facts, name);
+  if (why.empty() && facts.lost.empty() && facts.cluster.is_led_by(model::MemberName(name)) &&
+      std::ranges::none_of(facts.members, may_follow))
+    why = "no other member may lead";
   if (why.empty()) return {};
   return fmt::format("writes would stop without {}: {}. After `matriarch pause --wait` it moves without a restart",
                      name, why);
@@ -61,7 +74,7 @@ std::string why_must_wait(const Facts& facts, const std::string& name, Software 
   // A standby that does not work is the best reason to take it back.
   if (std::string why = why_not_settled(facts, to == Software::kPatroni && !leads ? name : ""); !why.empty())
     return why;
-  if (facts.cluster.failover) return "a switchover is scheduled or under way";
+  if (facts.cluster.failover) return "a switchover is under way";
   if (dynamic_of(facts).pause) return own == nullptr || own->stored.paused ? "" : name + " has not seen the pause yet";
   if (!leads) return {};
   std::vector<std::string> before = left_to_move(facts, to);

@@ -82,6 +82,15 @@ TEST(Migration, GoesOneAtATimeAndThePrimaryLast) {
   EXPECT_THAT(waits("pg-b"), HasSubstr("pg-c"));
 }
 
+TEST(Migration, IsRefusedWhereWaitingWouldNotHelp) {
+  Facts facts = healthy();
+  EXPECT_EQ(why_cannot_move(facts, "pg-a"), "");
+  for (const char* name : {"pg-b", "pg-c"}) member(facts, name).stored.tags.custom["nofailover"] = true;
+  EXPECT_THAT(why_cannot_move(facts, "pg-a"), HasSubstr("no other member may lead"));
+  facts.cluster.failover = model::FailoverKey{.scheduled_at = facts.at};
+  EXPECT_THAT(why_cannot_move(facts, "pg-b"), HasSubstr("flush switchover"));
+}
+
 TEST(Migration, InAPauseAMemberMustHaveSeenIt) {
   Facts facts = healthy();
   facts.cluster.config->document["pause"] = true;
