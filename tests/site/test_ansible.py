@@ -95,6 +95,14 @@ def test_it_builds_a_cluster_with_backups_and_pgbouncer(app):
     assert len(json.loads(db1.type("matriarch backup list --json"))["backups"]) == 1 and PASSPHRASE in db1.read("/etc/pgbackrest.conf")
 
 
+def test_the_lines_of_pg_hba_count_and_a_blank_password_is_refused(app):
+    login = "psql -Atc 'SELECT 1' 'host=db1 user=shop dbname={}' 2>&1"
+    assert app.type(login.format("shop"), PGPASSWORD=PASSWORD) == "1\n"
+    assert "pg_hba.conf rejects" in app.type(login.format("postgres"), PGPASSWORD=PASSWORD, may_fail=True)
+    blank = start(app, f"""{SET_UP} -e '{{"matriarch_users": [{{"name": "blank", "password": null}}]}}'""")
+    assert "blank needs a password" in said_by(app, blank, exit_code=2)
+
+
 def test_the_second_run_changes_nothing(app):
     assert changes_by(app, start(app, SET_UP)) == 0
 

@@ -8,6 +8,7 @@ import stringprep
 import unicodedata
 from typing import Callable, Optional
 
+HASH = r"md5[0-9a-f]{32}|SCRAM-SHA-256\$\d+:[A-Za-z0-9+/=]+\$[A-Za-z0-9+/=]+:[A-Za-z0-9+/=]+"
 PROHIBITED = (stringprep.in_table_a1, stringprep.in_table_c21_c22, stringprep.in_table_c3, stringprep.in_table_c4, stringprep.in_table_c5,
               stringprep.in_table_c6, stringprep.in_table_c7, stringprep.in_table_c8, stringprep.in_table_c9)
 
@@ -24,7 +25,9 @@ def prepared(password: str) -> str:
 
 
 def scram(password: object, like: Optional[str] = None) -> str:
-    """With the salt of `like`, if that is such a hash: the two are then equal if the passwords are."""
+    """With the salt of `like`, if that is such a hash: the two are then equal if the passwords are. A hash stays as it is."""
+    if re.fullmatch(HASH, str(password)):
+        return str(password)
     former = re.match(r"SCRAM-SHA-256\$(\d+):([^$]+)\$", like or "")
     rounds, salt = (int(former[1]), base64.b64decode(former[2])) if former else (4096, os.urandom(16))
     salted = hashlib.pbkdf2_hmac("sha256", prepared(str(password)).encode(), salt, rounds)

@@ -17,11 +17,28 @@
              + matriarch_settings.keys() | zip(matriarch_settings.values() | map('to_json')) | map('join', '=') | map('regex_replace', '^', '--set=') | list }}
       when: matriarch_settings | length > 0
 
-    - name: Add lines to pg_hba
+    - name: Read pg_hba
       ansible.builtin.include_tasks: run.yml
       vars:
-        matriarch_words: [hba, add, "{{ matriarch_hba[item] }}", --force]
-      loop: "{{ range(matriarch_hba | length) | list }}"
+        matriarch_words: [hba, list]
+      when: matriarch_hba | length > 0
+
+    # The first line that matches counts, and that of `create` matches everybody.
+    - name: Put the lines before that of a new cluster
+      vars:
+        matriarch_stock: hostssl all all all scram-sha-256
+      ansible.builtin.set_fact:
+        matriarch_lines: "{{ matriarch_hba + ([matriarch_stock] if matriarch_stock in matriarch_ran.stdout else []) }}"
+      no_log: true
+      when: matriarch_hba | length > 0
+
+    - name: Add lines to pg_hba, each before the next
+      ansible.builtin.include_tasks: run.yml
+      vars:
+        matriarch_words: >-
+          {{ ['hba', 'add', matriarch_lines[item], '--force']
+             + (['--before', matriarch_lines[item + 1]] if item + 1 < matriarch_lines | length else []) }}
+      loop: "{{ range(matriarch_hba | length) | reverse | list }}"
 
     - name: Remove lines from pg_hba
       ansible.builtin.include_tasks: run.yml

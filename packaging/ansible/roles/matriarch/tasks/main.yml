@@ -1,4 +1,15 @@
 ---
+# YAML makes null of a blank, and a number of 0123. The loop goes over numbers, since Ansible prints its items.
+- name: Check the users
+  ansible.builtin.assert:
+    that:
+      - matriarch_users[item].password | default(none) is string
+      - matriarch_users[item].password | length > 0
+      - matriarch_users[item].name is not match('(postgres|replicator|rewinder|matriarch|matriarch_.*)$')
+    fail_msg: "{{ matriarch_users[item].name }} needs a password, in quotes, and cannot be one of the cluster's own users"
+    quiet: true
+  loop: "{{ range(matriarch_users | length) | list }}"
+
 - name: Install the packages
   ansible.builtin.import_tasks: packages.yml
 
