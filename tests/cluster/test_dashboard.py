@@ -231,7 +231,7 @@ def test_a_restore_is_shown_with_its_steps_by_a_member_that_is_held(build, brows
         browser.picture("in-a-restore")
         assert browser.faults_of_access(AXE) == []
         cluster.do("restore", "--finish")
-        browser.wait_for(lambda: not browser.text("#operation"), "it has ended")
+        browser.wait_for(lambda: browser.run("return document.querySelector('#operation').hidden"), "it has ended")
 
 
 def test_changes_need_the_login(build, browser):
