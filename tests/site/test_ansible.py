@@ -103,6 +103,20 @@ def test_the_lines_of_pg_hba_count_and_a_blank_password_is_refused(app):
     assert "blank needs a password" in said_by(app, blank, exit_code=2)
 
 
+def test_no_line_of_pg_hba_comes_into_force_before_those_above_it(app):
+    def run_with(*lines):
+        app.write("/root/lines.json", json.dumps({"matriarch_hba": lines}))
+        return start(app, f"{SET_UP} --limit db1 -e @/root/lines.json")
+    db1, allowed, rejected = member(app, "db1"), "hostssl all other 10.0.0.0/24 scram-sha-256", "host all other all reject"
+    said_by(app, run_with(allowed.replace("/24", "/33"), rejected), exit_code=2)
+    assert rejected not in db1.type("matriarch hba list")
+    between = allowed.replace("10.0.0.0", "10.0.1.0")
+    said_by(app, run_with(allowed, rejected))
+    said_by(app, run_with(allowed, between, rejected))
+    listed = db1.type("matriarch hba list")
+    assert listed.index(allowed) < listed.index(between) < listed.index(rejected) < listed.index("hostssl all all all")
+
+
 def test_the_second_run_changes_nothing(app):
     assert changes_by(app, start(app, SET_UP)) == 0
 

@@ -18,9 +18,9 @@ matriarch_replaces: ""
 
 # Keys of the dynamic configuration, such as {postgresql.parameters.work_mem: 16MB}. Nothing is restarted for them.
 matriarch_settings: {}
-# [{name: shop, password: "{{ vault_shop_password }}"}]; a hash will do. What is taken out of these two lists is not dropped.
+# [{name: shop, password: "{{ vault_shop_password }}"}]; a SCRAM hash will do. What is taken out of these two lists is not dropped.
 matriarch_users: []
-# [{name: shop, owner: shop}]
+# [{name: shop, owner: shop}]. The owner counts only for a new one.
 matriarch_databases: []
 # Lines of pg_hba in their order, before the line of `create` that lets every user in; then those that are removed.
 matriarch_hba: []

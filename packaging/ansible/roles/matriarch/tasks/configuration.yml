@@ -23,22 +23,21 @@
         matriarch_words: [hba, list]
       when: matriarch_hba | length > 0
 
-    # The first line that matches counts, and that of `create` matches everybody.
-    - name: Put the lines before that of a new cluster
-      vars:
-        matriarch_stock: hostssl all all all scram-sha-256
+    - name: Keep its lines
       ansible.builtin.set_fact:
-        matriarch_lines: "{{ matriarch_hba + ([matriarch_stock] if matriarch_stock in matriarch_ran.stdout else []) }}"
+        matriarch_present: "{{ matriarch_document.lists | map(attribute='lines') | flatten | map('split') | list }}"
       no_log: true
       when: matriarch_hba | length > 0
 
-    - name: Add lines to pg_hba, each before the next
+    # The first line that matches counts, and that of `create` matches everybody. In their order, since each counts at once.
+    - name: Add lines to pg_hba, each before the next one that is there
       ansible.builtin.include_tasks: run.yml
       vars:
-        matriarch_words: >-
-          {{ ['hba', 'add', matriarch_lines[item], '--force']
-             + (['--before', matriarch_lines[item + 1]] if item + 1 < matriarch_lines | length else []) }}
-      loop: "{{ range(matriarch_hba | length) | reverse | list }}"
+        matriarch_stock: hostssl all all all scram-sha-256
+        matriarch_later: "{{ matriarch_hba[item + 1:] + ([] if matriarch_stock.split() in matriarch_hba | map('split') else [matriarch_stock]) }}"
+        matriarch_next: "{{ (matriarch_later | map('split') | select('in', matriarch_present) | map('join', ' ') | list)[:1] }}"
+        matriarch_words: "{{ ['hba', 'add', matriarch_hba[item], '--force'] + (['--before'] + matriarch_next if matriarch_next else []) }}"
+      loop: "{{ range(matriarch_hba | length) | list }}"
 
     - name: Remove lines from pg_hba
       ansible.builtin.include_tasks: run.yml

@@ -3,12 +3,21 @@
 - name: Check the users
   ansible.builtin.assert:
     that:
-      - matriarch_users[item].password | default(none) is string
-      - matriarch_users[item].password | length > 0
+      - matriarch_users[item].keys() | sort == ['name', 'password']
+      - matriarch_users[item].password is string or matriarch_users[item].password is vault_encrypted
+      - matriarch_users[item].password | string is not match('(md5[0-9a-f]{32})?$')
       - matriarch_users[item].name is not match('(postgres|replicator|rewinder|matriarch|matriarch_.*)$')
-    fail_msg: "{{ matriarch_users[item].name }} needs a password, in quotes, and cannot be one of the cluster's own users"
+    fail_msg: >-
+      {{ matriarch_users[item].name }} needs a password, in quotes and no MD5 hash. It takes no other keys, and cannot be one of the cluster's own users
     quiet: true
   loop: "{{ range(matriarch_users | length) | list }}"
+
+- name: Check the databases
+  ansible.builtin.assert:
+    that: item.keys() | difference(['name', 'owner']) | length == 0
+    fail_msg: A database has only a name and an owner
+    quiet: true
+  loop: "{{ matriarch_databases }}"
 
 - name: Install the packages
   ansible.builtin.import_tasks: packages.yml
