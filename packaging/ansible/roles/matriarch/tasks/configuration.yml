@@ -34,7 +34,7 @@
       ansible.builtin.include_tasks: run.yml
       vars:
         matriarch_stock: hostssl all all all scram-sha-256
-        matriarch_later: "{{ matriarch_hba[item + 1:] + ([] if matriarch_stock.split() in matriarch_hba | map('split') else [matriarch_stock]) }}"
+        matriarch_later: "{{ matriarch_hba[item + 1 :] + ([] if matriarch_stock.split() in matriarch_hba | map('split') else [matriarch_stock]) }}"
         matriarch_next: "{{ (matriarch_later | map('split') | select('in', matriarch_present) | map('join', ' ') | list)[:1] }}"
         matriarch_words: "{{ ['hba', 'add', matriarch_hba[item], '--force'] + (['--before'] + matriarch_next if matriarch_next else []) }}"
       loop: "{{ range(matriarch_hba | length) | list }}"
