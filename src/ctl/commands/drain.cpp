@@ -14,6 +14,7 @@
 #include "ctl/configuring/config_write.hpp"
 #include "ctl/configuring/maintenance_note.hpp"
 #include "ctl/reaching/facts.hpp"
+#include "ctl/reaching/hand_over.hpp"
 #include "model/json_merge.hpp"
 #include "model/timestamp.hpp"
 #include "settings/reader.hpp"
@@ -126,11 +127,7 @@ class Drain {
     if (std::string why = obstacle(facts); !why.empty()) return why;
     if (leads(facts)) {
       say("handing the primary over");
-      const std::string body = model::write_json(boost::json::object{{"leader", name_}});
-      const auto answer = tally_.send(facts.leader()->stored,
-                                      {.method = "POST", .endpoint = "switchover", .body = body, .timeout = 120s});
-      if (answer && (!*answer || (*answer)->status != 200))
-        throw Failure{"the switchover failed: " + describe(*answer)};
+      hand_primary_over(tally_, facts);
       return "the others follow the new primary";
     }
     const auto& confirming = facts.cluster.sync.voters;

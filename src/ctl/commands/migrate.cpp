@@ -16,6 +16,7 @@
 #include "ctl/migration/review.hpp"
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/reaching/facts.hpp"
+#include "ctl/reaching/hand_over.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/showing/output.hpp"
 #include "settings/reader.hpp"
@@ -163,11 +164,7 @@ class Migration {
     if (std::exchange(has_switched_, true))
       throw Failure{name_ + " leads again after its switchover, and was not moved"};
     say("handing the primary over");
-    const std::string body = model::write_json(boost::json::object{{"leader", name_}});
-    const auto answer = tally_.send(facts.leader()->stored,
-                                    {.method = "POST", .endpoint = "switchover", .body = body, .timeout = 120s});
-    if (answer && (!*answer || (*answer)->status != 200))
-      throw Failure{fmt::format("the switchover failed, and {} was not moved: {}", name_, describe(*answer))};
+    hand_primary_over(tally_, facts);
     return "the others follow the new primary";
   }
 
