@@ -83,7 +83,11 @@ void look_for_unkept_slots(const model::Settings& settings, const postgres::Conn
                               "SELECT slot_name FROM pg_catalog.pg_replication_slots s WHERE slot_type = 'logical' "
                               "AND NOT temporary AND to_jsonb(s)->>'failover' IS DISTINCT FROM 'true'",
                               std::nullopt);
-  if (!slots) return;  // the login has been tried, and told of
+  if (!slots) {
+    remarks.push_back({"slots", Weight::kObstacle,
+                       "the primary's logical slots cannot be read: " + postgres::causes_in(slots.error().what)});
+    return;
+  }
   for (const auto& row : slots->rows) {
     const std::string name = row.at(0).value_or("");
     if (settings.dynamic.slots.contains(name)) continue;
