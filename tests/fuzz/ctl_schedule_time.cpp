@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const model::WrittenTime written = **time;
   expect(written.offset.has_value());
-  if (text.starts_with('+') && text.find(':') == std::string_view::npos) expect(written.at >= now);  // "+02:00" is a zone
+  if (text.starts_with('+')) expect(written.at >= now);
   const auto printed = model::format_timestamp(written.at, *written.offset);
   expect(model::parse_timestamp(printed) == written.at);
   expect(ctl::parse_schedule(printed, now) == written);

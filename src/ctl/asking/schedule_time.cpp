@@ -130,7 +130,7 @@ std::optional<minutes> offset_of(std::string_view word) {
   if (!word.starts_with('+') && !word.starts_with('-')) return std::nullopt;
   const int sign = word.front() == '-' ? -1 : 1;
   std::string digits(word.substr(1));
-  std::erase(digits, ':');
+  if (digits.size() > 3 && digits[digits.size() - 3] == ':') digits.erase(digits.size() - 3, 1);
   const auto value = number(digits);
   if (!value || digits.empty() || digits.size() > 4) return std::nullopt;
   const int hours = digits.size() > 2 ? *value / 100 : *value, rest = digits.size() > 2 ? *value % 100 : 0;
@@ -285,9 +285,7 @@ Parsed parse_schedule(std::string_view text, model::WallTime now) {
   if (text.empty() || text == "now") return std::nullopt;
   if (text.size() > kLongest) return tl::unexpected(std::string("it is too long"));
   if (const auto time = relative_or_epoch(text, now)) return *time;
-  if (text.starts_with('+') && text.find(':') == std::string_view::npos) {
-    return tl::unexpected(std::string("write a time from now as in +45s, +10m, +1h30m or +2d"));
-  }
+  if (text.starts_with('+')) return tl::unexpected(std::string("write a time from now as in +45s, +10m, +1h30m or +2d, and a zone after its time"));
   text = without_local_zone(text);
   if (const auto iso = model::parse_written_time(text)) {
     if (iso->offset) return *iso;

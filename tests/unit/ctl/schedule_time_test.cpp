@@ -69,6 +69,13 @@ TEST_F(ScheduleTime, RefusesTheRest) {
   EXPECT_NE(parse_schedule("+10 min", now_).error().find("+10m"), std::string::npos);
 }
 
+TEST_F(ScheduleTime, RefusesAZoneThatIsMalformedOrComesFirst) {
+  for (const char* text : {"+:329 04:32", "04:32 +:329", "04:32 +3:2:9", "04:32 +329:", "04:32 -0:3", "04:32 +:29", "04:32 +032:9", "04:32 +02::00", "+02:00 04:32"}) {
+    EXPECT_EQ(read(text), "error") << text;
+  }
+  EXPECT_EQ(read("04:32 +3:29"), "2030-03-04T04:32:00+03:29");
+}
+
 TEST_F(ScheduleTime, IsEchoed) {
   const auto time = parse_schedule("2030-03-04T15:04+00:00", now_);
   EXPECT_EQ(explain_schedule(**time, now_), "2030-03-04T15:04:00+00:00 (local time 2030-03-04 16:04:00, UTC 2030-03-04 15:04:00), in 4 h 11 min");
