@@ -41,14 +41,15 @@ struct Bugs {
   bool decides_badly() const { return decide || permit_never_expires || promote_without_lease || guc_before_sync || page_follows_recovery; }
 };
 
+// kByAStory: it takes too rare a coincidence. A story names it ("# catches: NAME"), and test_stories finds it there.
+enum CaughtBy { kByChance, kByAStory };
+
 struct NamedBug {
   std::string name;
   std::string about;
-  std::uint64_t caught_by;  // a seed that finds it, or one soon after does
+  CaughtBy caught_by;
   Bugs bugs;
 };
-// For `caught_by`: it takes too rare a coincidence. A story names it ("# catches: NAME"), and test_stories finds it there.
-inline constexpr std::uint64_t kByAStory = ~std::uint64_t{0};
 std::vector<NamedBug> deliberate_bugs();
 std::vector<NamedBug> takeover_bugs();  // among them
 std::vector<NamedBug> operation_bugs();  // the same

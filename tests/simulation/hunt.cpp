@@ -253,25 +253,6 @@ int run_many(std::uint64_t first, std::uint64_t count, const Campaign& campaign,
   return totals.failures.empty() && complete && all_spoke ? 0 : 1;
 }
 
-int replay_bugs(const Campaign& campaign) {
-  // A change of the product moves what a seed does: one soon after will do as well.
-  constexpr std::uint64_t kSoonAfter = 100;
-  int missed = 0, found = 0;
-  for (const auto& bug : deliberate_bugs()) {
-    if (bug.caught_by == kByAStory) continue;
-    if (bug.caught_by == 0) {
-      std::printf("no seed    %-24s is known for it yet: --bugs looks for one\n", bug.name.c_str());
-      continue;
-    }
-    const Totals totals = work(bug.caught_by, bug.caught_by + kSoonAfter, 1, campaign, bug.bugs, true);
-    totals.bad == 0 ? ++missed : ++found;
-    std::printf("%s  %-24s seed %llu  %s\n", totals.bad == 0 ? "NOT FOUND" : "found    ", bug.name.c_str(), static_cast<unsigned long long>(bug.caught_by + totals.runs - 1),
-                totals.bad == 0 ? "" : totals.failures.begin()->second.c_str());
-  }
-  std::printf("%d passed, %d failed\n", found, missed);
-  return missed == 0 ? 0 : 1;
-}
-
 int hunt_bugs(std::uint64_t first, std::uint64_t count, const Campaign& campaign, const std::string& only) {
   int missed = 0, found = 0;
   for (const auto& bug : deliberate_bugs()) {

@@ -29,8 +29,6 @@ Bugs bugs_named(const std::string& name);
 // Each prints what it found and returns the process's exit code.
 int run_one(std::uint64_t seed, const Campaign& campaign, bool trace, const std::string& bug);
 int run_many(std::uint64_t first, std::uint64_t count, const Campaign& campaign, const std::string& bug);
-// Each bug with its catching seed.
-int replay_bugs(const Campaign& campaign);
 // A failing seed with as little in it as still fails in the same way, and the command that shows it.
 int shrink(std::uint64_t seed, const Campaign& campaign, const std::string& bug);
 int hunt_bugs(std::uint64_t first, std::uint64_t count, const Campaign& campaign, const std::string& only);

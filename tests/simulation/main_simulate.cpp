@@ -49,7 +49,7 @@ int main(int argc, char** argv) {
   std::uint64_t seeds = 100, first = 1;
   std::uint64_t seed = 0;
   Campaign campaign;
-  bool bugs = false, trace = false, replay = false, shrinks = false;
+  bool bugs = false, trace = false, shrinks = false;
   std::string only_bug, only, script;
   app.add_option("--seeds", seeds, "how many seeds to run")->capture_default_str();
   app.add_option("--first", first, "the first of them")->capture_default_str();
@@ -62,7 +62,6 @@ int main(int argc, char** argv) {
   app.add_option("--without", campaign.without, "leave out this mode or kind of fault; may be repeated")->allow_extra_args(false);
   app.add_option("--only", only, "with --seed: numbers of the faults that are done, as --shrink says them, or none");
   app.add_flag("--bugs", bugs, "hunt the deliberate bugs instead: each must be found within the seeds");
-  app.add_flag("--replay", replay, "run each deliberate bug with the seed that caught it before");
   app.add_option("--play", script, "with --seed: play this script (tests/simulation/SCARS.md), or any name for a list");
   app.add_option("--bug", only_bug, "put this deliberate bug in");
   app.add_flag("--takeover", campaign.takes_over, "every seed has a synchronous mode, and take-over on");
@@ -75,7 +74,6 @@ int main(int argc, char** argv) {
   if (!script.empty()) return play_one(script, std::max<std::uint64_t>(seed, 1), trace, only_bug);
   if (seed != 0 && shrinks) return shrink(seed, campaign, only_bug);
   if (seed != 0) return run_one(seed, campaign, trace, only_bug);
-  if (replay) return replay_bugs(campaign);
   if (bugs) return hunt_bugs(first, seeds, campaign, only_bug);
   return run_many(first, seeds, campaign, only_bug);
 }

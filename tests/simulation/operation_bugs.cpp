@@ -41,23 +41,26 @@ void hold_only_the_primary(Table& table) {
 
 std::vector<NamedBug> operation_bugs() {
   return {
-      {"old-driver-obeyed", "a member runs a step whoever asks for it", 2, in_operations({.obeys_any_driver = true})},
-      {"hold-is-volatile", "a held member takes part again after a power cut", 26,
+      {"old-driver-obeyed", "a member runs a step whoever asks for it", kByChance,
+       in_operations({.obeys_any_driver = true})},
+      {"hold-is-volatile", "a held member takes part again after a power cut", kByChance,
        in_operations({.hold_is_volatile = true})},
-      {"nothing-kept-aside", "a restore replaces the primary's data without keeping it", 236,
+      {"nothing-kept-aside", "a restore replaces the primary's data without keeping it", kByChance,
        in_operations({.keeps_nothing_aside = true})},
-      {"standbys-not-held", "only the primary is taken out of the cluster", 9, with_table(hold_only_the_primary)},
-      {"promotion-not-noted", "a restore offers its way back after the new timeline has begun", 10,
+      {"standbys-not-held", "only the primary is taken out of the cluster", kByChance,
+       with_table(hold_only_the_primary)},
+      {"promotion-not-noted", "a restore offers its way back after the new timeline has begun", kByChance,
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEndRecovery, "no-way-back"); })},
-      {"start-not-noted", "an upgrade offers its way back after the new server has run", 2,
+      {"start-not-noted", "an upgrade offers its way back after the new server has run", kByChance,
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kStartPrimary, "may-run"); })},
-      {"copy-not-noted", "an upgrade offers the standby that it copies anew as a way back", 3,
+      {"copy-not-noted", "an upgrade offers the standby that it copies anew as a way back", kByChance,
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kEmptyKept, "no-way-back"); })},
-      {"store-not-reset", "the store goes on telling who has the data of before", 2,
+      {"store-not-reset", "the store goes on telling who has the data of before", kByChance,
        with_table([](Table& table) { leave_out_row(table, Way::kForward, Phase::kReset, "reset-store"); })},
-      {"clients-left-waiting", "the way back does not let PgBouncer's clients in", 6,
+      {"clients-left-waiting", "the way back does not let PgBouncer's clients in", kByChance,
        with_table([](Table& table) { leave_out_row(table, Way::kBack, Phase::kResumeClients, "tell-poolers"); })},
-      {"silent-ones-forgotten", "members whose part was left for later stay held", 38, with_table([](Table& table) {
+      {"silent-ones-forgotten", "members whose part was left for later stay held", kByChance,
+       with_table([](Table& table) {
          std::erase_if(table.stages, [](const operations::Stage& stage) { return stage.phase == Phase::kLate; });
        })},
   };

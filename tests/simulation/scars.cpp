@@ -311,6 +311,20 @@ void data_gone_after_rewind(Act& act) {
   }
 }
 
+// The second one asks for some seconds whether the first is there, and must not go by its member key alone.
+void copied_configuration(Act& act) {
+  SimNode& primary = act.primary();
+  SimNode& copy = act.standby();
+  copy.power_cut();
+  copy.name_in_file() = primary.name();
+  copy.start_service();
+  for (int glance = 0; glance < 200; ++glance) {
+    act.pass(act.dice.between(Milliseconds(10), Milliseconds(90)));
+    act.scene.write_by_hand("members/" + primary.name(), std::nullopt);
+    act.expect(copy.snapshot() == nullptr, "two agents run under one name");
+  }
+}
+
 }  // namespace
 
 const std::vector<Script>& scars() {
@@ -337,6 +351,7 @@ const std::vector<Script>& scars() {
       {"dead_sync_standby", "commits do not hang on a synchronous standby whose machine is gone", synchronous, dead_sync_standby},
       {"cancelled_sync_wait", "waits that clients gave up take no confirmed commit with them", synchronous, cancelled_sync_wait},
       {"three_primaries_after_partition", "one member is called primary", five_nodes, three_primaries_after_partition},
+      {"copied_configuration", "a second node of the primary's name stays out, also while the member key is gone", nullptr, copied_configuration, "namesakes-let-in"},
   };
   return all;
 }

@@ -68,6 +68,20 @@ TEST(Promotion, OnlyARequestThatIsInForceExcusesALag) {
   EXPECT_THAT(decided(scene), Not(FiredRule("lags-after-all")));
 }
 
+// If it lost the store right after its promotion, it would be the only one on record, and too far behind to lead.
+TEST(Promotion, ALaggingCandidateOfAFailoverPublishesItsPositionFirst) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = MemberName("n2"), .revision = {60}};
+  scene.cluster.failover = FailoverKey{.candidate = MemberName("n1"), .revision = {70}};
+  scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 4096};
+  const auto decision = decided(scene);
+  EXPECT_THAT(decision, FiredRule("mark-own-position"));
+  const auto writes = actions_of<WriteStatus>(decision);
+  ASSERT_EQ(writes.size(), 1U);
+  EXPECT_EQ(writes.front().status.optime, scene.seen.postgres.lsn);
+}
+
 TEST(Promotion, WhoBeginsTheSynchronousRecordWithALagIsNoOlderCopy) {
   for (const auto& [has_slots, has_kept_up] : {std::pair{true, false}, {false, false}, {false, true}}) {
     auto scene = a_winner_before_promotion();
