@@ -309,7 +309,7 @@ asio::awaitable<FinishedTask> Tasks::rewind(TaskRequest request) {
 // ---- the fence -----------------------------------------------------------------------------------------------------
 
 asio::awaitable<void> Tasks::run_fence(std::string reason) {
-  world_.journal.log(ports::Level::kError, "fencing PostgreSQL: " + reason);
+  world_.journal.log(ports::Level::kError, "killing PostgreSQL: " + reason);
   cancel();
   const auto patience = world_.clock.now() + kWindDown;
   while (running_ && world_.clock.now() < patience) co_await wound_down_.sleep_until(patience);

@@ -321,7 +321,7 @@ void Guardian::report(const State& before) {
     journal_.say("armed for lease %llu", static_cast<unsigned long long>(fence.armed_term));
   }
   if (fence.phase != before.fence.phase && fence.phase != FencePhase::kWatching) {
-    journal_.say("fence: %.*s; %s PostgreSQL, process %lld", static_cast<int>(name(fence.reason).size()),
+    journal_.say("forced stop: %.*s; %s PostgreSQL, process %lld", static_cast<int>(name(fence.reason).size()),
                  name(fence.reason).data(), fence.phase == FencePhase::kQuitting ? "SIGQUIT to" : "SIGKILL to all of",
                  static_cast<long long>(instance_.postmaster().pid));
   }
@@ -334,7 +334,7 @@ void Guardian::report(const State& before) {
   }
   if (fence.fences != before.fence.fences) {
     const std::string margin = fence.due == Instant{} ? std::string() : describe_margin(fence.due - fence.ended);
-    journal_.say("fenced: every process of PostgreSQL is gone, %.1f ms after the fence began%s",
+    journal_.say("every process of PostgreSQL is gone, %.1f ms after the forced stop began%s",
                  milliseconds(fence.ended - fence.began), margin.c_str());
     control_.tell(static_cast<pid_t>(agent_.process().pid),
                   {.kind = MessageKind::kFenced, .status = static_cast<std::int64_t>(fence.reason)});

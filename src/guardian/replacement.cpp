@@ -54,7 +54,7 @@ void Guardian::on_successor_tried(const system::ExitStatus& status) {
   const Judgement judgement = judge(seen);
   const bool too_late = judgement.ground == Ground::kHeld && judgement.ends - seen.now < kEnoughLease;
   if (too_late || state_.fence.phase != FencePhase::kWatching || state_.supervision.phase != StopPhase::kServing) {
-    journal_.say("does not replace itself now: it is fencing, stopping, or close to the end of a lease");
+    journal_.say("does not replace itself now: it is killing PostgreSQL, stopping, or close to the end of a lease");
     return;
   }
   become_successor();

@@ -348,7 +348,7 @@ class AgentProgram {
     asio::co_spawn(keeping_.executor(), keeper_->run(), [this](std::exception_ptr thrown) {
       if (thrown) {
         // Without a keeper the lease runs out; the guardian starts a new agent at once.
-        journal_.log(Level::kFatal, "the keeper ended with an exception");
+        journal_.log(Level::kFatal, "the thread that renews the lease ended with an exception");
         std::_Exit(1);
       }
       keeper_ended_ = true;

@@ -26,7 +26,7 @@ constexpr int kUsage = 64;  // sysexits.h
 constexpr int kCannot = 70;
 
 constexpr std::string_view kHelp =
-    "matriarch-guardian supervises the agent, the store and PostgreSQL of one node, and fences PostgreSQL when its lease\n"
+    "matriarch-guardian supervises the agent, the store and PostgreSQL of one node, and stops PostgreSQL before its lease\n"
     "ends. It is started by `matriarch FILE`.\n"
     "\n"
     "  --job FD                        descriptor of a file that holds the job\n"

@@ -57,7 +57,7 @@ void look_at_ballast(const std::string& wal, std::int64_t size, Look& look) {
   const auto ballast = trim_ballast(wal, static_cast<std::uint64_t>(size), *free);
   if (!ballast) look.ballast_error = ballast.error().message();
   if (ballast == Ballast::kReleased) {
-    look.trouble = fmt::format("{} is full: its ballast was released, {} MB have to be free again", wal,
+    look.trouble = fmt::format("{} is full: its reserve was released, {} MB have to be free again", wal,
                                (kLeastFreeBytes + 2 * static_cast<std::uint64_t>(size)) >> 20);
   }
 }
@@ -186,7 +186,7 @@ asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) 
     if (!seen) co_return;
     const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)
-      site->warn(fmt::format("no ballast (matriarch.health.ballast: 0 does without): {}", ballast_error));
+      site->warn(fmt::format("no reserve of disk space (matriarch.health.ballast: 0 does without): {}", ballast_error));
     co_await sleep_for(between_looks(site->settings->dynamic));
   }
 }

@@ -150,7 +150,7 @@ asio::awaitable<Outcome> fence_server(Shared site, std::string reason, model::Mi
   }
   site->postmaster.end_expected = true;
   auto killed = co_await kill_server(*process, site->directory.real_path, deadline);
-  site->warn(fmt::format("PostgreSQL was fenced: {}", reason));
+  site->warn(fmt::format("PostgreSQL was killed: {}", reason));
   const model::Milliseconds patience = killed ? left_until(deadline) : model::Milliseconds(0);
   const auto reaped = co_await site->launcher.fence(*process, std::max(patience, model::Milliseconds(10)));
   if (killed && !reaped) killed = tl::unexpected(reaped.error());

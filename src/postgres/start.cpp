@@ -122,7 +122,7 @@ asio::awaitable<void> make_postmaster(std::shared_ptr<Site> site, std::shared_pt
   if (launched && (!birth->is_awaited || fences != site->fences)) {
     // Whoever wanted it was cancelled, or the fence came and could not see it.
     co_await kill_server(*launched, site->directory.real_path, deadline_in(model::Milliseconds(1000)));
-    launched = tl::unexpected(std::string("PostgreSQL was fenced while it was being started"));
+    launched = tl::unexpected(std::string("PostgreSQL was killed while it was being started"));
   }
   birth->outcome = std::move(launched);
   site->postmaster.state_changed.notify_all();

@@ -199,7 +199,7 @@ class Checker {
       const bool is_ahead = answer.lsn > seen_.postgres.lsn && answer.timeline >= seen_.postgres.replica_timeline;
       return sync.is_voter(peer.first) && answer.cut_for == sync.revision && answer.is_complete == true && !is_ahead;
     });
-    if (write.expected != sync.revision || seen_.cut_for != sync.revision || votes < sync.quorum) broken("S32", "a take-over without the votes for this seal");
+    if (write.expected != sync.revision || seen_.cut_for != sync.revision || votes < sync.quorum) broken("S32", "a take-over without the votes for this fence");
     if (agreed_to_a_primary_without_store()) broken("S14", "a take-over by a standby that agreed to a primary without store");
   }
 
@@ -387,7 +387,7 @@ class Checker {
     const int needed = names.kind == SyncNames::Kind::kPriority ? std::min(names.num, static_cast<int>(waited.size())) : names.num;
     const int confirmed = std::max(0, needed - outside);
     if (quorum < static_cast<int>(universe.size()) - confirmed) {
-      broken("S9", fmt::format("{} would let a voter that lacks confirmed commits be promoted", what));
+      broken("S9", fmt::format("{} would let a synchronous standby that lacks confirmed commits be promoted", what));
     }
   }
 

@@ -1,4 +1,4 @@
-// Every wait for a proof that ends without it. docs/failover.md is printed from this table.
+// Every wait for a proof that ends without it. docs/reference/faults.md is printed from this table.
 #pragma once
 
 #include <array>
@@ -42,7 +42,7 @@ inline constexpr Waiver kOwnWalInQuorum{1'000, 0,
                                         "nothing: they cease to be synchronous"};
 inline constexpr Waiver kOwnWalInStrictMode{15'000, 0, "the same in strict mode",
                                             "at the next failover, commits that were visible but never confirmed"};
-inline constexpr Waiver kCut{0, 1, "a standby's cut, in a failover after a take-over",
+inline constexpr Waiver kCut{0, 1, "the end of a standby's stream, in a failover after a take-over",
                              "nothing, once the fenced primary's lease has stopped it"};
 
 inline constexpr std::array kWaivers{

@@ -345,7 +345,7 @@ def test_a_full_disk_gives_up_its_ballast(build):
             assert system.run(["fallocate", "-l", str(shutil.disk_usage(place).free + (1 << 20)), str(filler)]).returncode == 0
             if not runs:
                 node.start()
-            system.wait_until(lambda: "its ballast was released" in herd.ctl("status", "--events", "0").stdout, 30, lambda: f"status says so{herd.diagnosis}")
+            system.wait_until(lambda: "its reserve was released" in herd.ctl("status", "--events", "0").stdout, 30, lambda: f"status says so{herd.diagnosis}")
             system.wait_until(lambda: node.get("/primary")[0] == 200, 30, lambda: f"it serves{herd.diagnosis}")
             assert node.query("CREATE TEMP TABLE t AS SELECT generate_series(1, 100000); SELECT pg_switch_wal()")
             assert "make room" in herd.ctl("status").stdout and "disk_trouble" in herd.ctl("events").stdout

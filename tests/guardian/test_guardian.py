@@ -360,7 +360,7 @@ def test_a_stop_that_takes_too_long_ends_in_the_fence(node):
     node.guardian.terminate()
     assert node.guardian.wait(timeout=10) == 1
     assert node.processes() == []
-    assert node.said("fence: stopping took too long")
+    assert node.said("forced stop: stopping took too long")
 
 
 def test_a_goodbye_ends_the_guardian_with_its_code(node):

@@ -72,7 +72,7 @@ Findings members_are_lost(const Look& look) {
 std::vector<Check> member_rows() {
   return {{"member_lost",
            Verdict::kWarn,
-           "the roster of members",
+           "the list of members",
            "A member has gone, and was not removed.",
            {"start it again, or: {matriarch} member remove {member}", "docs/members.md"},
            with_store(members_are_lost)}};

@@ -124,7 +124,7 @@ void allow_member(Context& context, Tally& tally, const std::string& cluster_nam
     throw Failure{fmt::format("{} is no removed member of {}", name, cluster_name)};
   if (tally.only_says("PUT", std::string(store::layout::kRoster))) return;
   require_done(change_roster(context, cluster_name, [&](model::Cluster& now) { now.roster.entries.erase(name); }),
-               "the roster could not be written");
+               "the list of members could not be written");
   fmt::print(context.out(), "{} may come back: {}start its service\n", name,
              context.settings().uses_embedded_store() ? "move its consensus directory away, and " : "");
 }

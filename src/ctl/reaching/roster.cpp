@@ -27,9 +27,8 @@ void mark_as_removed(Context& context, const std::string& member) {
     if (entry != cluster.roster.entries.end()) entry->second.state = model::RosterEntry::State::kRemoved;
   });
   if (changed) return;
-  fmt::print(context.streams().err,
-             "Warning: {0} stays on the roster ({1}). On another node: matriarch member remove {0}\n", member,
-             changed.error());
+  fmt::print(context.streams().err, "Warning: {0} stays a member ({1}). On another node: matriarch member remove {0}\n",
+             member, changed.error());
 }
 
 }  // namespace matriarch::ctl

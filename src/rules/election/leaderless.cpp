@@ -245,7 +245,7 @@ Table leaderless_table() {
               {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
                "An agent that has just started may have agreed to a primary without store: until a ttl has passed every member must answer (S14).", "following"},
               {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
-              {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: only a standby that has cut its stream may race (S32).", "following"},
+              {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: only a standby that has ended its stream may stand for election (S32).", "following"},
               {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
               {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
               {"disk-in-trouble", disk_is_in_trouble, stand_back_for_disk, "This node's disk is full, or writes nothing, and another member has as much WAL and can write: leave the lead to that one, for a ttl at most.", "following"},

@@ -270,7 +270,7 @@ Table race_table() {
               {"ask-members", members_must_be_asked, ask_members, "Ask every member where it stands."},
               {"primary-still-alive", primary_alive, stand_back_for_primary, "A member answers as a running primary (S13).", "following"},
               {"leader-is-older-copy", is_older_copy, stand_back_as_older_copy, "This node led last and is not complete, and a member has more of its own WAL (S31).", "following"},
-              {"await-cuts", cuts_are_outstanding, ask_for_cuts, "A vote is needed of a standby that has not proven its cut yet: ask again (S32).", "following"},
+              {"await-cuts", cuts_are_outstanding, ask_for_cuts, "A vote is needed of a standby that has not yet proven the end of its stream: ask again (S32).", "following"},
               {"peer-ahead", has<Reason::kPeerAhead>, stand_back_for_peer<Reason::kPeerAhead>, "A member that may lead has more WAL than we have.", "following"},
               {"peer-preferred", has<Reason::kPeerPreferred>, stand_back_for<Reason::kPeerPreferred>, "A member with the same WAL is in the former primary's site, or has a higher failover_priority.", "following"},
               {"peer-has-slots", has<Reason::kPeerHasSlots>, stand_back_for<Reason::kPeerHasSlots>,

@@ -137,7 +137,7 @@ Table situation_table() {
               {"leave-sync-before-stop", still_confirms_commits, leave_sync,
                "The agent was asked to stop and commits wait for this standby: ask the primary for its release first."},
               {"shutting-down", shutting_down, keep_order_of_shutdown,
-               "The agent was asked to stop: keep the lease until PostgreSQL is down; a primary without it is fenced."},
+               "The agent was asked to stop: keep the lease until PostgreSQL is down; a primary without it is killed."},
               {"store-unreachable", store_is_unreachable, hand_over, "The store does not answer.", "store-unreachable"},
               overdue_promotion_verdict(),
               failover_past_holder_verdict(),

@@ -282,13 +282,13 @@ Table synchronous_table() {
 Table priority_table() {
   return {
       .name = "priority",
-      .about = "Every commit waits for every voter, so each voter has everything.",
+      .about = "Every commit waits for every synchronous standby, so each has everything.",
       .verdicts =
           {
               {"drop-unsound-voters", has_unsound_voters, drop_unsound_voters,
-               "A voter does not stream any more, or commits do not wait for it: take it off the record first (S9)."},
+               "A synchronous standby does not stream any more, or commits do not wait for it: take it off the record first (S9)."},
               {"drop-replaced-voters", has_replaced_voters, drop_replaced_voters, "The chosen standbys have caught up: the ones they replace leave the record (S9)."},
-              {"assign-sync-names", names_must_change, assign_names, "Let commits wait for the chosen standbys, and for voters that they will replace."},
+              {"assign-sync-names", names_must_change, assign_names, "Let commits wait for the chosen standbys, and for those that they will replace."},
               {"add-voters", somebody_caught_up, add_voters, "A chosen standby is waited for and has caught up: it may be promoted from now on (S5)."},
               {"await-catch-up", somebody_must_catch_up, look_again, "A chosen standby has not caught up yet: look again soon."},
               {"sync-settled", always, nothing, "The chosen standbys confirm every commit."},
@@ -304,10 +304,10 @@ Table quorum_table() {
           {
               {"await-standbys-of-new-primary", standbys_may_still_come, await_standbys, "Just promoted: the standbys get a loop_wait to turn to this primary."},
               {"assign-quorum-names", quorum_names_must_change, assign_quorum_names, "The record is good under the new names too: let commits wait for them."},
-              {"record-quorum", quorum_record_must_change, record_quorum, "Record voters and quorum that are good under the names in effect, and under the next ones."},
+              {"record-quorum", quorum_record_must_change, record_quorum, "Record standbys and a quorum that are good under the names in effect, and under the next ones."},
               {"list-to-quorum", names_are_a_list, turn_into_quorum, "The names in effect are a list: write them as a quorum."},
               {"await-votes", votes_must_catch_up, look_again, "A standby has not caught up yet: look again soon."},
-              {"quorum-settled", always, nothing, "Voters, quorum and names are as wanted."},
+              {"quorum-settled", always, nothing, "The record and the names are as wanted."},
           },
   };
 }

@@ -62,8 +62,8 @@ Table takeover_table() {
                "The old primary may still confirm commits: wait for more votes, or for the end of its lease (S32).",
                "following"},
               {"commit-take-over", always, commit,
-               "Enough standbys have cut their streams: on the seal's version, make this node the leader in /sync "
-               "(S32)."},
+               "Enough standbys have ended their streams: make this node the leader in /sync, unless that has "
+               "changed since the fence (S32)."},
           },
   };
 }

@@ -44,7 +44,7 @@ Plan note_cut(const Situation& s) {
 std::vector<Rule> cut_duties() {
   return {
       {"cut-stream", must_cut, cut,
-       "A member is fenced, and a leader is needed: cut the stream, once the primary had its moment to veto (S32)."},
+       "A member is fenced, and a leader is needed: end the stream, once the primary has had time to object (S32)."},
       {"cut-proven", cut_is_proven, note_cut, "This standby confirms nothing any more: its position is its vote."},
   };
 }

@@ -172,15 +172,15 @@ std::vector<Rule> suspicion_duties() {
       {"suspicion-changed", suspicion_changed, note_suspicion,
        "The primary's host has fallen silent, or answers again."},
       {"seal-gone", seal_is_gone, note_outcome,
-       "This node's seal is gone. If the primary still leads, this silence was a false alarm: wait twice as long next "
-       "time."},
+       "The fence that this node set is gone. If the primary still leads, this silence was a false alarm: wait twice "
+       "as long next time."},
       {"suspect-host", store_must_be_told, tell_store,
        "A server of the store may be lost with the primary's host: do not wait for it."},
       {"seal", leader_is_silent, seal,
        "The primary offers a take-over, and its host is silent: fence it in /sync (S32)."},
       {"seal-after-pause", primary_of_pause_is_silent, seal,
        "The primary of a pause that has ended neither answers nor streams: fence it in /sync (S32)."},
-      {"withdraw-seal", leader_answers_again, withdraw_seal, "The primary's host answers again: take the seal back."},
+      {"withdraw-seal", leader_answers_again, withdraw_seal, "The primary's host answers again: lift the fence."},
       {"run-fence-command", command_is_due, run_command,
        "An asynchronous primary's host is silent, and the store is not: run fence_command."},
   };

@@ -338,10 +338,10 @@ TEST(Judgement, MissesTheLastStandby) {
 TEST(Judgement, AFullDiskStandsBackOnlyForOneWithRoom) {
   auto facts = healthy();
   facts.cluster.config->document.erase("synchronous_mode");
-  member(facts, "pg-b").live.disk_trouble = "its ballast was released";
+  member(facts, "pg-b").live.disk_trouble = "its reserve was released";
   EXPECT_EQ(judge(facts, "matriarch").candidates.front().name, "pg-c");
   EXPECT_FALSE(judge(facts, "matriarch").candidates.back().eligible());
-  member(facts, "pg-c").live.disk_trouble = "its ballast was released";
+  member(facts, "pg-c").live.disk_trouble = "its reserve was released";
   EXPECT_TRUE(judge(facts, "matriarch").candidates.front().eligible());
 }
 
