@@ -46,6 +46,14 @@ if(MATRIARCH_SANITIZE)
   endif()
 endif()
 
+option(MATRIARCH_COVERAGE "Count which lines run (Clang only): scripts/coverage" OFF)
+set(MATRIARCH_COVERAGE_DIR /var/tmp/matriarch-coverage CACHE PATH "Where the counts go; tests run programs as other users")
+if(MATRIARCH_COVERAGE)
+  # The counters lie in a mapped file (%c), because tests end most processes by SIGKILL.
+  add_link_options(-fprofile-instr-generate)
+  set(matriarch_counting -fprofile-instr-generate=${MATRIARCH_COVERAGE_DIR}/%m%c.profraw -fcoverage-mapping "SHELL:-mllvm -runtime-counter-relocation")
+endif()
+
 if(MATRIARCH_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)  # so that fuzzers see which branches of the rooms they reach
 endif()
