@@ -38,6 +38,7 @@ set(version ${RELEASE}+${time}${origin})
 
 configure_file(${CMAKE_CURRENT_LIST_DIR}/../src/model/version.cpp.in ${OUTPUT}/version.cpp @ONLY)
 file(CONFIGURE OUTPUT ${OUTPUT}/package.cmake CONTENT "set(CPACK_PACKAGE_VERSION @version@)\n" @ONLY)
+file(CONFIGURE OUTPUT ${OUTPUT}/seconds CONTENT "@seconds@\n" @ONLY)
 file(CONFIGURE OUTPUT ${OUTPUT}/changelog CONTENT "matriarch (@version@) unstable; urgency=medium
 
   * Version @version@.

@@ -16,6 +16,9 @@ if(MOLD_PROGRAM AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
 endif()
 
+# Two builds of one commit give the same bytes, wherever the sources lie.
+add_compile_options($<$<CONFIG:Release>:-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.>)
+
 add_library(matriarch_warnings INTERFACE)
 target_compile_options(matriarch_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor> -Werror
