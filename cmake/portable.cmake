@@ -38,11 +38,23 @@ set(CMAKE_SKIP_BUILD_RPATH ON)  # CMake still takes them for shared libraries
 add_library(portable_runtime STATIC cmake/portable/arc4random.cpp)
 target_link_options(portable_runtime INTERFACE -static-libstdc++ LINKER:--wrap=arc4random,--undefined=__wrap_arc4random)
 
-# The licences of what is in the programs, as Debian has collected them. The guardian contains glibc. Boost's asks for no notice.
+# A list of what is in the programs, and the licences as Debian has collected them.
 include(GNUInstallDirs)
-foreach(package libc-ares-dev libc6 libcli11-dev libexpected-dev libfmt-dev liblz4-dev libraft-dev libspdlog-dev
-                libstdc++6 libuv1-dev libyaml-cpp-dev)
-  string(REGEX REPLACE "-dev$" "" name ${package})
-  file(REAL_PATH ${CMAKE_SYSROOT}/usr/share/doc/${package}/copyright copyright)
-  install(FILES ${copyright} DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses/${name} COMPONENT matriarch)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS packaging/libraries.tsv)
+file(STRINGS packaging/libraries.tsv libraries REGEX "^[^#]")
+set(table "# Libraries in Matriarch\n\n| library | Debian's version | licence | linked |\n| --- | --- | --- | --- |\n")
+foreach(row IN LISTS libraries)
+  string(REPLACE "\t" ";" row "${row}")
+  list(POP_FRONT row library package licence linked)
+  execute_process(COMMAND dpkg-query --admindir=${CMAKE_SYSROOT}/var/lib/dpkg --show --showformat=\${Version} ${package}
+                  OUTPUT_VARIABLE version COMMAND_ERROR_IS_FATAL ANY)
+  string(APPEND table "| ${library} | ${version} | ${licence} | ${linked} |\n")
+  # Boost's licence asks for no notice, and Debian's file of it has megabytes.
+  if(linked MATCHES "^static" AND NOT library MATCHES "^(Boost|libgcc)$")
+    string(REGEX REPLACE "-dev$" "" name ${package})
+    file(REAL_PATH ${CMAKE_SYSROOT}/usr/share/doc/${package}/copyright copyright)
+    install(FILES ${copyright} DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses/${name} COMPONENT matriarch)
+  endif()
 endforeach()
+file(CONFIGURE OUTPUT libraries.md CONTENT "${table}" @ONLY)
+install(FILES ${PROJECT_BINARY_DIR}/libraries.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/licenses COMPONENT matriarch)
