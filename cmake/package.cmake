@@ -15,7 +15,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_MATRIARCH_PACKAGE_NAME matriarch)
 set(CPACK_DEBIAN_MATRIARCH_DESCRIPTION "high availability for PostgreSQL
 Runs one writable primary with its standbys and replaces it at once when it
-fails. Brings its own consensus store, fences what must not write any more, and
+fails. Brings its own consensus store, stops what must not write any more, and
 reads the configuration files of Patroni.")
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   set(CPACK_DEBIAN_MATRIARCH_PACKAGE_ARCHITECTURE arm64)

@@ -19,7 +19,7 @@ Recommends: cyrus-sasl-md5 iproute
 
 %description
 Runs one writable primary with its standbys and replaces it at once when it
-fails. Brings its own consensus store, fences what must not write any more, and
+fails. Brings its own consensus store, stops what must not write any more, and
 reads the configuration files of Patroni.
 
 %package patroni-names
