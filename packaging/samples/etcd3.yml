@@ -1,7 +1,7 @@
 # A database node that keeps the cluster's state in an etcd you run already (etcd 3.4 or newer). The other nodes' files
 # differ in `name` and in this node's own addresses.
 #
-# What each key means, and its default: docs/configuration.md. To check a file: matriarch --validate-config etcd3.yml
+# What each key means, and its default: /usr/share/doc/matriarch/reference/configuration.md. To check a file: matriarch --validate-config etcd3.yml
 scope: demo
 namespace: /service
 name: db1

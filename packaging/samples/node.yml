@@ -2,7 +2,7 @@
 # one, with no other service to run. The three files differ in `name` and in this node's own addresses.
 # Two database nodes and a witness (witness.yml) do as well.
 #
-# What each key means, and its default: docs/configuration.md. To check a file: matriarch --validate-config node.yml
+# What each key means, and its default: /usr/share/doc/matriarch/reference/configuration.md. To check a file: matriarch --validate-config node.yml
 scope: demo
 name: db1
 

@@ -2,7 +2,7 @@
 //
 // Without a record every standby may lead, as in a cluster that has just turned synchronous mode on. But a record that
 // was deleted, or lost with the store, has left confirmed commits behind. So the rules of a standby go on seeing the
-// last one until a leader writes another (docs/invariants.md S10).
+// last one until a leader writes another (docs/reference/invariants.md S10).
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// A member's way into the next store (docs/invariants.md S33).
+// A member's way into the next store (docs/reference/invariants.md S33).
 //
 // `store move` reserves the next store, and then closes the one in use. From there the members finish without it:
 //   the leader   copies the records, gives its key up, takes it in the next store, and opens that;

@@ -169,7 +169,7 @@ bool StepDown::can_take_over(const Successors& successors) const {
 }
 
 // A fast stop ends only after every connected standby has received the shutdown checkpoint; then the lease goes back
-// with that position, and only then (docs/invariants.md S8).
+// with that position, and only then (docs/reference/invariants.md S8).
 asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop how) {
   ports::StopRequest stop{.mode = ports::StopMode::kFast, .archives_last_wal = how.archives_last_wal};
   if (settings_->dynamic.synchronous() && settings_->dynamic.primary_stop_timeout.count() > 0)

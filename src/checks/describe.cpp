@@ -7,6 +7,16 @@
 namespace matriarch::checks {
 namespace {
 
+// Advice names a page by its place on the user's host. Within the manual that is a link.
+std::string with_link(std::string advice) {
+  constexpr std::string_view kManual = "/usr/share/doc/matriarch/";
+  const auto begin = advice.find(kManual);
+  if (begin == std::string::npos) return advice;
+  const auto end = advice.find(".md", begin) + 3;
+  const std::string page = advice.substr(begin + kManual.size(), end - begin - kManual.size());
+  return advice.replace(begin, end - begin, fmt::format("[{0}](../{0})", page));
+}
+
 std::string table_of(Depth depth) {
   std::string text = "| check | severity | looks at | when it fails | next step |\n| --- | --- | --- | --- | --- |\n";
   for (const Check& check : all_checks()) {
@@ -15,7 +25,7 @@ std::string table_of(Depth depth) {
         check.next.action.starts_with("{matriarch}") ? fmt::format("`{}`", check.next.action) : check.next.action;
     if (!check.next.remark.empty()) next += fmt::format(" ({})", check.next.remark);
     text += fmt::format("| `{}` | {} | {} | {} | {} |\n", check.name, to_text(check.severity), check.looks_at,
-                        check.says, step_text({next}, "matriarch", "CLUSTER", "MEMBER"));
+                        check.says, with_link(step_text({next}, "matriarch", "CLUSTER", "MEMBER")));
   }
   return text;
 }
@@ -36,7 +46,7 @@ Printed by `matriarch checks`. The verdict of `status` and `doctor` is the sever
 | SPLIT | 2 | Two members run as primaries. |
 | UNKNOWN | 3 | Neither the store nor a member answers. |
 
-A check that could not be made is shown as unknown. Members that run Patroni or an earlier Matriarch cannot make some checks.
+A check that could not be made is shown as unknown. Members that run Patroni cannot make some checks.
 That is shown too, but leaves the verdict as it is, so that scripts keep working during a migration.
 
 A finding that only follows from another stands below it, after "so", and only the steps for the cause are given. In JSON it names

@@ -20,17 +20,20 @@ std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
 
   std::vector<Offer> offers;
   if (can_be_synchronous && !settings::mapping_at(ours, "failover").contains("takeover"))
-    offers.push_back({"takeover", "failover in about a second, and no confirmed commit lost (docs/takeover.md)",
+    offers.push_back({"takeover",
+                      "failover in about a second, and no confirmed commit lost (/usr/share/doc/matriarch/takeover.md)",
                       edit + " -s matriarch.failover.takeover=true"});
   if (can_be_synchronous && !ours.contains("protect_commits"))
-    offers.push_back({"protected_commits", "no cancelled commit counts as confirmed (docs/change-capture.md)",
+    offers.push_back({"protected_commits",
+                      "no cancelled commit counts as confirmed (/usr/share/doc/matriarch/change-capture.md)",
                       fmt::format("{} -s matriarch.protect_commits=true && {} rolling-restart", edit, program)});
   if (facts.members.size() >= 3 && !facts.store_members && facts.store_kind != "embedded" &&
       facts.store_kind != "kubernetes")
-    offers.push_back({"embedded_store", "no store to run beside the cluster (docs/store-move.md)",
+    offers.push_back({"embedded_store", "no store to run beside the cluster (/usr/share/doc/matriarch/store-move.md)",
                       fmt::format("{} store move --to embedded", program), true});
   if (dynamic.backup.stanza.empty() && !facts.lacks_records)
-    offers.push_back({"backups", "backups on a schedule, and a restore by one command (docs/backups.md)",
+    offers.push_back({"backups",
+                      "backups on a schedule, and a restore by one command (/usr/share/doc/matriarch/backups.md)",
                       fmt::format("{} backup setup --repo PLACE", program), true});
   return offers;
 }

@@ -48,7 +48,7 @@ Steps decisions_about_missing(const OperationNote& note) {
     steps.push_back(
         {fmt::format("{{matriarch}} {} --without {}", note.way_back, name), "if that member is lost for good"});
   else
-    steps.push_back({"see docs/operations.md", "if that member is lost for good"});
+    steps.push_back({"see /usr/share/doc/matriarch/operations.md", "if that member is lost for good"});
   return steps;
 }
 

@@ -89,7 +89,8 @@ int run_standby_from_backup(const std::vector<std::string>& words) {
   auto options = options_in(words);
   const std::string failure = operations::failure_of([&] {
     if (options["--datadir"].empty() || options["--connstring"].empty())
-      throw operations::Failed("this is a replica method, which the agent runs: see docs/backups.md");
+      throw operations::Failed(
+          "this is a replica method, which the agent runs: see /usr/share/doc/matriarch/backups.md");
     operations::restore_standby_of(node_of(options), options["--connstring"]);
   });
   if (!failure.empty()) fmt::print(stderr, "no standby from the backup: {}\n", failure);

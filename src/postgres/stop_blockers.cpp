@@ -15,7 +15,7 @@
 namespace matriarch::postgres {
 namespace {
 
-// The times of docs/operating.md, "Whose sessions are ended".
+// The times of docs/reference/faults.md, "Whose sessions are ended".
 constexpr model::Milliseconds kForConsumer{100}, kForReceiver{1'000}, kForReceiverAtMost{5'000}, kForOtherSite{10'000};
 constexpr model::Milliseconds kForMemberAtMost{30'000};
 

@@ -90,7 +90,7 @@ std::string as_markdown(const House& house) {
       "Printed by `matriarch rules --markdown` from the tables themselves.\n\n"
       "A decision walks from `prologue` to `situation`, from there to the table of the situation, and ends with `epilogue`.\n"
       "In a table, every *duty* that holds is carried out, in order; of the *verdicts* the first that holds decides, here or in\n"
-      "the table it hands over to. `matriarch why` names the rows that fired. S1 to S30 are in [invariants.md](invariants.md).\n"
+      "the table it hands over to. `matriarch why` names the rows that fired. Numbers such as S8 name [invariants](invariants.md).\n"
       "\n"
       "An arrow is a row that hands over; every other row decides where it stands.\n";
   out += state_diagram(house);

@@ -48,7 +48,7 @@ void add_general(Keys& keys) {
   keys.insert(keys.end(), {
     {"name", "string", S, "name of this member: ASCII, at most 63 characters", {}, {.variable = kText, .check = is_member_name(), .mandatory = true}},
     {"scope", "string", S, "name of the cluster", {}, {.variable = kText, .check = is_string(), .mandatory = true}},
-    {"site", "string", S, "the data centre or zone of this node (docs/sites.md)", text(AT(site)), {.variable = kText, .check = is_string()}},
+    {"site", "string", S, "the data centre or zone of this node", text(AT(site)), {.variable = kText, .check = is_string()}},
     {"namespace", "string", S, "what the keys in the store begin with", text(AT(name_space)), {.variable = kText}},
     {"next_store", "section name", R, "during `store move`: the second section of a store, to which the cluster moves", {}, {.variable = kText, .check = is_string()}},
     {"thread_pool_size", "integer", S, "threads of the agent", {}, {.variable = kInteger, .check = strict_integer(5, kMostInt), .support = kNoEffect, .note = kThreads}},

@@ -10,7 +10,7 @@ Obstacle when(bool holds, std::string_view says) {
   return holds ? Obstacle(says) : std::nullopt;
 }
 
-// A primary that leads by consent would not know of it (docs/invariants.md S14).
+// A primary that leads by consent would not know of it (docs/reference/invariants.md S14).
 bool is_outside_failsafe(const Candidate& member, const Electorate& all) {
   const auto& listed = all.cluster.failsafe;
   return all.settings.failsafe_mode && listed && !listed->empty() && !listed->contains(member.name);

@@ -1,5 +1,5 @@
-// At most `quorum` members of the synchronous set lack a confirmed commit (docs/invariants.md S5, S6). So of any
-// quorum + 1, one has it. Every count here is that inequality.
+// At most `quorum` members of the synchronous set lack a confirmed commit (docs/reference/invariants.md S5, S6). So of
+// any quorum + 1, one has it. Every count here is that inequality.
 #pragma once
 
 #include "succession/electorate.hpp"

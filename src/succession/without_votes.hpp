@@ -1,5 +1,5 @@
 // When too few servers are complete, as after a power cut, any one of them may be an older copy. Then every member is
-// waited for, and the furthest leads (docs/invariants.md S31).
+// waited for, and the furthest leads (docs/reference/invariants.md S31).
 #pragma once
 
 #include "succession/electorate.hpp"

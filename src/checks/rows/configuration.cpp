@@ -97,7 +97,7 @@ std::vector<Check> configuration_rows() {
        Verdict::kWarn,
        "each agent's version",
        "Members run different versions of Matriarch, or Patroni.",
-       {"install the same version on every member", "docs/upgrading.md"},
+       {"install the same version on every member", "/usr/share/doc/matriarch/upgrading.md"},
        among_members(agents_differ),
        Depth::kDoctor},
   };

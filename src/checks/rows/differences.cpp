@@ -1,4 +1,4 @@
-// What would be different after a failover: the members' inventories, compared (docs/rehearsal.md).
+// What would be different after a failover: the members' inventories, compared (docs/reference/rehearsal.md).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -105,9 +105,10 @@ Findings virtual_ip_not_everywhere(const Look& look) {
   Findings findings;
   for (const MemberFacts* member : members) {
     if (!model::text_at(inventory_of(*member), "virtual_ip").empty()) continue;
-    findings.push_back({.member = member->name,
-                        .text = "has no virtual IP to set as the leader, and other members have one",
-                        .next = Steps{{"on {member}: {matriarch} route vip ADDRESS", "docs/routing.md"}}});
+    findings.push_back(
+        {.member = member->name,
+         .text = "has no virtual IP to set as the leader, and other members have one",
+         .next = Steps{{"on {member}: {matriarch} route vip ADDRESS", "/usr/share/doc/matriarch/routing.md"}}});
   }
   return findings.size() < members.size() ? findings : Findings{};
 }

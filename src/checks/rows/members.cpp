@@ -31,7 +31,8 @@ Steps steps_for_lost_member(const Facts& facts) {
   // Without a leader its data may be the newest.
   if (facts.cluster.leader)
     steps.push_back({"{matriarch} member remove {member}",
-                     "only if it is gone for good, or was scaled down; docs/members.md says how to replace it"});
+                     "only if it is gone for good, or was scaled down; /usr/share/doc/matriarch/members.md says how to "
+                     "replace it"});
   return steps;
 }
 
@@ -53,7 +54,7 @@ Finding member_is_lost(const Look& look, const LostMember& member) {
               {"{matriarch} store add ADDRESS",
                "its embedded.advertise, if it does not join by itself: its peers may all be gone"},
               {"if {member} is gone for good instead: {matriarch} invite, and on a new host its line with --replace",
-               "once there is a primary; docs/members.md"}};
+               "once there is a primary; /usr/share/doc/matriarch/members.md"}};
   } else {
     finding.next = runs ? Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}
                         : steps_for_lost_member(look.facts);
@@ -74,7 +75,7 @@ std::vector<Check> member_rows() {
            Verdict::kWarn,
            "the list of members",
            "A member has gone, and was not removed.",
-           {"start it again, or: {matriarch} member remove {member}", "docs/members.md"},
+           {"start it again, or: {matriarch} member remove {member}", "/usr/share/doc/matriarch/members.md"},
            with_store(members_are_lost)}};
 }
 

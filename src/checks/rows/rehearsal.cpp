@@ -1,4 +1,4 @@
-// What each member found when it tried what the next failover would need (docs/rehearsal.md).
+// What each member found when it tried what the next failover would need (docs/reference/rehearsal.md).
 #include "checks/rows/rows.hpp"
 
 namespace matriarch::checks {
@@ -33,7 +33,7 @@ std::vector<Check> rehearsal_rows() {
        Verdict::kWarn,
        "pg_rewind's login and functions, where it is used",
        "A former primary could not be rewound.",
-       {"mend the reason above", "docs/rehearsal.md has the rights that the role needs"},
+       {"mend the reason above", "/usr/share/doc/matriarch/reference/rehearsal.md has the rights that the role needs"},
        by_probe("rewind_login")},
       {"script_missing",
        Verdict::kWarn,
@@ -57,7 +57,7 @@ std::vector<Check> rehearsal_rows() {
        Verdict::kWarn,
        "the files that wait for each archiver",
        "Nothing was archived for 30 s, or a file has waited for a minute.",
-       {"on {member}: mend archive_command, or the archive", "docs/archive.md"},
+       {"on {member}: mend archive_command, or the archive", "/usr/share/doc/matriarch/archive.md"},
        by_probe("archive_behind")},
       {"slot_lost",
        Verdict::kWarn,

@@ -9,7 +9,7 @@ Step mend_the_setting() {
 
 Step choose_one_half() {
   return {"choose the half whose data count, keep clients away from the other, and stop its services and servers",
-          "docs/stores.md, \"The majority is lost for good\", says how its nodes join again"};
+          "/usr/share/doc/matriarch/stores.md, \"The majority is lost for good\", says how its nodes join again"};
 }
 
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {

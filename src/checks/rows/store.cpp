@@ -29,7 +29,7 @@ Findings store_unreachable(const Look& look) {
   } else if (facts.store_refuses) {
     finding.next =
         Steps{{fmt::format("mend the login or token for {} in the configuration, or its rights", facts.store_kind),
-               "docs/stores.md says which are needed"}};
+               "/usr/share/doc/matriarch/reference/stores.md says which are needed"}};
   } else if (facts.store_kind == "embedded") {
     finding.next = Steps{kStoreStatus};
   } else {
@@ -156,7 +156,7 @@ std::vector<Check> store_rows() {
        "a write by each member",
        "The store refuses writes, so nobody can take over.",
        {"give the store space, or the members their right to write",
-        "docs/stores.md, \"A store that takes no writes\""},
+        "/usr/share/doc/matriarch/troubleshooting.md, \"A store that takes no writes\""},
        with_store(of_each_agent(cannot_write_to_store))},
       {"store_voter_silent", Verdict::kRisk, "the embedded store's voting members", "One does not answer.",
        kStoreStatus, of_embedded_store(voter_is_silent)},

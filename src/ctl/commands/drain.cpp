@@ -173,7 +173,7 @@ int run_drain(Context& context, Words words) {
   Tally tally(context);
   Arguments arguments(context, "",
                       "Wait until this host may go down, and hand over what it does for the cluster "
-                      "(docs/patch-night.md). Exit code: 0 it may, 1 refused, 4 not in time");
+                      "(/usr/share/doc/matriarch/patch-night.md). Exit code: 0 it may, 1 refused, 4 not in time");
   arguments.option("--timeout", timeout, "How long to wait for the others (default 1h)", "DURATION")
       .flag("--end", ends, "Take part again without a reboot");
   announced.add_to(arguments);

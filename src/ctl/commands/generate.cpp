@@ -46,7 +46,8 @@ constexpr std::array kPrograms{
     ProgramRow{"grafana", Program::kGrafana, 0, ""},
 };
 
-constexpr std::string_view kSummary = "Print a ready configuration for that program (docs/routing.md)";
+constexpr std::string_view kSummary =
+    "Print a ready configuration for that program (/usr/share/doc/matriarch/routing.md)";
 constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
 
 // As it was written on the command line.

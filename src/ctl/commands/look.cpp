@@ -205,7 +205,7 @@ int run_dsn(Context& context, Words words) {
   }
   if (takes_vip) servers = {{vip.substr(0, vip.find('/')), context.settings().postgresql.connect_address.port}};
   if (use) dsn = connection_string(*use, servers, wanted);
-  if (use == Use::kJdbc) fmt::print(context.streams().err, "Note: socketTimeout=10 also ends a query that takes longer than 10 s. Set more than your longest (docs/connecting.md)\n");
+  if (use == Use::kJdbc) fmt::print(context.streams().err, "Note: socketTimeout=10 also ends a query that takes longer than 10 s. Set more than your longest (/usr/share/doc/matriarch/connecting.md)\n");
   if (!context.answers_in_json()) {
     fmt::print(context.out(), "{}\n", dsn);
     return 0;

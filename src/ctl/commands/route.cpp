@@ -40,7 +40,7 @@ struct RouteOptions {
 RouteOptions read_route_options(Context& context, Words words) {
   RouteOptions options;
   Arguments arguments(context, "pgbouncer | haproxy | vip ADDRESS",
-                      "Set up a way in that follows the primary, on this host (docs/routing.md)");
+                      "Set up a way in that follows the primary, on this host (/usr/share/doc/matriarch/routing.md)");
   arguments.rest(options.words)
       .option("--port", options.port, "Where clients connect [default: 6432; for HAProxy 5000, and 5001 for reading]",
               "INTEGER")
@@ -122,7 +122,7 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   if (!system::exists(files.configuration)) {
     throw Failure{
         fmt::format("{} does not exist: this is for nodes of `create` and `join`. For others see "
-                    "docs/routing.md, \"A virtual IP\"",
+                    "/usr/share/doc/matriarch/routing.md, \"A virtual IP\"",
                     files.configuration)};
   }
   context.load(files.configuration);

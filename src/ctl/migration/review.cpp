@@ -29,7 +29,8 @@ void add_complaints(const settings::Complaints& complaints, Remarks& remarks) {
   }
 }
 
-// The notes of docs/compatibility.md, for the keys that this site has. Those about a boolean are about its spelling.
+// The notes of docs/reference/compatibility.md, for the keys that this site has. Those about a boolean are about its
+// spelling.
 void add_differing_keys(const boost::json::object& tree, const std::string& parent, Remarks& remarks) {
   for (const auto& entry : tree) {
     const std::string path = parent + std::string(entry.key());
@@ -101,7 +102,7 @@ Remarks review_unit(const PatroniUnit& unit) {
   if (unit.runs == PatroniUnit::Runs::kNothing) obstacle("unit", "it does not run: systemctl start " + unit.name);
   if (!unit.starts_patroni_directly() || unit.runs == PatroniUnit::Runs::kOther)
     obstacle("unit", fmt::format("it starts {}, and what that does beside starting Patroni is not known: "
-                                 "see docs/migrating-by-hand.md",
+                                 "see /usr/share/doc/matriarch/migrating-by-hand.md",
                                  unit.program));
   if (remarks.back().weight == Weight::kObstacle) return remarks;
 

@@ -88,8 +88,9 @@ void check_next_store(const Node& node, const json::object& tree) {
     const bool is_a_slip = complaint.about == settings::Complaint::About::kUnknownKey &&
                            complaint.path.starts_with(settings::store_section_of(tree) + ".");
     if (is_a_slip)
-      throw Failed(fmt::format("{} is not a known key; {}", complaint.path,
-                               complaint.right.empty() ? "see docs/configuration.md" : complaint.right));
+      throw Failed(fmt::format(
+          "{} is not a known key; {}", complaint.path,
+          complaint.right.empty() ? "see /usr/share/doc/matriarch/reference/configuration.md" : complaint.right));
     if (complaint.severity == settings::Severity::kError)
       throw Failed(settings::to_sentence(complaint) + " (--set KEY=VALUE gives the new section a key)");
   }

@@ -5,7 +5,7 @@
 
 namespace matriarch::operations {
 
-// docs/operation-tables.md
+// docs/reference/operation-tables.md
 std::string tables_in_markdown();
 
 }  // namespace matriarch::operations

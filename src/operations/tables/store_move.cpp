@@ -45,12 +45,12 @@ json::array peers_of(const Described& all, const Options& section) {
     if (!peers.insert(entry.second.address).second)
       throw NeedsOperator(
           "members share a host, and each needs ports of its own: write `embedded` and `next_store` into their files "
-          "first (docs/store-move.md)");
+          "first (/usr/share/doc/matriarch/store-move.md)");
   }
   if (peers.size() == 2 && !section.contains("two_voters_without_witness"))
     throw NeedsOperator(
         "two members need a witness, or the loss of either stops both: start one, and give --set peers=A,B,WITNESS "
-        "--set secret=ITS_SECRET (docs/store-move.md)");
+        "--set secret=ITS_SECRET (/usr/share/doc/matriarch/store-move.md)");
   return json::array(peers.begin(), peers.end());
 }
 
@@ -153,8 +153,9 @@ Rows describe_for_addition() {
 void tell_addition(Turn& turn, const std::string& end) {
   const StoreMove& move = move_of(turn);
   Unwritten& own = turn.operation.unwritten;
-  const std::string lines = own.options.empty() ? move.to + ":\n  # its keys, as in docs/stores.md\n"
-                                                : settings::to_yaml(json::object{{move.to, own.options}});
+  const std::string lines =
+      own.options.empty() ? move.to + ":\n  # its keys, as in /usr/share/doc/matriarch/reference/configuration.md\n"
+                          : settings::to_yaml(json::object{{move.to, own.options}});
   own.lines.push_back(fmt::format("Add these lines there, and leave `{}` as it is:\n\nnext_store: {}\n{}{}", move.from,
                                   move.to, lines, end));
 }

@@ -37,7 +37,7 @@ Plan probe_leader(const Situation& s) {
 bool streams(const Situation& s) {
   return s.seen.postgres.replication_state == model::ReplicationState::kStreaming;
 }
-// A host that refuses lives, and perhaps only its agent restarts (docs/invariants.md L7).
+// A host that refuses lives, and perhaps only its agent restarts (docs/reference/invariants.md L7).
 int missed_probes(const Situation& s) {
   const auto host = watches_leader(s) ? s.seen.hosts.find(key(s)->name) : s.seen.hosts.end();
   if (host == s.seen.hosts.end() || !host->second.was_reached) return 0;
