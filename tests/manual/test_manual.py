@@ -1,16 +1,23 @@
 """The manual's links lead somewhere, and so do those that the program prints. Needs no build."""
 import re
+import subprocess
 from collections import Counter
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
-MANUAL = sorted(PROJECT.glob("docs/*.md"))
-PAGES = [PROJECT / "README.md", *MANUAL, *PROJECT.glob("src/**/*.md"), *PROJECT.glob("tests/**/*.md")]
+MANUAL = sorted(PROJECT.glob("docs/**/*.md"))
+INSTALLED = "/usr/share/doc/matriarch/"
+PAGES = [*PROJECT.glob("*.md"), PROJECT / "preload/README.md", *MANUAL, *PROJECT.glob("src/**/*.md"), *PROJECT.glob("tests/**/*.md")]
 LONGEST_CELL = 60  # words
 
 
 def prose(page):
     return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.M | re.S)
+
+
+def is_forwarding(page):
+    """At the path that a page had in an earlier release."""
+    return page.read_text().startswith("This page is part of the reference")
 
 
 def anchor(heading):
@@ -34,7 +41,7 @@ def broken_links(page):
 
 def broken_mentions(text):
     """docs/PAGE.md, perhaps with #anchor or with , "Heading"."""
-    mentions = re.findall(r'\b(docs/[\w-]+\.md)(?:#([\w-]+)|, \\?"([^"\\]+)\\?")?', text)
+    mentions = re.findall(r'\b(docs/[\w/-]+\.md)(?:#([\w-]+)|, \\?"([^"\\]+)\\?")?', re.sub(INSTALLED + "(?!licenses)", "docs/", text))
     return [(path, fragment or heading) for path, fragment, heading in mentions if not leads_somewhere(PROJECT / path, fragment or anchor(heading))]
 
 
@@ -48,7 +55,7 @@ def test_what_is_broken_is_found(tmp_path):
     page = tmp_path / "a.md"
     page.write_text("# The `ttl`: why\n```\n# code\n```\n[good](#the-ttl-why) [two\nlines](a.md#code) [`gone`](b.md)")
     assert broken_links(page) == [("a.md", "code"), ("b.md", "")]
-    source = r'say("docs/stores.md, \"Consul\"", "docs/stores.md, " "\"Nothing\"", "see docs/gone.md");'
+    source = r'say("docs/stores.md, \"Members\"", "docs/stores.md, " "\"Nothing\"", "see /usr/share/doc/matriarch/gone.md");'
     assert broken_mentions(messages(source)) == [("docs/stores.md", "Nothing"), ("docs/gone.md", "")]
 
 
@@ -62,8 +69,33 @@ def test_pages_that_messages_and_packaged_files_name():
     assert [(str(file), mention) for file, text in texts.items() for mention in broken_mentions(text)] == []
 
 
-def test_the_readme_leads_to_every_page():
-    assert [page.name for page in MANUAL if f"(docs/{page.name})" not in prose(PROJECT / "README.md")] == []
+def test_advice_names_pages_where_the_package_puts_them():
+    said = {file: messages(file.read_text()) for file in PROJECT.glob("src/**/*.[ch]pp")}
+    said |= {file: file.read_text() for file in [*PROJECT.glob("packaging/samples/*"), *PROJECT.glob("packaging/debian/p*rm"), PROJECT / "packaging/debian/postinst"]}
+    assert [str(file) for file, text in said.items() if re.search(r"\bdocs/", text)] == []
+
+
+def test_no_link_leaves_what_is_installed():
+    links = [(page.name, (page.parent / path).resolve()) for page in MANUAL for path in re.findall(r"\]\((?!\w+:)([^)#]+)", prose(page))]
+    assert [(name, target) for name, target in links if target not in MANUAL or is_forwarding(target) and target.name != name] == []
+
+
+def test_the_pages_of_the_last_release_still_lead_somewhere():
+    released = subprocess.check_output(["git", "ls-tree", "--name-only", "3c1e5e3", "docs/"], text=True, cwd=PROJECT).split()
+    assert released and [name for name in released if not (PROJECT / name).exists()] == []
+
+
+def test_the_contents_lead_to_every_page():
+    pages = [page for page in MANUAL if page.name != "index.md" and not is_forwarding(page)]
+    assert [page.name for page in pages if f"({page.name})" not in prose(page.with_name("index.md"))] == []
+
+
+def test_the_first_cluster_needs_no_reference():
+    assert "reference/" not in (PROJECT / "docs/first-cluster.md").read_text()
+
+
+def test_notes_about_earlier_versions_stand_in_one_place():
+    assert [page.name for page in MANUAL if re.search(r"\b0\.[12]\.0\b|earlier (Matriarch|release|versions? of Matriarch)", prose(page))] == ["upgrading.md"]
 
 
 def test_no_table_cell_is_an_essay():
@@ -73,4 +105,4 @@ def test_no_table_cell_is_an_essay():
 
 def test_every_metric_of_ours_is_explained():
     served = set(re.findall(r'"(matriarch_\w+)"', (PROJECT / "src/rest/metrics.cpp").read_text()))
-    assert served == set(re.findall(r"`(matriarch_\w+)`", prose(PROJECT / "docs/monitoring.md")))
+    assert served == set(re.findall(r"`(matriarch_\w+)`", prose(PROJECT / "docs/reference/metrics.md")))

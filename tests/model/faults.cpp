@@ -29,7 +29,7 @@ void restart(Steps& steps, NodeId id) {
 
 void restart_under_lease(Steps& steps, NodeId id) {
   steps.add({id, "restarts as a standby under its lease"}).nodes[id].role = {.phase = Phase::kWon};
-  // The store is read between taking a key and promoting (docs/invariants.md S4).
+  // The store is read between taking a key and promoting (docs/reference/invariants.md S4).
   const bool knows_it_is_deposed = steps.now.nodes[id].role.outlived_key && !steps.has(Bug::kNoReadAfterTheKey);
   if (steps.doubts_record(id) || knows_it_is_deposed) return;
   Role& role = steps.add({id, "restarts as a standby under its lease, and trusts its record"}).nodes[id].role;

@@ -1,5 +1,5 @@
-// A primary, deposed or not. It changes names and record in any way that docs/invariants.md S9 allows, which is more
-// than the planner does.
+// A primary, deposed or not. It changes names and record in any way that docs/reference/invariants.md S9 allows, which
+// is more than the planner does.
 #include <algorithm>
 
 #include "model/steps.hpp"

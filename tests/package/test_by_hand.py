@@ -9,7 +9,7 @@ from manual import blocks, streams, until
 @pytest.fixture(scope="module")
 def hosts(site):
     hosts = site.begin("db1", "db2", "db3")
-    [copy], *steps = blocks("docs/install.md", "## By hand", "## The service")
+    [copy], *steps = blocks("docs/install.md", "## By hand", "## A witness")
     for host in hosts:
         host.type("pg_dropcluster --stop 15 main")
         host.type(copy)

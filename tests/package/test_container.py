@@ -66,7 +66,7 @@ def podman():
 @pytest.fixture(scope="module")
 def start(podman):
     """The manual's commands, but for a network without a way out, and a user and group that differ from node to node."""
-    _, variables, commands = blocks("docs/install.md", "## In a container", "\n## ")
+    _, variables, commands = blocks("docs/install.md", "## In a container")
     (podman.work / "cluster.env").write_text("\n".join(variables).replace("CHANGE-ME", "secret"))
     network, *nodes, look = commands
     podman.type(network.replace("network create", "network create --internal"))
@@ -129,7 +129,7 @@ def test_process_1_reaps_orphans(podman, start):
 
 def test_a_witness(podman, start):
     """As the manual says, with the words that it gives."""
-    options = re.search(r"- \*\*Witness:\*\* (.*?)\n\n", (PROJECT / "docs/install.md").read_text(), re.S)[1]
+    options = re.search(r"- \*\*Witness:\*\* (.*?)(?:\n\n|\Z)", (PROJECT / "docs/install.md").read_text(), re.S)[1]
     *before, command = [re.sub(r"\s+", " ", words) for words in re.findall("`(.*?)`", options, re.S)]
     witness = start.replace("1 2 3", "4").replace("localhost/matriarch", f"{' '.join(before)} localhost/matriarch {command}")
     podman.type(witness.replace("ADDRESS:7400", "10.89.0.14:7400"))

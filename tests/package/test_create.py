@@ -144,7 +144,7 @@ def test_the_first_node_founds_no_second_cluster_after_it_lost_everything(hosts)
 
 
 def test_haproxy_finds_the_primary_and_a_standby(hosts):
-    hosts[0].type(blocks("docs/routing.md", "## HAProxy")[0][0])
+    hosts[0].type(blocks("docs/reference/routers.md", "## HAProxy")[0][0])
     hosts[0].type("systemctl start haproxy")
     ask = "psql 'host=10.0.0.1 port={} user=postgres dbname=postgres' -Atc 'SELECT pg_is_in_recovery()'"
     for port, answer in ((5000, "f\n"), (5001, "t\n")):
@@ -218,7 +218,7 @@ def test_a_new_minor_version_is_taken_into_use(hosts, minor_versions):
 
 
 def test_running_a_cluster(hosts):
-    for command in commands_in("docs/operating.md", "## Looking", "## Connecting"):
+    for command in commands_in("docs/operating.md", "## Looking", "## Changing a setting"):
         hosts[1].type(command, may_fail="status" in command)  # its code tells what is wrong
     for block in [*blocks("docs/operating.md"), blocks("docs/upgrading.md")[1]]:
         for command in block:

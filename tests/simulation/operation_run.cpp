@@ -1,5 +1,5 @@
 // A run with a long operation: faults strike at its rows, an operator has a word in it, and O1 to O5 of
-// docs/invariants.md are checked besides all others.
+// docs/reference/invariants.md are checked besides all others.
 #include "checks/operation.hpp"
 #include "model/json_text.hpp"
 #include "simulation/faults.hpp"

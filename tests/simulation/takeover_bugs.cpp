@@ -1,4 +1,4 @@
-// The deliberate bugs of the fenced take-over (docs/invariants.md S32).
+// The deliberate bugs of the fenced take-over (docs/reference/invariants.md S32).
 #include <algorithm>
 
 #include "simulation/bugs.hpp"

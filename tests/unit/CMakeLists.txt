@@ -31,7 +31,7 @@ matriarch_unit_test(architecture)
 target_compile_definitions(test_architecture PRIVATE MATRIARCH_SOURCE_DIR="${PROJECT_SOURCE_DIR}/src")
 
 set_source_files_properties(ctl/event_text_test.cpp ctl/command_table_test.cpp setup/patroni_unit_test.cpp PROPERTIES COMPILE_DEFINITIONS MATRIARCH_PROJECT_DIR="${PROJECT_SOURCE_DIR}" SKIP_UNITY_BUILD_INCLUSION ON)
-# Each room compares its part of docs/compatibility.md with what its code knows.
+# Each room compares its part of docs/reference/compatibility.md with what its code knows.
 foreach(room settings rest ctl architecture)
   set_source_files_properties(${room}/compatibility_test.cpp PROPERTIES COMPILE_DEFINITIONS MATRIARCH_PROJECT_DIR="${PROJECT_SOURCE_DIR}"
                               SKIP_UNITY_BUILD_INCLUSION ON)

@@ -20,7 +20,7 @@ namespace matriarch::document {
 using Names = std::set<std::string>;
 
 inline const std::filesystem::path kProject = MATRIARCH_PROJECT_DIR;
-inline const std::filesystem::path kDocument = kProject / "docs/compatibility.md";
+inline const std::filesystem::path kDocument = kProject / "docs/reference/compatibility.md";
 
 inline std::string text_of(const std::filesystem::path& path) {
   std::ifstream file(path, std::ios::binary);
@@ -136,8 +136,8 @@ inline Names known_in(const std::string& part, std::size_t column, std::size_t s
 
 // In both directions, and only what differs is said.
 inline void expect_same(const Names& in_document, const Names& in_code) {
-  for (const auto& name : in_code) EXPECT_TRUE(in_document.contains(name)) << "docs/compatibility.md lacks " << name;
-  for (const auto& name : in_document) EXPECT_TRUE(in_code.contains(name)) << "docs/compatibility.md calls it known, and nothing knows it: " << name;
+  for (const auto& name : in_code) EXPECT_TRUE(in_document.contains(name)) << "docs/reference/compatibility.md lacks " << name;
+  for (const auto& name : in_document) EXPECT_TRUE(in_code.contains(name)) << "docs/reference/compatibility.md calls it known, and nothing knows it: " << name;
 }
 
 // Everything the first group of a pattern matches.

@@ -7,7 +7,7 @@ import psycopg2
 
 from . import system
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/configuration.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/reference/configuration.md"
 
 
 def keys_that_say_reload():

@@ -1,4 +1,4 @@
-"""For each row of docs/checks.md, how its trouble is made and mended. test_checks.py plays them one after another.
+"""For each row of docs/reference/checks.md, how its trouble is made and mended. test_checks.py plays them one after another.
 
     @trouble("paused")
     def pause(scene):

@@ -28,8 +28,8 @@ TEST(Checks, NoneIsOkWhileNobodyAnswers) {
 
 TEST(Checks, TheManualsPageIsPrintedFromTheTable) {
   std::stringstream page;
-  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/checks.md").rdbuf();
-  EXPECT_TRUE(page.str() == checks_as_markdown()) << "run: matriarch checks > docs/checks.md";
+  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/reference/checks.md").rdbuf();
+  EXPECT_TRUE(page.str() == checks_as_markdown()) << "run: matriarch checks > docs/reference/checks.md";
 }
 
 TEST(Checks, ConsequencesNameChecksAndFormNoCircle) {

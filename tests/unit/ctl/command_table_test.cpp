@@ -15,7 +15,7 @@ TEST(CommandTable, TheManualAndTheManPageArePrintedFromIt) {
   Desk desk;
   desk.program = "matriarch";
   EXPECT_EQ(desk.run({"commands"}), 0) << desk.err;
-  EXPECT_EQ(desk.out, document::text_of(document::kProject / "docs/commands.md")) << "matriarch commands";
+  EXPECT_EQ(desk.out, document::text_of(document::kProject / "docs/reference/commands.md")) << "matriarch commands";
   EXPECT_EQ(desk.run({"commands", "--man"}), 0);
   EXPECT_EQ(desk.out, document::text_of(document::kProject / "packaging/man/commands.roff")) << "with --man";
 }

@@ -117,8 +117,9 @@ TEST(Record, WithAnyValueUnderAnyKeyIsReadOrRefused) {
 
 TEST(Tables, AreInTheManual) {
   std::stringstream page;
-  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/operation-tables.md").rdbuf();
-  EXPECT_TRUE(page.str() == tables_in_markdown()) << "run: matriarch operation tables > docs/operation-tables.md";
+  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/reference/operation-tables.md").rdbuf();
+  EXPECT_TRUE(page.str() == tables_in_markdown())
+      << "run: matriarch operation tables > docs/reference/operation-tables.md";
 }
 
 }  // namespace

@@ -58,7 +58,7 @@ TEST(House, ARowCanBeTakenOutAndSwapped) {
 
 // `matriarch rules --markdown > docs/rules.md` after a change of the tables.
 TEST(House, TheDocumentIsPrintedFromTheTables) {
-  std::ifstream file(std::string(MATRIARCH_SOURCE_DIR) + "/docs/rules.md");
+  std::ifstream file(std::string(MATRIARCH_SOURCE_DIR) + "/docs/reference/rules.md");
   std::stringstream document;
   document << file.rdbuf();
   EXPECT_EQ(document.str(), as_markdown(the_house()));
@@ -72,8 +72,8 @@ TEST(Waivers, TheManualHasTheirTable) {
     table += fmt::format("| {} | {} | {} |\n", waiver.awaited, fmt::join(times, " + "), waiver.may_be_lost);
   }
   std::stringstream page;
-  page << std::ifstream(std::string(MATRIARCH_SOURCE_DIR) + "/docs/failover.md").rdbuf();
-  EXPECT_NE(page.view().find(table + "\n"), std::string::npos) << "docs/failover.md must have:\n" << table;
+  page << std::ifstream(std::string(MATRIARCH_SOURCE_DIR) + "/docs/reference/faults.md").rdbuf();
+  EXPECT_NE(page.view().find(table + "\n"), std::string::npos) << "docs/reference/faults.md must have:\n" << table;
 }
 
 }  // namespace

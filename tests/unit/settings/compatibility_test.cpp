@@ -129,7 +129,7 @@ std::string function_in(const char* file, const std::string& head) {
 constexpr const char* kRead =
     R"xx((?:\.|>)(?:text|required_text|flag|number|duration|texts|texts_or_commas|mapping|word|address|section|has|find|warn|wrong|missing)\("([a-z_]+)")xx";
 
-const auto kConfiguration = document::kProject / "docs/configuration.md";
+const auto kConfiguration = document::kProject / "docs/reference/configuration.md";
 TEST(Compatibility, EveryKeyIsInTheManual) {
   document::expect_printed("local keys", local_reference(), kConfiguration);
   document::expect_printed("dynamic keys", dynamic_reference(), kConfiguration);
