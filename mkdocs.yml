@@ -1,0 +1,46 @@
+# The manual as a site with search: python3 -m mkdocs build, or serve. It loads nothing from other hosts.
+site_name: Matriarch
+site_dir: build/manual
+strict: true
+use_directory_urls: false
+theme:
+  name: readthedocs
+  highlightjs: false
+markdown_extensions:
+  - tables
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}  # GitHub's anchors
+nav:
+  - Contents: index.md
+  - Begin here: [first-cluster.md, concepts.md, failover.md]
+  - Runbooks: [troubleshooting.md]
+  - Setting up: [install.md, packages.md, kubernetes.md, automation.md, migrating-from-patroni.md, migrating-by-hand.md]
+  - Before production: [connecting.md, routing.md, backups.md, archive.md, monitoring.md, dashboard.md, security.md, logins.md, takeover.md, watchdog.md,
+                        sites.md, change-capture.md]
+  - From day to day: [operating.md, patch-night.md, members.md, history.md, upgrading.md, operations.md, stores.md, store-move.md]
+  - Reference:
+      - reference/index.md
+      - reference/configuration.md
+      - reference/commands.md
+      - reference/ctl.md
+      - reference/rest.md
+      - reference/checks.md
+      - reference/rehearsal.md
+      - reference/metrics.md
+      - reference/faults.md
+      - reference/recovery.md
+      - reference/major-upgrade.md
+      - reference/operation-tables.md
+      - reference/routers.md
+      - reference/stores.md
+      - reference/service.md
+      - reference/platforms.md
+      - reference/access.md
+      - reference/limits.md
+      - reference/compatibility.md
+      - reference/architecture.md
+      - reference/invariants.md
+      - reference/rules.md
+      - reference/benchmarks.md
