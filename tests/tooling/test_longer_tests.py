@@ -1,0 +1,38 @@
+"""What only `./check --full` runs can at least be loaded. Tests in C++, the fuzzers among them, are part of every build."""
+import ast
+import runpy
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+PROJECT = Path(__file__).resolve().parents[2]
+SUITES = sorted({file.parent for file in PROJECT.glob("tests/*/test_*.py")} - {PROJECT / "tests/tooling", PROJECT / "tests/manual"})
+BENCHMARKS = sorted(file for file in PROJECT.glob("bench/*") if file.is_file() and not file.suffix)
+
+
+def succeeds(*command):
+    done = subprocess.run([sys.executable, *command], capture_output=True, text=True, cwd=PROJECT)
+    assert done.returncode == 0, done.stdout[-3000:] + done.stderr
+
+
+@pytest.mark.parametrize("suite", SUITES, ids=lambda suite: suite.name)
+def test_its_tests_are_collected_and_have_their_fixtures(suite):
+    succeeds("-m", "pytest", "-q", "-p", "no:cacheprovider", "--setup-plan", "--strict-markers", suite)
+
+
+@pytest.mark.parametrize("benchmark", BENCHMARKS, ids=lambda file: file.name)
+def test_a_benchmark_has_what_it_imports(benchmark):
+    succeeds("-c", f"import runpy, sys; sys.path.insert(0, 'bench'); runpy.run_path('{benchmark}')")
+
+
+def test_the_commands_that_tests_take_from_the_manual_are_there(monkeypatch):
+    monkeypatch.syspath_prepend(PROJECT / "tests/site")
+    readers = runpy.run_path(PROJECT / "tests/site/manual.py")
+    calls = [node for file in PROJECT.glob("tests/*/*.py") for node in ast.walk(ast.parse(file.read_text()))
+             if isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("blocks", "commands_in") and all(isinstance(word, ast.Constant) for word in node.args)]
+    assert len(calls) > 10
+    for call in calls:
+        print(ast.unparse(call))
+        assert readers[call.func.id](*(word.value for word in call.args))
