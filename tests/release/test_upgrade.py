@@ -1,0 +1,72 @@
+"""A cluster that the release before has made is upgraded from the repository, while a client writes. On Debian 12 and 13, in this order."""
+import json
+import time
+
+import pytest
+from base_system import output
+from manual import blocks, join_lines, until
+from writers import Writer
+
+[ADD_REPOSITORY], [[UPGRADE], *_] = blocks("docs/first-cluster.md", "## Install", "\n## "), blocks("docs/upgrading.md")
+
+
+def servers(hosts):
+    return [host.ask("SELECT pg_postmaster_start_time(), pg_is_in_recovery()") for host in hosts]
+
+
+def versions(host):
+    return {member["agent_version"] for member in json.loads(host.type("matriarch version main --json"))["members"]}
+
+
+def writes(writer):
+    now = time.time()
+    until(lambda: writer.writes_since(now), 60, "the client writes")
+
+
+@pytest.fixture(scope="module")
+def hosts(site, url, earlier_package):
+    hosts = site.begin("db1", "db2", "db3")
+    for host in hosts:
+        host.type(" && ".join(ADD_REPOSITORY[:-1]), URL=url)
+        host.type(f"apt-get install -qq matriarch={output('dpkg-deb', '--field', earlier_package, 'Version')}", quiet=True)
+    for host, line in zip(hosts[1:], join_lines(hosts[0].type("matriarch create")), strict=True):
+        host.type(line)
+    hosts[0].type("matriarch wait --for streaming=all --for sync")
+    return hosts
+
+
+@pytest.fixture(scope="module")
+def writer(site, hosts):
+    hosts[0].ask("CREATE USER app PASSWORD 'secret'")
+    [app] = site.begin("app")
+    writer = Writer(app, "orders", [f"host={host.address} user=app password=secret dbname=postgres" for host in hosts])
+    writer.start(hosts[0])
+    writes(writer)
+    return writer
+
+
+def test_no_server_restarts_and_the_client_hardly_waits(hosts, writer, releaser):
+    before, began = servers(hosts), time.time()
+    assert not any(version.startswith(releaser.version) for version in versions(hosts[0]))
+    for host in hosts:  # the primary first, which is the least careful order
+        host.type(UPGRADE, "y\n")
+        writes(writer)
+    until(lambda: {version.split("+")[0] for version in versions(hosts[0])} == {releaser.version}, 30, "every agent is the new one")
+    for host in hosts:
+        host.type("! ls -l $(pgrep -f 'guardian --job|matriarch (store|agent)' | sed 's|.*|/proc/&/exe|') 2> /dev/null | grep deleted")
+    assert servers(hosts) == before
+    stop = writer.longest_stop_since(began)
+    print(f"{hosts[0].read('/etc/debian_version').strip()}: {len(writer.confirmed())} rows confirmed, longest time without a commit {stop:.2f} s")
+    assert stop < 1
+    writer.check(hosts[0])
+    until(lambda: hosts[0].type("matriarch status", may_fail=True).startswith("main  OK"), 90, "nothing is wrong")
+
+
+def test_the_upgraded_cluster_fails_over_and_keeps_every_row(site, hosts, writer):
+    hosts[0].cut_power()
+    writes(writer)
+    site.boot(hosts[:1])
+    hosts[1].type("matriarch wait --for protected --timeout 2min")
+    writer.stop()
+    for host in hosts:
+        until(lambda: set(writer.confirmed()) <= writer.rows_on(host), 10, f"{host.name} has every confirmed row")
