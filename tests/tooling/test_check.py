@@ -62,7 +62,12 @@ def test_a_result_is_good_for_its_sources_only(project):
     project.check("--full")
     for change in (lambda: (project.root / "new").write_text("a"), lambda: (project.root / "new").write_text("b"), project.commit):
         change()
+        assert project.check("--table")[0] == 1
         assert project.check("--full")[1] == ["one", "two", "three"]
+
+
+def test_sources_that_change_meanwhile_have_not_passed(project):
+    assert project.check("--full", "three", three="touch edited")[0] == 1
 
 
 def test_an_unknown_part_is_refused_before_any_runs(project):
