@@ -42,9 +42,8 @@ def architectures(request):
 def published(releaser, earlier_package, architectures):
     directory = PROJECT / "build/release-test/published"
     shutil.rmtree(directory, ignore_errors=True)
-    (directory / "apt/pool").mkdir(parents=True)
-    shutil.copy(earlier_package, directory / "apt/pool")
-    (directory / "matriarch.asc").write_text(releaser.gpg("--armor", "--export", releaser.key))
+    releaser.publish_by_hand(earlier_package, directory)
+    shutil.copy(earlier_package, directory / "apt/pool/planted_1_amd64.deb")
     (releaser.clone / "docs/uncommitted.md").write_text("not of the tag")
     done = releaser.release(releaser.tag, "--key", releaser.key, "--into", directory, *(["--native"] if len(architectures) == 1 else []), shown=True)
     assert done.returncode == 0

@@ -26,5 +26,14 @@ class Releaser:
         self.gpg("--passphrase", "", "--quick-generate-key", name, "rsa4096", "sign")
         return re.search(r"^fpr:+(\w+)", self.gpg("--with-colons", "--list-keys", name), re.M)[1]
 
+    def publish_by_hand(self, package, directory):
+        """The last release had no command for that."""
+        (directory / "apt/pool").mkdir(parents=True)
+        shutil.copy(package, directory / "apt/pool")
+        (directory / "matriarch.asc").write_text(self.gpg("--armor", "--export", self.key))
+        run("sh", "-ec", """
+            for one in amd64 arm64; do mkdir -p $0/main/binary-$one; apt-ftparchive --arch $one packages pool > $0/main/binary-$one/Packages; done
+            apt-ftparchive release $0 | gpg --local-user $1 --clearsign > $0/InRelease""", "dists/stable", self.key, cwd=directory / "apt", env=self.environment)
+
     def release(self, *words, shown=False):
         return subprocess.run([self.clone / "release", *words], env=self.environment, umask=0o077, capture_output=not shown, text=True)

@@ -51,7 +51,7 @@ def test_apt_finds_each_architecture_and_the_release_before(published, releaser,
         index = (published / f"apt/dists/stable/main/binary-{architecture}/Packages").read_text()
         assert set(re.findall(r"^Architecture: (.*)", index, re.M)) == {architecture, "all"}
         assert f"Version: {releaser.version}+" in index
-        assert (earlier_package.name in index) == (architecture == "amd64")
+        assert (earlier_package.name in index) == (architecture == "amd64") and "planted" not in index
 
 
 def test_the_package_has_the_manual_of_the_tag(deb):
@@ -110,7 +110,7 @@ def test_the_image_has_the_program_and_the_pages_that_it_names(files, releaser, 
 def test_helm_renders_the_chart(files, releaser):
     helm, chart = releaser.clone / "build/helm/bin/helm", files / f"matriarch-{releaser.version}-chart.tgz"
     assert f"version: {releaser.version}" in output(helm, "show", "chart", chart)
-    assert "kind: StatefulSet" in output(helm, "template", "main", chart, "--set", "existingSecret=main-secrets")
+    assert f"localhost/matriarch:{releaser.version}" in output(helm, "template", "main", chart, "--set", "existingSecret=main-secrets")
 
 
 def test_a_release_is_not_replaced(published, releaser):

@@ -53,7 +53,8 @@ def test_no_server_restarts_and_the_client_hardly_waits(hosts, writer, releaser)
         writes(writer)
     until(lambda: {version.split("+")[0] for version in versions(hosts[0])} == {releaser.version}, 30, "every agent is the new one")
     for host in hosts:
-        host.type("! ls -l $(pgrep -f 'guardian --job|matriarch (store|agent)' | sed 's|.*|/proc/&/exe|') 2> /dev/null | grep deleted")
+        programs = host.type("for pid in $(pgrep -u postgres -f 'guardian --job|matriarch (store|agent)'); do readlink /proc/$pid/exe; done")
+        assert sorted(programs.splitlines()) == ["/usr/bin/matriarch", "/usr/bin/matriarch", "/usr/bin/matriarch-guardian"]
     assert servers(hosts) == before
     stop = writer.longest_stop_since(began)
     print(f"{hosts[0].read('/etc/debian_version').strip()}: {len(writer.confirmed())} rows confirmed, longest time without a commit {stop:.2f} s")
