@@ -7,6 +7,14 @@ this_system() (
   echo "${ID:-unknown}-${VERSION_ID:-unknown}"
 )
 
+# Tests that run side by side ask for the same programs: the second waits for the first, and finds them there.
+one_at_a_time() {
+  local lock
+  mkdir -p build
+  exec {lock}> "build/${0##*/}.lock"
+  flock "$lock"
+}
+
 # The address that this machine takes Debian from.
 debian_mirror() {
   apt-get indextargets --no-release-info --format '$(REPO_URI)|$(RELEASE)' 'Created-By: Packages' |
