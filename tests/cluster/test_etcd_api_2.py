@@ -42,7 +42,7 @@ def test_a_cluster_is_shared_with_patroni(build):
                 site.wait_healthy(90)
             assert not client.lost(patroni)
         assert "store move --to embedded" in site.ctl("doctor", node=ours).stdout
-        assert "n1 runs Patroni" in site.ctl("store", "move", "--to", "etcd3", "--force", node=ours).stderr
+        assert "n1: it runs Patroni" in site.ctl("store", "move", "--to", "etcd3", "--force", node=ours).stderr
 
 
 def test_a_login_a_restarted_agent_and_a_takeover(build):
