@@ -1,4 +1,5 @@
 // Two and three instances: clone, follow, promote, rewind, slots.
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -381,6 +382,32 @@ TEST_F(Replication, AFormerPrimaryThatWentItsOwnWayIsRewound) {
 }
 
 // Another node may have begun timelines that this one never heard of.
+// PostgreSQL would act on that file at its next signal, when this node has no lease any more.
+TEST_F(Replication, APromotionThatIsCalledOffWhileItsFileIsWrittenRemovesIt) {
+  namespace asio = boost::asio;
+  Member first(loop, directory.path(), "node_1"), second(loop, directory.path(), "node_2");
+  first.become_first();
+  second.clone_from(first);
+  const std::string file = second.data() + "/promote";
+  // As on a disk that hangs: while we hold a lease on the file, whoever opens it for writing waits.
+  const int held = ::open(file.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+  ASSERT_EQ(::fcntl(held, F_SETSIG, SIGURG), 0);
+  ASSERT_EQ(::fcntl(held, F_SETLEASE, F_RDLCK), 0);
+  asio::cancellation_signal cancel;
+  const auto task = [&]() -> asio::awaitable<void> {
+    co_await asio::this_coro::throw_if_cancelled(false);
+    (void)co_await second.instance().promote({}, 10s);
+  };
+  bool has_ended = false;
+  asio::co_spawn(loop.io, task(), asio::bind_cancellation_slot(cancel.slot(), [&](std::exception_ptr) { has_ended = true; }));
+  loop.until([&] { return ::fcntl(held, F_GETLEASE) == F_UNLCK; });
+  cancel.emit(asio::cancellation_type::terminal);
+  ::close(held);
+  loop.until([&] { return has_ended; });
+  EXPECT_FALSE(std::filesystem::exists(file));
+  EXPECT_EQ(second.sql("SELECT pg_is_in_recovery()"), "t");
+}
+
 TEST_F(Replication, APromotionPassesOverTimelinesThatOthersTook) {
   Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2"), third(loop, directory.path(), "node-3");
   first.become_first();

@@ -58,6 +58,18 @@ TEST(Promotion, AGuardianThatNeverWatchesTheLeaseCostsTheLock) {
   EXPECT_TRUE(has<ReleaseLease>(decision));
 }
 
+TEST(Promotion, InAPauseOneThatFailedIsTriedAgainOnlyAfterAWhile) {
+  auto scene = a_winner_before_promotion();
+  scene.settings.dynamic.pause = true;
+  scene.cluster.failover = FailoverKey{.candidate = MemberName("n1"), .revision = {70}};
+  scene.memory = decided(scene).memory;
+  scene.memory.candidacy.failed_promotions = 1;
+  scene.memory.starts.retry_at = scene.seen.now + 1s;
+  EXPECT_THAT(decided(scene), FiredRule("promotion-failed-in-pause"));
+  scene.memory.starts.retry_at = scene.seen.now;
+  EXPECT_THAT(decided(scene), FiredRule("promote"));
+}
+
 TEST(Promotion, OnlyARequestThatIsInForceExcusesALag) {
   auto scene = a_winner_before_promotion();
   scene.cluster.status.optime = Lsn{scene.seen.postgres.lsn.value + 2ULL * 1048576};
