@@ -93,8 +93,8 @@ def test_store_restore_brings_back_the_configuration_and_undoes_no_failover(buil
         voter.query("CREATE TABLE kept AS SELECT 1 AS id; SELECT 1")
         restored = herd.ctl("store", "restore", "--force", str(file), node=third)
         assert restored.returncode == 0, restored.stderr
-        system.wait_until(lambda: "7MB -> (none)" in voter.log.read_text(), 30, "the primary has the old configuration")
-        herd.wait_leader(60)
+        # The restore ends the lease, so the primary may be another by now.
+        system.wait_until(lambda: herd.wait_leader(60).query("SHOW work_mem") == [("4MB",)], 30, "the primary has the old configuration")
         system.send([sender], signal.SIGCONT)
         assert_the_commit_is_kept(herd, old)
 
