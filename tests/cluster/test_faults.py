@@ -139,6 +139,7 @@ def test_failover_in_pause_makes_no_second_primary(herd):
         system.wait_until(lambda: "the old primary still runs" in target.log.read_text(), 30, lambda: f"{target.name} refuses{herd.diagnosis}")
         watch.client.wait_for_acks(500, 30)
         leader.start()
-        system.wait_until(lambda: herd.leader() is leader, 30, lambda: f"{leader.name} leads again{herd.diagnosis}")
+        # In a pause it calls itself the primary before it has the lease again. With the lease it may hand over, as was asked.
+        system.wait_until(lambda: "leader" in {member["role"] for member in target.members()}, 30, lambda: f"somebody has the lease{herd.diagnosis}")
         assert herd.ctl("resume", herd.scope, "--wait").returncode == 0
         watch.judge(nothing_may_be_lost=True)
