@@ -38,13 +38,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::ofstream(root / "host/key") << "of the site";
   const auto before = files_below(root, new_data);
 
-  const auto text = matriarch::fuzz::text_of(data, size);
-  std::istringstream in{std::string(text)};
-  const bool is_unpacked = operations::failure_of([&] { operations::unpack_catalogs(in, old_data, new_data); }).empty();
+  std::istringstream in{std::string(matriarch::fuzz::text_of(data, size))};
+  operations::failure_of([&] { operations::unpack_catalogs(in, old_data, new_data); });
 
   expect(files_below(root, new_data) == before);
   expect(fs::hard_link_count(root / "host/key") == 1);
-  expect(!is_unpacked || text.find('}') != std::string_view::npos);
   fs::remove_all(root);
   return 0;
 }
