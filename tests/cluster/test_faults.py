@@ -126,7 +126,8 @@ def test_switchover_there_and_back(herd):
             watch.judge(nothing_may_be_lost=True)
 
 
-def test_failover_in_pause_makes_no_second_primary(herd):
+@pytest.mark.parametrize("resumed", ["with its start", pytest.param("before its start", marks=pytest.mark.long)])
+def test_failover_in_pause_makes_no_second_primary(herd, resumed):
     """The service of the primary was stopped, as in the middle of a move; its PostgreSQL serves on. An operator is misled."""
     leader = herd.leader()
     with Watch(herd) as watch:
@@ -138,8 +139,12 @@ def test_failover_in_pause_makes_no_second_primary(herd):
         herd.ctl("failover", herd.scope, "--candidate", target.name, "--force", "--risk-two-primaries", node=target, timeout=60)
         system.wait_until(lambda: "the old primary still runs" in target.log.read_text(), 30, lambda: f"{target.name} refuses{herd.diagnosis}")
         watch.client.wait_for_acks(500, 30)
-        leader.start()
-        # In a pause it calls itself the primary before it has the lease again. With the lease it may hand over, as was asked.
-        system.wait_until(lambda: "leader" in {member["role"] for member in target.members()}, 30, lambda: f"somebody has the lease{herd.diagnosis}")
-        assert herd.ctl("resume", herd.scope, "--wait").returncode == 0
+        if resumed == "with its start":
+            leader.start()
+            system.wait_until(lambda: herd.leader() is leader, 30, lambda: f"{leader.name} is back{herd.diagnosis}")
+        assert herd.ctl("resume", herd.scope, "--wait", node=target).returncode == 0
+        if resumed == "before its start":
+            watch.client.wait_for_acks(500, 30)
+            assert not target.postmaster_is_primary()
+            leader.start()
         watch.judge(nothing_may_be_lost=True)

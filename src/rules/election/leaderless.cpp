@@ -61,18 +61,31 @@ bool requested_in_pause(const Situation& s) {
   return paused(s) && is_of_this_cluster && !my_tags(s).nofailover() && cluster(s).failover && !cluster(s).failover->scheduled_at;
 }
 
+model::MemberName old_primary(const Situation& s) {
+  const auto& last = s.memory.evidence.last_locked_view;
+  return last && last->leader ? last->leader->name : s.seen.dynamic().paused_primary;
+}
+
+// The end of the pause stops no server either. A stream from another standby says nothing about that, and never ends.
+bool requested_after_pause(const Situation& s) {
+  const auto& upstream = s.seen.postgres.upstream;
+  const bool cascades = upstream && !upstream->name.empty() && upstream->name != old_primary(s);
+  const bool lost_in_pause = s.memory.leaderless_since() <= s.memory.evidence.pause.ended_at || pause_may_go_on(s);
+  return !paused(s) && request_is_in_force(s) && lost_in_pause && !cascades && !takes_over(s);
+}
+
 // In pause nobody stops a primary whose agent is gone. While it streams to this node it runs, and clients may write to it.
 bool old_primary_still_runs(const Situation& s) {
-  if (!requested_in_pause(s) || s.seen.postgres.replication_state != model::ReplicationState::kStreaming) return false;
-  const auto& last = s.memory.evidence.last_locked_view;
-  const auto* answer = last && last->leader ? answer_of(s, last->leader->name, since_leaderless(s)) : nullptr;
+  if (s.seen.postgres.replication_state != model::ReplicationState::kStreaming) return false;
+  if (!requested_in_pause(s) && !requested_after_pause(s)) return false;
+  const auto* answer = answer_of(s, old_primary(s), since_leaderless(s));
   return !answer || !answer->reachable || !answer->in_recovery.value_or(false);
 }
 Plan leave_one_primary(const Situation& s) {
-  Plan plan{.says = "not promoting in pause: the old primary still runs, it streams to this node; stop its PostgreSQL, or start its agent again",
+  Plan plan{.says = "not promoting: the old primary still runs, it streams to this node; stop its PostgreSQL, or start its agent again",
             .needs = {.fresh_positions = true}, .wake_at = s.seen.now + kAskAgainAfter};
-  const auto& last = s.memory.evidence.last_locked_view;
-  if (last && last->leader && last->leader->name != me(s) && must_ask(s, {last->leader->name}, since_leaderless(s))) plan.needs.poll_peers = {last->leader->name};
+  const model::MemberName old = old_primary(s);
+  if (!old.empty() && old != me(s) && must_ask(s, {old}, since_leaderless(s))) plan.needs.poll_peers = {old};
   return plan;
 }
 
@@ -227,7 +240,7 @@ Table leaderless_table() {
               {"primary-in-pause", primary_in_pause, take_lock_as_primary, "In pause a running primary of this cluster takes the free lock."},
               {"wishes-without-leader", standby_is_asked_for, hand_over, "An operator asked for a restart of this standby, or for a copy of a leader that is missing.", "wishes"},
               {"old-primary-still-runs", old_primary_still_runs, leave_one_primary,
-               "In pause an operator asked for a failover, but the old primary has lost only its agent: there would be two (S13)."},
+               "An operator asked for a failover, but the old primary has lost only its agent, in a pause: there would be two (S13)."},
               {"requested-in-pause", requested_in_pause, hand_over, "In pause an operator asked for a failover.", "requested-race"},
               {"nobody-races-in-pause", paused, stay_as_is, "In pause nobody else takes the lock.", "following"},
               {"primary-of-old-timeline", primary_of_old_timeline, demote_old_timeline, "A primary whose timeline is behind the cluster's was replaced: kill it (S11)."},

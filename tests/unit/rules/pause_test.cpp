@@ -180,5 +180,26 @@ TEST(Pause, ARequestedFailoverWaitsForTheEndOfThePrimaryThatStillStreams) {
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 }
 
+// Its agent may be back and know of the end of the pause, and still have to take the lock before it can hand over.
+TEST(Pause, TheEndOfThePauseDoesNotLetThatFailoverThrough) {
+  auto scene = a_leaderless_cluster();
+  scene.cluster.failover = FailoverKey{.candidate = MemberName("n1")};
+  scene.seen.postgres.replication_state = ReplicationState::kStreaming;
+  EXPECT_TRUE(has<AcquireLease>(decided(scene)));  // without a pause its lease has ended it
+  auto restarted = scene;
+  scene.memory.evidence.pause.ended_at = scene.seen.now;
+  EXPECT_THAT(decided(scene), FiredRule("old-primary-still-runs"));
+
+  restarted.memory.evidence.last_locked_view.reset();
+  restarted.cluster.members.erase(MemberName("n2"));
+  restarted.settings.dynamic.paused_primary = MemberName("n2");
+  EXPECT_THAT(decided(restarted), FiredRule("old-primary-still-runs"));
+  auto cascading = restarted;
+  cascading.seen.postgres.upstream = Upstream{.name = MemberName("n3"), .host = "10.0.0.3", .port = "5432"};
+  EXPECT_TRUE(has<AcquireLease>(decided(cascading)));
+  restarted.seen.postgres.replication_state = ReplicationState::kNone;
+  EXPECT_TRUE(has<AcquireLease>(decided(restarted)));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
