@@ -309,9 +309,10 @@ def test_a_disk_that_hangs_when_the_primary_has_just_stopped(build, command):
         first.extra = {"matriarch": {"run_dir": str(first.directory / "run")},
                        "postgresql": {"parameters": {"unix_socket_directories": str(first.directory)}, "bin_name": {"pg_controldata": str(tool)}}}
         herd.start(90)
-        if herd.leader() is not first:
-            assert herd.ctl("failover", herd.scope, "--candidate", first.name, "--force", timeout=60).returncode == 0
-            herd.wait_healthy(90)
+        for leader in (herd.nodes[1], first):  # the timeline that it had as a standby is not where it stands
+            if herd.leader() is not leader:
+                assert herd.ctl("failover", herd.scope, "--candidate", leader.name, "--force", timeout=60).returncode == 0
+                herd.wait_healthy(90)
         prepare(first)
         with Watch(herd) as watch, ThreadPoolExecutor() as operator:
             armed.touch()

@@ -249,7 +249,7 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.latest_end = status.in_recovery ? status.receiver.latest_end : model::Lsn{};
   node.replayed_timestamp = status.in_recovery ? status.replayed_at : std::string{};
   node.received_timeline = status.in_recovery && status.receiver.timeline.known() ? status.wal_timeline : model::Timeline{};
-  if (status.in_recovery) node.replica_timeline = status.wal_timeline;
+  node.replica_timeline = status.in_recovery ? status.wal_timeline : model::Timeline{};
   node.replication_state = model::ReplicationState::kNone;
   if (status.in_recovery && status.receiver.state == "streaming") {
     node.replication_state = model::ReplicationState::kStreaming;

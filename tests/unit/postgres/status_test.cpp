@@ -49,6 +49,17 @@ TEST(Status, ATimelineIsNeverOlderThanItsPosition) {
   EXPECT_FALSE(node.received_timeline.known());
 }
 
+// Once it has stopped, every standby would seem to have branched off from it.
+TEST(Status, APrimaryDoesNotKeepTheTimelineThatItHadAsAStandby) {
+  model::PostgresNode node;
+  apply(*parse_status(standby_row()), node);
+  ASSERT_TRUE(node.replica_timeline.known());
+  Status promoted = *parse_status(standby_row());
+  promoted.in_recovery = false;
+  apply(promoted, node);
+  EXPECT_FALSE(node.replica_timeline.known());
+}
+
 TEST(Status, OfAPrimary) {
   Row row = standby_row();
   row[0] = "f";
