@@ -1,0 +1,63 @@
+"""A new copy of a standby whose data lies on a disk of its own: what is deleted for it, and what stays."""
+import shutil
+
+import pytest
+from herd import system
+from herd.cluster import Herd
+from herd.disk import disk, is_possible, run
+
+pytestmark = pytest.mark.skipif(not is_possible(), reason="needs root and loop devices")
+DYNAMIC = {"synchronous_mode": False, "matriarch": {"health": {"ballast": 0}}}
+
+
+def with_a_stopped_standby(herd):
+    herd.start(90)
+    leader, standby = herd.leader(), herd.replicas()[0]
+    leader.query("CREATE TABLE kept AS SELECT generate_series(1, 1000) i; SELECT 1")
+    standby.stop()
+    return leader, standby
+
+
+def copy_anew(herd, leader, standby):
+    (standby.data / "of_the_old_copy").touch()
+    done = herd.ctl("reinit", herd.scope, standby.name, "--force", "--wait", timeout=90)
+    assert done.returncode == 0, done.stdout + done.stderr + standby.tail()
+    leader.query("INSERT INTO kept VALUES (0) RETURNING i")
+    system.wait_until(lambda: standby.rows_so_far("SELECT count(*) FROM kept") == [(1001,)], 60, standby.tail)
+    assert not (standby.data / "of_the_old_copy").exists()
+
+
+def test_the_old_data_makes_room_where_two_copies_do_not_fit(build):
+    with Herd(build, scope="disk", dynamic=DYNAMIC) as herd, disk(herd.work) as (place, _):
+        leader, standby = with_a_stopped_standby(herd)
+        run("mv", standby.data, system.owned_directory(place / "postgresql"))
+        standby.data = place / "postgresql/data"
+        standby.extra = {"matriarch": {"run_dir": str(standby.directory / "run")}}
+        standby.start()
+        herd.wait_healthy(60)
+        neighbour = standby.data.with_name("data.old")
+        run("fallocate", "-l", shutil.disk_usage(place).free - (25 << 20), neighbour)
+        copy_anew(herd, leader, standby)
+        assert "removing the old data first" in standby.log.read_text()
+        assert neighbour.exists() and not standby.data.with_name("data.clone").exists()
+        standby.kill_everything()
+
+
+def test_a_disk_that_is_mounted_at_pg_wal_stays_and_gets_the_new_wal(build):
+    with Herd(build, scope="disk", dynamic=DYNAMIC) as herd, disk(herd.work) as (place, _):
+        leader, standby = with_a_stopped_standby(herd)
+        wal = standby.data / "pg_wal"
+        run("cp", "-a", f"{wal}/.", place)
+        shutil.rmtree(wal)
+        system.owned_directory(wal)
+        run("mount", "--bind", place, wal)
+        try:
+            standby.start()
+            herd.wait_healthy(60)
+            (wal / "of_the_old_copy").touch()
+            copy_anew(herd, leader, standby)
+            assert wal.is_mount() and not (wal / "of_the_old_copy").exists()
+            assert list(place.glob("00000001*")) and not list(place.glob(".*")) + list(standby.data.glob(".*"))
+        finally:
+            standby.kill_everything()
+            run("umount", "-l", wal)
