@@ -9,6 +9,7 @@
 #include <limits>
 
 #include "model/names.hpp"
+#include "model/permanent_slot.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/observe.hpp"
@@ -85,6 +86,22 @@ asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_physica
   co_return co_await fetch_slot_files(source, std::move(condition), std::move(parameters), site.tool_deadline());
 }
 
+// The leader keeps a slot of another kind while that is in use, and what it has published may be older than the change.
+asio::awaitable<Outcome> are_as_configured(const Site& site, Connection& leader, const std::vector<SlotFile>& files) {
+  const std::string query = "SELECT slot_name, database, plugin FROM pg_replication_slots WHERE slot_type = 'logical'";
+  const auto rows = co_await leader.query(query, {}, site.tool_deadline());
+  if (!rows) co_return failure("could not read the leader's replication slots: " + rows.error().what);
+  for (const auto& row : *rows) {
+    const std::string name = row[0].value_or("");
+    const auto* written = site.settings->dynamic.slots.if_contains(name);
+    if (written == nullptr || std::ranges::count(files, name, &SlotFile::name) == 0) continue;
+    const auto wanted = model::read_permanent_slot(*written);
+    if (wanted && (wanted->database != row[1] || wanted->plugin != row[2]))
+      co_return failure(fmt::format("the leader's slot '{}' has another database or plugin than is configured", name));
+  }
+  co_return Outcome();
+}
+
 // A slot ahead of this standby's WAL would skip what another primary writes in place of the WAL between.
 asio::awaitable<bool> has_all_up_to(std::shared_ptr<Site> site, model::Lsn position) {
   const Deadline deadline = site->tool_deadline();
@@ -154,6 +171,8 @@ asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::So
                     "sync_replication_slots on this standby",
                     leader.name, fmt::join(names, ", ")));
   }
+  const auto are_of_use = co_await are_as_configured(*site, **connection, *files);
+  if (!are_of_use) co_return are_of_use;
   for (SlotFile& file : *files)
     file.replaces = std::ranges::count(site->board.now().slots, file.name, &model::PhysicalOrLogicalSlot::name) > 0;
   const auto furthest = std::max_element(

@@ -694,6 +694,22 @@ TEST_F(Replication, ALogicalSlotIsCopiedToAStandby) {
   EXPECT_EQ(second.sql("SELECT count(*) FROM pg_logical_slot_get_changes('events', NULL, NULL) WHERE data LIKE '%INSERT%'"), "1");
 }
 
+TEST_F(Replication, NoStandbyIsRestartedForASlotOfAnotherPlugin) {
+  const auto logical = [](model::Settings& s) {
+    s.postgresql.parameters["wal_level"] = "logical";
+    s.dynamic.slots["events"] = boost::json::object{{"type", "logical"}, {"database", "postgres"}, {"plugin", "pgoutput"}};
+  };
+  Member first(loop, directory.path(), "node-1", logical), second(loop, directory.path(), "node-2", logical);
+  first.become_first();
+  first.sql("SELECT pg_create_logical_replication_slot('events', 'test_decoding')");
+  second.clone_from(first);
+  const pid_t postmaster = second.postmaster();
+  const auto copied = loop.run(second.instance().copy_logical_slots(first.as_source(), {"events"}));
+  ASSERT_FALSE(copied);
+  EXPECT_THAT(copied.error().what, HasSubstr("another database or plugin"));
+  EXPECT_EQ(second.postmaster(), postmaster);
+}
+
 // Transactions that were under way where decoding begins, and one that still is: without knowing them the copy leaves out what
 // is committed until the last of them has ended.
 TEST_F(Replication, ACopiedLogicalSlotMissesNothing) {
