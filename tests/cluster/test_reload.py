@@ -39,8 +39,10 @@ def covers(section, names=""):
 
 covers("next_store")  # test_store_move.py
 covers("etcd", "username password")  # test_etcd_api_2.py
+covers("postgresql", "pg_hosts pg_hosts_primary pg_hosts_replica pg_hosts_standby_leader")  # test_versions.py: the file is PostgreSQL 19's
 
 
+@pytest.mark.smoke
 def test_every_key_that_says_reload_has_a_test():
     assert keys_that_say_reload() == COVERED
 
@@ -409,6 +411,16 @@ def test_scripts(pair):
         node.herd.wait_healthy()
     for name, spy in (callbacks | scripts | programs).items():
         system.wait_until(spy.calls, 20, f"{name} was run")
+
+
+@covers("matriarch.callback_timeout")
+def test_time_for_a_callback(node):
+    hanging = Spy(node, "on_reload", "sleep 100")
+    change(node, "postgresql.callbacks", on_reload=str(hanging.path))
+    change(node, "postgresql.parameters", work_mem="7MB")
+    reload(node, "matriarch", callback_timeout=1)
+    see(node, hanging.calls)
+    system.wait_until(lambda: not node.find(str(hanging.path)), 10, "the callback is ended")
 
 
 @covers("postgresql", "pg_ctl_timeout")
