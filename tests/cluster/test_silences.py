@@ -106,6 +106,7 @@ def test_a_store_whose_disk_fills_is_named_before_and_after(herd):
     finally:
         subprocess.run(f"umount -l {store} && mv -T {store}.old {store}", shell=True, check=True)
     node.start()
+    herd.wait_ready()
 
 
 def test_a_former_primary_that_cannot_be_rewound_is_told_its_way_out(herd):
