@@ -127,8 +127,10 @@ void Monitors::check_leader_key(const std::string& leader) {
       scene_.violation(fmt::format("S2 the store took the leader key from {}, which counts on it for {} ms more", leader_in_store_, left));
     }
     // Who has stopped its server by then starts none on that lease. In a pause no primary is stopped, with consent or without: who asks for a
-    // failover then answers for it.
-    if (!leader.empty() && !(is_named && node->is_paused()) && scene_.instance_of(*node).is_primary()) scene_.violation(fmt::format("S14 {} took the leader key while {} goes on for {} ms more", leader, node->name(), left));
+    // failover then answers for it, also when the key is given back and taken again.
+    const auto& server = scene_.instance_of(*node);
+    const bool is_answered_for = node->is_paused() && (is_named || said_to_be_stopped_.contains(server.disk().position.branch));
+    if (!leader.empty() && !is_answered_for && server.is_primary()) scene_.violation(fmt::format("S14 {} took the leader key while {} goes on for {} ms more", leader, node->name(), left));
   }
   // S8: who gives it back, or lets it run out, has stopped writing before.
   const SimNode* holder = scene_.find(leader_in_store_);
