@@ -127,6 +127,8 @@ class Herd:
             return False
         others = [node for node in self.nodes if node is not leader and node.is_in_sight]
         status = leader.status()
+        if status.get("role") == "replica":  # it has the lock, and is still to be promoted
+            return False
         return all(node.keeps_up_with(status) for node in others) and self.are_listed(others, leader) and self.sync_is_complete(leader)
 
     def are_listed(self, replicas, leader):
