@@ -69,6 +69,7 @@ def as_of_its_own_host(node):
 
 
 @pytest.mark.long
+@pytest.mark.alone
 def test_a_cluster_is_moved_node_by_node_and_back(build):
     with SiteHerd(build, dynamic=SYNCHRONOUS) as herd:
         print(f"Patroni {herd.version}")
