@@ -329,16 +329,23 @@ class Intended(NamedTuple):
 
 NO_GROUPS = "there is no Citus yet, so no --group (docs/compatibility.md)"
 CLICK = "an interrupted question ends its own line first, as in newer versions of click, the library of Patroni's tool"
+OUR_COMMANDS = """backup checks commands config create doctor drain events generate hash-password hba invite join leave maintenance member migrate operation
+report restore rolling-restart rotate-password route rules status store tls upgrade-major upgrade-minor wait what-if why why-no-leader""".split()
 NO_TRACEBACK = "one line that says what is wrong; the exit code is Patroni's"
 
 INTENDED = (
     Intended(("no command",), r"stderr: Usage: .*Error: Missing command\..*", "Usage: .*", "newer versions of click, the library of Patroni's tool, print the help too"),
     Intended(("set, no answer", "restart, no answer", "switchover, no answer"), "", "stderr: ", CLICK),
     Intended(("apply a list", "apply a missing file"), "stderr: Traceback: .*", "stderr: Error: .*", NO_TRACEBACK),
-    Intended(("help",), "", "(status|store|events|maintenance|wait|what-if|why|why-no-leader|rules|\n)+", "commands of our own (docs/ctl.md)"),
-    Intended(("help of history", "help of list", "help of query", "help of show-config", "help of topology", "help of version"), "--group", "--json", NO_GROUPS + "; --json is ours"),
-    Intended(("help of dsn",), "--group", "--all\n--json", NO_GROUPS + "; --all and --json are ours"),
-    Intended(tuple(f"help of {command}" for command in ("edit-config", "failover", "flush", "reload", "restart", "resume", "switchover")),
+    Intended(("help",), "", "\n".join(OUR_COMMANDS), "commands of our own (docs/reference/commands.md)"),
+    Intended(("help of history", "help of query", "help of show-config", "help of topology", "help of version"), "--group", "--json", NO_GROUPS + "; --json is ours"),
+    Intended(("help of dsn",), "--group", "--all\n--for\n--json", NO_GROUPS + "; --all, --for and --json are ours"),
+    Intended(("help of list",), "--group", "--json\n--site", NO_GROUPS + "; --json and --site are ours"),
+    Intended(("help of switchover",), "--group", "--dry-run\n--json\n--site", NO_GROUPS + "; the others are ours"),
+    Intended(("help of failover",), "--group", "--dry-run\n--json\n--risk-two-primaries\n--site", NO_GROUPS + "; the others are ours"),
+    Intended(("restart pending, all",), "Success: restart on member n3", "Success: restart on member n3", "the primary comes last"),
+    Intended(("restart all",), "Success: restart on member n1", "Success: restart on member n1", "the primary comes last"),
+    Intended(tuple(f"help of {command}" for command in ("edit-config", "flush", "reload", "restart", "resume")),
              "--group", "--dry-run\n--json", NO_GROUPS + "; --dry-run and --json are ours"),
     Intended(("help of pause",), "--group", "--dry-run\n--for\n--json\n--reason", NO_GROUPS + "; who paused, until when and why is ours"),
     Intended(("help of remove",), "--group", "--dry-run\n--force\n--json", NO_GROUPS + "; --dry-run, --force and --json are ours"),
