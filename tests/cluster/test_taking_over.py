@@ -13,7 +13,7 @@ from herd.patroni import SiteHerd
 from herd.watch import UNNOTICED_S, Canary, Watch
 from herd.writer import prepare
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.alone]  # the disk of other tests makes commits wait for longer than these allow
 
 
 @pytest.fixture(scope="module")
