@@ -41,7 +41,6 @@ def cpu_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-@pytest.mark.xfail(raises=AssertionError, reason="a miss that docs/reference/benchmarks.md states")
 def test_memory_of_a_node(herd):
     """After a while of work: a loaded leader, not a fresh process."""
     with Writer(herd.nodes, pause_s=0) as writer:
