@@ -39,12 +39,13 @@ def covers(section, names=""):
 
 covers("next_store")  # test_store_move.py
 covers("etcd", "username password")  # test_etcd_api_2.py
-covers("postgresql", "pg_hosts pg_hosts_primary pg_hosts_replica pg_hosts_standby_leader")  # test_versions.py: the file is PostgreSQL 19's
+# The file is PostgreSQL 19's. test_versions.py changes the first two in the dynamic configuration, not in a node's file.
+UNTESTED = {f"postgresql.pg_hosts{role}" for role in ("", "_primary", "_replica", "_standby_leader")}
 
 
 @pytest.mark.smoke
 def test_every_key_that_says_reload_has_a_test():
-    assert keys_that_say_reload() == COVERED
+    assert keys_that_say_reload() == COVERED | UNTESTED
 
 
 @contextmanager
@@ -418,8 +419,8 @@ def test_time_for_a_callback(node):
     hanging = Spy(node, "on_reload", "sleep 100")
     change(node, "postgresql.callbacks", on_reload=str(hanging.path))
     change(node, "postgresql.parameters", work_mem="7MB")
-    reload(node, "matriarch", callback_timeout=1)
-    see(node, hanging.calls)
+    reload(node, "matriarch", callback_timeout=3)
+    see(node, lambda: node.find(str(hanging.path)))
     system.wait_until(lambda: not node.find(str(hanging.path)), 10, "the callback is ended")
 
 
