@@ -45,6 +45,9 @@ function(matriarch_room name)
   if(sources AND NOT ROOM_ALONE)
     matriarch_in_batches(matriarch_${name} 16)
   endif()
+  if(sources)
+    matriarch_make_small(matriarch_${name})
+  endif()
   foreach(room IN LISTS ROOM_ROOMS)
     target_link_libraries(matriarch_${name} ${scope} matriarch_${room})
   endforeach()
@@ -54,11 +57,10 @@ function(matriarch_room name)
   endif()
 endfunction()
 
-# For code that waits for people, programs and the network: a third less time to compile than -O2.
-function(matriarch_optimise_for_size)
-  foreach(target IN LISTS ARGN)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Os>)
-  endforeach()
+# A node mostly waits, and locks the code that it has run in memory: size counts more than speed.
+function(matriarch_make_small target)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Os>)
+  target_link_options(${target} PRIVATE $<$<CONFIG:Release>:LINKER:--gc-sections>)
 endfunction()
 
 # Test code itself is not optimised: what it tests is.

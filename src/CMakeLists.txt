@@ -28,7 +28,6 @@ matriarch_room(ctl       ROOMS model ports rules checks operations store peers s
 matriarch_room(tools     ROOMS model net postgres system LIBRARIES CLI11::CLI11 OpenSSL::Crypto)
 matriarch_room(node      ROOMS model ports agent checks ctl operations store postgres rest runtime guardian settings setup net system)
 matriarch_batches_by_folder(matriarch_node 12)
-matriarch_optimise_for_size(matriarch_node matriarch_operations matriarch_ctl matriarch_checks matriarch_tools matriarch_setup matriarch_settings matriarch_postgres matriarch_store matriarch_peers)
 
 if(MATRIARCH_BATCHES)
   # A quarter of a rule's time went into parsing these.
@@ -44,7 +43,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_matriarch.cpp)
   add_executable(matriarch ${wiring})
   matriarch_in_batches(matriarch 12)
   set_source_files_properties(main/service_program.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # shares a name with another program
-  matriarch_optimise_for_size(matriarch)
+  matriarch_make_small(matriarch)
   target_link_libraries(matriarch PRIVATE matriarch_warnings matriarch_node matriarch_agent matriarch_store matriarch_consensus
     matriarch_postgres matriarch_peers matriarch_runtime matriarch_rest matriarch_ctl matriarch_operations matriarch_tools matriarch_settings matriarch_setup CLI11::CLI11)
   target_link_libraries(matriarch PRIVATE $<TARGET_NAME_IF_EXISTS:portable_runtime>)
@@ -52,6 +51,7 @@ endif()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main/main_guardian.cpp)
   # Static and free of the vocabulary libraries: what fences must not depend on anything that can be upgraded away.
   add_executable(matriarch-guardian main/main_guardian.cpp)
+  matriarch_make_small(matriarch-guardian)
   target_link_libraries(matriarch-guardian PRIVATE matriarch_warnings matriarch_guardian)
   if(NOT MATRIARCH_SANITIZE)
     target_link_options(matriarch-guardian PRIVATE -static)
