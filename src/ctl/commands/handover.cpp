@@ -188,10 +188,27 @@ bool contains_without_case(std::string text, std::string_view part) {
   return model::lower(std::move(text)).find(part) != std::string::npos;
 }
 
+// The API answers when the leader key has changed hands, which is before the promotion. The next line of a script expects a primary.
+std::shared_ptr<const Cluster> await_promotion(Context& context, const std::string& cluster_name) {
+  constexpr model::Milliseconds kPatience{10'000}, kPause{50};
+  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  for (;;) {
+    auto now = context.read(cluster_name);
+    const auto* leader = now->leader_member();
+    if (!leader || leader->role == "primary" || leader->role == "standby_leader") return now;
+    if (std::chrono::steady_clock::now() >= deadline) {
+      fmt::print(context.streams().err, "Warning: {} leads, but is not promoted yet; `why` says what it waits for\n", leader->name.text);
+      return now;
+    }
+    context.sleep_for(kPause);
+  }
+}
+
 int show_answer(Context& context, Tally& tally, const std::string& cluster_name, const Handover& order, const net::HttpResponse& answer) {
   if (answer.status == 200 || answer.status == 202) {
     fmt::print(context.out(), "{} {}\n", stamp_with_fraction(context.wall_now()), answer.body);
-    const auto now = context.read(cluster_name);
+    context.out().flush();
+    const auto now = answer.status == 200 ? await_promotion(context, cluster_name) : context.read(cluster_name);
     if (answer.status == 200) tally.details["new_leader"] = or_null(leader_of(*now));
     context.out() << list_members(*now, cluster_name, {});
     return 0;

@@ -254,6 +254,23 @@ TEST_F(Commands, SwitchesOverWithAllItsQuestions) {
   EXPECT_THAT(desk.calls, ElementsAre("POST " + kA + R"( switchover {"candidate": "pg-b", "leader": "pg-a"})"));
 }
 
+TEST_F(Commands, ASwitchoverReturnsWhenTheNewLeaderIsPromoted) {
+  const model::MemberName next("pg-b");
+  std::string& role = desk.shelf.cluster.members.at(next).role;
+  std::deque<std::string> roles{"replica", "promoted", "primary"};
+  desk.answer = [&](const Call&) {
+    desk.shelf.cluster.leader->name = next;
+    desk.shelf.on_read = [&] {
+      role = roles.at(0);
+      roles.pop_front();
+    };
+    return response(200, "Successfully switched over to \"pg-b\"");
+  };
+  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 0);
+  EXPECT_EQ(role, "primary");
+  EXPECT_EQ(desk.err, "");
+}
+
 TEST_F(Commands, SchedulesASwitchover) {
   desk.answer = [](const Call&) { return response(202, "Switchover scheduled"); };
   EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--scheduled", "2030-03-04T12:52"}, "pg-a\ny\n"), 0) << desk.err;

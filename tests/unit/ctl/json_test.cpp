@@ -147,6 +147,7 @@ TEST_F(Json, EachMemberHasItsResult) {
 TEST_F(Json, ASwitchoverNamesTheOldLeaderAndTheNewOne) {
   desk.answer = [&](const Call&) {
     desk.shelf.cluster.leader = model::LeaderKey{model::MemberName("pg-b")};
+    desk.shelf.cluster.members.at(model::MemberName("pg-b")).role = "primary";
     return says(200, "Successfully switched over to \"pg-b\"");
   };
   EXPECT_THAT(rest_of(run({"switchover", "--force", "--json"})),
