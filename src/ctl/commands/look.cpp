@@ -18,6 +18,7 @@
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/version.hpp"
+#include "settings/reader.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -66,11 +67,13 @@ json::object topology_document(const Context& context, const model::Cluster& clu
 // What a member says of its versions; null for what it does not say.
 json::object version_row(const std::string& name, const CallResult& answer) {
   const auto body = answer ? model::read_json(answer->body) : std::nullopt;
-  const auto said = read_answer(body && body->is_object() ? body->get_object() : json::object(), {});
+  const auto document = body && body->is_object() ? body->get_object() : json::object();
+  const auto said = read_answer(document, {});
   json::object row{{"name", name}, {"agent", nullptr}, {"agent_version", or_null(said.version)}, {"postgres_version", nullptr}, {"error", nullptr}};
   if (said.there) row["agent"] = said.is_matriarch ? "matriarch" : "patroni";
   else row["error"] = answer ? "the answer is not a status document" : answer.error().what;
   if (said.server_version > 0) row["postgres_version"] = postgres_version(said.server_version);
+  row["matriarch_version"] = or_null(model::text_at(settings::mapping_at(document, "matriarch"), "version"));
   return row;
 }
 

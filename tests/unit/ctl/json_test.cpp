@@ -220,12 +220,12 @@ TEST_F(Json, ConnectionStringsHaveTheirParts) {
 TEST_F(Json, VersionsNameTheAgent) {
   EXPECT_TRUE(run({"version", "--json"}).at("cluster").is_null());
   desk.answer = [](const Call& call) -> std::optional<net::HttpResponse> {
-    if (call.api_url == kPgA) return says(200, R"({"server_version":160004,"patroni":{"version":"4.1.4"},"matriarch":{}})");
+    if (call.api_url == kPgA) return says(200, R"({"server_version":160004,"patroni":{"version":"4.1.4"},"matriarch":{"version":"0.2.0"}})");
     return std::nullopt;
   };
   EXPECT_EQ(model::write_json(run({"version", "orders", "pg-a", "pg-b", "--json"}).at("members")),
-            R"([{"name":"pg-a","agent":"matriarch","agent_version":"4.1.4","postgres_version":"16.4","error":null},)"
-            R"({"name":"pg-b","agent":null,"agent_version":null,"postgres_version":null,"error":"connection refused"}])");
+            R"([{"name":"pg-a","agent":"matriarch","agent_version":"4.1.4","postgres_version":"16.4","error":null,"matriarch_version":"0.2.0"},)"
+            R"({"name":"pg-b","agent":null,"agent_version":null,"postgres_version":null,"error":"connection refused","matriarch_version":null}])");
 }
 
 TEST_F(Json, QueriesGiveRowsOrAnError) {
