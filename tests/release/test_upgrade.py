@@ -1,5 +1,5 @@
 """A cluster that the release before has made is upgraded from the repository, while a client writes. On Debian 12 and 13, in this order."""
-import json
+import re
 import time
 
 import pytest
@@ -15,7 +15,7 @@ def servers(hosts):
 
 
 def versions(host):
-    return {member["agent_version"] for member in json.loads(host.type("matriarch version main --json"))["members"]}
+    return re.findall(r"^db\d: Matriarch ([\d.]+)", host.type("matriarch version main"), re.M)
 
 
 def writes(writer):
@@ -47,11 +47,11 @@ def writer(site, hosts):
 
 def test_no_server_restarts_and_the_client_hardly_waits(hosts, writer, releaser):
     before, began = servers(hosts), time.time()
-    assert not any(version.startswith(releaser.version) for version in versions(hosts[0]))
+    assert len(old := versions(hosts[0])) == 3 and releaser.version not in old
     for host in hosts:  # the primary first, which is the least careful order
         host.type(UPGRADE, "y\n")
         writes(writer)
-    until(lambda: {version.split("+")[0] for version in versions(hosts[0])} == {releaser.version}, 30, "every agent is the new one")
+    until(lambda: versions(hosts[0]) == [releaser.version] * 3, 30, "every agent is the new one")
     for host in hosts:
         programs = host.type("for pid in $(pgrep -u postgres -f 'guardian --job|matriarch (store|agent)'); do readlink /proc/$pid/exe; done")
         assert sorted(programs.splitlines()) == ["/usr/bin/matriarch", "/usr/bin/matriarch", "/usr/bin/matriarch-guardian"]
