@@ -4,7 +4,6 @@ import json
 import re
 import shutil
 import subprocess
-import tarfile
 
 import pytest
 from base_system import PROJECT, output, run
@@ -32,7 +31,7 @@ def test_two_builds_of_one_commit_give_the_same_debs(published):
 
 
 def test_every_file_is_there_and_has_a_signed_checksum(published, files, architectures, tmp_path):
-    kinds = ["source.tar.gz", "chart.tgz", "libraries.md", *(f"{kind}-{one}.tar.gz" for one in architectures for kind in ("linux", "image"))]
+    kinds = ["source.tar.gz", "chart.tgz", "libraries.md", *(kind for one in architectures for kind in (f"linux-{one}.tar.gz", f"image-{one}.tar.zst"))]
     assert [kind for kind in kinds if not list(files.glob(f"*{kind}"))] == []
     fetch, verify = blocks("docs/packages.md", "## Making a release")[0]
     as_a_user = {"shell": True, "env": {"GNUPGHOME": str(tmp_path)}, "capture_output": True, "text": True}
@@ -93,11 +92,11 @@ def test_dnf_takes_the_repository_only_as_it_was_signed(published, releaser, arc
 
 def test_the_image_has_the_program_and_the_pages_that_it_names(files, releaser, deb, architectures):
     for architecture in architectures:
-        with tarfile.open(files / f"matriarch-{releaser.version}-image-{architecture}.tar.gz") as image:
-            [manifest] = json.load(image.extractfile("manifest.json"))
-            assert json.load(image.extractfile(manifest["Config"]))["architecture"] == architecture
+        unpack = ["tar", "--extract", "--to-stdout", "--file", files / f"matriarch-{releaser.version}-image-{architecture}.tar.zst"]
+        [manifest] = json.loads(output(*unpack, "manifest.json"))
+        assert json.loads(output(*unpack, manifest["Config"]))["architecture"] == architecture
     name = f"localhost/matriarch:{releaser.version}"
-    run("podman", "load", "--quiet", "--input", files / f"matriarch-{releaser.version}-image-amd64.tar.gz")
+    run("podman", "load", "--quiet", "--input", files / f"matriarch-{releaser.version}-image-amd64.tar.zst")
     root = output("podman", "image", "mount", name)
     try:
         assert output("chroot", root, "matriarch", "--version") == f"matriarch {output('dpkg-deb', '--field', deb, 'Version')}"
