@@ -195,9 +195,9 @@ std::shared_ptr<const Cluster> await_promotion(Context& context, const std::stri
   for (;;) {
     auto now = context.read(cluster_name);
     const auto* leader = now->leader_member();
-    if (!leader || leader->role == "primary" || leader->role == "standby_leader") return now;
-    if (std::chrono::steady_clock::now() >= deadline) {
-      fmt::print(context.streams().err, "Warning: {} leads, but is not promoted yet; `why` says what it waits for\n", leader->name.text);
+    if (leader && (leader->role == "primary" || leader->role == "standby_leader")) return now;
+    if (!leader || std::chrono::steady_clock::now() >= deadline) {
+      context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
       return now;
     }
     context.sleep_for(kPause);

@@ -271,6 +271,15 @@ TEST_F(Commands, ASwitchoverReturnsWhenTheNewLeaderIsPromoted) {
   EXPECT_EQ(desk.err, "");
 }
 
+TEST_F(Commands, ASwitchoverWarnsIfTheNewLeaderIsGoneBeforeItsPromotion) {
+  desk.answer = [&](const Call&) {
+    desk.shelf.cluster.leader.reset();
+    return response(200, "Successfully switched over to \"pg-b\"");
+  };
+  desk.run({"switchover", "--candidate", "pg-b", "--force"});
+  EXPECT_THAT(desk.err, StartsWith("Warning: no leader reports its promotion"));
+}
+
 TEST_F(Commands, SchedulesASwitchover) {
   desk.answer = [](const Call&) { return response(202, "Switchover scheduled"); };
   EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--scheduled", "2030-03-04T12:52"}, "pg-a\ny\n"), 0) << desk.err;
