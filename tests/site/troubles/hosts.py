@@ -8,7 +8,7 @@ NOT_AT_A_SITE.update(dict.fromkeys(("memory_overcommit", "no_watchdog"), "named 
 
 @trouble("fsync_slow", command="doctor")
 def slow_disk(scene):
-    with scene.calls_delayed(scene.standby, "agent", "fsync,fdatasync", "600ms"):
+    with scene.calls_delayed(scene.standby, "agent", "fsync,fdatasync", "3100ms"):  # a quarter of the ttl is 3 s
         yield
 
 
