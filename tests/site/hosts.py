@@ -94,7 +94,7 @@ class Host:
         failed = done.returncode != 0 and not may_fail
         if failed or not quiet:
             print(f"{time.strftime('%T')} {self.name}# {command}\n{done.stdout}{done.stderr}", flush=True)
-        assert not failed, f"{self.name}# {command}: {done.returncode}\n{done.stderr}"
+        assert not failed, f"{self.name}# {command}: {done.returncode}\n{done.stdout[-2000:]}{done.stderr}"
         return done.stdout
 
     def ask(self, statement, **options):
