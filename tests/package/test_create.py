@@ -200,9 +200,10 @@ def test_a_new_minor_version_is_taken_into_use(hosts, minor_versions):
         pytest.skip(f"Debian has one minor version of PostgreSQL 15 today: {newer}")
     password, uri = password_of(hosts[0]), hosts[0].type("matriarch dsn --all").strip() + " user=postgres dbname=postgres"
     hosts[0].type(f'psql "{uri}" -c "CREATE TABLE orders (number int)"', PGPASSWORD=password)
-    # Writes one row after the other and remembers which were confirmed.
-    (hosts[0].root / "tmp/order").write_text(f"""for number in $(seq 1 100000); do
-  psql "{uri}" -qc "INSERT INTO orders VALUES ($number)" 2> /dev/null && echo $number >> /tmp/confirmed; test -e /tmp/enough && break; done""")
+    # Writes one row after the other and remembers which were confirmed. A login takes as long as many rows, so a session writes fifty.
+    (hosts[0].root / "tmp/order").write_text(rf"""for first in $(seq 1 50 100000); do
+  seq $first $((first + 49)) | sed 's/.*/INSERT INTO orders VALUES (&);\n\\echo &/' | psql "{uri}" -q -v ON_ERROR_STOP=1 >> /tmp/confirmed
+  test -e /tmp/enough && break; done""")
     hosts[0].type("nohup bash /tmp/order > /dev/null 2>&1 &", PGPASSWORD=password)
     switchovers = len(hosts[0].type("matriarch history -f tsv").splitlines())
     assert "done" in hosts[0].type(f"matriarch upgrade-minor --to {newer} --force")
