@@ -14,6 +14,7 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
+#include "postgres/connection/session.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/herd.hpp"
 #include "postgres/files/stand_ins.hpp"
@@ -55,6 +56,32 @@ TEST_F(Replication, AStandbyIsClonedAndStreams) {
   EXPECT_EQ(primary.wal_senders.front().application_name.text, "node-2");
   ASSERT_EQ(primary.slots.size(), 1u);
   EXPECT_TRUE(primary.slots.front().active);
+}
+
+// Replay also ends a session whose query is over a moment after the signal. An open transaction makes that certain.
+TEST_F(Replication, ASessionThatReplayHasEndedAsksAgain) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  second.sql("ALTER SYSTEM SET max_standby_streaming_delay = 0");
+  second.sql("SELECT pg_reload_conf()");
+  Session session;
+  session.point_to(second.conninfo());
+  for (const bool is_prepared : {true, false}) {
+    const auto ask = [&] {
+      return loop.run(is_prepared ? session.query_prepared("SELECT 1", deadline_in(5s)) : session.query("SELECT 1", deadline_in(5s)));
+    };
+    ASSERT_TRUE(ask());
+    first.sql("CREATE TABLE t AS SELECT 1 AS a");
+    wait_for_rows(second, "SELECT a FROM t", "1");
+    const auto pid = loop.run(session.query("BEGIN; SELECT pg_backend_pid() FROM t", deadline_in(5s)));
+    ASSERT_TRUE(pid) << pid.error().what;
+    first.sql("DROP TABLE t");
+    wait_for_rows(second, "SELECT count(*) FROM pg_stat_activity WHERE pid = " + *pid->at(0).at(0), "0");
+    const auto rows = ask();
+    ASSERT_TRUE(rows) << rows.error().what;
+    EXPECT_EQ(rows->at(0).at(0), "1");
+  }
 }
 
 TEST_F(Replication, AStandbyChangesItsUpstreamByReload) {

@@ -4,6 +4,7 @@
 #include <libpq-fe.h>
 
 #include "postgres/connection/host_names.hpp"
+#include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
 
@@ -165,7 +166,8 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
     if (status == PGRES_TUPLES_OK) {
       outcome = read_rows(result.get());
     } else if (status == PGRES_FATAL_ERROR || status == PGRES_BAD_RESPONSE || status == PGRES_NONFATAL_ERROR) {
-      outcome = tl::unexpected(read_error(result.get()));
+      // libpq adds that the connection is closed, which would hide that the statement may be repeated.
+      if (outcome || !is_conflict(outcome.error())) outcome = tl::unexpected(read_error(result.get()));
     } else if (status != PGRES_COMMAND_OK && status != PGRES_EMPTY_QUERY) {
       co_return tl::unexpected(broken(false));  // COPY: nothing here asks for it
     }

@@ -6,7 +6,7 @@ asio::awaitable<QueryResult<Rows>> query_past_conflicts(Connection& connection, 
   constexpr int kMostAttempts = 20;
   for (int attempt = 1;; ++attempt) {
     auto rows = co_await connection.query(sql, deadline);
-    if (rows || rows.error().sqlstate != "40001" || !connection.usable() || attempt == kMostAttempts) co_return rows;
+    if (rows || !is_conflict(rows.error()) || !connection.usable() || attempt == kMostAttempts) co_return rows;
   }
 }
 

@@ -81,6 +81,13 @@ asio::awaitable<QueryResult<Rows>> Session::run(std::string sql, std::vector<std
   const auto turn = co_await turn_.take(deadline);
   if (!turn)
     co_return tl::unexpected(QueryError{.what = "no answer in time", .connection_lost = true, .timed_out = true});
+  auto rows = co_await run_in_turn(sql, parameters, keeps_plan, deadline);
+  if (!rows && is_conflict(rows.error())) rows = co_await run_in_turn(sql, parameters, keeps_plan, deadline);
+  co_return rows;
+}
+
+asio::awaitable<QueryResult<Rows>> Session::run_in_turn(std::string sql, std::vector<std::string> parameters,
+                                                        bool keeps_plan, Deadline deadline) {
   const auto connection = co_await connected(deadline);
   if (!connection) co_return tl::unexpected(connection.error());
   const std::uint64_t generation = generation_;

@@ -34,6 +34,7 @@ class Session {
 
  private:
   asio::awaitable<QueryResult<Rows>> run(std::string sql, std::vector<std::string> parameters, bool keeps_plan, Deadline deadline);
+  asio::awaitable<QueryResult<Rows>> run_in_turn(std::string sql, std::vector<std::string> parameters, bool keeps_plan, Deadline deadline);
   asio::awaitable<QueryResult<Connection*>> connected(Deadline deadline);
 
   struct Failure {

@@ -149,6 +149,7 @@ asio::awaitable<Probed> take_inventory(Site& site, std::shared_ptr<InventoryMemo
     note_databases(memory->databases, probed);
     done = co_await look_for_libraries(**connection, files, memory->databases, probed);
   }
+  if (!done && is_conflict(done.error()) && !is_retry) co_return co_await take_inventory(site, memory, true);
   if (!done) {
     note_not_seen(
         left, {.says = "could not ask its server: " + done.error().what, .kind = ProbeFinding::Kind::kUnknown}, probed);
