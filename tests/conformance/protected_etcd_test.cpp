@@ -96,6 +96,30 @@ TEST_F(ProtectedEtcd, ALoginThatIsNotWantedAnyMoreIsForgotten) {
   EXPECT_THAT(wait(leases.renew(session, kMe, true, kBudget)), Succeeded());
 }
 
+// The new store does not refuse the old tokens: it lets them wait. And it renews for anybody, but with a term too old to be believed.
+TEST_F(ProtectedEtcd, AStoreThatWasSetUpAnewIsLoggedInToAgain) {
+  Cluster cluster(Kind::kEtcd, 1, {.bcrypt_cost = 4});
+  for (int i = 0; i < 50; ++i) ask_server(cluster, "/kv/put", store::etcd::put("other", "x"));  // the log grows
+  cluster.kill(0);  // a term passes
+  cluster.start(0);
+  demand_login(cluster);
+  store::etcd::LeaseStore leases(loop_.executor(), as_root(cluster, "right"), prefix_);
+  store::etcd::Store store(loop_.executor(), as_root(cluster, "right"), prefix_, 1s);
+  const auto session = a_session(leases);
+  ASSERT_THAT(wait(leases.acquire(session, kMe, {}, kBudget)), Succeeded());
+  wait_until([&] { return store.connected() && store.view()->is_led_by(kMe); });
+
+  cluster.kill(0);
+  cluster.wipe(0);
+  cluster.start(0);
+  demand_login(cluster);
+  wait_until([&] { return store.connected() && store.view()->is_unlocked(); });
+  auto renewed = wait(leases.renew(session, kMe, false, 500ms));
+  for (int again = 0; again < 3 && !renewed && renewed.error().failure == StoreFailure::kUnreachable; ++again) renewed = wait(leases.renew(session, kMe, false, 500ms));
+  EXPECT_THAT(renewed, FailedWith(StoreFailure::kLost));
+  EXPECT_THAT(wait(leases.acquire(a_session(leases), kMe, {}, kBudget)), Succeeded());
+}
+
 TEST_F(ProtectedEtcd, AWrongPasswordIsNamedAndTheRightOneTakesEffect) {
   Cluster cluster(Kind::kEtcd, 1);
   demand_login(cluster);

@@ -155,22 +155,14 @@ asio::awaitable<bool> Client::pause(milliseconds& length, Deadline deadline) {
   co_return !closed_;
 }
 
-// One server, with whatever it needs first. Logs in and repeats at most once: a refused login was never carried out.
+// One server, with whatever it needs first.
 asio::awaitable<Client::Answer> Client::ask(ServerPtr server, Request request, Deadline deadline) {
   if (auto failure = co_await prepare(server, deadline)) {
     note(server, *failure);
     co_return tl::unexpected(*failure);
   }
-  const std::string token = token_;
-  Answer answer = co_await send(server, request, deadline);
-  if (!answer && answer.error().kind == Failure::Kind::kLogin && !settings_.username.empty()) {
-    if (auto failure = co_await log_in(server, token, deadline)) co_return tl::unexpected(*failure);
-    answer = co_await send(server, request, deadline);
-  } else if (!answer && answer.error().kind == Failure::Kind::kLogin) {
-    answer.error().what += " (no username and password are configured for the store)";
-  } else if (!answer && answer.error().is_stale && co_await has_quorum(server, deadline)) {
-    answer = co_await send(server, request, deadline);
-  }
+  Answer answer = co_await send_logged_in(server, request, deadline);
+  if (!answer && answer.error().is_stale && co_await has_quorum(server, deadline)) answer = co_await send_logged_in(server, request, deadline);
   if (!answer) {
     if (answer.error().kind == Failure::Kind::kLogin) complaints_.say(answer.error().what);
     note(server, answer.error());
@@ -183,6 +175,28 @@ asio::awaitable<Client::Answer> Client::ask(ServerPtr server, Request request, D
     asio::co_spawn(executor_, discover(), asio::detached);
   }
   co_return answer;
+}
+
+// Logs in and repeats at most once: what was refused for want of a login was never carried out.
+asio::awaitable<Client::Answer> Client::send_logged_in(ServerPtr server, Request request, Deadline deadline) {
+  const std::string token = token_;
+  Answer answer = co_await send(server, request, deadline);
+  if (!answer && answer.error().kind == Failure::Kind::kAmbiguous && !answer.error().is_stale) doubt_token(server, token);
+  if (answer || answer.error().kind != Failure::Kind::kLogin) co_return answer;
+  if (settings_.username.empty()) {
+    answer.error().what += " (no username and password are configured for the store)";
+    co_return answer;
+  }
+  if (auto failure = co_await log_in(server, token, deadline)) co_return tl::unexpected(*failure);
+  co_return co_await send(server, std::move(request), deadline);
+}
+
+// A token names the place in etcd's log at which it was given, and a server lets requests wait until it has come so far. After the store was
+// restored or set up anew that may be never. Nobody waits for this login: most likely the token is good, and the server slow or gone.
+void Client::doubt_token(const ServerPtr& server, const std::string& token) {
+  if (token.empty() || closed_ || Clock::now() < server->next_doubt) return;
+  server->next_doubt = Clock::now() + kLoginTime;
+  asio::co_spawn(executor_, [self = shared_from_this(), server, token] { return self->log_in(server, token, Clock::now() + kLoginTime); }, asio::detached);
 }
 
 void Client::note(const ServerPtr& server, const Failure& failure) {
@@ -259,7 +273,7 @@ std::optional<Failure> Client::judge(const ServerPtr& server, const Header& head
 // What it answers settles the term.
 asio::awaitable<bool> Client::has_quorum(ServerPtr server, Deadline deadline) {
   Request read{.path = "/kv/range", .body = model::write_json(range(known_key_)), .repeatable = true};
-  const Answer answer = co_await send(server, std::move(read), deadline);
+  const Answer answer = co_await send_logged_in(server, std::move(read), deadline);
   co_return answer.has_value();
 }
 
@@ -298,12 +312,7 @@ asio::awaitable<std::optional<Failure>> Client::verify(ServerPtr server, Deadlin
   body["serializable"] = true;
   Request read{.path = "/kv/range", .body = model::write_json(body), .repeatable = true, .is_local = true};
   if (settings_.api2) read = {.path = api2_path(known_key_)};
-  const std::string token = token_;
-  Answer answer = co_await send(server, read, deadline);
-  if (!answer && answer.error().kind == Failure::Kind::kLogin && !settings_.username.empty()) {
-    if (auto failure = co_await log_in(server, token, deadline)) co_return failure;
-    answer = co_await send(server, read, deadline);
-  }
+  const Answer answer = co_await send_logged_in(server, std::move(read), deadline);
   if (!answer) co_return not_processed(answer.error());
   server->is_verified = true;
   co_return std::nullopt;
@@ -378,7 +387,7 @@ asio::awaitable<void> Client::discover() {
   if (!order.empty()) {
     Request request{.path = "/cluster/member/list", .body = "{}", .repeatable = true};
     if (settings_.api2) request = {.path = "/members"};
-    const Answer answer = co_await send(order.front(), std::move(request), Clock::now() + 5s);
+    const Answer answer = co_await send_logged_in(order.front(), std::move(request), Clock::now() + 5s);
     if (answer && !closed_) learn(*answer);
     if (answer && all_have_started(*answer)) next_discovery_ = Clock::now() + kBetweenDiscoveries;
   }

@@ -101,6 +101,7 @@ class Client : public std::enable_shared_from_this<Client> {
   };
 
   boost::asio::awaitable<Answer> ask(ServerPtr server, Request request, Deadline deadline);
+  boost::asio::awaitable<Answer> send_logged_in(ServerPtr server, Request request, Deadline deadline);
   boost::asio::awaitable<Answer> send(ServerPtr server, Request request, Deadline deadline);
   boost::asio::awaitable<Response> exchange(ServerPtr server, net::HttpRequest message, Deadline deadline);
   boost::asio::awaitable<StreamEnd> stream_from(ServerPtr server, Request request, OnMessage on_message, Deadline deadline,
@@ -118,6 +119,7 @@ class Client : public std::enable_shared_from_this<Client> {
   boost::asio::awaitable<void> search(Deadline deadline);
   void use_configured();
   void learn(const boost::json::object& member_list);
+  void doubt_token(const ServerPtr& server, const std::string& token);
   void note(const ServerPtr& server, const Failure& failure);
   net::HttpRequest http_request(const Request& request) const;
   ServerPtr make_server(net::Endpoint endpoint, bool is_configured) const;

@@ -22,6 +22,7 @@ struct Server {
   // After a failure the server is asked last until then.
   Clock::time_point avoid_until{};
   std::chrono::milliseconds pause{0};
+  Clock::time_point next_doubt{};  // its silence leads to no login before
   std::shared_ptr<net::HttpClient> http;
 };
 
