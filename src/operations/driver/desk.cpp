@@ -176,11 +176,11 @@ asio::awaitable<Answer> serve(std::shared_ptr<World> world, DeskRequest request)
   co_return document(202, afterwards.value_or(*operation), said);
 }
 
+}  // namespace
+
 std::string with_program(const std::string& text) {
   return boost::replace_all_copy(text, "{matriarch}", "matriarch");
 }
-
-}  // namespace
 
 json::object operation_document(const Operation& operation, std::int64_t from_line) {
   json::object shown = checks::to_json(checks::read_operation(write_record(operation)));

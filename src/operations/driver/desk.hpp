@@ -15,6 +15,9 @@ struct DeskRequest {
 // A document for 200 and 202, else a sentence. REQUIRES: access was granted.
 boost::asio::awaitable<Answer> answer_at_desk(std::shared_ptr<World> world, DeskRequest request);
 
+// A line of an operation for a reader who has not called the program, and so is told its plain name.
+std::string with_program(const std::string& text);
+
 // As the API and `operation --json` show it, with its lines from that number on.
 json::object operation_document(const Operation& operation, std::int64_t from_line);
 

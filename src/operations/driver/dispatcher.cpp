@@ -1,6 +1,7 @@
 #include "operations/driver/dispatcher.hpp"
 
 #include "model/json_text.hpp"
+#include "operations/driver/desk.hpp"
 #include "operations/driver/follower.hpp"
 
 namespace matriarch::operations {
@@ -99,14 +100,14 @@ void Dispatcher::keep_in_journal(const Operation& operation, std::int64_t& told)
   const std::int64_t first = operation.said - std::ssize(operation.lines);
   for (told = std::max(told, first); told < operation.said; ++told)
     journal_.log(ports::Level::kInfo,
-                 operation.name() + ": " + operation.lines.at(static_cast<std::size_t>(told - first)));
+                 operation.name() + ": " + with_program(operation.lines.at(static_cast<std::size_t>(told - first))));
   if (operation.is_dry_run) return;
   if (operation.state == State::kRunning || (lane_ == Lane::kBackups && operation.failure.empty())) return;
   const std::string outcome = !operation.stopped.empty() ? operation.stopped
                               : operation.goes_back()    ? "it was taken back"
                                                          : "it has succeeded";
   journal_.event(operation.failure.empty() ? "operation_ended" : "operation_failed",
-                 {{"operation", operation.name()}, {"outcome", outcome}});
+                 {{"operation", operation.name()}, {"outcome", with_program(outcome)}});
 }
 
 }  // namespace matriarch::operations
