@@ -188,18 +188,18 @@ bool contains_without_case(std::string text, std::string_view part) {
   return model::lower(std::move(text)).find(part) != std::string::npos;
 }
 
+bool has_promoted_leader(const Cluster& cluster) {
+  const auto* leader = cluster.leader_member();
+  return leader && (leader->role == "primary" || leader->role == "standby_leader");
+}
+
 // The API answers when the leader key has changed hands, which is before the promotion. The next line of a script expects a primary.
 std::shared_ptr<const Cluster> await_promotion(Context& context, const std::string& cluster_name) {
   constexpr model::Milliseconds kPatience{10'000}, kPause{50};
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   for (;;) {
     auto now = context.read(cluster_name);
-    const auto* leader = now->leader_member();
-    if (leader && (leader->role == "primary" || leader->role == "standby_leader")) return now;
-    if (!leader || std::chrono::steady_clock::now() >= deadline) {
-      context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
-      return now;
-    }
+    if (has_promoted_leader(*now) || !now->leader_member() || std::chrono::steady_clock::now() >= deadline) return now;
     context.sleep_for(kPause);
   }
 }
@@ -211,7 +211,9 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
     const auto now = answer.status == 200 ? await_promotion(context, cluster_name) : context.read(cluster_name);
     if (answer.status == 200) tally.details["new_leader"] = or_null(leader_of(*now));
     context.out() << list_members(*now, cluster_name, {});
-    return 0;
+    if (answer.status == 202 || has_promoted_leader(*now)) return 0;
+    context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
+    return 4;
   }
   const bool unknown = contains_without_case(answer.body, "status unknown");
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
