@@ -5,7 +5,7 @@ import time
 import pytest
 from base_system import PROJECT
 from manual import until
-from patroni_site import FILE, PatroniSite
+from patroni_site import ETCD, FILE, PatroniSite
 from routers import LOGIN
 from writers import Writer
 
@@ -65,20 +65,26 @@ def test_there_and_back_without_a_failed_transaction(cluster, writer, record_pro
 
 
 def test_the_primarys_host_is_lost_in_the_middle(cluster, writer, record_property):
-    """At the worst moment: the old store is closed, and the new one not open. So that it lasts, the primary does not hear of it."""
+    """At the worst moment: the old store is closed, and the new one not open. So that it lasts, the primary does not hear of it.
+
+    The primary would close the old store itself. It is cut off by then, so the test does that in its place.
+    """
     primary, standby = cluster.settle(), cluster.synchronous_standby()
     standby.type(f"touch /run/move; systemd-run -u move -p StandardOutput=append:/run/move matriarch -c {FILE} store move --to embedded --force")
     until(lambda: " 2/5 " in standby.read("/run/move"), 60, "the files are changed", every_s=0.01)
     primary.type("ip rule add ipproto tcp dport 2379 blackhole")
-    until(lambda: "9999999999999999999" in cluster.key("initialize"), 30, "etcd is closed", every_s=0.05)
+    until(lambda: " 3/5 " in standby.read("/run/move"), 30, "the move goes on without the primary", every_s=0.05)
+    standby.type(f"curl --silent --fail -X PUT -d value=9999999999999999999 {ETCD}/v2/keys/service/main/initialize")
     assert primary.name in cluster.key("leader")
     at = time.time()
     primary.cut_power()
-    until(lambda: "To go on" in standby.read("/run/move"), 150, lambda: standby.read("/run/move"))
-    assert cluster.settle() is standby and "store move --finish" in cluster.type("matriarch status", may_fail=True)
+    until(lambda: "The operation waits for that" in standby.read("/run/move"), 150, lambda: standby.read("/run/move"))
+    assert cluster.settle() is standby and "store move is at 5/5" in cluster.type("matriarch status", may_fail=True)
     until(lambda: writer.writes_since(time.time() - 2), 30, "writes go on")
     record_property("without a commit, at a ttl of 30 s", f"{writer.longest_stop_since(at):.1f} s")
     assert cluster.heal() is standby
-    assert "is in embedded" in cluster.type("matriarch store move --finish")
+    until(lambda: "The cluster is in embedded" in standby.read("/run/move"), 60, "the move goes on by itself")
+    assert not any("etcd:" in host.read(FILE) for host in cluster.hosts)
+    assert cluster.type("matriarch store status").count("voter") >= 3
     writer.stop()
     writer.check(standby)
