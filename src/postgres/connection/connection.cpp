@@ -4,7 +4,6 @@
 #include <libpq-fe.h>
 
 #include "postgres/connection/host_names.hpp"
-#include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
 

@@ -22,6 +22,9 @@ struct QueryError {
   bool timed_out = false;        // of these: because the deadline passed
 };
 
+// With a standby's replay: nothing of the statement was done. An idle session is ended, and its next statement told so.
+inline bool is_conflict(const QueryError& error) { return error.sqlstate == "40001"; }
+
 using Row = std::vector<std::optional<std::string>>;
 using Rows = std::vector<Row>;
 template <typename T>
