@@ -20,6 +20,12 @@ endif()
 # Two builds of one commit give the same bytes, wherever the sources lie.
 add_compile_options($<$<CONFIG:Release>:-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.>)
 
+# For the programs that are shipped: what Debian asks of a package, and its compiler does not do unasked.
+function(matriarch_harden)
+  add_compile_options("$<$<CONFIG:Release>:-fstack-protector-strong;-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2>")
+  add_link_options($<$<CONFIG:Release>:LINKER:-z,relro,-z,now>)
+endfunction()
+
 add_library(matriarch_warnings INTERFACE)
 target_compile_options(matriarch_warnings INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor> -Werror

@@ -1,5 +1,6 @@
 # The rooms, and who may enter which: the same table as in docs/reference/architecture.md.
 add_compile_options(${matriarch_counting})
+matriarch_harden()
 matriarch_room(system BARE LIBRARIES tl::expected Threads::Threads)
 matriarch_room(model)
 matriarch_room(succession ROOMS model)

@@ -63,6 +63,12 @@ def test_the_program_needs_only_glibc_2_34_openssl_3_and_libpq(trees):
         assert tuple(map(int, number.split("."))) <= NEWEST[name], f"{name} {number}"
 
 
+def test_the_program_is_hardened(trees):
+    said = output("readelf", "--dynamic", "--segments", "--dyn-syms", "--wide", trees[0] / "bin/matriarch")
+    for mark in (" PIE", "GNU_RELRO", "BIND_NOW", "__stack_chk_fail", "printf_chk"):
+        assert mark in said
+
+
 def test_the_guardian_needs_no_library(trees):
     assert "no dynamic section" in output("readelf", "--dynamic", trees[0] / "bin/matriarch-guardian")
 
