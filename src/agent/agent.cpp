@@ -356,6 +356,9 @@ asio::awaitable<bool> Agent::start_up() {
       wake("lease");
     });
   });
+  world_.keeper.on_trouble([this](std::string line) {
+    asio::post(executor_, [this, line = std::move(line)] { world_.journal.log(Level::kWarning, line); });
+  });
   auto attached = co_await world_.postgres.attach();
   if (!attached) {
     exit_ = model::Exit{.code = 1, .stop_postgres = false, .reason = attached.error().what};

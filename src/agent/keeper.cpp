@@ -110,6 +110,7 @@ asio::awaitable<void> Keeper::ensure_session() {
   world_.guardian.note_sending();
   auto granted = co_await store_->open_session(timing_.ttl, call_timeout());
   if (!granted) {
+    tell_trouble("the store grants no session: " + granted.error().what);
     if (state_.outcome == LeaseOutcome::kNone) state_.outcome = LeaseOutcome::kUnreachable;
     // An acquisition is for the moment it was decided in: without a session it is dropped, not kept for later.
     wants_acquire_.reset();
@@ -143,6 +144,7 @@ asio::awaitable<void> Keeper::renew() {
   const bool outcome_changed = held && !holding();  // released meanwhile
   if (outcome_changed) co_return;
   if (renewed) {
+    told_troubles_.clear();
     bool is_news = state_.outcome == LeaseOutcome::kUnreachable || (held && state_.outcome != LeaseOutcome::kHeld);
     state_.last_contact = session_counted_from_ = sent;
     state_.round_trip = world_.clock.now() - sent;
@@ -170,6 +172,7 @@ asio::awaitable<void> Keeper::renew() {
     co_return;
   }
   // Unreachable, unknown or rejected: what was granted still runs; ask again soon.
+  tell_trouble("the session in the store was not renewed: " + renewed.error().what);
   const bool first = state_.outcome != LeaseOutcome::kUnreachable;
   state_.outcome = LeaseOutcome::kUnreachable;
   next_renewal_ = world_.clock.now() + retry_pause();
@@ -202,6 +205,7 @@ asio::awaitable<bool> Keeper::refresh_session() {
     co_await ensure_session();
     co_return state_.session.valid();
   }
+  tell_trouble("the session in the store was not renewed: " + renewed.error().what);
   co_return false;
 }
 
@@ -403,8 +407,9 @@ void Keeper::keep_within_bound() {
   publish(true);
 }
 
-void Keeper::lost(const std::string&) {
+void Keeper::lost(const std::string& why) {
   const bool was_holding = holding();
+  tell_trouble((was_holding ? "the leader lease has ended: " : "the session in the store has ended: ") + why);
   agreed_until_ = {};
   bound_by_a_move_.reset();
   state_.session = {};
@@ -416,6 +421,11 @@ void Keeper::lost(const std::string&) {
   }
   next_renewal_ = world_.clock.now();
   publish(true);
+}
+
+void Keeper::tell_trouble(const std::string& line) {
+  constexpr std::size_t kMostCauses = 8;  // their words may differ with each attempt
+  if (troubled_ && told_troubles_.size() < kMostCauses && told_troubles_.insert(line).second) troubled_(line);
 }
 
 void Keeper::publish(bool notify) {

@@ -11,6 +11,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,8 @@ class Keeper {
   void stop(bool close_session);
   // The callback runs on the keeper's executor after each change that a decision may depend on.
   void on_change(std::function<void(model::LeaseState)> callback) { changed_ = std::move(callback); }
+  // The callback runs on the keeper's executor with a line for the log, once for each cause until the store answers again.
+  void on_trouble(std::function<void(std::string)> callback) { troubled_ = std::move(callback); }
   // The last published state. Any thread.
   model::LeaseState state() const { return world_.board.lease(); }
   // From the call of acquire() on, also before the keeper's thread has heard of it. Any thread.
@@ -90,6 +93,7 @@ class Keeper {
   void keep_within_bound();
   void await_decision_without_key();
   void lost(const std::string& why);
+  void tell_trouble(const std::string& line);
   void publish(bool notify);
 
   boost::asio::any_io_executor executor_;
@@ -117,6 +121,8 @@ class Keeper {
   model::Instant next_release_{};
   bool stopping_ = false, close_session_ = false;
   std::function<void(model::LeaseState)> changed_;
+  std::function<void(std::string)> troubled_;
+  std::set<std::string> told_troubles_;
 };
 
 }  // namespace matriarch::agent

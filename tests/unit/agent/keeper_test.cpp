@@ -272,6 +272,23 @@ TEST_F(KeeperTest, ARenewalOfUnknownOutcomeExtendsNothing) {
   EXPECT_TRUE(board.last.holds(clock.now()));
 }
 
+TEST_F(KeeperTest, TheCauseOfAFailedRenewalIsToldOnceForEachOutage) {
+  std::vector<std::string> told;
+  keeper.on_trouble([&](std::string line) { told.push_back(std::move(line)); });
+  lead();
+  for (int outage = 0; outage < 2; ++outage) {
+    store.failure = StoreFailure::kUnreachable;
+    pass(kRenewal);
+    pass(kRenewal);
+    store.failure.reset();
+    pass(kRenewal);
+  }
+  store.forgotten = store.sessions;
+  pass(kRenewal);
+  const std::string not_renewed = "the session in the store was not renewed: as the test says";
+  EXPECT_THAT(told, ::testing::ElementsAre(not_renewed, not_renewed, "the leader lease has ended: requested lease not found"));
+}
+
 TEST_F(KeeperTest, ADefiniteRefusalEndsTheLeaseAtOnce) {
   lead();
   store.failure = StoreFailure::kLost;
