@@ -1,8 +1,8 @@
 // A view that somebody follows: it tells when it, or the connection behind it, has changed.
 #pragma once
 
+#include <cstdint>
 #include <functional>
-#include <memory>
 
 #include "store/view.hpp"
 
@@ -20,16 +20,15 @@ class LiveView : public View {
   }
   // After one or several changes: calls once, and only if something is another.
   void tell() {
-    auto now = snapshot();
-    if (now == told_ && connected_ == told_connected_) return;
-    told_ = std::move(now);
+    if (changes() == told_changes_ && connected_ == told_connected_) return;
+    told_changes_ = changes();
     told_connected_ = connected_;
     if (changed_) changed_();
   }
 
  private:
   bool connected_ = false, told_connected_ = false;
-  std::shared_ptr<const model::Cluster> told_;
+  std::uint64_t told_changes_ = 0;
   std::function<void()> changed_;
 };
 

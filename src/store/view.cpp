@@ -10,14 +10,12 @@ namespace matriarch::store {
 void View::load(const std::vector<KeyValue>& records, std::int64_t revision, std::int64_t known_when_sent) {
   const bool went_back = revision < known_when_sent;
   if (loaded_ && !went_back && revision < complete_to_) return;  // the watch was faster than the answer
-  layout::Records before;
+  layout::Records before = std::exchange(records_, {});
   if (went_back) {
+    before.clear();
     removed_.clear();
     newest_ = 0;
-  } else {
-    before = std::move(records_);
   }
-  records_.clear();
   for (const KeyValue& record : records) {
     if (!is_ours(record.key)) continue;
     const std::string name = record.key.substr(prefix_.size());
@@ -26,15 +24,16 @@ void View::load(const std::vector<KeyValue>& records, std::int64_t revision, std
     records_[name] = {.value = record.value, .mod_revision = record.mod_revision, .session = record.lease};
   }
   // What we wrote after the read was taken.
-  for (auto& [name, record] : before) {
-    if (record.mod_revision > revision) records_[name] = std::move(record);
+  for (const auto& [name, record] : before) {
+    if (record.mod_revision > revision) records_[name] = record;
   }
+  if (!loaded_ || went_back || records_ != before) changed();
   complete_to_ = revision;
   newest_ = std::max(newest_, revision);
   std::erase_if(removed_, [&](const auto& entry) { return entry.second <= complete_to_; });
   loaded_ = true;
   snapshot_.reset();  // a read is parsed whole: what the versions of a view mean holds along its watch only
-  changed();
+  is_outdated_ = true;
 }
 
 void View::apply(const WatchEvent& event) {
@@ -48,7 +47,7 @@ void View::advance(std::int64_t revision) {
   std::erase_if(removed_, [&](const auto& entry) { return entry.second <= complete_to_; });
   if (revision <= newest_) return;
   newest_ = revision;
-  changed();
+  is_outdated_ = true;
 }
 
 void View::saw(const KeyValue& record) {
@@ -81,6 +80,11 @@ void View::remove(std::string_view key, std::int64_t revision) {
   records_.erase(known);
   newest_ = std::max(newest_, revision);
   changed();
+}
+
+void View::changed() {
+  is_outdated_ = true;
+  ++changes_;
 }
 
 std::shared_ptr<const model::Cluster> View::snapshot() const {

@@ -22,6 +22,9 @@ class View {
   // Everything up to this revision is in the view: where a watch continues.
   std::int64_t complete_to() const { return complete_to_; }
 
+  // Grows when a record becomes another, and not with the store's revision, which others move too.
+  std::uint64_t changes() const { return changes_; }
+
   // All records, as a linearizable read that was sent when complete_to() was `known_when_sent` found them at `revision`.
   // A revision below that can only mean that the store went back in time (a restored backup): everything is replaced.
   void load(const std::vector<KeyValue>& records, std::int64_t revision, std::int64_t known_when_sent);
@@ -43,13 +46,14 @@ class View {
   bool is_ours(std::string_view key) const { return key.size() > prefix_.size() && key.starts_with(prefix_); }
   void put(const KeyValue& record);
   void remove(std::string_view key, std::int64_t revision);
-  void changed() { is_outdated_ = true; }
+  void changed();
 
   std::string prefix_;
   bool loaded_ = false;
   std::int64_t complete_to_ = 0;
   std::int64_t newest_ = 0;  // revision of the newest change known, ours included
   layout::Records records_;
+  std::uint64_t changes_ = 0;
   std::map<std::string, std::int64_t, std::less<>> removed_;  // by us, ahead of the watch
   mutable std::shared_ptr<const model::Cluster> snapshot_;
   mutable bool is_outdated_ = true;  // `snapshot_` shows an earlier state

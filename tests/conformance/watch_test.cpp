@@ -31,6 +31,20 @@ TEST_F(Watch, SeesEveryKindOfChange) {
   wait_until([&] { return store->view()->is_unlocked(); });
 }
 
+// Whoever reads on each change, as the driver of an operation does, would never rest.
+TEST_F(Watch, AReadThatFindsNothingNewIsNoChange) {
+  put_record("leader", "pg1");
+  auto store = a_store();
+  wait_until([&] { return store->connected() && store->view()->is_led_by(MemberName("pg1")); });
+  int changes = 0;
+  store->on_change([&] { ++changes; });
+  for (const char* value : {"1", "2", "3"}) {
+    put_key(prefix_.substr(0, prefix_.size() - 1) + "-beside/leader", value);
+    ASSERT_THAT(wait(store->read(kBudget)), Succeeded());
+  }
+  EXPECT_EQ(changes, 0);
+}
+
 TEST_F(Watch, AServerThatHangsIsNoticedWithinTheBound) {
   Proxy proxy(the_server().port(0));
   auto store = a_store({proxy.port()}, 1'000ms);

@@ -20,6 +20,10 @@ void Cache::load(Kind kind, const List& list, std::int64_t known_when_sent) {
   for (const auto& [name, entry] : before) {
     if (!went_back && entry.object.version > list.version) known.entries.insert_or_assign(name, entry);
   }
+  const auto is_same = [&](const auto& old, const auto& now) {
+    return old.first == now.first && !is_news(kind, old.second, now.second);
+  };
+  if (!known.loaded || went_back || !std::ranges::equal(before, known.entries, is_same)) changed();
   known.complete_to = list.version;
   known.loaded = true;
   is_outdated_ = true;
@@ -36,7 +40,7 @@ void Cache::apply(Kind kind, const WatchEvent& event) {
   if (event.kind != WatchEvent::Kind::kDeleted || found == known.entries.end()) return;
   if (found->second.object.version > event.object.version) return;  // ours, made anew
   known.entries.erase(found);
-  is_outdated_ = true;
+  changed();
 }
 
 void Cache::saw(Kind kind, const Object& object) {
@@ -44,23 +48,29 @@ void Cache::saw(Kind kind, const Object& object) {
 }
 
 void Cache::saw_absent(Kind kind, const std::string& name) {
-  is_outdated_ = part(kind).entries.erase(name) > 0 || is_outdated_;
+  if (part(kind).entries.erase(name) > 0) changed();
 }
 
-// A renewal changes no record: nobody has to hear of it.
 void Cache::put(Kind kind, const Object& object) {
   Part& known = part(kind);
   const auto found = known.entries.find(object.name);
   if (found != known.entries.end() && found->second.object.version >= object.version) return;
   auto entry = entry_of(kind, object, found == known.entries.end() ? nullptr : &found->second);
   if (kind == Kind::kObjects && object.name == names_.leader) node_->lock.saw(lock_in(object));
-  const auto pod_differs = [&](const Object& old) {
-    return old.annotations != object.annotations || old.labels != object.labels;
-  };
-  const bool is_news = found == known.entries.end() || found->second.records != entry.records ||
-                       (kind == Kind::kPods && pod_differs(found->second.object));
+  if (found == known.entries.end() || is_news(kind, found->second, entry)) changed();
   known.entries.insert_or_assign(object.name, std::move(entry));
-  is_outdated_ = is_outdated_ || is_news;
+}
+
+// A renewal changes no record: nobody has to hear of it.
+bool Cache::is_news(Kind kind, const Entry& before, const Entry& now) {
+  if (before.records != now.records) return true;
+  return kind == Kind::kPods &&
+         (before.object.annotations != now.object.annotations || before.object.labels != now.object.labels);
+}
+
+void Cache::changed() {
+  is_outdated_ = true;
+  ++changes_;
 }
 
 Cache::Entry Cache::entry_of(Kind kind, const Object& object, const Entry* before) const {
@@ -110,7 +120,7 @@ std::optional<Clock::time_point> Cache::judge_lock() {
   const Lock lock = leader ? lock_in(*leader) : Lock{};
   const auto end = lock.leader.empty() ? std::nullopt : node_->lock.end_of(lock);
   const bool has_run_out = end && Clock::now() >= *end;
-  if (std::exchange(lock_has_run_out_, has_run_out) != has_run_out) is_outdated_ = true;
+  if (std::exchange(lock_has_run_out_, has_run_out) != has_run_out) changed();
   return has_run_out ? std::nullopt : end;
 }
 

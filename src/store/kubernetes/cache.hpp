@@ -39,6 +39,8 @@ class Cache {
   std::optional<Clock::time_point> judge_lock();
   // Null until both kinds were read. Parsed at most once for each change.
   std::shared_ptr<const model::Cluster> snapshot();
+  // Grows with each news, and not with the store's version, which others move too.
+  std::uint64_t changes() const { return changes_; }
 
  private:
   struct Entry {
@@ -53,6 +55,8 @@ class Cache {
   const Part& part(Kind kind) const { return parts_[static_cast<std::size_t>(kind)]; }
   Part& part(Kind kind) { return parts_[static_cast<std::size_t>(kind)]; }
   Entry entry_of(Kind kind, const Object& object, const Entry* before) const;
+  static bool is_news(Kind kind, const Entry& before, const Entry& now);
+  void changed();
   void put(Kind kind, const Object& object);
   bool is_abandoned(const Bootstrap& begun) const;
   layout::Records records() const;
@@ -62,6 +66,7 @@ class Cache {
   std::shared_ptr<Node> node_;
   std::array<Part, 2> parts_;
   bool lock_has_run_out_ = false;
+  std::uint64_t changes_ = 0;
   bool is_outdated_ = true, went_back_ = false;
   std::shared_ptr<const model::Cluster> snapshot_;
 };

@@ -185,9 +185,9 @@ void Watcher::tell() {
   if (is_good_[static_cast<std::size_t>(Kind::kObjects)]) {
     if (const auto end = cache_.judge_lock()) await_end_of_lock(*end);
   }
-  auto now = cache_.snapshot();
-  if (now == snapshot_ && connected() == told_connected_) return;
-  snapshot_ = std::move(now);
+  snapshot_ = cache_.snapshot();
+  if (cache_.changes() == told_changes_ && connected() == told_connected_) return;
+  told_changes_ = cache_.changes();
   told_connected_ = connected();
   if (changed_) changed_();
 }

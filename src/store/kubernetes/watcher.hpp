@@ -68,6 +68,7 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   boost::asio::steady_timer end_of_lock_;
   bool stopped_ = false, told_connected_ = false;
   std::shared_ptr<const model::Cluster> snapshot_;
+  std::uint64_t told_changes_ = 0;
   std::function<void()> changed_;
 };
 
