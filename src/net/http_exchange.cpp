@@ -219,6 +219,7 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::converse(bool& untouched) {
 
 asio::awaitable<NetResult<HttpResponse>> Exchange::read_answer() {
   boost::beast::flat_buffer buffer;
+  buffer.reserve(kPiece);  // else Beast reads 512 bytes at a time
   while (true) {
     http::response_parser<http::string_body> parser;
     parser.header_limit(kMaxAnswerHead);
@@ -237,6 +238,7 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::read_answer() {
 
 asio::awaitable<NetResult<HttpResponse>> Exchange::read_stream() {
   boost::beast::flat_buffer buffer;
+  buffer.reserve(kPiece);
   error_code code;
   std::optional<http::response_parser<http::buffer_body>> answer;
   do {
