@@ -27,7 +27,8 @@ Match match(std::string_view pattern, std::string_view path) {
   if (pattern.empty()) return Match::kNone;
   if (pattern == "**") return Match::kEverything;
   if (pattern == "*") return Match::kAnyName;
-  if (first_part(pattern) != first_part(path)) return Match::kNone;
+  // Each start asks this for every key with hundreds of paths: the first letter settles most.
+  if (pattern.front() != path.front() || first_part(pattern) != first_part(path)) return Match::kNone;
   return match(after_first(pattern), after_first(path));
 }
 
