@@ -1,6 +1,7 @@
 """A plugin of pytest for `./check --full`: a part that was stopped leaves out the files that have passed.
 
 A file counts as a whole, because its tests may tell one story. MATRIARCH_PASSED names the record; without it nothing is left out.
+Failures go there too, so that `check` does not forget them over a stop.
 """
 import os
 from pathlib import Path
@@ -16,12 +17,18 @@ def line_of(nodeid):
     return f"{nodeid.partition('@')[0]} {SERVER}"  # xdist appends the group
 
 
+def note(line):
+    if RECORD and "PYTEST_XDIST_WORKER" not in os.environ:
+        with open(RECORD, "a") as record:
+            print(line, file=record)
+
+
 def pytest_runtest_logreport(report):
     if report.failed:
         failed.add(report.nodeid)
-    elif report.when == "teardown" and report.nodeid not in failed and RECORD and "PYTEST_XDIST_WORKER" not in os.environ:
-        with open(RECORD, "a") as record:
-            print(line_of(report.nodeid), file=record)
+        note(f"FAILED {line_of(report.nodeid)}")
+    elif report.when == "teardown" and report.nodeid not in failed:
+        note(line_of(report.nodeid))
 
 
 @pytest.hookimpl(trylast=True)

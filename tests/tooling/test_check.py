@@ -58,6 +58,12 @@ def test_it_goes_on_where_it_was_stopped(project):
     assert project.check("--full", "two", two='test ! -e "$MATRIARCH_PASSED"')[0] == 0
 
 
+def test_a_failure_is_not_forgotten_over_a_stop(project):
+    project.check("--full", "two", two='echo FAILED once in ten > "$MATRIARCH_PASSED"; kill -TERM 0')
+    assert project.check("--full", "two") == (1, ["two"], ["-", "FAILED", "-"])
+    assert project.check("--full", "two")[0] == 0
+
+
 def test_a_result_is_good_for_its_sources_only(project):
     project.check("--full")
     for change in (lambda: (project.root / "new").write_text("a"), lambda: (project.root / "new").write_text("b"), project.commit):
@@ -85,6 +91,7 @@ def test_pytest_repeats_only_the_files_that_have_not_passed_whole(tmp_path, opti
         return done.returncode, done.stdout.splitlines()[-1]
 
     assert run()[1].startswith("1 failed, 2 passed")
+    assert "FAILED test_story.py::test_c" in (tmp_path / "record").read_text()
     (tmp_path / "mended").touch()
     assert run()[1].startswith("2 passed")
     code, said = run()
