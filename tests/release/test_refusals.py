@@ -27,6 +27,19 @@ def test_the_key_must_be_one_and_that_of_the_earlier_releases(releaser, refusal,
     assert "signed by another key" in refusal(releaser.tag, "--key", other)
 
 
+def test_a_subkey_that_users_do_not_have_signs_nothing(releaser, refusal, tmp_path):
+    key = releaser.new_key("Somebody with subkeys")
+    (tmp_path / "matriarch.asc").write_text(releaser.gpg("--armor", "--export", key))
+    releaser.gpg("--passphrase", "", "--quick-add-key", key, "rsa2048", "sign")
+    assert "signs with a subkey that" in refusal(releaser.tag, "--key", key)
+
+
+def test_earlier_packages_are_not_dropped_with_their_index(releaser, refusal, tmp_path):
+    (tmp_path / "matriarch.asc").write_text(releaser.gpg("--armor", "--export", releaser.key))
+    (tmp_path / "0.0.1").mkdir()
+    assert "InRelease is not as the key has signed it" in refusal(releaser.tag, "--key", releaser.key)
+
+
 def test_a_directory_with_other_files_is_left_alone(releaser, refusal, tmp_path):
     (tmp_path / "manual").mkdir()
     assert "has other files" in refusal(releaser.tag, "--key", releaser.key)
