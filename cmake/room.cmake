@@ -65,7 +65,7 @@ endfunction()
 
 # Test code itself is not optimised: what it tests is.
 function(matriarch_quick_to_build target)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O0 -g0>)
+  target_compile_options(${target} PRIVATE -O0 $<$<CONFIG:Release>:-g0>)
 endfunction()
 
 # matriarch_unit_test(NAME [ROOMS room...] [LIBRARIES target...]): all sources of tests/unit/NAME in one ctest program.
