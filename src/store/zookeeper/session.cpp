@@ -217,11 +217,14 @@ void Session::attached(std::shared_ptr<Connection> connection, const Greeting& t
   heard_.clear();
   connection_ = std::move(connection);
   connection_->listen({.on_event =
-                           [self = shared_from_this()](const std::string& path) {
-                             if (self->listener_.on_event) self->listener_.on_event(path);
+                           [weak = weak_from_this()](const std::string& path) {
+                             const auto self = weak.lock();
+                             if (self && self->listener_.on_event) self->listener_.on_event(path);
                            },
                        .on_end =
-                           [self = shared_from_this()](const std::string& why) {
+                           [weak = weak_from_this()](const std::string& why) {
+                             const auto self = weak.lock();
+                             if (!self) return;
                              self->connection_.reset();
                              if (self->trouble_.empty()) self->trouble_ = why;
                              if (self->listener_.on_disconnected) self->listener_.on_disconnected();
@@ -235,7 +238,9 @@ void Session::attached(std::shared_ptr<Connection> connection, const Greeting& t
 
 void Session::log_in_again() {
   for (const auto& login : settings_.logins) {
-    connection_->send(log_in(login.scheme, login.credential), [self = shared_from_this()](const Answer* answer) {
+    connection_->send(log_in(login.scheme, login.credential), [weak = weak_from_this()](const Answer* answer) {
+      const auto self = weak.lock();
+      if (!self) return;
       if (answer != nullptr && answer->code != Code::kDone)
         self->refused(error_of(Code::kAuthFailed, "logging in").what);
     });
