@@ -213,7 +213,7 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
     context.out() << list_members(*now, cluster_name, {});
     if (answer.status == 202 || has_promoted_leader(*now)) return 0;
     context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
-    return 4;
+    return now->leader_member() != nullptr ? 0 : 4;  // a long replay is no failure
   }
   const bool unknown = contains_without_case(answer.body, "status unknown");
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
