@@ -1,5 +1,6 @@
 """matriarch.protect_commits: the agent adds its library at each start, and nothing about it keeps a server from starting."""
 import json
+import re
 import shutil
 import subprocess
 import time
@@ -166,7 +167,8 @@ def test_a_lost_slot_stays_lost_and_a_consumer_that_goes_on_with_a_new_one_is_na
     system.wait_until(loses_it, 60, "the slot is invalidated")
     herd.configure(**{"postgresql.parameters.max_slot_wal_keep_size": "null"})
     system.wait_until(lambda: "weekly" in causes(herd).get("slot_lost", ""), 40, lambda: causes(herd))
-    assert "lacks_slots" not in causes(herd), "there is nothing to copy"
+    # The servers lose the slot one after another, and the standbys hear of the primary's loss with their next loop.
+    system.wait_until(lambda: "lacks_slots" not in causes(herd), 5, "there is nothing to copy")
     assert herd.ctl("switchover", "--force").returncode == 0
     primary = herd.wait_healthy()
     with pytest.raises(psycopg2.Error):
@@ -175,6 +177,7 @@ def test_a_lost_slot_stays_lost_and_a_consumer_that_goes_on_with_a_new_one_is_na
     primary.query("SELECT pg_drop_replication_slot('weekly')")
     system.wait_until(lambda: herd.ctl("events").stdout.count("made the slot weekly") == 2, 20, "it is made anew")
     late = consumer(primary, "weekly", start_lsn=read_to)
+    read_to = re.sub(r"/0*(?=.)", "/", read_to)  # PostgreSQL 19 fills it up with zeros
     system.wait_until(lambda: f"came back from {read_to}" in causes(herd).get("consumer_ahead", ""), 20, lambda: causes(herd))
     system.wait_until(lambda: slots_named(herd, "weekly", "wal_status") == ["reserved"] * 3, 90, "the lost copies are replaced")
     herd.wait_healthy()
