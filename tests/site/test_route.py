@@ -180,6 +180,22 @@ def test_status_names_a_router_that_is_not_followed_and_then_astray(cluster, gat
     wait_for(cluster)
 
 
+def test_a_router_is_followed_again_when_the_package_is_back(cluster, gate):
+    assert f"{POOLER}.service goes on, but" in gate.type("dpkg --remove matriarch 2>&1")
+    cluster.type("matriarch switchover --force")
+    cluster.settle()
+    gate.type("dpkg --install /src/build/packages/matriarch_*.deb")
+    until(lambda: answer(gate, f"{POOLED} dbname=postgres") == "f", 30, "it leads to the new primary")
+    wait_for(cluster)
+
+
+def test_a_node_that_the_removal_has_stopped_is_named_when_the_package_is_back(cluster):
+    standby = cluster.synchronous_standby()
+    said = standby.type("dpkg --remove matriarch && dpkg --install /src/build/packages/matriarch_*.deb 2>&1")
+    standby.type(said.partition("To start it: ")[2].splitlines()[0])
+    wait_for(cluster)
+
+
 def test_a_member_that_was_down_is_named(cluster, gate):
     primary = cluster.settle()
     absent = next(host for host in cluster.hosts[1:] if host is not primary)
