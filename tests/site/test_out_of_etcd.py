@@ -83,8 +83,10 @@ def test_the_primarys_host_is_lost_in_the_middle(cluster, writer, record_propert
     until(lambda: writer.writes_since(time.time() - 2), 30, "writes go on")
     record_property("without a commit, at a ttl of 30 s", f"{writer.longest_stop_since(at):.1f} s")
     assert cluster.heal() is standby
-    until(lambda: "The cluster is in embedded" in standby.read("/run/move"), 60, "the move goes on by itself")
-    assert not any("etcd:" in host.read(FILE) for host in cluster.hosts)
+    # The command has ended with what it waited for, so the agents finish the move, and tell of it.
+    journal = f"journalctl -u matriarch --since @{at:.0f}"
+    until(lambda: any("The cluster is in embedded" in host.type(journal, quiet=True) for host in cluster.hosts), 60, "the move goes on by itself")
+    assert not any(re.search(r"^(etcd|next_store):", host.read(FILE), re.M) for host in cluster.hosts)  # a comment keeps the way back
     assert cluster.type("matriarch store status").count("voter") >= 3
     writer.stop()
     writer.check(standby)
