@@ -51,8 +51,7 @@ if(MATRIARCH_SANITIZE)
   add_compile_options(-fsanitize=${MATRIARCH_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${MATRIARCH_SANITIZE})
   if(MATRIARCH_SANITIZE MATCHES "thread")
-    # ThreadSanitizer does not model std::atomic_thread_fence, which Asio uses; it says so with this warning.
-    add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-tsan>)
+    add_compile_definitions(__SANITIZE_THREAD__)  # GCC's sign of it, which Clang 16 lacks
   endif()
 endif()
 
