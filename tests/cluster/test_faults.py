@@ -24,6 +24,11 @@ def kill(pids, which=signal.SIGKILL):
     system.send(pids, which)
 
 
+def outlast_the_lease(watch):
+    """A restarted node looks well on the lease of its earlier life, which may yet end before it is renewed."""
+    watch.client.stopping.wait(2)  # the default ttl
+
+
 def test_loss_of_the_primary_node(herd):
     leader = herd.leader()
     with Watch(herd) as watch:
@@ -67,6 +72,7 @@ def test_death_of_the_guardian(herd, victims):
         # The service manager: 100 ms later, whatever became of PostgreSQL.
         watch.client.stopping.wait(0.1)
         leader.start()
+        outlast_the_lease(watch)
         watch.judge()
 
 
@@ -81,6 +87,7 @@ def test_death_of_the_guardian_beside_frozen_helpers(herd):
         watch.client.stopping.wait(0.1)
         leader.start()
         system.wait_until(lambda: not any(system.is_alive(pid) for pid in frozen), 10, "the frozen ones are gone")
+        outlast_the_lease(watch)
         watch.judge()
 
 
