@@ -409,6 +409,7 @@ void Keeper::keep_within_bound() {
 
 void Keeper::lost(const std::string& why) {
   const bool was_holding = holding();
+  if (was_holding) told_troubles_.clear();  // however many causes came before
   tell_trouble((was_holding ? "the leader lease has ended: " : "the session in the store has ended: ") + why);
   agreed_until_ = {};
   bound_by_a_move_.reset();

@@ -84,7 +84,7 @@ struct ScriptedStore : ports::LeaseStore {
     ++(holding ? held_renewals : renewals);
     co_await renewal.pass();
     if (session.value <= forgotten) co_return tl::unexpected(StoreError{StoreFailure::kLost, "requested lease not found"});
-    if (failure) co_return tl::unexpected(StoreError{*failure, "as the test says"});
+    if (failure) co_return tl::unexpected(StoreError{*failure, failure_text});
     co_return SessionGrant{.session = session, .ttl_granted = granted[session.value]};
   }
   asio::awaitable<StoreResult<model::Revision>> acquire(model::SessionToken, model::MemberName, model::AcquireLease guards, Milliseconds) override {
@@ -106,6 +106,7 @@ struct ScriptedStore : ports::LeaseStore {
 
   Gate grant, renewal, release_gate;
   std::optional<StoreFailure> failure, acquisition_failure, release_failure;
+  std::string failure_text = "as the test says";
   std::int64_t sessions = 0, forgotten = 0;  // up to this one
   std::map<std::int64_t, Milliseconds> granted;
   int renewals = 0, held_renewals = 0, releases = 0;
@@ -287,6 +288,23 @@ TEST_F(KeeperTest, TheCauseOfAFailedRenewalIsToldOnceForEachOutage) {
   pass(kRenewal);
   const std::string not_renewed = "the session in the store was not renewed: as the test says";
   EXPECT_THAT(told, ::testing::ElementsAre(not_renewed, not_renewed, "the leader lease has ended: requested lease not found"));
+}
+
+TEST_F(KeeperTest, TheEndOfTheLeaseIsToldAfterAnyNumberOfCauses) {
+  std::vector<std::string> told;
+  keeper.on_trouble([&](std::string line) { told.push_back(std::move(line)); });
+  lead();
+  store.failure = StoreFailure::kUnreachable;
+  pass(kRenewal);
+  for (int attempt = 0; attempt < 12; ++attempt) {
+    store.failure_text = "no answer to request " + std::to_string(attempt);
+    pass(kRenewal / 5);
+  }
+  EXPECT_EQ(told.size(), 8U);
+  store.failure.reset();
+  store.forgotten = store.sessions;
+  pass(kRenewal / 5);
+  EXPECT_EQ(told.back(), "the leader lease has ended: requested lease not found");
 }
 
 TEST_F(KeeperTest, ADefiniteRefusalEndsTheLeaseAtOnce) {
