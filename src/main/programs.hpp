@@ -25,6 +25,8 @@ int generate_configuration(const std::string& dsn, const std::string& output);
 
 // `matriarch step FILE RUN_DIRECTORY REQUEST_FILE`
 int run_step_program(const std::string& file, const std::string& run_directory, const std::string& request_file);
+// `matriarch may-replace PID USER`, by the package, as root: 0 if that store, witness or agent may be ended for this program.
+int run_replacement_check(const std::string& pid, const std::string& user);
 // `matriarch standby-from-backup`, a replica method.
 int run_standby_from_backup(const std::vector<std::string>& words);
 // `matriarch first-node --step=NAME ...`, which `create` and its bootstrap method run.

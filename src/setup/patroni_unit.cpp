@@ -56,16 +56,6 @@ std::vector<std::string> arguments_of(const std::string& pid) {
   return system::process_arguments(std::atoi(pid.c_str())).value_or(std::vector<std::string>());
 }
 
-settings::Environment environment_of(const std::string& pid) {
-  settings::Environment environment;
-  std::istringstream entries(system::read_file(fmt::format("/proc/{}/environ", pid), 4U << 20U).value_or(""));
-  for (std::string entry; std::getline(entries, entry, '\0');) {
-    if (const auto sign = entry.find('='); sign != std::string::npos)
-      environment[entry.substr(0, sign)] = entry.substr(sign + 1);
-  }
-  return environment;
-}
-
 std::string heading_of(const PatroniUnit& unit) {
   return fmt::format("# By `matriarch migrate move`. `matriarch migrate back` removes it.\n{}{}\n", kOriginMark,
                      model::write_json(boost::json::object{
@@ -131,6 +121,16 @@ Result<void> restart_with(const PatroniUnit& unit, const std::string& drop_in) {
 }
 
 }  // namespace
+
+settings::Environment environment_of(const std::string& pid) {
+  settings::Environment environment;
+  std::istringstream entries(system::read_file(fmt::format("/proc/{}/environ", pid), 4U << 20U).value_or(""));
+  for (std::string entry; std::getline(entries, entry, '\0');) {
+    if (const auto sign = entry.find('='); sign != std::string::npos)
+      environment[entry.substr(0, sign)] = entry.substr(sign + 1);
+  }
+  return environment;
+}
 
 std::string PatroniUnit::drop_in() const {
   return fmt::format("{}/{}.d/{}", kOwnUnits, name, kMigrationDropIn);

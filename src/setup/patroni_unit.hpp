@@ -32,6 +32,9 @@ struct PatroniUnit {
 // Those that run Patroni or bear its name, and those that have the drop-in. None without systemd.
 Result<std::vector<PatroniUnit>> patroni_units();
 
+// With which a process was started. Only root can read that of another user.
+settings::Environment environment_of(const std::string& pid);
+
 // The configuration file in the command line of a process; nothing if that is not Patroni, empty if it has no file.
 std::optional<std::string> patroni_file_in(const std::vector<std::string>& arguments);
 

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from manual import answers_to, blocks, commands_in, streams, until
 
+STORE_AND_AGENT = "pgrep -f '^/usr/bin/matriarch (store|agent) '"
+
 
 def typed(host, command):
     """The line that `create` or `invite` printed, on that host."""
@@ -153,6 +155,30 @@ def test_haproxy_finds_the_primary_and_a_standby(hosts):
 
 def pids_of_postgresql(host):
     return (host.root / "var/lib/postgresql/15/main/postmaster.pid").read_text().splitlines()[0]
+
+
+@pytest.mark.parametrize("slip, said", [("chown root: /etc/matriarch/main.yml", "Permission denied"),
+                                        ("echo 'tags: [' >> /etc/matriarch/main.yml", "its file has a mistake")])
+def test_an_upgrade_ends_no_program_that_would_not_start_again(hosts, slip, said):
+    host = hosts[1]
+    before = host.type(STORE_AND_AGENT)
+    host.type(f"cp -p /etc/matriarch/main.yml /root; {slip}")
+    told = host.type("dpkg -i /src/build/packages/matriarch_*.deb 2>&1")
+    host.type("cp -p /root/main.yml /etc/matriarch")
+    assert said in told and "goes on with the old programs" in told
+    assert host.type(STORE_AND_AGENT) == before
+
+
+def test_an_upgrade_ends_no_store_that_the_majority_needs(hosts):
+    standby, other = sorted(hosts, key=lambda host: host.type("runuser -u postgres -- psql -Atc 'SELECT NOT pg_is_in_recovery()'"))[:2]
+    before = other.type(STORE_AND_AGENT)
+    standby.type("systemctl stop matriarch@main")
+    until(lambda: "store_voter_silent" in other.type("matriarch status --json", may_fail=True), 20, "its store is missed")
+    told = other.type("dpkg -i /src/build/packages/matriarch_*.deb 2>&1")
+    standby.type("systemctl start matriarch@main")
+    assert f"would lose its majority, for {standby.name} " in told
+    assert other.type(STORE_AND_AGENT) == before
+    other.type("matriarch wait --for streaming=all")
 
 
 def test_an_upgrade_under_load_is_not_noticed(hosts):
