@@ -158,6 +158,13 @@ def test_a_collation_counts_when_it_is_in_use(herd):
     in_shop(herd.leader(), cause["next"][0].split("then ")[1])
 
 
+def test_a_database_whose_locale_the_host_lacks(herd):
+    psql(herd.leader(), "CREATE DATABASE abroad", "UPDATE pg_database SET datcollate = 'xx_XX.UTF-8' WHERE datname = 'abroad'")
+    cause = named(herd, "collation_version")[0]
+    assert "the database abroad" in cause["text"] and "install that locale" in cause["next"][0]
+    psql(herd.leader(), "DROP DATABASE abroad")
+
+
 def test_a_slot_that_holds_wal_until_it_is_lost(herd):
     primary = herd.leader()
     psql(primary, "SELECT pg_create_physical_replication_slot('forgotten', true)", *["SELECT txid_current()", "SELECT pg_switch_wal()"] * 10)

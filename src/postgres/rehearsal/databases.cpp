@@ -56,8 +56,9 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows) {
 
 // What an earlier visit found stays.
 void note_vain_visit(const Site& site, const std::string& database, const QueryError& error, DatabaseNeeds& needs) {
-  const bool lacks_locale = error.sqlstate == "22023", is_kept_out = error.sqlstate.starts_with("28");
-  const bool was_dropped = error.sqlstate == "3D000";
+  // A locale of the C library that is missing has no code of its own. Each translation names the function.
+  const bool lacks_locale = error.sqlstate == "22023" || error.what.find("setlocale") != std::string::npos;
+  const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
   const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
   if (lacks_locale) needs.collations = {{.says = says, .next = "on {member}: install that locale, and restart"}};
   if (is_kept_out) needs.refused_under = site.board.now().access_stamp;
