@@ -92,10 +92,10 @@ Findings no_takeover(const Look& look) {
     if (member.live.probes_arrive == false && !facts.leads(member))
       findings.push_back({member.name, "cannot watch the primary for a take-over: it has never reached its REST port"});
   }
-  if (!look.dynamic.takeover || !commits_are_synchronous(look)) return findings;
+  const std::string when = takeover_time(facts, look.dynamic);
+  if (when.empty() || !commits_are_synchronous(look)) return findings;
   const auto delayed = [&](std::optional<Steps> next) {
-    findings.push_back(
-        {.text = "a lost primary would be replaced " + takeover_time(facts, look.dynamic), .next = std::move(next)});
+    findings.push_back({.text = "a lost primary would be replaced " + when, .next = std::move(next)});
   };
   const Step wait{"wait for matriarch.failover.window to pass"};
   if (!succession::why_no_offer(facts.cluster, look.dynamic).empty())
