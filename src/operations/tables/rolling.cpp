@@ -108,7 +108,8 @@ void look_first(Turn& turn, const Seen& seen) {
     if (turn.operation.is_dry_run) turn.say(fmt::format("{}. {}", rolling.plan.size(), rolling.plan.back()));
   }
   if (!rolling.plan.empty() && !turn.operation.is_dry_run) return;
-  turn.say(rolling.plan.empty() ? "every member is done already" : "nothing was changed");
+  const std::string how = rolling.to.empty() ? "" : fmt::format(": each runs {} or a later version", rolling.to);
+  turn.say(rolling.plan.empty() ? "every member is done already" + how : "nothing was changed");
   turn.end();
 }
 
