@@ -160,8 +160,9 @@ def test_a_collation_counts_when_it_is_in_use(herd):
 
 def test_a_database_whose_locale_the_host_lacks(herd):
     psql(herd.leader(), "CREATE DATABASE abroad", "UPDATE pg_database SET datcollate = 'xx_XX.UTF-8' WHERE datname = 'abroad'")
-    cause = named(herd, "collation_version")[0]
-    assert "the database abroad" in cause["text"] and "install that locale" in cause["next"][0]
+    system.wait_until(lambda: len(named(herd, "collation_version")) == len(herd.nodes), 20, "each member is named")
+    for cause in named(herd, "collation_version"):
+        assert "the database abroad" in cause["text"] and "install that locale" in cause["next"][0]
     psql(herd.leader(), "DROP DATABASE abroad")
 
 
