@@ -31,6 +31,7 @@
 #include "node/requests/node_history.hpp"
 #include "node/requests/logins.hpp"
 #include "main/programs.hpp"
+#include "node/host/preflight.hpp"
 #include "node/host/reload.hpp"
 #include "node/stores/open_store.hpp"
 #include "node/requests/own_commands.hpp"
@@ -130,6 +131,7 @@ class AgentProgram {
     // What scripts and tools leave behind is for PostgreSQL's user, and for a group where the data directory is.
     ::umask(postgres::file_mode_in(settings_->postgresql.data_dir) == 0640 ? 0027 : 0077);
     for (const auto& warning : configuration_.warnings()) journal_.log(Level::kWarning, warning);
+    if (auto failed = server_runs_elsewhere(*settings_, run_directory_)) return fail(*failed);
     if (auto failed = connect_guardian()) return fail(*failed);
     if (auto failed = connect_store()) return fail(*failed);
     if (auto failed = open_api()) return fail(*failed);

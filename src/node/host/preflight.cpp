@@ -17,6 +17,7 @@
 #include "system/fd.hpp"
 #include "system/file.hpp"
 #include "system/mounts.hpp"
+#include "system/proc.hpp"
 #include "system/unix_socket.hpp"
 
 namespace matriarch::node {
@@ -86,6 +87,13 @@ bool lives_on(Ward ward, const model::Settings& settings, const std::string& run
          (ward == Ward::kPostgres && guardian::find_postmaster(settings.postgresql.data_dir));
 }
 
+// A copy has the same pid file. But only who has the server's capabilities may see its working directory.
+bool works_in(pid_t postmaster, const std::string& data_dir) {
+  std::error_code failed;
+  if (system::process_directory(postmaster)) return std::filesystem::equivalent(fmt::format("/proc/{}/cwd", postmaster), data_dir, failed);
+  return system::read_file(data_dir + "/postmaster.pid", 8U << 10U).value_or("").starts_with(fmt::format("{}\n", postmaster));
+}
+
 }  // namespace
 
 std::optional<std::string> missing_programs(const model::Settings& settings) {
@@ -103,6 +111,16 @@ std::optional<std::string> missing_disk(const std::string& data_dir) {
   const auto disk = system::missing_mount(data_dir);
   if (!disk || system::exists(data_dir + "/PG_VERSION")) return std::nullopt;
   return fmt::format("postgresql.data_dir: {} is not mounted, so the data would land on another disk: mount it, or take it out of /etc/fstab", *disk);
+}
+
+std::optional<std::string> server_runs_elsewhere(const model::Settings& settings, const std::string& run_directory) {
+  const auto page = guardian::open_page(run_directory);
+  if (!page) return std::nullopt;
+  const guardian::ProcessRef postmaster = page->acknowledgement().read().value.postmaster;
+  const auto pid = static_cast<pid_t>(postmaster.pid);
+  if (!postmaster || guardian::identify(pid) != postmaster || works_in(pid, settings.postgresql.data_dir)) return std::nullopt;
+  return fmt::format("the directory of the running PostgreSQL is not postgresql.data_dir ({}): undo that change, or restart the service",
+                     settings.postgresql.data_dir);
 }
 
 std::optional<std::string> already_running(const model::Settings& settings, const std::string& run_directory) {
