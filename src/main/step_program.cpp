@@ -64,6 +64,8 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
     const auto request = boost::json::parse(must(system::read_file(request_file, 8U << 20U))).as_object();
     std::filesystem::remove(request_file);
     Configuration configuration = must(Configuration::read(file, settings::Purpose::kNode));
+    if (configuration.settings()->postgresql.data_dir != model::text_at(request, "data_dir"))
+      throw operations::Failed("postgresql.data_dir has changed in its file: undo that, or restart the service");
     configuration.clear_environment();
     postgres::set_libpq_variables_aside();
     operations::Node node{

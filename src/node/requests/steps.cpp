@@ -84,6 +84,7 @@ std::string Steps::why_files_are_closed() const {
 }
 
 asio::awaitable<json::object> Steps::run(json::object request, OnProgress on_progress) {
+  request["data_dir"] = place_.configuration.settings()->postgresql.data_dir;
   auto write = [text = json::serialize(request)] { return postgres::TemporaryFile::create(text); };
   const auto file = co_await postgres::on_file_thread(files(), std::move(write));
   model::Result<postgres::ChildOutcome, std::string> outcome = tl::unexpected(file ? std::string() : file.error());
