@@ -3,13 +3,17 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <thread>
 
 #include "checks/store_members.hpp"
 #include "main/programs.hpp"
 #include "main/store_operator.hpp"
+#include "net/tls.hpp"
 #include "node/host/configuration.hpp"
+#include "node/host/preflight.hpp"
+#include "rest/certificates.hpp"
 #include "setup/patroni_unit.hpp"
 #include "system/as_user.hpp"
 #include "system/proc.hpp"
@@ -37,12 +41,41 @@ std::string why_store_is_needed(const model::Settings& settings) {
   }
 }
 
-std::string why_not_replace(const std::string& role, const settings::LocalSource& source) {
+// Connections that are open outlive a certificate, and a running process has read its key.
+std::optional<std::string> why_no_tls(const model::Settings& settings) {
+  for (const model::TlsFiles& files : {settings.restapi.tls, settings.store_tls()}) {
+    const auto context = net::make_client_context({.cafile = files.cafile,
+                                                   .certfile = files.certfile,
+                                                   .keyfile = files.keyfile,
+                                                   .keyfile_password = files.keyfile_password});
+    if (!context) return context.error().what;
+  }
+  for (const rest::Certificate& certificate : rest::certificates_of(settings)) {
+    if (certificate.ends < std::chrono::system_clock::now()) return certificate.file + " has expired";
+  }
+  return std::nullopt;
+}
+
+// What would keep a new store or agent from going on where the old one ends.
+std::optional<std::string> why_no_successor(const model::Settings& settings, const std::string& run_directory) {
+  const std::vector<std::string> places = node::run_directories(settings);
+  if (std::ranges::find(places, run_directory) == places.end())
+    return "its name, scope or directories have changed since its start: undo that, or restart the service";
+  if (auto why = node::server_runs_elsewhere(settings, run_directory)) return why;
+  return node::missing_programs(settings);
+}
+
+std::string why_not_replace(const std::string& role, const settings::LocalSource& source,
+                            const std::string& run_directory) {
   if (const auto why = node::why_unusable(source.path, source.environment)) return *why;
+  const bool is_witness = role == "witness";
   const auto configuration =
-      node::Configuration::read(source, role == "witness" ? settings::Purpose::kWitness : settings::Purpose::kNode);
+      node::Configuration::read(source, is_witness ? settings::Purpose::kWitness : settings::Purpose::kNode);
   // The complaint may quote a line with a password.
   if (!configuration) return "its file has a mistake, which this names: matriarch --validate-config " + source.path;
+  if (const auto why = why_no_tls(*configuration->settings())) return *why;
+  if (const auto why = is_witness ? std::nullopt : why_no_successor(*configuration->settings(), run_directory))
+    return *why;
   const auto with_store = configuration->with_embedded_store();
   return with_store && role != "agent" ? why_store_is_needed(*with_store) : "";
 }
@@ -54,13 +87,15 @@ int run_replacement_check(const std::string& pid, const std::string& user) {
   std::vector<std::string> words = system::process_arguments(process).value_or(std::vector<std::string>());
   if (words.empty()) return 0;  // it has ended by itself
   if (words.front().ends_with("patroni_raft_controller")) words.insert(words.begin() + 1, "witness");
-  words.resize(3);
+  words.resize(4);
   const settings::LocalSource source{.path = words[2] == node::kEnvironment ? "" : words[2],
                                      .environment = setup::environment_of(pid)};
   const std::string directory = system::process_directory(process).value_or("/");
-  const auto why = system::as_user(user, 2 * kPatienceForVoters, [&] {
-    return ::chdir(directory.c_str()) == 0 ? why_not_replace(words[1], source) : "its working directory is gone";
-  });
+  const auto look = [&] {
+    return ::chdir(directory.c_str()) == 0 ? why_not_replace(words[1], source, words[3])
+                                           : "its working directory is gone";
+  };
+  const auto why = system::as_user(user, 2 * kPatienceForVoters, look, system::groups_of_process(process));
   if (why && why->empty()) return 0;
   fmt::print(stderr, "matriarch: {}\n", why ? *why : why.error());
   return 1;

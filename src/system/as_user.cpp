@@ -8,6 +8,7 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <sstream>
 
 #include "system/file.hpp"
 #include "system/process.hpp"
@@ -18,11 +19,13 @@ namespace {
 constexpr std::size_t kLongestText = 1U << 20U;
 
 // Nothing of the parent's is flushed or destroyed here.
-[[noreturn]] void work_as(const passwd& user, const std::function<std::string()>& work, int output) {
+[[noreturn]] void work_as(const passwd& user, const std::vector<gid_t>& groups,
+                          const std::function<std::string()>& work, int output) {
   const uid_t uid = user.pw_uid;
-  const gid_t gid = user.pw_gid;
+  const gid_t gid = groups.empty() ? user.pw_gid : groups.front();
   const std::string name = user.pw_name;
-  if (::initgroups(name.c_str(), gid) != 0 || ::setgid(gid) != 0 || ::setuid(uid) != 0) ::_exit(1);
+  const int grouped = groups.empty() ? ::initgroups(name.c_str(), gid) : ::setgroups(groups.size(), groups.data());
+  if (grouped != 0 || ::setgid(gid) != 0 || ::setuid(uid) != 0) ::_exit(1);
   try {
     const std::string text = work();
     ::_exit(::write(output, text.data(), text.size()) == std::ssize(text) ? 0 : 1);
@@ -34,20 +37,35 @@ constexpr std::size_t kLongestText = 1U << 20U;
 }  // namespace
 
 tl::expected<std::string, std::string> as_user(const std::string& user, std::chrono::milliseconds limit,
-                                               const std::function<std::string()>& work) {
+                                               const std::function<std::string()>& work,
+                                               const std::vector<gid_t>& groups) {
   const bool is_number = !user.empty() && user.find_first_not_of("0123456789") == std::string::npos;
   const passwd* found = is_number ? ::getpwuid(static_cast<uid_t>(std::atoll(user.c_str()))) : ::getpwnam(user.c_str());
   if (found == nullptr) return tl::unexpected("there is no user " + user);
   const Fd output(::memfd_create("as_user", MFD_CLOEXEC));
   const pid_t child = output ? ::fork() : -1;
   if (child < 0) return tl::unexpected(std::string("no process can be started"));
-  if (child == 0) work_as(*found, work, output.get());
+  if (child == 0) work_as(*found, groups, work, output.get());
   const auto ended = open_pidfd(child).and_then([&](const Fd& pidfd) { return wait_for_end(pidfd, limit); });
   if (!ended || !*ended) ::kill(child, SIGKILL);
   int status = 0;
   if (::waitpid(child, &status, 0) != child || status != 0)
     return tl::unexpected("the process that tried it as " + user + " has failed, or has taken too long");
   return read_file("/proc/self/fd/" + std::to_string(output.get()), kLongestText).map_error(&SystemError::message);
+}
+
+std::vector<gid_t> groups_of_process(pid_t pid) {
+  std::vector<gid_t> groups;
+  std::istringstream lines(read_file("/proc/" + std::to_string(pid) + "/status", kLongestText).value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string key;
+    gid_t group = 0;
+    words >> key;
+    if (key == "Gid:" && words >> group) groups.push_back(group);
+    while (key == "Groups:" && words >> group) groups.push_back(group);
+  }
+  return groups;
 }
 
 }  // namespace matriarch::system

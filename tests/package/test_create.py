@@ -158,14 +158,19 @@ def pids_of_postgresql(host):
 
 
 @pytest.mark.parametrize("slip, said", [("chown root: /etc/matriarch/main.yml", "Permission denied"),
-                                        ("echo 'tags: [' >> /etc/matriarch/main.yml", "its file has a mistake")])
+                                        ("echo 'tags: [' >> /etc/matriarch/main.yml", "its file has a mistake"),
+                                        ("chown root: /etc/matriarch/main/node.key", "node.key: Permission denied"),
+                                        ("sed -i 's/^name: .*/name: other/' /etc/matriarch/main.yml", "its name, scope"),
+                                        ("sed -i 's,postgresql/15/main,postgresql/15/new,' /etc/matriarch/main.yml", "is not postgresql.data_dir"),
+                                        ("groupadd late; usermod -aG late postgres; chown root:late /etc/matriarch/main.yml; chmod 640 /etc/matriarch/main.yml",
+                                         "Permission denied")])
 def test_an_upgrade_ends_no_program_that_would_not_start_again(hosts, slip, said):
     host = hosts[1]
     before = host.type(STORE_AND_AGENT)
-    host.type(f"cp -p /etc/matriarch/main.yml /root; {slip}")
+    host.type(f"cp -a /etc/matriarch /root; {slip}")
     told = host.type("dpkg -i /src/build/packages/matriarch_*.deb 2>&1")
-    host.type("cp -p /root/main.yml /etc/matriarch")
-    assert said in told and "goes on with the old programs" in told
+    host.type("cp -a /root/matriarch /etc")
+    assert said in told and "is not on the new programs yet" in told
     assert host.type(STORE_AND_AGENT) == before
 
 
