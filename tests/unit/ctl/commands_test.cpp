@@ -290,6 +290,16 @@ TEST_F(Commands, ASwitchoverWhoseLeaderIsLostBeforeItsPromotionIsNoSuccess) {
   EXPECT_THAT(desk.err, HasSubstr("no leader reports its promotion yet"));
 }
 
+TEST_F(Commands, ASwitchoverWhosePromotionIsSlowWarnsAndSucceeds) {
+  desk.program = "matriarch";
+  desk.answer = [&](const Call&) {
+    desk.shelf.cluster.leader->name = model::MemberName("pg-b");
+    return response(200, "Successfully switched over to \"pg-b\"");
+  };
+  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 0);
+  EXPECT_THAT(desk.err, HasSubstr("no leader reports its promotion yet"));
+}
+
 TEST_F(Commands, SchedulesASwitchover) {
   desk.answer = [](const Call&) { return response(202, "Switchover scheduled"); };
   EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--scheduled", "2030-03-04T12:52"}, "pg-a\ny\n"), 0) << desk.err;
