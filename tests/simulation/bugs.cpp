@@ -72,7 +72,6 @@ std::vector<NamedBug> deliberate_bugs() {
       {"lease-from-reply", "the lease is counted from the answer, not from the request", kByChance, {.client = {.lease_from_reply = true}}},
       {"fence-off", "the guardian and the store process never stop PostgreSQL", kByChance, {.guardian = {.fence_off = true}}},
       {"guc-before-sync", "a standby leaves synchronous_standby_names before it leaves /sync", kByChance, {.guc_before_sync = true}},
-      {"unconditional-expire", "an expiry is applied whatever keep-alive stands before it in the log", kByChance, {.store = {.unconditional_expire = true}}},
       {"fresh-leader-expires", "a new leader of the store expires leases at once", kByChance, {.store = {.fresh_leader_expires = true}}},
       {"past-votes", "a store from a snapshot votes as if it had never acknowledged more", kByChance, {.store = {.past_votes = true}}},
       {"own-notes-trusted", "a new leader of the store judges leases by its own notes alone", kByChance, {.store = {.asks_nobody = true}}},

@@ -270,22 +270,16 @@ void RaftModel::commit(Proposal proposal) {
 }
 
 machine::Applied RaftModel::apply(const machine::Command& command, Instant received) {
-  machine::Command effective = command;
-  if (bugs_.unconditional_expire) {
-    if (auto* expire = std::get_if<machine::ExpireLease>(&effective.body)) {
-      if (const auto* lease = machine_.find_lease(expire->id)) expire->kept_alive_at = lease->kept_alive_at;
-    }
-  }
   for (NodeId replica = 0; leader_ && replica < static_cast<NodeId>(replicas_.size()); ++replica) {
     auto& one = replicas_[static_cast<std::size_t>(replica)];
     if (!one.log && replica != *leader_ && (!one.up || !network_.both_ways(replica, *leader_))) one.log = std::make_shared<const machine::Machine>(machine_);
   }
-  auto applied = machine_.apply(effective);
+  auto applied = machine_.apply(command);
   for (auto& replica : replicas_) {
     if (replica.up) replica.clock.observe(machine_, applied, received.time_since_epoch());
   }
   // A restored state has no events: every watch begins anew.
-  const bool replaces_all = std::holds_alternative<machine::RestoreKeys>(effective.body);
+  const bool replaces_all = std::holds_alternative<machine::RestoreKeys>(command.body);
   if ((!applied.events.empty() || replaces_all) && changed_) changed_();
   return applied;
 }

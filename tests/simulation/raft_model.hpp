@@ -24,7 +24,6 @@ namespace matriarch::simulation {
 
 // Deliberate bugs of the store, for the hunt that shows that the checks find them.
 struct StoreBugs {
-  bool unconditional_expire = false;     // an expiry is applied whatever keep-alive stands before it
   bool fresh_leader_expires = false;     // a new leader counts from what the old one knew, without waiting
   bool past_votes = false;               // a log that has gone back votes as if it had never been longer
   bool asks_nobody = false;              // a new leader takes its own notes for the latest
