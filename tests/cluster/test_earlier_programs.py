@@ -3,6 +3,7 @@ while clients write."""
 import itertools
 import json
 import signal
+import tempfile
 import time
 from pathlib import Path
 
@@ -95,11 +96,20 @@ def is_whole(herd):
     return all(len(node.members()) == 3 and herd.ctl("store", "status", node=node).returncode == 0 for node in herd.nodes)
 
 
+@pytest.fixture
+def in_memory():
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory:
+        Path(directory).chmod(0o755)
+        yield Path(directory)
+
+
 @pytest.mark.parametrize("order", itertools.permutations(["primary", "synchronous", "other"]), ids="-".join)
-def test_nodes_are_upgraded_in_any_order(build, earlier, order):
+def test_nodes_are_upgraded_in_any_order(build, earlier, order, in_memory):
     with Herd(earlier, scope="order", dynamic=SETTINGS) as herd:
         for node in herd.nodes:
             node.programs = system.copy_programs(earlier, node.directory / "bin")
+            # The first release writes each renewal of a lease to the disk, which the clusters of other tests keep busy.
+            node.extra["embedded"] = {"data_dir": str(system.owned_directory(in_memory / node.name) / "consensus")}
         herd.start(120)
         nodes = {"primary": herd.leader(), "synchronous": herd.candidate()}
         nodes["other"] = next(node for node in herd.nodes if node not in nodes.values())
