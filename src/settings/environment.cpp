@@ -199,8 +199,9 @@ void set_at(json::object& tree, std::string_view path, json::value value) {
 
 // What was probably meant by a variable that nothing reads; nothing: it may be for somebody's script.
 std::optional<std::string> hint_for(std::string_view prefix, const std::string& name) {
+  static const std::vector<Variable> variables = known_variables();
   std::vector<std::string> names;
-  for (const Variable& known : known_variables()) names.push_back(known.name.substr(known.name.find('_') + 1));
+  for (const Variable& known : variables) names.push_back(known.name.substr(known.name.find('_') + 1));
   if (std::find(names.begin(), names.end(), name) != names.end()) return std::nullopt;
   for (const Key& key : local_keys()) {
     const std::string path(key.name()), spelt_out = in_capitals(path);
