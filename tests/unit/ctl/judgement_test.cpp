@@ -182,6 +182,15 @@ Verdict state_of_check(const Facts& facts, std::string_view name) {
   return std::ranges::find(results, name, [](const Result& result) { return result.check->name; })->state;
 }
 
+TEST(Judgement, SpeaksOfNoDelayedTakeoverInAPause) {
+  auto facts = healthy();
+  auto& document = facts.cluster.config->document;
+  document = object(R"({"synchronous_mode":true,"matriarch":{"failover":{"takeover":true,"takeover_after":"1h"}}})");
+  EXPECT_EQ(state_of_check(facts, "no_takeover"), Verdict::kWarn);
+  document["pause"] = true;
+  EXPECT_EQ(state_of_check(facts, "no_takeover"), Verdict::kOk);
+}
+
 TEST(Judgement, CallsUnknownWhatAMemberCannotTell) {
   auto facts = healthy();
   EXPECT_EQ(state_of_check(facts, "disk_trouble"), Verdict::kOk);
