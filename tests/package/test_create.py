@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from manual import answers_to, blocks, commands_in, streams, until
 
+EXPIRE = "cd /etc/matriarch/main; openssl x509 -in /root/matriarch/main/node.crt -signkey node.key -days -1 > node.crt"
 STORE_AND_AGENT = "pgrep -f '^/usr/bin/matriarch (store|agent) '"
 
 
@@ -160,6 +161,7 @@ def pids_of_postgresql(host):
 @pytest.mark.parametrize("slip, said", [("chown root: /etc/matriarch/main.yml", "Permission denied"),
                                         ("echo 'tags: [' >> /etc/matriarch/main.yml", "its file has a mistake"),
                                         ("chown root: /etc/matriarch/main/node.key", "node.key: Permission denied"),
+                                        (EXPIRE, "node.crt has expired"),
                                         ("sed -i 's/^name: .*/name: other/' /etc/matriarch/main.yml", "its name, scope"),
                                         ("sed -i 's,postgresql/15/main,postgresql/15/new,' /etc/matriarch/main.yml", "is not postgresql.data_dir"),
                                         ("groupadd late; usermod -aG late postgres; chown root:late /etc/matriarch/main.yml; chmod 640 /etc/matriarch/main.yml",

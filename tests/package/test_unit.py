@@ -31,6 +31,17 @@ def test_the_watchdog_is_fed_by_a_node_and_by_a_witness(hosts):
         assert shown(host, "NRestarts") == "0"
 
 
+def test_an_upgrade_restarts_a_witness_only_if_it_would_start(hosts):
+    witness, install = hosts[1], "dpkg -i /src/build/packages/matriarch_*.deb 2>&1"
+    before = shown(witness, "MainPID")
+    witness.type("cd /etc/matriarch/main; mv node.key aside")
+    assert "node.key" in witness.type(install)
+    assert shown(witness, "MainPID") == before
+    witness.type("cd /etc/matriarch/main; mv aside node.key")
+    assert "matriarch: " not in witness.type(install)
+    assert shown(witness, "MainPID") != before and shown(witness, "ActiveState") == "active"
+
+
 def test_a_guardian_that_hangs_is_replaced(hosts):
     hosts[0].type(f"systemctl kill --kill-whom=main --signal=STOP {UNIT}")
     until(lambda: shown(hosts[0], "NRestarts") == "1" and hosts[0].ask("SELECT pg_is_in_recovery()", may_fail=True) == "f", 60, "the node serves again")
