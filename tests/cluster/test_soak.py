@@ -122,10 +122,14 @@ def test_nothing_promised_is_lost(build, mode):
 
 def test_memory_stays_flat(build):
     """What otherwise happens in weeks, on processes that are never restarted: their memory is the same in the middle and at the end."""
-    with Herd(build, dynamic={"synchronous_mode": True}, scope="flat") as herd:
+    # The history in the store grows by a line for each change of primary, unless it is told not to.
+    with Herd(build, dynamic={"synchronous_mode": True, "max_timelines_history": 10}, scope="flat") as herd:
         herd.start(90)
         prepare(herd.leader())
         pids = {pid for node in herd.nodes for pid in node.own_memory()}
+        for _ in range(220):  # an agent keeps its last 1,000 events, and a switchover makes five
+            switchover(herd, None)
+            herd.wait_healthy(60)
         sizes, requests, handovers = [], 0, 0
         with Writer(herd.nodes, pause_s=0.002):
             began = time.monotonic()
