@@ -106,7 +106,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"furthest-passed-over", "a restarted standby leads although the former primary has more", kByChance, without({"not-the-furthest"})},
       {"replay-taken-for-the-end", "a restarted standby votes with what it has replayed so far", kByAStory, seeing(take_replay_for_the_end)},
       {"pause-goes-on-elsewhere", "after a pause a standby leads though the primary has not heard that it is over", kByAStory, without({"pause-may-go-on"})},
-      {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", kByChance, {.server_begins_anew = true}},
+      {"server-begins-anew", "after the crash of a process PostgreSQL starts by itself, and shows what no standby has confirmed", kByAStory, {.server_begins_anew = true}},
       {"divergence-ignored", "a standby with WAL of its own is never repaired", kByChance, seeing(find_no_divergence)},
   };
   for (NamedBug& bug : takeover_bugs()) all.push_back(std::move(bug));

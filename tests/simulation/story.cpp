@@ -101,6 +101,8 @@ void Story::strike(const std::string& event, SimNode& node) {
          server.sigkill_all();
        }},
       {"start-postgres", [&] { server.troubles().refuses_start = false; }},
+      {"crash-backend",
+       [&] { server.lose_a_child(bugs_.server_begins_anew ? AfterCrash::kShowsUnconfirmed : AfterCrash::kEnds); }},
       {"kill-agent", [&] { node.kill_agent(); }},
       {"pause-replay", [&] { server.troubles().receiver_lingers = true; }},
       {"freeze", [&] { node.freeze(); }},
