@@ -24,21 +24,28 @@ namespace {
 // Another host may be replacing its store just now.
 constexpr std::chrono::seconds kPatienceForVoters{30};
 
+bool can_spare(const checks::StoreMembers& members, const std::string& name) {
+  const checks::StoreMember* self = members.find(name);
+  if (members.silent_voters.empty() || self == nullptr || !self->votes) return true;
+  return 2 * (members.voters - members.silent_voters.size() - 1) > members.voters;
+}
+
 std::string why_store_is_needed(const model::Settings& settings) {
   const auto deadline = std::chrono::steady_clock::now() + kPatienceForVoters;
-  for (;;) {
+  checks::StoreMembers members;
+  while (std::chrono::steady_clock::now() < deadline) {
     const auto status = store_operations(settings).status();
-    const checks::StoreMembers members = status ? checks::read_store_status(*status) : checks::StoreMembers();
-    const checks::StoreMember* self = members.find(settings.name.text);
-    if (!members.has_leader || members.silent_voters.empty() || self == nullptr || !self->votes) return {};
-    const std::size_t others_alive = members.voters - members.silent_voters.size() - 1;
-    if (2 * others_alive > members.voters) return {};
-    if (std::chrono::steady_clock::now() >= deadline) {
-      return fmt::format("the store would lose its majority, for {} does not answer",
-                         fmt::join(members.silent_voters, ", "));
-    }
+    members = status ? checks::read_store_status(*status) : checks::StoreMembers();
+    if (members.has_leader && can_spare(members, settings.name.text)) return {};
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
+  if (members.has_leader) {
+    return fmt::format("the store would lose its majority, for {} does not answer",
+                       fmt::join(members.silent_voters, ", "));
+  }
+  // The new program may be the cure.
+  fmt::print(stderr, "matriarch: this node's store is silent or has no leader, and is replaced all the same\n");
+  return {};
 }
 
 // Connections that are open outlive a certificate, and a running process has read its key.
