@@ -93,7 +93,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"reads-count-as-changes", "pg_rewind fails before it changes a file, and the data directory is removed", kByAStory, {.postgres = {.reads_count_as_changes = true}}},
       {"mixes-moments", "a standby is compared by its position of now and its timeline of a moment ago", kByChance, {.postgres = {.mixes_moments = true}}},
       {"dead-block-the-living", "a dead postmaster that nobody reaped keeps PostgreSQL from starting", kByChance, {.postgres = {.dead_block_the_living = true}}},
-      {"starts-uncompared", "a former primary starts as a standby before it was compared with the leader", kByChance, without({"comparison-before-start", "compare-before-following"})},
+      {"starts-uncompared", "a node starts as a standby, or follows, before it was compared with the leader", kByAStory, without({"comparison-before-start", "compare-before-following"})},
       {"timeline-not-claimed", "a promotion does not tell the others which timeline it begins", kByAStory, {.client = {.claims_nothing = true}}},
       {"slots-never-copied", "no standby gets the permanent logical slots of the primary", kByChance, without({"copy-slots"})},
       {"absent-slots-renewed", "the slot of an absent standby is made anew to be rid of its xmin", kByChance, {.slots = {.renews_absent = true}}},

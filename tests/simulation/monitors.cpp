@@ -286,12 +286,12 @@ void Monitors::check_timeline(const Branch& branch) {
   }
 }
 
-// S29: a number is the name of one timeline. An emptied store that no agent remembers cannot know it, and Patroni takes
-// what PostgreSQL gives.
+// S29: a number is the name of one timeline. An emptied store that no agent remembers cannot know it, and Patroni and an
+// operator take what PostgreSQL gives.
 void Monitors::check_number(int id) {
   const auto& branch = scene_.wal.branch(id);
   const bool store_was_emptied = scene_.stage.nobody_starts_before != Instant{};
-  if (store_was_emptied || scene_.modes.patronis.contains(branch.owner)) return;
+  if (scene_.stage.promoted_by_hand.erase(branch.owner) > 0 || store_was_emptied || scene_.modes.patronis.contains(branch.owner)) return;
   for (int other = 0; other < id; ++other) {
     if (scene_.wal.branch(other).owner >= scene_.modes.nodes) continue;  // another site has a store of its own
     if (scene_.wal.branch(other).timeline != branch.timeline || scene_.wal.root_of(other) != scene_.wal.root_of(id)) continue;

@@ -45,6 +45,7 @@ struct Stage {
   std::set<std::string> deposed;       // by a take-over, and they have not had the key since
   Instant nobody_starts_before{};      // the operator keeps every service down
   OperationsWorld* operations = nullptr;  // null: the run has none
+  std::set<NodeId> promoted_by_hand;   // until the monitors have seen the new timeline
   int restored = -1;                   // the branch that a restore has begun, without a promotion of the rules
   bool store_is_in_doubt() const { return world.now() <= edited_until; }
 };

@@ -114,7 +114,11 @@ void Story::strike(const std::string& event, SimNode& node) {
          server.troubles().start_takes = Milliseconds(5'000);
          server.start();
        }},
-      {"promote-by-hand", [&] { server.promote(); }},
+      {"promote-by-hand",
+       [&] {
+         scene.stage.promoted_by_hand.insert(node.id());
+         server.promote();
+       }},
       {"remove-watchdog", [&] { node.watchdog().is_there = false; }},
       {"isolate", [&] { scene.network.isolate(node.id(), scene.modes.nodes); }},
       {"delay-wal", [&] { server.troubles().receives_late = Milliseconds(900); }},
