@@ -11,7 +11,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 from herd import system  # noqa: E402
 from herd.cluster import Herd  # noqa: E402
 from herd.created import settings_of_create  # noqa: E402
-from herd.hosts import offers_takeover  # noqa: E402
 from herd.writer import Writer, lost_writes, prepare, two_writers  # noqa: E402
 
 
@@ -32,7 +31,7 @@ def show(herd):
     writer = Writer(herd.nodes)
     writer.start()
     writer.wait_for_acks(200)
-    system.wait_until(lambda: offers_takeover(herd), 30, "the standbys are ready for a take-over")
+    system.wait_until(herd.offers_takeover, 30, "the standbys are ready for a take-over")
 
     say(f"a client writes without a pause; now everything of {old.name}, the primary's node, is killed with SIGKILL")
     killed_at = old.kill_everything()

@@ -5,7 +5,6 @@ import psycopg2
 import pytest
 from herd import system
 from herd.cluster import Herd
-from herd.hosts import offers_takeover
 from test_routing import needs_root
 from test_virtual_ip import RIGHTS, VirtualIp
 
@@ -31,7 +30,7 @@ def neighbours(nodes, verb, *words):
 
 def cut_off(herd, groups):
     leader = herd.wait_healthy(90)
-    system.wait_until(lambda: offers_takeover(herd), 60, "a take-over is offered")
+    system.wait_until(herd.offers_takeover, 60, "a take-over is offered")
     waiting, said = leader.connect(), len(leader.log.read_text())
     for nodes in groups:
         neighbours(nodes, "replace", "lladdr", "02:00:00:00:ff:ff")

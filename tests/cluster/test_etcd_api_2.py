@@ -6,7 +6,7 @@ import pytest
 from herd import system
 from herd.client import Client
 from herd.etcd import EtcdHerd
-from herd.hosts import offers_takeover, takeover_settings
+from herd.hosts import takeover_settings
 from herd.patroni import SiteHerd
 from herd.writer import prepare
 
@@ -57,7 +57,7 @@ def test_a_login_a_restarted_agent_and_a_takeover(build):
         site.etcdctl("-u", "root:p&ä ss", "role", "revoke", "guest", "--path", "/*", "--readwrite")
         server = primary.postmaster()
         system.send(primary.agent(), signal.SIGKILL)
-        system.wait_until(lambda: site.is_healthy() and offers_takeover(site), 30, lambda: f"a take-over is offered{site.diagnosis}")
+        system.wait_until(lambda: site.is_healthy() and site.offers_takeover(), 30, lambda: f"a take-over is offered{site.diagnosis}")
         assert primary.postmaster() == server and "the session has ended" not in primary.log.read_text()
         primary.kill_everything()
         assert site.wait_leader(12) is standby

@@ -6,7 +6,7 @@ import time
 import pytest
 from herd import system
 from herd.cluster import Herd
-from herd.hosts import DYNAMIC, offers_takeover, takeover_settings
+from herd.hosts import DYNAMIC, takeover_settings
 from herd.routers import Client, Haproxy, Pgbouncer
 from herd.writer import lost_writes, prepare
 from test_routing import Direct, cut, first_after, kill, needs_root
@@ -27,7 +27,7 @@ def address(build):
 
 def delay_behind_direct(herd, way, fault):
     leader = herd.wait_healthy(90)
-    system.wait_until(lambda: offers_takeover(herd), 60, "a take-over is offered")
+    system.wait_until(herd.offers_takeover, 60, "a take-over is offered")
     timeline = leader.status()["timeline"]
     with Direct(herd) as direct, Client(way, first_id=time.monotonic_ns(), pause_s=0.01) as client:
         client.wait_for_acks(50, 30)

@@ -36,3 +36,13 @@ def test_the_commands_that_tests_take_from_the_manual_are_there(monkeypatch):
     for call in calls:
         print(ast.unparse(call))
         assert readers[call.func.id](*(word.value for word in call.args))
+
+
+def test_the_demo_needs_no_library_that_only_tests_install():
+    succeeds("-c", """
+import runpy, sys
+before = set(sys.modules)
+runpy.run_path("tests/cluster/demo.py")
+new = {name.partition(".")[0] for name, module in sys.modules.items() if name not in before and "-packages/" in str(module)}
+assert new == {"psycopg2", "yaml"}, new
+""")

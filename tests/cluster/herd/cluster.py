@@ -148,6 +148,12 @@ class Herd:
             raise TimeoutError(f"{error}{self.diagnosis}") from None
         return self.leader()
 
+    def offers_takeover(self):
+        """The primary offers it, and every standby could vote."""
+        primary = self.leader()
+        return primary is not None and all(node.status().get("matriarch", {}).get("offers_takeover" if node is primary else "complete")
+                                           for node in self.nodes if node.is_in_sight)
+
     @property
     def diagnosis(self):
         """What the nodes say of themselves, and the ends of their logs. For wait_until() inside of a lambda: what counts is what they say at

@@ -39,13 +39,6 @@ def takeover_settings(after_s: float = 0.3) -> dict[str, Any]:
     return {"matriarch": {"failover": {"takeover": True, "takeover_after": after_s, "backoff_after": 0}}}
 
 
-def offers_takeover(herd: Herd) -> bool:
-    """The primary offers it, and every standby could vote."""
-    primary = herd.leader()
-    return primary is not None and all(node.status().get("matriarch", {}).get("offers_takeover" if node is primary else "complete")
-                                       for node in herd.nodes if node.is_in_sight)
-
-
 class OwnPorts:
     """For a cluster with addresses of its own, which needs none of PortPool's few ranges."""
 
@@ -96,7 +89,7 @@ class Hosts(Herd):
             return "one primary, and every standby streams"
         if self.dynamic["synchronous_mode"] == "quorum" and sum(member["role"] == "quorum_standby" for member in primary.members()) < len(self.replicas()):
             return "every standby is in the quorum"
-        if self.dynamic.get("matriarch", {}).get("failover", {}).get("takeover") and not offers_takeover(self):
+        if self.dynamic.get("matriarch", {}).get("failover", {}).get("takeover") and not self.offers_takeover():
             return "the primary offers a take-over, and the standbys are complete"
         return None if self.store_is_settled(primary) else "the store's leader is in its place"
 
