@@ -188,6 +188,22 @@ def test_an_upgrade_ends_no_store_that_the_majority_needs(hosts):
     other.type("matriarch wait --for streaming=all")
 
 
+def test_an_upgrade_replaces_a_store_that_has_no_leader(hosts):
+    """The new program may be the cure."""
+    alone, *others = sorted(hosts, key=lambda host: host.type("runuser -u postgres -- psql -Atc 'SELECT NOT pg_is_in_recovery()'"))
+    before = set(alone.type(STORE_AND_AGENT).split())
+    for host in others:
+        host.type("systemctl stop matriarch@main")
+    until(lambda: "store_unreachable" in alone.type("matriarch status --json", may_fail=True), 60, "its store has no leader")
+    told = alone.type("dpkg -i /src/build/packages/matriarch_*.deb 2>&1")
+    after = set(alone.type(STORE_AND_AGENT).split())
+    for host in others:
+        host.type("systemctl start matriarch@main")
+    assert "is replaced all the same" in told and "does not start" not in told
+    assert len(after) == 2 and not after & before
+    alone.type("matriarch wait --for streaming=all")
+
+
 def test_an_upgrade_under_load_is_not_noticed(hosts):
     """The same version once more: its files are new, and each running program is replaced."""
     password, before = password_of(hosts[0]), [pids_of_postgresql(host) for host in hosts]
