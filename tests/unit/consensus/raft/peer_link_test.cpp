@@ -23,6 +23,9 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 namespace asio = boost::asio;
 
+// No test waits this out. Under qemu a program's first handshake takes seconds, while its code is translated.
+constexpr auto kPatience = 30s;
+
 struct Peer {
   Peer(asio::io_context& loop, std::string secret, std::string scope, Self its_self)
       : Peer(loop, PeerSecurity{.secret = std::move(secret)}, std::move(scope), std::move(its_self)) {}
@@ -49,7 +52,7 @@ class PeerLinkTest : public ::testing::Test {
     ASSERT_TRUE(listening) << listening.error();
   }
   tl::expected<std::string, CallError> call(Peer& peer, std::uint64_t wanted = 0) {
-    auto answer = asio::co_spawn(loop_, peer.calls.call(address(), wanted, "hello", 3s), asio::use_future);
+    auto answer = asio::co_spawn(loop_, peer.calls.call(address(), wanted, "hello", kPatience), asio::use_future);
     while (answer.wait_for(0s) != std::future_status::ready) loop_.run_one();
     loop_.poll();
     return answer.get();
@@ -130,7 +133,7 @@ TEST_F(PeerLinkTest, AConnectionForANodeIsOnlyToThatNode) {
   int told = 0;
   const auto tls = make_peer_tls({.secret = "hush"}, "demo", "pg3").value();
   asio::co_spawn(loop_, welcome_everybody(acceptor, tls.accepts.context(), {.accepted = true, .callee = node(3)}, told), asio::detached);
-  auto dialled = asio::co_spawn(loop_, one.link.dial(address(), Purpose::kRaft, 2, 3s), asio::use_future);
+  auto dialled = asio::co_spawn(loop_, one.link.dial(address(), Purpose::kRaft, 2, kPatience), asio::use_future);
   while (dialled.wait_for(0s) != std::future_status::ready) loop_.run_one();
   EXPECT_FALSE(dialled.get());
   EXPECT_EQ(told, 1);
