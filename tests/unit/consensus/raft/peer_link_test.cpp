@@ -23,9 +23,6 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 namespace asio = boost::asio;
 
-// No test waits this out. Under qemu a program's first handshake takes seconds, while its code is translated.
-constexpr auto kPatience = 30s;
-
 struct Peer {
   Peer(asio::io_context& loop, std::string secret, std::string scope, Self its_self)
       : Peer(loop, PeerSecurity{.secret = std::move(secret)}, std::move(scope), std::move(its_self)) {}
@@ -43,6 +40,23 @@ struct Peer {
 
 class PeerLinkTest : public ::testing::Test {
  protected:
+  // Under qemu a program's first handshake takes seconds, while its code is translated. This one has no deadline.
+  static void SetUpTestSuite() {
+    const auto tls = make_peer_tls({.secret = "hush"}, "demo", "pg1").value();
+    using Connection = std::unique_ptr<SSL, decltype(&SSL_free)>;
+    const Connection caller(SSL_new(tls.dials.context()->native_handle()), &SSL_free);
+    const Connection callee(SSL_new(tls.accepts.context()->native_handle()), &SSL_free);
+    BIO *of_caller = nullptr, *of_callee = nullptr;
+    ASSERT_EQ(BIO_new_bio_pair(&of_caller, 0, &of_callee, 0), 1);
+    SSL_set_bio(caller.get(), of_caller, of_caller);
+    SSL_set_bio(callee.get(), of_callee, of_callee);
+    for (int flight = 0; flight < 3; ++flight) {
+      SSL_connect(caller.get());
+      SSL_accept(callee.get());
+    }
+    ASSERT_TRUE(SSL_is_init_finished(caller.get()) && SSL_is_init_finished(callee.get()));
+  }
+
   void listen(Peer& peer) {
     const auto listening = peer.link.listen({.host = "127.0.0.1", .port = port_}, [](Hello hello, SecureStream stream) {
       serve_calls(std::move(stream), hello.caller, [](Self caller, std::string request) -> asio::awaitable<std::string> {
@@ -52,7 +66,7 @@ class PeerLinkTest : public ::testing::Test {
     ASSERT_TRUE(listening) << listening.error();
   }
   tl::expected<std::string, CallError> call(Peer& peer, std::uint64_t wanted = 0) {
-    auto answer = asio::co_spawn(loop_, peer.calls.call(address(), wanted, "hello", kPatience), asio::use_future);
+    auto answer = asio::co_spawn(loop_, peer.calls.call(address(), wanted, "hello", 3s), asio::use_future);
     while (answer.wait_for(0s) != std::future_status::ready) loop_.run_one();
     loop_.poll();
     return answer.get();
@@ -133,7 +147,7 @@ TEST_F(PeerLinkTest, AConnectionForANodeIsOnlyToThatNode) {
   int told = 0;
   const auto tls = make_peer_tls({.secret = "hush"}, "demo", "pg3").value();
   asio::co_spawn(loop_, welcome_everybody(acceptor, tls.accepts.context(), {.accepted = true, .callee = node(3)}, told), asio::detached);
-  auto dialled = asio::co_spawn(loop_, one.link.dial(address(), Purpose::kRaft, 2, kPatience), asio::use_future);
+  auto dialled = asio::co_spawn(loop_, one.link.dial(address(), Purpose::kRaft, 2, 3s), asio::use_future);
   while (dialled.wait_for(0s) != std::future_status::ready) loop_.run_one();
   EXPECT_FALSE(dialled.get());
   EXPECT_EQ(told, 1);
