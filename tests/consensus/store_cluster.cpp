@@ -220,6 +220,7 @@ bool StoreCluster::has_settled_with(std::size_t wanted) const {
   std::size_t settled = 0;
   for (const auto& member : seen.at("members").as_array()) {
     if (member.at("role") != "voter") continue;
+    if (member.at("name") == "") return false;  // its name is a later entry of the log
     const auto number = std::stoul(std::string(member.at("name").as_string()).substr(1)) - 1;
     if (!is_running(number) || voters_of(status(number)).size() != wanted) return false;
     ++settled;
