@@ -41,7 +41,7 @@ struct Peer {
 class PeerLinkTest : public ::testing::Test {
  protected:
   // Under qemu a program's first handshake takes seconds, while its code is translated. This one has no deadline.
-  static void SetUpTestSuite() {
+  void SetUp() override {
     const auto tls = make_peer_tls({.secret = "hush"}, "demo", "pg1").value();
     using Connection = std::unique_ptr<SSL, decltype(&SSL_free)>;
     const Connection caller(SSL_new(tls.dials.context()->native_handle()), &SSL_free);
