@@ -1,5 +1,6 @@
 """One guardian with a fake agent and a real PostgreSQL, in a private directory, as an ordinary user."""
 import array
+import contextlib
 import ctypes
 import os
 import pathlib
@@ -115,7 +116,8 @@ class Writer:
 
 class Burner(threading.Thread):
     """A client whose one call commits on and on inside the server: such a backend does not notice by itself that its
-    postmaster has died, as those do that read from their client."""
+    postmaster has died, as those do that read from their client or wait for a lock. So it writes to no table, whose
+    growth would make one wait for another."""
 
     def __init__(self, node):
         super().__init__(daemon=True)
@@ -265,12 +267,17 @@ class Node:
         with self.connect().cursor() as cursor:
             cursor.execute("create table if not exists t (i int)")
             cursor.execute("create or replace procedure burn() language plpgsql as $$ "
-                           "begin loop insert into t values (2); commit; end loop; end $$")
+                           "begin loop perform pg_logical_emit_message(true, 'burn', ''); commit; end loop; end $$")
 
     def busy(self, writers):
         self.writers = [Writer(self, number) for number in range(writers)]
         self.burners = [Burner(self) for _ in range(2)]
         wait_for(lambda: all(len(w.acks()) > 10 for w in self.writers))
+        with contextlib.closing(self.connect()) as connection, connection.cursor() as cursor:
+            def all_burn():
+                cursor.execute("select pid from pg_stat_activity where query = 'call burn()'")
+                return cursor.rowcount == len(self.burners)
+            wait_for(all_burn)
         return self
 
     def wal_position(self):

@@ -269,7 +269,8 @@ def test_postmaster_killed_backends_survive_without_a_guardian(node):
         kill(state[name], signal.SIGSTOP)
     kill(node.postmaster)
     wait_for(lambda: not alive(node.postmaster))
-    for _ in range(5):
+    until = time.monotonic() + 2
+    while time.monotonic() < until:
         seen = node.wal_position()
         wait_for(lambda: node.wal_position() != seen)
     assert all(alive(burner.pid) for burner in node.burners)
