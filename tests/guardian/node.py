@@ -278,6 +278,8 @@ class Node:
                 cursor.execute("select pid from pg_stat_activity where query = 'call burn()'")
                 return cursor.rowcount == len(self.burners)
             wait_for(all_burn)
+            asker = connection.get_backend_pid()
+        wait_for(lambda: asker not in self.processes())  # tests list the processes, and then signal each
         return self
 
     def wal_position(self):
