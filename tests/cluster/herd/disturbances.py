@@ -88,10 +88,13 @@ def upgrade_package(herd: Herd, primary: Node, _: float) -> None:
     for name in ("matriarch", "matriarch-guardian"):
         os.replace(shutil.copy(herd.programs / name, herd.programs / "new"), herd.programs / name)
     old = [*primary.agent(), *primary.store()]
+    user = primary.data.owner()
+    script = POSTINST.read_text().replace("/usr/bin/matriarch", str(herd.programs / "matriarch"))
+    systemctl = f"systemctl() {{ case $2 in *=User) echo {user} ;; *=MainPID) echo {primary.guardian()} ;; *) return 1 ;; esac; }}"
     writing = f"while dd if=/dev/zero of={herd.work}/bulk bs=1M count=256 conv=fsync status=none; do :; done"
     with subprocess.Popen(["sh", "-c", writing], start_new_session=True) as writer:
         try:
-            subprocess.run(["sh", "-c", f". {POSTINST}; systemctl() {{ echo {primary.guardian()}; }}; take_up_new_programs node"], check=True)
+            subprocess.run(["sh", "-c", f"{script}\n{systemctl}\ntake_up_new_programs node"], check=True)
         finally:
             os.killpg(writer.pid, signal.SIGKILL)
     if set(old) & set(primary.family()):
