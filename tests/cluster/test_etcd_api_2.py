@@ -21,7 +21,8 @@ class OldSite(SiteHerd):
         return {"etcd": {"host": self.etcd.endpoint, **self.login}}
 
     def etcdctl(self, *words):
-        done = system.run(["etcdctl", f"--endpoints=http://{self.etcd.endpoint}", *words], env=os.environ | {"ETCDCTL_API": "2"})
+        patience = ["--timeout=10s", "--total-timeout=20s"]  # etcd hashes the password anew for each request
+        done = system.run(["etcdctl", f"--endpoints=http://{self.etcd.endpoint}", *patience, *words], env=os.environ | {"ETCDCTL_API": "2"})
         assert done.returncode == 0, done.stderr
 
 
