@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <filesystem>
+#include <memory>
 
 #include "system/fd.hpp"
 
@@ -48,13 +50,13 @@ bool exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0;
 SystemResult<std::string> read_file(const std::string& path, std::size_t max) {
   const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd) return failed("open", path);
+  // Most files are a few lines, and a page that was touched once stays in memory (resident.hpp).
+  const auto piece = std::make_unique_for_overwrite<std::array<char, kPiece>>();
   std::string content;
   while (true) {
-    const std::size_t have = content.size();
-    content.resize(have + std::min(kPiece, max - have + 1));  // one byte over `max` tells that there is more
-    const ssize_t size = ::read(fd.get(), content.data() + have, content.size() - have);
+    const ssize_t size = ::read(fd.get(), piece->data(), std::min(kPiece, max - content.size() + 1));  // one byte over `max` tells that there is more
     if (size < 0 && errno != EINTR) return failed("read", path);
-    content.resize(have + static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+    if (size > 0) content.append(piece->data(), static_cast<std::size_t>(size));
     if (size == 0) return content;
     if (content.size() > max) return failed_with(EFBIG, "read " + path);
   }
