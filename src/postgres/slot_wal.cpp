@@ -63,6 +63,7 @@ asio::awaitable<QueryResult<std::vector<WalFile>>> list_older(Connection& leader
 
 FileResult append(const std::string& path, const std::string& hex) {
   std::string bytes;
+  bytes.reserve(hex.size() / 2);  // grown step by step, it would leave its smaller selves in this thread's locked heap
   boost::algorithm::unhex(hex, std::back_inserter(bytes));
   std::ofstream file(path, std::ios::binary | std::ios::app);
   file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
