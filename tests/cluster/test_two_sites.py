@@ -2,6 +2,8 @@
 
 Clients write all the time. A planned move loses nothing; after a disaster the site that was given up is repaired when it comes back.
 """
+import re
+import signal
 import time
 
 import psycopg2
@@ -238,3 +240,39 @@ def test_a_site_that_was_lost_comes_back(sites, leads_again):
         old_primary.start()
     lost.wait_healthy(60)
     bring_back(sites, lost)
+
+
+def has_been_sent_wal_since(node, log_size):
+    """PostgreSQL tells of it only by what it cannot read."""
+    since = node.log.read_bytes()[log_size:].decode(errors="replace")
+    return re.search(r"started streaming WAL.*\n.*LOG: .*(record|resource manager)", since) is not None
+
+
+@pytest.mark.long
+def test_a_standby_whose_agent_missed_the_return_of_its_site_is_copied_anew(sites):
+    """Both sites begin a timeline of one number. The server finds its leader again by itself, which has the other one by then."""
+    given_up = sites.active
+    sites.passive.promote()
+    sites.swap()
+    leader = given_up.candidate()
+    done = given_up.ctl("switchover", given_up.scope, "--leader", given_up.leader().name, "--candidate", leader.name, "--force", timeout=60)
+    assert done.returncode == 0, done.stdout + done.stderr
+    given_up.wait_healthy(60)
+    assert leader.status()["timeline"] == sites.leader().status()["timeline"]
+    with Writer(given_up.nodes, first_id=time.monotonic_ns()) as astray:
+        astray.wait_for_acks(100)
+
+    absent = given_up.replicas()[0]
+    asleep, log_size = [absent.guardian(), *absent.agent(), *absent.store()], absent.log.stat().st_size
+    system.send(asleep, signal.SIGSTOP)
+    try:
+        given_up.follow(sites.active)
+        system.wait_until(lambda: upstream_of(leader) == sites.leader().host, 90, lambda: f"{leader.name} is copied anew{sites.diagnosis}")
+        for _ in range(5):  # a sender refuses who is ahead of it
+            sites.leader().query("SELECT pg_logical_emit_message(true, 'filling', repeat('x', 100000)), pg_switch_wal()")
+        system.wait_until(lambda: has_been_sent_wal_since(absent, log_size), 30, lambda: f"WAL comes{absent.tail()}")
+    finally:
+        system.send(asleep, signal.SIGCONT)
+    sites.wait_healthy()
+    assert "reinitializing due to diverged timelines" in absent.log.read_bytes()[log_size:].decode(errors="replace")
+    wait_same_rows(sites)
