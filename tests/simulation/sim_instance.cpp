@@ -35,7 +35,7 @@ void SimInstance::start() {
   ++postmaster_;
   process_ = Process::kStarting;
   surviving_backends_ = frozen_ = restores_ = false;
-  target_ = -1;
+  target_ = sent_to_ = -1;
   started_at_ = world_.now();
   in_recovery_ = disk_.is_standby;
   take_configuration();
@@ -276,12 +276,13 @@ void SimInstance::try_to_stream() {
   if (troubles_.archive_is_late > Milliseconds(0)) return restore_from_archive();
   const NodeId from = upstream_node();
   auto again = [this] { after(Milliseconds(100), Milliseconds(120), [this] { try_to_stream(); }); };
-  if (from < 0 || from == node_ || !may_connect()) return again();
+  if (from < 0 || from == node_) return again();
   SimInstance& upstream = *all_[static_cast<std::size_t>(from)];
-  if (!reaches(from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
+  if (std::exchange(sent_to_, from) != from) upstream_when_sent_ = upstream.disk_.position;
+  if (!may_connect() || !reaches(from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
   // The upstream must have everything this standby has.
   if (!wal_.includes(upstream.disk_.position, disk_.position)) {
-    if (wal_.seems_to_include(upstream.disk_.position, disk_.position)) wal_.report_mixture(disk_.position, upstream.disk_.position, node_);
+    wal_.report_mixture(disk_.position, upstream.disk_.position, upstream_when_sent_, node_);
     return again();
   }
   if (target_ >= 0 && !wal_.descends(upstream.disk_.position.branch, target_)) return again();

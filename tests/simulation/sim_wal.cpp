@@ -46,17 +46,21 @@ bool Wal::includes(Position at, Position what) const {
   return false;
 }
 
-bool Wal::seems_to_include(Position at, Position what) const {
-  if (at.branch < 0 || what.branch < 0 || root_of(at.branch) != root_of(what.branch)) return false;
+int Wal::namesake(Position at, Position what) const {
+  if (at.branch < 0 || what.branch < 0 || root_of(at.branch) != root_of(what.branch)) return -1;
   std::uint64_t end = at.lsn;
   for (int id = at.branch; id >= 0; id = branch(id).parent) {
-    if (branch(id).timeline == branch(what.branch).timeline) return what.lsn <= end;
+    if (branch(id).timeline == branch(what.branch).timeline) return what.lsn <= end ? id : -1;
     end = std::min(end, branch(id).switched_at);
   }
-  return false;
+  return -1;
 }
 
-void Wal::report_mixture(Position standby, Position upstream, NodeId node) {
+void Wal::report_mixture(Position standby, Position upstream, Position when_sent, NodeId node) {
+  const int other = namesake(upstream, standby);
+  if (other < 0) return;
+  // A limit of S18: the upstream got the other site's timeline later, and the server connects again by itself.
+  if (branch(other).owner == outside_ && when_sent.branch >= 0 && !descends(when_sent.branch, other)) return;
   const bool was_to_be_expected = take_any_number_.contains(node) || take_any_number_.contains(branch(standby.branch).owner) || take_any_number_.contains(branch(upstream.branch).owner);
   if (report_ && !was_to_be_expected) {
     report_(fmt::format("S18 n{} on branch {} streams from branch {}, which is another timeline {}", node + 1, standby.branch, upstream.branch,

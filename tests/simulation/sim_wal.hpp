@@ -52,10 +52,9 @@ class Wal {
   std::uint64_t common(Position a, Position b) const;
   // Whether the history that ends at `at` includes `what`.
   bool includes(Position at, Position what) const;
-  // The same as PostgreSQL judges it: by the numbers of timelines, whoever began them.
-  bool seems_to_include(Position at, Position what) const;
-  // A standby asks for WAL of another history whose numbers are those of its own.
-  void report_mixture(Position standby, Position upstream, NodeId node);
+  // A standby asks for WAL of another history. PostgreSQL judges by the numbers of timelines, whoever began them: reports it if they let it pass.
+  // `when_sent` is what the upstream had when the standby was sent there.
+  void report_mixture(Position standby, Position upstream, Position when_sent, NodeId node);
   // Who begins a timeline under whatever number PostgreSQL gives it.
   void leave_numbers_to_postgres(std::set<NodeId> nodes) { take_any_number_ = std::move(nodes); }
 
@@ -84,6 +83,9 @@ class Wal {
   void report(std::string violation) const { if (report_) report_(std::move(violation)); }
 
  private:
+  // The branch in the history of `at` that PostgreSQL takes to include `what`; -1 if there is none.
+  int namesake(Position at, Position what) const;
+
   World& world_;
   std::vector<Branch> branches_;
   std::vector<Commit> commits_;

@@ -7,7 +7,8 @@ namespace {
 
 bool is_primary(const SimInstance& instance) { return instance.is_running() && !instance.in_recovery(); }
 
-// WAL that has everything which any node of the cluster has, if there is one; branches that were left do not count.
+// WAL that has everything which any node of the cluster has, if there is one. Else it may end on a branch that was left: then the other site
+// begins a timeline of a number that this one has too, as after a disaster.
 Position end_of_wal(const Scene& scene) {
   Position end;
   for (const auto& node : scene.nodes) {
@@ -22,7 +23,7 @@ bool leads_as_standby(const SimNode& node) {
   return last && last->decision.rule == "lead-standby-cluster";
 }
 
-// This cluster is to follow: once it is led by a standby, none of its servers writes, and everything has arrived, the other site leads.
+// This cluster is to follow: once it is led by a standby, none of its servers writes, and its WAL has arrived, the other site leads.
 void take_over(Scene& scene) {
   SimInstance& outside = scene.outside();
   const SimNode* leader = scene.leader();
