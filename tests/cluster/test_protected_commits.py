@@ -102,7 +102,8 @@ def test_a_start_that_fails_with_it_is_repeated_without(herd):
 
 
 def consumer(node, slot, **start):
-    cursor = psycopg2.connect(node.dsn(), connection_factory=psycopg2.extras.LogicalReplicationConnection).cursor()
+    """It never answers, and holds its slot until it is closed."""
+    cursor = psycopg2.connect(node.dsn(), options="-c wal_sender_timeout=0", connection_factory=psycopg2.extras.LogicalReplicationConnection).cursor()
     cursor.start_replication(slot, **start)
     return cursor
 
