@@ -148,7 +148,7 @@ def test_a_library_that_the_standby_lacks_or_has_in_another_version(herd):
 
 
 def test_a_collation_counts_when_it_is_in_use(herd):
-    if not herd.leader().query("SELECT FROM pg_collation WHERE collprovider = 'i'"):
+    if not herd.leader().query("SELECT FROM pg_collation WHERE collname = 'de-x-icu'"):
         pytest.skip("this PostgreSQL is built without ICU")
     in_shop(herd.leader(), "CREATE COLLATION german (provider = icu, locale = 'de', version = '1.0')")
     named(herd)
