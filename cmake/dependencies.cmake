@@ -5,6 +5,10 @@ find_package(OpenSSL 3 REQUIRED)                            # TLS, AEAD of the R
 find_package(fmt REQUIRED)
 find_package(tl-expected REQUIRED)                          # Result<T, E> (std::expected is C++23)
 find_package(spdlog REQUIRED)
+set(spdlog spdlog::spdlog)
+if(MATRIARCH_SANITIZE MATCHES "thread")  # it must see the reference counts by which the log's thread hands a logger back
+  set(spdlog spdlog::spdlog_header_only)
+endif()
 find_package(yaml-cpp REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(PkgConfig REQUIRED)

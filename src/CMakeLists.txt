@@ -14,7 +14,7 @@ matriarch_room(consensus ROOMS model net system LIBRARIES PkgConfig::RAFT PkgCon
 matriarch_room(postgres  ROOMS model ports system LIBRARIES PkgConfig::LIBPQ)
 matriarch_room(peers     ROOMS model ports net)
 matriarch_room(guardian  ROOMS system BARE)
-matriarch_room(runtime   ROOMS model ports system guardian LIBRARIES spdlog::spdlog)
+matriarch_room(runtime   ROOMS model ports system guardian LIBRARIES ${spdlog})
 matriarch_room(rest      ROOMS model succession ports net)
 file(GLOB dashboard CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rest/dashboard/*)
 add_custom_command(OUTPUT dashboard_files.cpp DEPENDS ${dashboard} ${PROJECT_SOURCE_DIR}/cmake/embed.cmake
