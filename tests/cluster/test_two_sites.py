@@ -263,11 +263,12 @@ def test_a_standby_whose_agent_missed_the_return_of_its_site_is_copied_anew(site
         astray.wait_for_acks(100)
 
     absent = given_up.replicas()[0]
-    asleep, log_size = [absent.guardian(), *absent.agent(), *absent.store()], absent.log.stat().st_size
+    asleep = [absent.guardian(), *absent.agent(), *absent.store()]
     system.send(asleep, signal.SIGSTOP)
     try:
         given_up.follow(sites.active)
         system.wait_until(lambda: upstream_of(leader) == sites.leader().host, 90, lambda: f"{leader.name} is copied anew{sites.diagnosis}")
+        log_size = absent.log.stat().st_size  # until here its leader may have sent it the old history
         for _ in range(5):  # a sender refuses who is ahead of it
             sites.leader().query("SELECT pg_logical_emit_message(true, 'filling', repeat('x', 100000)), pg_switch_wal()")
         system.wait_until(lambda: has_been_sent_wal_since(absent, log_size), 30, lambda: f"WAL comes{absent.tail()}")
