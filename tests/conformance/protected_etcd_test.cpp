@@ -67,6 +67,18 @@ TEST_F(ProtectedEtcd, ALoginMayTakeLongerThanARequestMay) {
   EXPECT_TRUE(is_open);
 }
 
+// While this thread sleeps the client stands still, as on a suspended machine.
+TEST_F(ProtectedEtcd, ATokenThatRanOutBeforeItWasReadIsReplacedToo) {
+  Cluster cluster(Kind::kEtcd, 1, {.token_ttl_s = 1, .bcrypt_cost = 13});
+  demand_login(cluster);
+  store::etcd::LeaseStore leases(loop_.executor(), as_root(cluster, "right"), prefix_);
+  const auto session = a_session(leases);
+  std::this_thread::sleep_for(4s);
+  ASSERT_THAT(wait(leases.acquire(session, kMe, {}, 200ms)), testing::Not(Succeeded()));  // its login goes on
+  std::this_thread::sleep_for(6s);
+  EXPECT_THAT(wait(leases.acquire(session, kMe, {}, 10s)), Succeeded());
+}
+
 TEST_F(ProtectedEtcd, ALoginWhoseAnswerIsLostIsNotWaitedFor) {
   Cluster cluster(Kind::kEtcd, 1, {.bcrypt_cost = 4});
   demand_login(cluster);

@@ -177,9 +177,10 @@ asio::awaitable<Client::Answer> Client::ask(ServerPtr server, Request request, D
   co_return answer;
 }
 
-// Logs in and repeats at most once: what was refused for want of a login was never carried out.
+// Logs in and repeats: what was refused for want of a login was never carried out. Twice at most, since the first new token may be of
+// a login that was under way before, and have run out or be unknown to this server.
 asio::awaitable<Client::Answer> Client::send_logged_in(ServerPtr server, Request request, Deadline deadline) {
-  const std::string token = token_;
+  std::string token = token_;
   Answer answer = co_await send(server, request, deadline);
   if (!answer && answer.error().kind == Failure::Kind::kAmbiguous && !answer.error().is_stale) doubt_token(server, token);
   if (answer || answer.error().kind != Failure::Kind::kLogin) co_return answer;
@@ -187,8 +188,13 @@ asio::awaitable<Client::Answer> Client::send_logged_in(ServerPtr server, Request
     answer.error().what += " (no username and password are configured for the store)";
     co_return answer;
   }
-  if (auto failure = co_await log_in(server, token, deadline)) co_return tl::unexpected(*failure);
-  co_return co_await send(server, std::move(request), deadline);
+  for (int logins = 0; logins < 2; ++logins) {
+    if (auto failure = co_await log_in(server, token, deadline)) co_return tl::unexpected(*failure);
+    token = token_;
+    answer = co_await send(server, request, deadline);
+    if (answer || !answer.error().is_unknown_token()) break;
+  }
+  co_return answer;
 }
 
 // A token names the place in etcd's log at which it was given, and a server lets requests wait until it has come so far. After the store was
