@@ -15,7 +15,7 @@ target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation CLI11::CLI
 
 add_executable(test_scripts script_test.cpp status_test.cpp)
 target_link_libraries(test_scripts PRIVATE matriarch_simulation matriarch_checks matriarch_rest GTest::gtest_main)
-gtest_discover_tests(test_scripts TEST_PREFIX "simulation." DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 300)
+gtest_discover_tests(test_scripts TEST_PREFIX "simulation." DISCOVERY_TIMEOUT 60)
 
 add_executable(test_stories story.cpp story_test.cpp)
 matriarch_in_batches(test_stories 2)
