@@ -57,6 +57,8 @@ Kind kind_of(const ApiError& error, unsigned status) {
 
 }  // namespace
 
+bool Failure::is_unknown_token() const { return kind == Kind::kLogin && code == kUnauthenticated; }
+
 Failure failure_of(unsigned status, std::string_view body) {
   if (const auto error = api_error_of(body)) {
     return {.kind = kind_of(*error, status), .code = error->code, .what = error->message};

@@ -23,7 +23,7 @@ struct Failure {
   bool is_stale = false;    // an answer from before what a quorum has told already
 
   bool is_missing_lease() const { return kind == Kind::kRefused && code == 5; }
-  bool is_unknown_token() const { return kind == Kind::kLogin && code == 16; }
+  bool is_unknown_token() const;
 };
 
 template <typename T>
