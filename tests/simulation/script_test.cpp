@@ -43,6 +43,24 @@ TEST_P(Played, FailsWithItsBug) {
   FAIL() << "holds in spite of " << script.broken_by;
 }
 
+// The nodes without data wait for the one that has it, and that one waits for the store's majority.
+void only_the_primary_brings_data_to_an_empty_store(Act& act) {
+  const SimNode& primary = act.primary();
+  act.scene.restore_store(consensus::machine::Machine().snapshot());
+  act.until("the store is empty", Milliseconds(1'000), [&] { return !act.scene.raft.machine().find("initialize"); });
+  for (const auto& node : act.scene.nodes) node->power_cut();
+  for (const auto& node : act.scene.nodes) {
+    if (node.get() != &primary) act.scene.instance_of(*node).disk() = {};
+  }
+}
+
+TEST(Healing, DoesNotNeedDataOnAMajorityOfTheNodes) {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const Outcome outcome = play({.play = only_the_primary_brings_data_to_an_empty_store}, seed);
+    EXPECT_EQ(outcome.violations, std::vector<std::string>{}) << "seed " << seed;
+  }
+}
+
 std::string name_of(const ::testing::TestParamInfo<Script>& info) { return std::string(info.param.name); }
 INSTANTIATE_TEST_SUITE_P(Scars, Played, ::testing::ValuesIn(scars()), name_of);
 INSTANTIATE_TEST_SUITE_P(Bounds, Played, ::testing::ValuesIn(bounds()), name_of);

@@ -54,7 +54,10 @@ void SimNode::start_service() {
   wanted_ = true;
   powered_ = true;
   if (service_is_running()) return;
-  if (stage_.world.now() < stage_.nobody_starts_before || would_create_another_cluster()) {
+  const bool is_too_early = stage_.world.now() < stage_.nobody_starts_before;
+  if (is_too_early || would_create_another_cluster()) {
+    // An operator would begin the store without this node. The model's voters are fixed, so it lends its vote instead.
+    if (!is_too_early) stage_.raft.set_up(id_, true);
     stage_.world.at(stage_.world.now() + Milliseconds(1000), kNobody, [this] { if (wanted_ && powered_) start_service(); });
     return;
   }
