@@ -10,9 +10,13 @@
 #include <sstream>
 #include <thread>
 
+#include "model/version.hpp"
 #include "simulation/hunt.hpp"
 #include "simulation/script.hpp"
 #include "simulation/simulation.hpp"
+
+// In place of the library's, which names the commit: a campaign goes on only with the same program, and most commits change nothing in it.
+constinit const std::string_view matriarch::model::kVersion = "simulated";
 
 namespace {
 
