@@ -89,6 +89,7 @@ void Monitors::store_changed() {
   check_fences(cluster->sync);
   sync_leader_ = cluster->sync.leader;
   was_sealed_ = cluster->sync.is_sealed();
+  note_forgotten_timelines(cluster->newest_timeline());
   check_voters();
 }
 
@@ -286,12 +287,17 @@ void Monitors::check_timeline(const Branch& branch) {
   }
 }
 
-// S29: a number is the name of one timeline. An emptied store that no agent remembers cannot know it, and Patroni and an
+void Monitors::note_forgotten_timelines(model::Timeline newest) {
+  const model::Timeline before = std::exchange(newest_in_store_, newest);
+  if (!scene_.stage.store_is_in_doubt()) return;
+  for (auto number = newest.value + 1; number <= before.value; ++number) forgotten_.insert({number});
+}
+
+// S29: a number is the name of one timeline, unless a store that was restored or emptied has forgotten it. Patroni and an
 // operator take what PostgreSQL gives.
 void Monitors::check_number(int id) {
   const auto& branch = scene_.wal.branch(id);
-  const bool store_was_emptied = scene_.stage.nobody_starts_before != Instant{};
-  if (scene_.stage.promoted_by_hand.erase(branch.owner) > 0 || store_was_emptied || scene_.modes.patronis.contains(branch.owner)) return;
+  if (scene_.stage.promoted_by_hand.erase(branch.owner) > 0 || forgotten_.contains({branch.timeline}) || scene_.modes.patronis.contains(branch.owner)) return;
   for (int other = 0; other < id; ++other) {
     if (scene_.wal.branch(other).owner >= scene_.modes.nodes) continue;  // another site has a store of its own
     if (scene_.wal.branch(other).timeline != branch.timeline || scene_.wal.root_of(other) != scene_.wal.root_of(id)) continue;

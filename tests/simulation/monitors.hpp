@@ -40,6 +40,7 @@ class Monitors {
   void check_voters();
   void check_promotions();
   void check_timeline(const Branch& branch);
+  void note_forgotten_timelines(model::Timeline newest);
   void check_number(int id);
   void check_end_of_pause(const SimNode& promoted, bool was_chosen);
 
@@ -47,6 +48,8 @@ class Monitors {
   std::string leader_in_store_, failsafe_in_store_ = "none";
   model::MemberName sync_leader_;
   bool was_sealed_ = false;
+  model::Timeline newest_in_store_;
+  std::set<model::Timeline> forgotten_;
   int branches_seen_ = 0, last_branch_ = -1;
   std::size_t commits_seen_ = 0;
   Instant last_commit_{};

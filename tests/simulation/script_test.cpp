@@ -61,6 +61,38 @@ TEST(Healing, DoesNotNeedDataOnAMajorityOfTheNodes) {
   }
 }
 
+void switch_over(Act& act, SimNode& from, const SimNode& to) {
+  act.pass(Milliseconds(5'000));
+  from.ask({.kind = ports::Request::Kind::kWriteFailover, .body = {{"leader", from.name()}, {"member", to.name()}}});
+  act.until_another_writes(from, Milliseconds(10'000));
+}
+
+// Two promotions pass while the first primary is off. Then the store goes back, and those who knew of them lose their data.
+void everybody_forgets_two_timelines(Act& act) {
+  Scene& scene = act.scene;
+  SimNode& first = act.primary();
+  const std::string saved = scene.raft.machine().snapshot();
+  first.power_cut();
+  act.until_another_writes(first, Milliseconds(10'000));
+  SimNode& second = *scene.leader();
+  SimNode& third = **std::ranges::find_if(scene.nodes, [&](const auto& node) { return node.get() != &first && node.get() != &second; });
+  switch_over(act, second, third);
+  scene.restore_store(saved);
+  act.until("the store is restored", Milliseconds(1'000), [&] { return !scene.raft.cluster()->claimed_timeline.known(); });
+  for (SimNode* node : {&second, &third}) {
+    node->power_cut();
+    scene.instance_of(*node).disk() = {};
+  }
+  for (const auto& node : scene.nodes) node->start_service();
+  act.until("promises count again", Milliseconds(60'000), [&] { return !scene.stage.promises_are_in_doubt; });
+  while (scene.raft.cluster()->claimed_timeline.value < 3) switch_over(act, act.primary(), act.standby(true));
+}
+
+TEST(Monitors, AllowATimelineNumberThatARestoredStoreHasForgotten) {
+  const Script script{.set_up = [](Modes& modes) { modes.dynamic["synchronous_mode"] = true; }, .play = everybody_forgets_two_timelines};
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) EXPECT_EQ(play(script, seed).violations, std::vector<std::string>{}) << "seed " << seed;
+}
+
 std::string name_of(const ::testing::TestParamInfo<Script>& info) { return std::string(info.param.name); }
 INSTANTIATE_TEST_SUITE_P(Scars, Played, ::testing::ValuesIn(scars()), name_of);
 INSTANTIATE_TEST_SUITE_P(Bounds, Played, ::testing::ValuesIn(bounds()), name_of);
