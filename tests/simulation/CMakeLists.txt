@@ -13,7 +13,7 @@ if(NOT MATRIARCH_SANITIZE)
 endif()
 target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation CLI11::CLI11)
 
-add_executable(test_scripts script_test.cpp status_test.cpp)
+add_executable(test_scripts judging_test.cpp script_test.cpp status_test.cpp)
 target_link_libraries(test_scripts PRIVATE matriarch_simulation matriarch_checks matriarch_rest GTest::gtest_main)
 gtest_discover_tests(test_scripts TEST_PREFIX "simulation." DISCOVERY_TIMEOUT 60)
 

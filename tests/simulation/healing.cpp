@@ -115,6 +115,16 @@ bool furthest_may_lead(Scene& scene, const std::vector<const SimNode*>& votes) {
   });
 }
 
+// A member has more WAL than the one that led last: that is an older copy, or its promotion was cut short, and nobody can tell which.
+bool looks_like_an_older_copy(Scene& scene, const SimNode& node) {
+  const auto& own = scene.instance_of(node).disk();
+  const auto has_more = [&](const auto& other) {
+    const auto& disk = scene.instance_of(*other).disk();
+    return disk.initialized && !disk.may_have_own_wal && disk.position.lsn > own.position.lsn && scene.wal.includes(disk.position, own.position);
+  };
+  return scene.raft.cluster()->sync.leader.text == node.name() && own.may_have_own_wal && std::any_of(scene.nodes.begin(), scene.nodes.end(), has_more);
+}
+
 // Nobody who may lead by the rules alone is left: those that commits waited for are tagged nofailover, or lost their data; or
 // check_timeline is on and whoever was on the cluster's timeline is gone.
 bool needs_an_operator(Scene& scene) {
@@ -127,7 +137,8 @@ bool needs_an_operator(Scene& scene) {
     const auto& disk = scene.instance_of(*node).disk();
     const bool is_counted_on = !settings.synchronous() || !cluster->sync.active() || cluster->sync.is_leader_or_voter(model::MemberName(node->name()));
     const bool is_behind = disk.initialized && settings.check_timeline && scene.wal.branch(disk.position.branch).timeline < cluster->timeline().value;
-    return is_counted_on && disk.initialized && !is_behind && !scene.instance_of(*node).has_gone_back() && !model::Tags{.custom = node->tags()}.nofailover();
+    const bool is_older_copy = scene.instance_of(*node).has_gone_back() || looks_like_an_older_copy(scene, *node);
+    return is_counted_on && disk.initialized && !is_behind && !is_older_copy && !model::Tags{.custom = node->tags()}.nofailover();
   });
 }
 
