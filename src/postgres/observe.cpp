@@ -100,13 +100,6 @@ bool receives_nothing(const Site& site) {
   return node.replication_state != model::ReplicationState::kStreaming && boot_now() - node.wal_came_at > model::Milliseconds(2000);
 }
 
-void note_failure(Site& site) {
-  site.board.change([](model::PostgresNode& node) {
-    node.query_failed = true;
-    node.is_primary = node.is_running && node.role == model::PostgresRole::kPrimary;
-  });
-}
-
 // Whoever starts it as a standby, by hand or not: what it wrote may be its own alone.
 asio::awaitable<void> note_running_primary(std::shared_ptr<Site> site) {
   const auto noted = co_await note_own_wal(*site);
@@ -133,7 +126,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   if (site->postmaster.process != process) co_return failure("the server was restarted");
   auto status = rows && rows->size() == 1 ? parse_status(rows->front()) : std::nullopt;
   if (!status) {
-    note_failure(*site);
+    site->board.change([](model::PostgresNode& node) { apply_silence(node); });
     if (!rows) note_if_not_let_in(*site, rows.error().what);
     co_return failure(rows ? "the status query gave no answer that can be read" : rows.error().what);
   }

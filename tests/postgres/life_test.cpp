@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <signal.h>
 
+#include <cstdlib>
+#include <fmt/format.h>
+
 #include "postgres/herd.hpp"
 
 namespace matriarch::postgres::real {
@@ -89,6 +92,23 @@ TEST_F(Life, AnotherAgentAdoptsARunningServer) {
   EXPECT_EQ(first.postmaster(), pid);
   ::kill(pid, SIGKILL);
   loop.until([&] { return !first.node().is_running; });
+}
+
+TEST_F(Life, AServerStartedByHandThatDoesNotLetTheAgentInIsAPrimaryUnlessItsFilesSayOtherwise) {
+  Member first(loop, directory.path(), "node-1");
+  first.become_first();
+  for (const bool is_standby : {false, true}) {
+    first.stop();
+    first.restart_agent();
+    ASSERT_TRUE(loop.run(first.instance().attach()));
+    write_file(first.data() + "/pg_hba.conf", "local all all reject\nhost all all all reject\n");
+    if (is_standby) write_file(first.data() + "/standby.signal", "");
+    ASSERT_EQ(std::system(fmt::format("{0}/pg_ctl -s -D {1} -l {1}.log start", bin_dir(), first.data()).c_str()), 0);
+    ASSERT_TRUE(loop.run(first.instance().refresh(2s)));
+    loop.until([&] { return first.node().state == model::PostgresState::kRunning; });
+    EXPECT_TRUE(first.node().query_failed);
+    EXPECT_EQ(first.node().is_primary, !is_standby);
+  }
 }
 
 TEST_F(Life, RestartKeepsTheRoleAndComesBack) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "model/timestamp.hpp"
+#include "postgres/formats/status_query.hpp"
 
 namespace matriarch::simulation {
 
@@ -113,8 +114,7 @@ void SimPostgres::look() {
     node->unanswered = 0;
   }
   if (instance().accepts_connections() && (is_mute || troubles.status_is_slow)) {
-    node->query_failed = true;
-    node->is_primary = node->role == PostgresRole::kPrimary;
+    postgres::apply_silence(*node);
   } else if (instance().accepts_connections()) {
     if (node->state == PostgresState::kStarting || !was_running) node->state = PostgresState::kRunning;
     node->query_failed = false;

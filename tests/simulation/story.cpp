@@ -105,6 +105,7 @@ void Story::strike(const std::string& event, SimNode& node) {
        [&] { server.lose_a_child(bugs_.server_begins_anew ? AfterCrash::kShowsUnconfirmed : AfterCrash::kEnds); }},
       {"kill-agent", [&] { node.kill_agent(); }},
       {"pause-replay", [&] { server.troubles().receiver_lingers = true; }},
+      {"slow-queries", [&] { server.troubles().status_is_slow = true; }},
       {"freeze", [&] { node.freeze(); }},
       {"thaw", [&] { node.thaw(); }},
       {"hang-agent", [&] { node.hang_agent(true); }},

@@ -268,4 +268,10 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.postmaster_start_time = status.started_at;
 }
 
+void apply_silence(model::PostgresNode& node) {
+  const bool was_started_as_primary = node.postmaster_start_time.empty() && !node.has_recovery_signal;
+  node.query_failed = true;
+  node.is_primary = node.is_running && (node.role == model::PostgresRole::kPrimary || was_started_as_primary);
+}
+
 }  // namespace matriarch::postgres

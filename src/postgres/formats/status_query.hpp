@@ -51,5 +51,7 @@ std::optional<Status> parse_status(std::span<const std::optional<std::string>> r
 
 // Positions, rows and what follows from them. Leaves state, role and everything read from files alone.
 void apply(const Status& status, model::PostgresNode& node);
+// The query has failed. A server that has never answered may have been started by hand: then only its files tell what it is.
+void apply_silence(model::PostgresNode& node);
 
 }  // namespace matriarch::postgres
