@@ -144,8 +144,9 @@ def test_the_new_timeline_is_above_those_of_an_archive_that_hangs_by_now(build):
     with Herd(build, dynamic=SYNCHRONOUS) as herd:
         trial = "1\t0/100\tbefore 2026-01-01\n"
         herd.start(90)
+        standbys = herd.replicas()
         (herd.archive.wal / "00000002.history").write_text(trial)
-        system.wait_until(lambda: herd.archive.questions().count("00000003.history") >= 2, 45, "both standbys have found it")
+        system.wait_until(lambda: all("00000003.history" in herd.archive.questions(of=node) for node in standbys), 45, "both standbys have found it")
         herd.archive.hang()
         new = switch_over(herd)
         assert new.status()["timeline"] == 3

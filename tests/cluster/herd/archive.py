@@ -7,7 +7,7 @@ while [ -e "$1/hangs" ]; do sleep 0.1; done
 [ ! -e "$1/fails" ] && [ ! -e "$1/wal/$3" ] && cp --sparse=always "$2" "$1/new.$$" && mv "$1/new.$$" "$1/wal/$3"
 """
 FETCH = """#!/bin/sh
-echo "$2" >> "$1/asked"
+echo "$2 $(pwd -P)" >> "$1/asked"
 while [ -e "$1/hangs" ]; do sleep 0.1; done
 read -r delay < "$1/delay"
 sleep "$delay"
@@ -48,6 +48,8 @@ class Archive:
     def files(self):
         return {path.name for path in self.wal.iterdir()}
 
-    def questions(self):
+    def questions(self, of=None):
+        """The files that were asked for: by anybody, or from the data directory of that node."""
         asked = self.directory / "asked"
-        return asked.read_text().split() if asked.exists() else []
+        lines = [line.split(" ", 1) for line in asked.read_text().splitlines()] if asked.exists() else []
+        return [name for name, directory in lines if of is None or directory == str(of.data.resolve())]
