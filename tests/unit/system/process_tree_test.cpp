@@ -151,6 +151,8 @@ TEST(Proc, TellsWhatAProcessIs) {
   const auto child = spawn({.argv = {"tail", "-f", "/dev/null", ""}, .working_directory = "/usr"});
   ASSERT_TRUE(child);
   EXPECT_GE(process_stat(child->pid)->start_ticks, self->start_ticks);
+  // The kernel lets the parent go on before it has put the arguments in place.
+  for (int tries = 0; tries < 10'000 && process_arguments(child->pid)->empty(); ++tries) ::usleep(1'000);
   EXPECT_THAT(*process_arguments(child->pid), ElementsAre("tail", "-f", "/dev/null", ""));
   EXPECT_EQ(*process_directory(child->pid), "/usr");
   EXPECT_THAT(*process_executable(child->pid), testing::EndsWith("/tail"));
