@@ -115,11 +115,13 @@ bool furthest_may_lead(Scene& scene, const std::vector<const SimNode*>& votes) {
   });
 }
 
-// A member has more WAL than the one that led last: that is an older copy, or its promotion was cut short, and nobody can tell which.
+// A member that may not lead has more WAL than the one that led last: that is an older copy, or its promotion was cut short, and nobody can
+// tell which. Any other member with more WAL has to take over by itself.
 bool looks_like_an_older_copy(Scene& scene, const SimNode& node) {
   const auto& own = scene.instance_of(node).disk();
   const auto has_more = [&](const auto& other) {
     const auto& disk = scene.instance_of(*other).disk();
+    if (!model::Tags{.custom = other->tags()}.nofailover()) return false;
     return disk.initialized && !disk.may_have_own_wal && disk.position.lsn > own.position.lsn && scene.wal.includes(disk.position, own.position);
   };
   return scene.raft.cluster()->sync.leader.text == node.name() && own.may_have_own_wal && std::any_of(scene.nodes.begin(), scene.nodes.end(), has_more);

@@ -236,7 +236,7 @@ int run_many(std::uint64_t first, std::uint64_t count, const Campaign& campaign,
   if (done > 0) std::printf("going on after %llu seeds\n", static_cast<unsigned long long>(done));
   while (done < count) {
     const std::uint64_t slice = std::min(kSlice, count - done);
-    // The highest first: the low ones are run every day, and hold no surprise.
+    // The highest first: shorter campaigns have seen the low ones.
     const Totals more = work_in_processes(first + count - done - slice, slice, campaign, bugs_named(bug), false);
     add_lines(totals, to_lines(more));
     if (count > kSlice) print_failures(more);
