@@ -134,7 +134,8 @@ Plan stand_back_for_witness(const Situation& s, const MemberName& witness, std::
 bool is_older_copy(const Situation& s) { return witness_of_older_copy(contest(s).me, contest(s).all); }
 Plan stand_back_as_older_copy(const Situation& s) {
   return stand_back_for_witness(s, witness_of_older_copy(contest(s).me, contest(s).all)->name, "not leading because the data here is an older copy",
-                                " has WAL that this node wrote and has no more. If it does not take over by itself, fail over to it; "
+                                " has more WAL than this node, which led last: the data here is an older copy, or its promotion was cut short. "
+                                "If that member does not take over by itself, remove its nofailover tag, if any, and fail over to it; "
                                 "a failover to this node gives that WAL up");
 }
 bool failover_may_be_forgotten(const Situation& s) { return witness_of_forgotten_failover(contest(s).me, contest(s).all); }

@@ -118,6 +118,7 @@ TEST(Completeness, APrimaryThatIsShownToBeAnOlderCopyNeverLeads) {
     further.timeline = scene.cluster.claimed_timeline = {timeline};
     further.tags.custom["nofailover"] = true;
     scene.answers("n3", further);
+    EXPECT_THAT(decided(scene).warnings, ::testing::Contains(::testing::HasSubstr("remove its nofailover tag")));
     scene.memory = decided(scene).memory;
     scene.answers("n3", {});
     EXPECT_THAT(decided(leaderless_for(scene, 10min)), FiredRule("leader-is-older-copy"));
