@@ -15,6 +15,7 @@ MODES = {"synchronous": True, "quorum": "quorum"}
 
 def one_round(cluster: Any, fault: str, waits_for_lease: bool) -> float:
     """The write gap in seconds."""
+    cluster.moves_store_leader = True
     primary = cluster.wait_ready()
     # The fault comes at any moment between two renewals, or two probes. A gap as long as a lease needs no fine clock.
     time.sleep(random.uniform(0, cluster.dynamic["loop_wait"] if waits_for_lease else 0.3))

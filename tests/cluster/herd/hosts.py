@@ -13,12 +13,14 @@
 Without `bare` a host that is cut off still reaches the archive, which can hide a lost commit.
 """
 import compileall
+import contextlib
 import json
 import os
 import re
 import time
 import urllib.error
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +28,7 @@ from .cluster import Herd
 from .consul import ConsulHerd
 from .etcd import EtcdHerd
 from .kubernetes import KubernetesHerd
-from .network import Network
+from .network import Network, enter
 from .patroni import SiteNode, fetch
 from .writer import prepare
 from .zookeeper import ZooKeeperHerd
@@ -136,13 +138,27 @@ class Hosts(Herd):
 
 class EmbeddedHosts(Hosts):
     awaits_store_leader = True
+    moves_store_leader = False  # by itself it may take half a minute after a member's return
+
+    def make_store_leader(self, node: SiteNode) -> None:
+        def ask() -> None:
+            if node.place:
+                enter(node.place.namespace)  # the client port is on its loopback
+            with contextlib.suppress(OSError):  # it is asked again until it leads
+                urllib.request.urlopen(f"http://127.0.0.1:{node.store_port}/matriarch/store/transfer", json.dumps({"member": node.name}).encode(), 5).close()
+
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit(ask).result()
 
     def store_is_settled(self, primary: SiteNode) -> bool:
         """Raft's leadership has followed the primary, so a fault takes both."""
         if not self.awaits_store_leader:
             return True
         log = primary.log.read_text(errors="replace")
-        return re.findall(r"(\w+) leads Raft in term", log)[-1] in (primary.name, *re.findall(r"store node \w+ \(id (\w+)\)", log))
+        leads = re.findall(r"(\w+) leads Raft in term", log)[-1] in (primary.name, *re.findall(r"store node \w+ \(id (\w+)\)", log))
+        if self.moves_store_leader and not leads:
+            self.make_store_leader(primary)
+        return leads
 
 
 class EtcdHosts(EtcdHerd, Hosts):
