@@ -1,4 +1,4 @@
-"""Figures of docs/reference/benchmarks.md: what a quiet cluster asks of its store, and how long the loss of the primary's host takes."""
+"""What a quiet cluster asks of its store, and how long the loss of the primary's host takes."""
 import time
 
 import pytest
