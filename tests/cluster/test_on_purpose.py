@@ -1,6 +1,8 @@
 """What the operator did on purpose stays."""
 import signal
+import time
 
+import psycopg2
 import pytest
 from herd import system
 from herd.by_hand import pg_ctl, psql, tool, wait_for_complaint
@@ -34,6 +36,37 @@ def test_the_old_primary_comes_back_in_a_pause(build):
         for _ in range(4):
             switch_over(herd, herd.candidate())
             herd.wait_healthy()
+
+
+def takes_a_write(node):
+    try:
+        psql(node, "CREATE TABLE IF NOT EXISTS astray ()", "INSERT INTO astray DEFAULT VALUES")
+    except psycopg2.Error:
+        return False
+    return True
+
+
+def test_a_former_primary_that_is_started_by_hand_and_shuts_out_its_agent_stops_after_the_pause(build):
+    with Herd(build, dynamic=PATIENT) as herd:
+        herd.start()
+        former = herd.leader()
+        former.kill_everything()
+        primary = herd.wait_leader(other_than=former)
+        command(herd, "pause", "--wait")
+        former.start()
+        system.wait_until(lambda: "PAUSE: postgres is not running" in former.log.read_text(), 30, former.tail)
+        rules = former.directory / "only-local.conf"  # the agent comes by TCP, and would write pg_hba.conf anew
+        rules.write_text("local all all trust\n")
+        pg_ctl(former, "start", "-o", f"-c hba_file={rules}")
+        wait_for_complaint(former, "the agent is not let in")
+        assert takes_a_write(former)
+
+        began = time.monotonic()
+        command(herd, "resume")
+        system.wait_until(lambda: not takes_a_write(former), 5, lambda: f"it takes no more writes{herd.diagnosis}")
+        print(f"it took writes for {time.monotonic() - began:.1f} s more")
+        assert herd.wait_healthy() is primary
+        assert [node.query("SELECT to_regclass('astray')") for node in herd.nodes] == [[(None,)]] * 3
 
 
 def test_the_cluster_is_taken_back_in_time_as_the_manual_says(build):
