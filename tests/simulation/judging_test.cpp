@@ -108,5 +108,26 @@ TEST(Monitors, AllowATimelineNumberThatARestoredStoreHasForgotten) {
                        .play = everybody_forgets_two_timelines});
 }
 
+TEST(Monitors, AllowAnotherTimelineOfTheSameNumberOnlyFromASuccessorThatWasStillAStandby) {
+  constexpr NodeId kOwner = 1;
+  constexpr NodeId kStandby = 2;
+  World world(1);
+  Wal wal(world);
+  const Position fork{.branch = wal.begin_cluster(0, 0), .lsn = 1};
+  const Position forgotten{.branch = wal.promote(fork, kOwner, 2), .lsn = 2};
+  const Position namesake{.branch = wal.promote(fork, 0, 2), .lsn = 3};
+  const Position promoted{.branch = wal.promote(namesake, 0, 3), .lsn = 4};
+  const auto is_reported = [&](NodeId node, Destination when_sent) {
+    bool reported = false;
+    wal.on_violation([&](const std::string&) { reported = true; });
+    wal.report_mixture(forgotten, promoted, when_sent, node);
+    return reported;
+  };
+  EXPECT_FALSE(is_reported(kStandby, {.position = namesake, .is_standby = true}));
+  EXPECT_TRUE(is_reported(kStandby, {.position = namesake, .is_standby = false}));
+  EXPECT_TRUE(is_reported(kStandby, {.position = promoted, .is_standby = true}));
+  EXPECT_TRUE(is_reported(kOwner, {.position = namesake, .is_standby = true}));
+}
+
 }  // namespace
 }  // namespace matriarch::simulation

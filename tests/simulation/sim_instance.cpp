@@ -278,7 +278,7 @@ void SimInstance::try_to_stream() {
   auto again = [this] { after(Milliseconds(100), Milliseconds(120), [this] { try_to_stream(); }); };
   if (from < 0 || from == node_) return again();
   SimInstance& upstream = *all_[static_cast<std::size_t>(from)];
-  if (std::exchange(sent_to_, from) != from) upstream_when_sent_ = upstream.disk_.position;
+  if (std::exchange(sent_to_, from) != from) upstream_when_sent_ = {upstream.disk_.position, upstream.in_recovery_};
   if (!may_connect() || !reaches(from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
   // The upstream must have everything this standby has.
   if (!wal_.includes(upstream.disk_.position, disk_.position)) {

@@ -213,7 +213,7 @@ class SimInstance {
   std::uint64_t released_up_to_ = 0;  // by any WAL sender
   NodeId streaming_from_ = -1;
   NodeId sent_to_ = -1;               // the upstream that this process was last given,
-  Position upstream_when_sent_;       // and what that had then
+  Destination upstream_when_sent_;    // and what that was then
   int target_ = -1;                   // the newest timeline that this process heard of; it never leaves it for another one
   std::uint64_t connection_ = 0;      // of the receiver
   std::map<NodeId, Sender> senders_;  // standbys that stream from here

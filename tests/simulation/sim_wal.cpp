@@ -56,11 +56,13 @@ int Wal::namesake(Position at, Position what) const {
   return -1;
 }
 
-void Wal::report_mixture(Position standby, Position upstream, Position when_sent, NodeId node) {
+void Wal::report_mixture(Position standby, Position upstream, Destination when_sent, NodeId node) {
   const int other = namesake(upstream, standby);
   if (other < 0) return;
   // A limit of S18: the upstream got the other site's timeline later, and the server connects again by itself.
-  if (branch(other).owner == outside_ && when_sent.branch >= 0 && !descends(when_sent.branch, other)) return;
+  if (branch(other).owner == outside_ && when_sent.position.branch >= 0 && !descends(when_sent.position.branch, other)) return;
+  // Another: a successor on the same number is followed before its promotion, unless the WAL here is the node's own.
+  if (when_sent.is_standby && when_sent.position.branch == other && branch(standby.branch).owner != node) return;
   const bool was_to_be_expected = take_any_number_.contains(node) || take_any_number_.contains(branch(standby.branch).owner) || take_any_number_.contains(branch(upstream.branch).owner);
   if (report_ && !was_to_be_expected) {
     report_(fmt::format("S18 n{} on branch {} streams from branch {}, which is another timeline {}", node + 1, standby.branch, upstream.branch,

@@ -29,6 +29,12 @@ struct Position {
   bool operator==(const Position&) const = default;
 };
 
+// What an upstream was when a standby was sent there.
+struct Destination {
+  Position position;
+  bool is_standby = false;
+};
+
 struct Commit {
   Position position;
   NodeId node = 0;
@@ -53,8 +59,7 @@ class Wal {
   // Whether the history that ends at `at` includes `what`.
   bool includes(Position at, Position what) const;
   // A standby asks for WAL of another history. PostgreSQL judges by the numbers of timelines, whoever began them: reports it if they let it pass.
-  // `when_sent` is what the upstream had when the standby was sent there.
-  void report_mixture(Position standby, Position upstream, Position when_sent, NodeId node);
+  void report_mixture(Position standby, Position upstream, Destination when_sent, NodeId node);
   // Who begins a timeline under whatever number PostgreSQL gives it.
   void leave_numbers_to_postgres(std::set<NodeId> nodes) { take_any_number_ = std::move(nodes); }
 
