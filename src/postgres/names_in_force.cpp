@@ -44,12 +44,15 @@ asio::awaitable<Checkpointer> find_checkpointer(Site& site, Deadline deadline) {
 // It reads its configuration before each of the two long sleeps it has: between two checkpoints, and between two writes
 // of one that is spread over time (checkpointer.c). Other sleeps prove nothing. Up to version 13 the second one has no
 // name, but is the only nameless one that lasts longer than 10 ms while signals are taken.
-asio::awaitable<bool> checkpointer_has_read(Site& site, int pid, Deadline deadline) {
+asio::awaitable<bool> checkpointer_has_read(Site& site, NamesToRead& unread, Deadline deadline) {
   constexpr model::Milliseconds kLongerThanOthers(20);
+  const int pid = unread.checkpointer;
   const bool has_run = has_run_since(pid);
   const std::uint64_t sleeps = system::times_asleep(pid);
   const Checkpointer now =
       co_await find_checkpointer(site, deadline);  // after the look at the process: of this sleep, or a later one
+  const bool is_replaced = now.pid != 0 && now.pid != pid;  // by a crash: the next look begins anew
+  if (is_replaced) unread.checkpointer = 0;
   if (!has_run || now.pid != pid) co_return false;
   if (now.waits_for == "CheckpointerMain" || now.waits_for == "CheckpointWriteDelay") co_return true;
   if (!now.waits_for.empty() || site.version() >= 140000) co_return false;
@@ -102,7 +105,7 @@ asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<Site> sit
     if (unread->checkpointer != 0) have_it_reload(unread->checkpointer);
   }
   if (unread->by_checkpointer && unread->checkpointer != 0) {
-    const bool has_read = co_await checkpointer_has_read(*site, unread->checkpointer, deadline);
+    const bool has_read = co_await checkpointer_has_read(*site, *unread, deadline);
     if (has_read) unread->by_checkpointer = false;
   }
   tell_whether_pending(*site);

@@ -183,6 +183,24 @@ TEST_F(Replication, SynchronousNamesArePendingWhileAProcessThatGoesByThemIsStopp
   }
 }
 
+// The postmaster stays, and starts another checkpointer.
+TEST_F(Replication, SynchronousNamesComeIntoForceThoughTheServerCrashedBeforeTheyWereRead) {
+  Member first(loop, directory.path(), "node-1");
+  first.change_settings([](model::Settings& s) { s.dynamic.synchronous_mode = model::SynchronousMode::kOn; });
+  first.become_first();
+  const int checkpointer = pid_of(first, "checkpointer");
+  ::kill(checkpointer, SIGSTOP);
+  std::optional<ports::PostgresResult<void>> set;
+  boost::asio::co_spawn(loop.io, first.instance().set_sync_names("\"node-2\""), [&](std::exception_ptr, ports::PostgresResult<void> outcome) { set = outcome; });
+  loop.until([&] { return first.node().sync_names_pending; });
+  ASSERT_TRUE(refreshed(first).sync_names_pending);
+  ::kill(checkpointer, SIGKILL);
+  loop.until([&] { return set.has_value(); });
+  EXPECT_TRUE(*set) << why(*set);
+  EXPECT_FALSE(refreshed(first).sync_names_pending);
+  EXPECT_NE(pid_of(first, "checkpointer"), checkpointer);
+}
+
 // A checkpoint that is spread over minutes holds nobody up: between two writes the checkpointer reads its configuration.
 TEST_F(Replication, SynchronousNamesComeIntoForceDuringASpreadCheckpoint) {
   Member first(loop, directory.path(), "node-1");
