@@ -108,6 +108,31 @@ TEST(Monitors, AllowATimelineNumberThatARestoredStoreHasForgotten) {
                        .play = everybody_forgets_two_timelines});
 }
 
+void with_takeover(Modes& modes) {
+  modes.dynamic["synchronous_mode"] = true;
+  modes.dynamic["ttl"] = 20;
+  modes.dynamic["matriarch"] = {{"failover", {{"takeover", true}}}};
+  modes.takes_over = true;
+}
+
+// The fence is gone with the record, and nobody has succeeded the primary.
+void record_is_deleted_during_a_false_alarm(Act& act) {
+  Scene& scene = act.scene;
+  const SimNode& primary = act.primary();
+  act.pass(Milliseconds(5'000));
+  scene.network.isolate(primary.id(), scene.modes.nodes);
+  act.until("a take-over begins", Milliseconds(5'000), [&] { return scene.raft.cluster()->sync.is_sealed(); });
+  scene.write_by_hand("sync", std::nullopt);
+  scene.network.heal();
+  act.until("promises count again", Milliseconds(120'000), [&] { return !scene.stage.promises_are_in_doubt; });
+  act.until_healed(Milliseconds(20'000));
+  act.pass(Milliseconds(5'000));
+}
+
+TEST(Monitors, DoNotTakeADeletedRecordForATakeOver) {
+  expect_no_violation({.set_up = with_takeover, .play = record_is_deleted_during_a_false_alarm});
+}
+
 TEST(Monitors, AllowAnotherTimelineOfTheSameNumberOnlyFromASuccessorThatWasStillAStandby) {
   constexpr NodeId kOwner = 1;
   constexpr NodeId kStandby = 2;

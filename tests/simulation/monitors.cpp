@@ -85,7 +85,8 @@ void Monitors::store_changed() {
   failsafe_in_store_ = text;
   const auto cluster = scene_.raft.cluster();
   if (cluster->sync.leader != sync_leader_) note_word_of_an_operator(*cluster);
-  if (was_sealed_ && cluster->sync.leader != sync_leader_ && cluster->sync.leader.text != leader) scene_.stage.deposed.insert(sync_leader_.text);
+  const bool names_a_successor = cluster->sync.active() && cluster->sync.leader != sync_leader_;
+  if (was_sealed_ && names_a_successor && cluster->sync.leader.text != leader) scene_.stage.deposed.insert(sync_leader_.text);
   check_fences(cluster->sync);
   sync_leader_ = cluster->sync.leader;
   was_sealed_ = cluster->sync.is_sealed();
