@@ -133,6 +133,15 @@ TEST(Monitors, DoNotTakeADeletedRecordForATakeOver) {
   expect_no_violation({.set_up = with_takeover, .play = record_is_deleted_during_a_false_alarm});
 }
 
+TEST(Model, LetsNoStandbyConnectWhileAServerRecoversFromACrash) {
+  const auto crash = [](Act& act) {
+    SimInstance& server = act.scene.instance_of(act.primary());
+    server.lose_a_child(AfterCrash::kBeginsAnew);
+    act.expect(server.wal_senders().empty(), "it has no WAL sender");
+  };
+  expect_no_violation({.play = crash});
+}
+
 TEST(Monitors, AllowAnotherTimelineOfTheSameNumberOnlyFromASuccessorThatWasStillAStandby) {
   constexpr NodeId kOwner = 1;
   constexpr NodeId kStandby = 2;

@@ -110,9 +110,9 @@ void SimInstance::lose_a_child(AfterCrash afterwards) {
   if (afterwards == AfterCrash::kEnds) return die(false);
   ++generation_;
   restores_ = false;
+  process_ = Process::kStarting;  // first, for the standbys try again at once
   drop_connections();
   leave_upstream(Milliseconds(1));
-  process_ = Process::kStarting;
   promoting_ = false;
   take_configuration();
   say("rejects connections");
