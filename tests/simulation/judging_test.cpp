@@ -142,6 +142,31 @@ TEST(Model, LetsNoStandbyConnectWhileAServerRecoversFromACrash) {
   expect_no_violation({.play = crash});
 }
 
+// Taken for a primary for one moment, it would count as complete from then on.
+void older_copy_is_silent_when_it_starts_as_a_standby(Act& act) {
+  Scene& scene = act.scene;
+  SimInstance& server = scene.instance_of(act.primary());
+  act.pass(Milliseconds(5'000));
+  server.troubles().status_is_slow = true;
+  const auto copy = server.disk();
+  act.pass(Milliseconds(500));
+  for (const auto& node : scene.nodes) node->power_cut();
+  server.put_back(copy);
+  for (const auto& node : scene.nodes) node->start_service();
+  act.until("it has started", Milliseconds(10'000), [&] { return server.accepts_connections(); });
+  act.pass(Milliseconds(1'000));
+  server.troubles().status_is_slow = false;
+  act.until_healed(Milliseconds(60'000));
+}
+
+TEST(Model, ShowsASilentServerWithTheSignalFileOfItsStart) {
+  const auto with_a_long_lease = [](Modes& modes) {
+    modes.dynamic["synchronous_mode"] = true;
+    modes.dynamic["ttl"] = 20;
+  };
+  expect_no_violation({.set_up = with_a_long_lease, .play = older_copy_is_silent_when_it_starts_as_a_standby});
+}
+
 TEST(Monitors, AllowAnotherTimelineOfTheSameNumberOnlyFromASuccessorThatWasStillAStandby) {
   constexpr NodeId kOwner = 1;
   constexpr NodeId kStandby = 2;

@@ -104,6 +104,7 @@ void SimPostgres::look() {
     if (node->role == PostgresRole::kPromoted) node->role = PostgresRole::kReplica;
     if (node->state == PostgresState::kStopped) node->state = PostgresState::kStarting;
   }
+  node->has_recovery_signal = disk.is_standby;  // before apply_silence, which goes by it
   node->server_version = server_version_;
   node->system_id.reset();
   if (disk.initialized && !troubles.control_is_unreadable) node->system_id = model::SystemId{disk.system_id};
@@ -161,7 +162,6 @@ void SimPostgres::look() {
     node->postmaster_start_time.clear();
     if (node->state == PostgresState::kStarting) node->state = PostgresState::kStartFailed;
   }
-  node->has_recovery_signal = disk.is_standby;
   node->may_have_own_wal = disk.may_have_own_wal;
   node->upstream = disk.is_standby ? disk.upstream : std::nullopt;
   if (!disk.initialized || (was_running && !node->is_running)) node->control.reset();
