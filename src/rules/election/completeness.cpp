@@ -15,9 +15,10 @@ using model::Memory;
 constexpr model::Milliseconds kAskLeaderAgainAfter{1'000};
 
 // A crash changes nothing, but a server that is left to the operator may come back with other data.
+// It must have answered: a silent one is taken for a primary by its files, which is a precaution and no proof.
 bool has_served(const Situation& s) {
   const auto& server = s.seen.postgres;
-  if (holds_lease(s) && server.is_running && server.is_primary) return true;
+  if (holds_lease(s) && server.is_running && server.is_primary && !server.query_failed) return true;
   const bool is_left_alone = !server.is_running && !s.seen.task && stays_down(s);
   const bool is_replaced =
       server.data_directory != model::DataDirectory::kPresent || runs_task(s, model::TaskKind::kReinitialize);

@@ -111,6 +111,16 @@ TEST(Completeness, ALonePrimaryWaitsForLostMembersAndNotForRemovedOnes) {
   EXPECT_THAT(decided(scene), FiredRule("take-lock"));
 }
 
+TEST(Completeness, APrimaryHasItFromItsFirstAnswerOn) {
+  auto scene = restarted(a_healthy_leader(), "n1", "n2");
+  scene.seen.postgres.query_failed = true;
+  EXPECT_FALSE(becomes_complete(scene));
+  scene.seen.postgres.query_failed = false;
+  EXPECT_TRUE(becomes_complete(scene));
+  scene.seen.postgres.query_failed = true;
+  EXPECT_TRUE(becomes_complete(scene));
+}
+
 TEST(Completeness, APrimaryThatIsShownToBeAnOlderCopyNeverLeads) {
   for (const std::uint32_t timeline : {1U, 2U}) {
     auto scene = restarted(a_leaderless_cluster(), "n1");
