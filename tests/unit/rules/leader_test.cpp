@@ -107,6 +107,16 @@ TEST(Leader, IsKilledAtOnceWhenAnotherLeads) {
   EXPECT_TRUE(has<FencePostgres>(decision));
 }
 
+TEST(Leader, IsKilledAtOnceWhenAnotherLeadsItsStandbyCluster) {
+  auto scene = a_healthy_leader();
+  scene.settings.dynamic.standby_cluster = StandbyClusterSettings{.host = "outside"};
+  scene.led_by("n2");
+  scene.seen.lease.outcome = LeaseOutcome::kLost;
+  const auto decision = decided(scene);
+  EXPECT_THAT(decision, FiredRule("stray-primary-in-standby-cluster"));
+  EXPECT_TRUE(has<FencePostgres>(decision));
+}
+
 // Between the stop and the start of a restart no server runs: what comes up then would be a primary without the lease.
 TEST(Leader, ALeaseThatEndsInTheMiddleOfARestartStopsTheRestart) {
   auto scene = a_healthy_leader();
