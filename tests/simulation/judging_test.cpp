@@ -142,7 +142,7 @@ TEST(Model, LetsNoStandbyConnectWhileAServerRecoversFromACrash) {
   expect_no_violation({.play = crash});
 }
 
-// Taken for a primary for one moment, it would count as complete from then on.
+// It must not count as complete, and so be promoted without an election.
 void older_copy_is_silent_when_it_starts_as_a_standby(Act& act) {
   Scene& scene = act.scene;
   SimInstance& server = scene.instance_of(act.primary());
@@ -159,7 +159,7 @@ void older_copy_is_silent_when_it_starts_as_a_standby(Act& act) {
   act.until_healed(Milliseconds(60'000));
 }
 
-TEST(Model, ShowsASilentServerWithTheSignalFileOfItsStart) {
+TEST(Healing, LosesNothingToAnOlderCopyThatIsSilentAtItsStart) {
   const auto with_a_long_lease = [](Modes& modes) {
     modes.dynamic["synchronous_mode"] = true;
     modes.dynamic["ttl"] = 20;
