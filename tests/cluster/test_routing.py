@@ -7,7 +7,6 @@ import os
 import threading
 import time
 
-import psycopg2
 import pytest
 import yaml
 from herd import system
@@ -170,19 +169,21 @@ def test_primary_says_yes_when_it_accepts_writes_and_not_before(herd):
 def test_members_that_join_and_leave_are_followed(herd):
     herd.wait_healthy(90)
     going = next(node for node in herd.replicas() if node is not herd.candidate())
-    with Haproxy(herd) as way, Client(way, first_id=time.monotonic_ns()) as client:
-        assert way.ask("SELECT pg_is_in_recovery()", way.port + 1), "the second port leads to a standby"
+    with Haproxy(herd) as way:
+        way.wait_true("SELECT pg_is_in_recovery()", way.port + 1, "the second port leads to a standby")
+        way.wait_true("SELECT NOT pg_is_in_recovery()", way.port, "the first port leads to the primary")
         way.follow(*way.words, "--forget-after", "1s", "--reload", f"kill -USR2 {way.main.pid}")
-        client.wait_for_acks(50)
-        workers = set(system.children(way.main.pid))
-        going.stop()
-        system.wait_until(lambda: going.host not in way.file.read_text(), 30, lambda: f"{going.name} left the file: {way.log.read_text()}")
-        system.wait_until(lambda: set(system.children(way.main.pid)) - workers, 10, "HAProxy has read it")
-        client.wait_for_acks(50)
-        going.start()
-        system.wait_until(lambda: going.host in way.file.read_text(), 60, lambda: f"{going.name} is back in the file: {way.log.read_text()}")
-        client.wait_for_acks(50)
-        assert client.errors == [], "a reload leaves sessions alone"
+        with Client(way, first_id=time.monotonic_ns()) as client:
+            client.wait_for_acks(50)
+            workers = set(system.children(way.main.pid))
+            going.stop()
+            system.wait_until(lambda: going.host not in way.file.read_text(), 30, lambda: f"{going.name} left the file: {way.log.read_text()}")
+            system.wait_until(lambda: set(system.children(way.main.pid)) - workers, 10, "HAProxy has read it")
+            client.wait_for_acks(50)
+            going.start()
+            system.wait_until(lambda: going.host in way.file.read_text(), 60, lambda: f"{going.name} is back in the file: {way.log.read_text()}")
+            client.wait_for_acks(50)
+            assert client.errors == [], "a reload leaves sessions alone"
     herd.wait_healthy(90)
 
 
@@ -201,13 +202,8 @@ def test_checks_of_an_api_with_certificates_and_login(build):
         way.source = ["-c", str(node.file)]
         system.wait_until(lambda: node.can_only_be_read() is False and node.postmaster_is_primary(), 60, f"the node serves:\n{node.tail()}")
         with way:
-            def serves(port):
-                try:
-                    return way.ask("SELECT NOT pg_is_in_recovery()", port)
-                except psycopg2.OperationalError:
-                    return False
-            system.wait_until(lambda: serves(way.port), 10, lambda: f"the checks succeed:\n{way.log.read_text()}")
-            system.wait_until(lambda: serves(way.port + 1), 10, "without a standby the primary is read from")  # each port has its own checks
+            way.wait_true("SELECT NOT pg_is_in_recovery()", way.port, "the checks succeed")
+            way.wait_true("SELECT NOT pg_is_in_recovery()", way.port + 1, "without a standby the primary is read from")
 
 
 # ---- alerts: what Prometheus says in the minutes after the primary's host was lost, with nobody fit to take over ----

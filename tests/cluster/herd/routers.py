@@ -119,6 +119,15 @@ class Haproxy(Router):
         finally:
             connection.close()
 
+    def wait_true(self, sql, port, what):
+        """Each port has its own checks. Until their first round every server counts as up, and sessions with a wrong one are ended."""
+        def is_true():
+            try:
+                return self.ask(sql, port)
+            except psycopg2.OperationalError:
+                return False
+        system.wait_until(is_true, 10, lambda: f"{what}:\n{self.log.read_text()}")
+
 
 class Pgbouncer(Router):
     program = "pgbouncer"
