@@ -3,6 +3,7 @@
 Clients write all the time. A planned move loses nothing; after a disaster the site that was given up is repaired when it comes back.
 """
 import re
+import shutil
 import signal
 import time
 
@@ -184,6 +185,17 @@ def test_it_survives_its_standby_leader(sites):
         sites.passive.wait_leader(30, other_than=leader)
         leader.start()
         watch.judge(nothing_may_be_lost=True)
+    wait_same_rows(sites)
+
+
+def test_it_is_copied_anew_when_no_member_has_data(sites):
+    """That is also where rewinds end that fail on every member."""
+    for node in sites.passive.nodes:
+        node.stop()
+        shutil.rmtree(node.data)
+    for node in sites.passive.nodes:
+        node.start()
+    sites.wait_healthy()
     wait_same_rows(sites)
 
 

@@ -122,6 +122,21 @@ Plan copy_without_leader(const Situation& s) {
           .says = "trying to bootstrap (without leader)"};
 }
 
+// Nobody would ever lead a standby cluster whose candidates are all empty, as after rewinds that failed. The first by name goes to the
+// other site; the others copy it in turn.
+bool is_first_of_empty_standby_cluster(const Situation& s) {
+  if (!in_standby_cluster(s) || !unlocked(s) || !cluster(s).system_id() || remote_member(s).host.empty()) return false;
+  return !my_tags(s).nofailover() && std::ranges::none_of(cluster(s).members, [&](const auto& other) {
+    const auto& [name, member] = other;
+    const bool is_candidate = name != me(s) && !member.tags.nofailover() && !s.seen.dynamic().maintenance.contains(name);
+    return is_candidate && (member.role != "uninitialized" || name < me(s));
+  });
+}
+Plan copy_remote_primary(const Situation& s) {
+  const std::string name = "bootstrap from the remote primary";
+  return {.actions = {model::StartTask{{.kind = TaskKind::kClone, .name = name, .upstream = remote_member(s)}}}, .says = "trying to " + name};
+}
+
 Plan wait_for_leader(const Situation& s) {
   std::string says = in_standby_cluster(s) ? "waiting for standby_leader to bootstrap" : "waiting for leader to bootstrap";
   if (unlocked(s) && !s.seen.settings->bootstrap) says += "; this node does not make the cluster: its configuration has no section bootstrap";
@@ -241,6 +256,7 @@ Table no_data_table() {
               {"copy-failed-lately", copy_failed_lately, wait_before_copy, "The last copy failed: wait a little longer each time."},
               {"copy", has_clone_source, copy, "There is a leader: copy it, or a member that offers itself."},
               {"copy-without-leader", can_copy_without_leader, copy_without_leader, "A method exists that needs no leader, such as a backup: use it."},
+              {"copy-remote-primary", is_first_of_empty_standby_cluster, copy_remote_primary, "No member that may lead this standby cluster has data: the first by name copies the remote primary."},
               {"wait-for-leader", always, wait_for_leader, "Wait for somebody to copy from."},
           },
   };

@@ -136,5 +136,36 @@ TEST(Bootstrap, AVoterWithoutDataCopiesTheLeaderAlone) {
   EXPECT_EQ(task_in(decided(scene))->source, MemberName("n3"));
 }
 
+Scene a_standby_cluster_without_data() {
+  auto scene = an_empty_node();
+  scene.settings.dynamic.standby_cluster = StandbyClusterSettings{.host = "elsewhere", .port = "5432"};
+  scene.cluster.initialize = kSystemId;
+  scene.add_member("n2", "uninitialized", {});
+  return scene;
+}
+
+TEST(Bootstrap, AStandbyClusterWithoutDataIsCopiedFromTheOtherSiteOnce) {
+  auto scene = a_standby_cluster_without_data();
+  const auto decision = decided(scene);
+  ASSERT_THAT(decision, FiredRule("copy-remote-primary"));
+  EXPECT_EQ(task_in(decision).value().upstream.value().host, "elsewhere");
+
+  scene.add_member("n0", "uninitialized", {});
+  EXPECT_THAT(decided(scene), FiredRule("wait-for-leader"));
+  scene.member("n0").tags.custom["nofailover"] = true;
+  EXPECT_THAT(decided(scene), FiredRule("copy-remote-primary"));
+}
+
+TEST(Bootstrap, TheOtherSiteIsNotCopiedWhileAMemberHasDataOrCreatesTheCluster) {
+  auto scene = a_standby_cluster_without_data();
+  scene.member("n2").role = "replica";
+  EXPECT_THAT(decided(scene), FiredRule("wait-for-leader"));
+
+  scene = a_standby_cluster_without_data();
+  scene.cluster.initialize = "";
+  scene.cluster.initialize_session = kMySession + 1;
+  EXPECT_THAT(decided(scene), FiredRule("wait-for-leader"));
+}
+
 }  // namespace
 }  // namespace matriarch::rules::testing
