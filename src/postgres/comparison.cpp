@@ -11,6 +11,7 @@
 #include "postgres/rewind.hpp"
 #include "postgres/same_timeline.hpp"
 #include "postgres/source_server.hpp"
+#include "postgres/wal_archive.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -156,6 +157,11 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<Site> 
     using Verdict = model::DivergenceReport::Verdict;
     report.verdict = namesake == Namesake::kNeedsCopy ? Verdict::kNeedsCopy : Verdict::kNeedsRewind;
     report.says = fmt::format("the leader has a timeline {} too, but it is another one", local->timeline);
+    if (leader.remote && !restore_command_of(*site).empty())
+      site->warn(
+          fmt::format("move the timelines that this site has begun since it was lost, such as {}, out of its archive: "
+                      "the members would take them for the other site's; see /usr/share/doc/matriarch/sites.md",
+                      local->timeline));
   }
   const bool can_follow = report.verdict == model::DivergenceReport::Verdict::kCompatible;
   // Only where it matters: a server that knows of no other timeline finds the leader's by itself.

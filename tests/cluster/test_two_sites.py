@@ -2,6 +2,7 @@
 
 Clients write all the time. A planned move loses nothing; after a disaster the site that was given up is repaired when it comes back.
 """
+import json
 import re
 import shutil
 import signal
@@ -45,6 +46,12 @@ class Site(Herd):
     def command(self, name, *options):
         done = self.ctl(name, self.scope, *options, "--force", "--timeout", "60s", timeout=90)
         assert done.returncode == 0, done.stdout + done.stderr + self.diagnosis
+
+    def clear_archive_after(self, timeline):
+        """As docs/sites.md asks of a site that has come back."""
+        for name in self.archive.files():
+            if int(name[:8], 16) > timeline:
+                (self.archive.wal / name).rename(self.archive.directory / name)
 
     def kill_at_once(self):
         for node in self.nodes:
@@ -209,12 +216,13 @@ def test_planned_move_there_and_back(sites):
         wait_same_rows(sites)
 
 
-def bring_back(sites, given_up):
+def bring_back(sites, given_up, common_timeline):
     """It takes itself for the active one, and some clients do too. What they write exists nowhere else and has to go."""
     with Writer(sites.active.nodes, first_id=time.monotonic_ns()) as writer:
         with Writer(given_up.nodes, first_id=time.monotonic_ns()) as astray:
             astray.wait_for_acks(100)
         given_up.follow(sites.active)
+        given_up.clear_archive_after(common_timeline)
         sites.wait_healthy()
         writer.wait_for_acks(100)
     assert lost_writes([writer], sites.leader()) == []
@@ -224,10 +232,10 @@ def bring_back(sites, given_up):
 
 def test_a_site_that_was_given_up_is_rewound(sites):
     """It never stopped: only the operator could not reach it any more."""
-    given_up = sites.active
+    given_up, timeline = sites.active, sites.leader().status()["timeline"]
     sites.passive.promote()
     sites.swap()
-    bring_back(sites, given_up)
+    bring_back(sites, given_up, timeline)
     assert [node for node in given_up.nodes if "running pg_rewind from remote member" in node.log.read_text()]
 
 
@@ -235,7 +243,7 @@ def test_a_site_that_was_given_up_is_rewound(sites):
 @pytest.mark.parametrize("leads_again", ["the old primary", "another node"])
 def test_a_site_that_was_lost_comes_back(sites, leads_again):
     """It recovers by itself, and begins a timeline of the same number as the other site did."""
-    lost, old_primary = sites.active, sites.leader()
+    lost, old_primary, timeline = sites.active, sites.leader(), sites.leader().status()["timeline"]
     with Watch(sites) as watch:
         lost.kill_at_once()
         sites.passive.promote()
@@ -251,7 +259,19 @@ def test_a_site_that_was_lost_comes_back(sites, leads_again):
     if old_primary.process is None:
         old_primary.start()
     lost.wait_healthy(60)
-    bring_back(sites, lost)
+    for _ in range(5):  # its archive gets files under the names that the other site uses next
+        [(_, last)] = lost.leader().query("SELECT pg_logical_emit_message(true, 'filling', repeat('x', 100000)), pg_walfile_name(pg_switch_wal())")
+    system.wait_until(lambda: last in lost.archive.files(), 30, f"{last} is archived")
+    assert json.loads(lost.ctl("history", "-f", "json").stdout)[-1]["TL"] == timeline, "the manual's way to that number"
+    bring_back(sites, lost, timeline)
+    assert any(f"such as {timeline + 1}, out of its archive" in node.log.read_text() for node in lost.nodes)
+
+    servers = [node.postmaster() for node in lost.nodes]
+    with Watch(sites) as watch:
+        sites.move()
+        watch.judge(nothing_may_be_lost=True)
+    wait_same_rows(sites)
+    assert [node.postmaster() for node in lost.nodes] == servers, f"the move back has cost a member its data{lost.diagnosis}"
 
 
 def has_been_sent_wal_since(node, log_size):
