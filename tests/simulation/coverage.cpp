@@ -31,7 +31,6 @@ constexpr Silence kExpected[] = {
     {"stop-overdue", "no stop hangs for five minutes"},
     {"repair-overdue", "no rewind takes five minutes"},
     {"copy-without-leader", "no simulated site has a backup"},
-    {"copy-remote-primary", "every member of a standby cluster must lose its data at once; test_two_sites.py gets there"},
     {"run-fence-command", "no simulated site has a fence_command"},
     {"manual-work", "no simulated operator restores a backup or runs pg_upgrade"},
     {"wishes-during-manual-work", "no simulated operator restores a backup or runs pg_upgrade"},
