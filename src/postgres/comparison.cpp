@@ -159,8 +159,8 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<Site> 
     report.says = fmt::format("the leader has a timeline {} too, but it is another one", local->timeline);
     if (leader.remote && !restore_command_of(*site).empty())
       site->warn(
-          fmt::format("move the timelines that this site has begun since it was lost, such as {}, out of its archive: "
-                      "the members would take them for the other site's; see /usr/share/doc/matriarch/sites.md",
+          fmt::format("if this site was lost and does not share its archive, move the timelines that it has begun "
+                      "since, such as {}, out of its archive; see /usr/share/doc/matriarch/sites.md",
                       local->timeline));
   }
   const bool can_follow = report.verdict == model::DivergenceReport::Verdict::kCompatible;

@@ -267,11 +267,13 @@ def test_a_site_that_was_lost_comes_back(sites, leads_again):
     assert any(f"such as {timeline + 1}, out of its archive" in node.log.read_text() for node in lost.nodes)
 
     servers = [node.postmaster() for node in lost.nodes]
+    log_sizes = {node: node.log.stat().st_size for node in sites.nodes}
     with Watch(sites) as watch:
         sites.move()
         watch.judge(nothing_may_be_lost=True)
     wait_same_rows(sites)
     assert [node.postmaster() for node in lost.nodes] == servers, f"the move back has cost a member its data{lost.diagnosis}"
+    assert [node.name for node, size in log_sizes.items() if b"this node diverged" in node.log.read_bytes()[size:]] == [], sites.diagnosis
 
 
 def has_been_sent_wal_since(node, log_size):
