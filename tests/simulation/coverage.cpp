@@ -52,6 +52,7 @@ constexpr Silence kExpected[] = {
     {"primary-of-old-timeline", kInAStory},
     {"primary-outside-failsafe", kInAStory},
     {"replaced-primary-in-pause", kInAStory},
+    {"stray-primary-in-standby-cluster", kInAStory},
     {"successor-serves", kInAStory},
     {"votes-for-another-version", kInAStory},
 };
