@@ -142,6 +142,8 @@ asio::awaitable<void> await_own_history(Site& site, Archiver& archiver) {
 // A file that is refused holds up no WAL behind it, but many in a row mean that the archive is away.
 asio::awaitable<void> send_backlog(std::shared_ptr<Site> site, std::shared_ptr<ArchiveDebt> debt, Archiver archiver) {
   constexpr std::size_t kMostLeft = 8;
+  const std::vector<std::string> withheld = std::exchange(debt->backlog.withheld, {});
+  for (const std::string& name : withheld) co_await mark_file(*site, name, ArchiveStatus::kDone);
   if (debt->as_primary_of.known() && !archiver.is_failing) co_await await_own_history(*site, archiver);
   auto& files = debt->backlog.files;
   const std::size_t before = files.size();
@@ -210,7 +212,7 @@ void update_debt(Site& site, const model::PostgresNode& node, const model::Clust
 
 void send_if_due(const std::shared_ptr<Site>& site, const Archiver& archiver) {
   ArchiveDebt& debt = *site->archive_debt;
-  const bool owes = !debt.backlog.files.empty() || !debt.backlog.lost.empty();
+  const bool owes = !debt.backlog.files.empty() || !debt.backlog.lost.empty() || !debt.backlog.withheld.empty();
   if (!owes || left_until(debt.next_pass).count() > 0 || std::exchange(debt.is_being_sent, true)) return;
   asio::co_spawn(site->executor, send_backlog(site, site->archive_debt, archiver), asio::detached);
 }

@@ -123,6 +123,31 @@ def test_what_a_former_primary_left_does_not_block_its_archiver(build):
         wait_archived(herd, fill_a_file(first))
 
 
+def test_files_without_a_mark_do_not_block_the_archiver(build):
+    """A standby has such files from its copy, and where its stream broke off. The archive may have any of them."""
+    with Herd(build, dynamic=keeping_little()) as herd:
+        herd.start(90)
+        wait_for_slots(herd)
+        first = herd.leader()
+        wait_archived(herd, fill_a_file(first))
+        second = switch_over(herd)
+        begun = system.wait_until(lambda: sorted(first.data.glob("pg_wal/00000002" + "?" * 16)), 60, "it is on the new timeline")[0]
+        herd.wait_healthy(60)
+        ended = begun.with_name(f"00000001{begun.name[8:]}")
+        (herd.archive.wal / ended.name).write_bytes(ended.read_bytes())  # as demote-cluster does
+        for mark in first.data.glob("pg_wal/archive_status/00000001*"):
+            mark.unlink()
+        assert herd.ctl("switchover", "--candidate", first.name, "--force").returncode == 0
+        assert next_primary(herd, second) is first
+
+        def has_recycled_them():
+            fill_a_file(first)
+            execute(first, "CHECKPOINT")
+            return not list(first.data.glob("pg_wal/00000001" + "?" * 16))
+        system.wait_until(has_recycled_them, 30, lambda: f"the first timeline's files are gone{first.tail()}")
+        wait_archived(herd, fill_a_file(first))
+
+
 def test_status_tells_of_the_bound_and_of_the_gap(build):
     with Herd(build, dynamic=keeping_little(max_slot_wal_keep_size="32MB")) as herd:
         herd.start(90)

@@ -20,9 +20,11 @@ model::Result<WalFiles, std::string> list_wal_files(const std::string& data_dire
   for (Entries entry(path, of_files), end; !of_files && entry != end; entry.increment(of_files)) {
     wal.names.insert(entry->path().filename());
   }
+  wal.unmarked = wal.names;
   for (Entries entry(path + "/archive_status", of_marks), end; !of_marks && entry != end; entry.increment(of_marks)) {
     const std::string name = entry->path().stem();
     if (entry->path().extension() == ".ready" && wal.names.contains(name)) wal.ready.insert(name);
+    wal.unmarked.erase(name);
   }
   if (of_files || of_marks)
     return tl::unexpected(fmt::format("could not list {}: {}", path, (of_files ? of_files : of_marks).message()));

@@ -53,6 +53,19 @@ void add_segments(const WalFiles& wal, model::Lsn archived, Backlog& backlog) {
   backlog.files.insert(backlog.files.end(), newest_first.rbegin(), newest_first.rend());
 }
 
+void add_strays(const WalFiles& wal, model::Lsn archived, Backlog& backlog) {
+  for (const std::string& name : wal.names) {
+    const bool is_unmarked = wal.unmarked.contains(name);
+    if (!is_wal_file(name) || !(is_unmarked || wal.ready.contains(name))) continue;
+    const model::Lsn start = start_of_wal_file(name, wal.segment_size);
+    if (name == wal_file_name(wal.history.timeline, start, wal.segment_size)) continue;
+    if (name != complete_file_at(wal, start) || (is_unmarked && start < archived))
+      backlog.withheld.push_back(name);
+    else if (is_unmarked && std::ranges::find(backlog.files, name, &OwedFile::name) == backlog.files.end())
+      backlog.files.push_back({name, start, true});
+  }
+}
+
 }  // namespace
 
 Backlog inherited_backlog(const WalFiles& wal, model::Lsn archived) {
@@ -60,6 +73,7 @@ Backlog inherited_backlog(const WalFiles& wal, model::Lsn archived) {
   Backlog backlog = leftover_backlog(wal, segment_start(wal, std::min(archived, wal.history.lines.back().lsn)));
   add_history_files(wal, segment_start(wal, archived), backlog);
   if (archived.known()) add_segments(wal, archived, backlog);
+  add_strays(wal, segment_start(wal, archived), backlog);
   return backlog;
 }
 

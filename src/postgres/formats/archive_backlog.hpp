@@ -17,25 +17,31 @@ namespace matriarch::postgres {
 struct WalFiles {
   std::uint64_t segment_size = 0;
   std::set<std::string> names;
-  std::set<std::string> ready;  // of these, marked for the archiver
-  model::HistoryFile history;   // of the server's timeline
+  std::set<std::string> ready;     // of these, marked for the archiver
+  std::set<std::string> unmarked;  // neither for it nor as done
+  model::HistoryFile history;      // of the server's timeline
 };
 
 struct OwedFile {
   std::string name;
   model::Lsn position;       // without it the archive is complete up to here at most
-  bool is_leftover = false;  // marked for the archiver, although a leader has said that the archive is past it
+  bool is_leftover = false;  // the archiver would get it, although the archive may be past it
   int refusals = 0;          // by archive_command
   bool operator==(const OwedFile&) const = default;
 };
 
 struct Backlog {
-  std::vector<OwedFile> files;  // in the order in which they are to be sent
-  std::string lost;             // the newest WAL file that is owed too, and is not here; empty: none
+  std::vector<OwedFile> files;        // in the order in which they are to be sent
+  std::string lost;                   // the newest WAL file that is owed too, and is not here; empty: none
+  std::vector<std::string> withheld;  // what the archiver must not send
 };
 
 // Of a primary, its leftovers included, if the archive is known to be complete up to `archived`. 0: nothing is known;
 // then only the history files of skipped timelines are owed.
+//
+// A standby has files without a mark: the last of its copy, those fetched for slots, and one whose stream broke off. A
+// checkpoint would hand them to the archiver, which stands still if archive_command refuses a file that is there. So
+// each is withheld or a leftover. The file in which a timeline ended, and any beyond it, is never sent.
 Backlog inherited_backlog(const WalFiles& wal, model::Lsn archived);
 
 // Of a standby: what is marked for the archiver, from its time as a primary or by pg_rewind, although the leader is

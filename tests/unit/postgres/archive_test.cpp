@@ -42,6 +42,26 @@ TEST(ArchiveBacklog, HoldsOnlyCompleteFilesOfThisHistory) {
   EXPECT_EQ(archived_up_to(after_two_promotions(), backlog, {9 * kSegment}).value, 4 * kSegment);
 }
 
+TEST(ArchiveBacklog, WithholdsTheEndOfATimelineAndWhatLiesBeyond) {
+  WalFiles wal = after_two_promotions();
+  wal.names.insert({segment_file(1, 6), segment_file(1, 5) + ".partial", segment_file(5, 8)});
+  wal.unmarked = {segment_file(1, 5), segment_file(5, 7), segment_file(5, 8)};
+  wal.ready = {segment_file(1, 6), segment_file(1, 5) + ".partial"};
+  EXPECT_THAT(inherited_backlog(wal, {}).withheld, testing::ElementsAre(segment_file(1, 5), segment_file(1, 6)));
+}
+
+TEST(ArchiveBacklog, AFileWithoutAMarkIsOwedOnceUnlessTheArchiveIsPastIt) {
+  WalFiles wal = after_two_promotions();
+  wal.unmarked = {segment_file(1, 4), segment_file(2, 6)};
+  const Backlog known = inherited_backlog(wal, {6 * kSegment});
+  EXPECT_THAT(known.withheld, testing::ElementsAre(segment_file(1, 4)));
+  EXPECT_THAT(owed_names(known), testing::ElementsAre("00000004.history", "00000003.history", segment_file(2, 6)));
+  const Backlog unknown = inherited_backlog(wal, {});
+  EXPECT_THAT(unknown.withheld, testing::IsEmpty());
+  EXPECT_THAT(owed_names(unknown),
+              testing::ElementsAre("00000004.history", "00000003.history", segment_file(1, 4), segment_file(2, 6)));
+}
+
 TEST(ArchiveBacklog, NamesTheNewestFileThatIsGone) {
   EXPECT_EQ(inherited_backlog(after_two_promotions(), {kSegment}).lost, segment_file(1, 3));
 }
