@@ -93,6 +93,7 @@ void Agent::look() {
   apply_dynamic_configuration();
   keep_page_truthful();
   if (!world_.store.view()) return;  // start_up waits for the first one
+  world_.postgres.apply_view(world_.store.view());
   if (world_.store.view()->is_closed()) return stand_still();
   if (namesake_.may_be_there(*settings_) && !std::exchange(looks_for_namesake_, true)) asio::co_spawn(executor_, look_for_namesake(), EndsTheAgent{});
   desk_.drop_late_wishes();

@@ -74,6 +74,7 @@ class Postgres {
   // connections, left recovery; a WAL sender came or went; the WAL receiver changed state. One subscriber.
   virtual void on_change(std::function<void(std::string event)> callback) = 0;
   virtual void apply_settings(std::shared_ptr<const model::Settings> settings) = 0;
+  virtual void apply_view(std::shared_ptr<const model::Cluster> view) = 0;  // of the store, before each decision
 
   // Looks at the data directory and a running postmaster once, at start; adopts what runs.
   virtual boost::asio::awaitable<PostgresResult<void>> attach() = 0;

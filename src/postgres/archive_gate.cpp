@@ -1,19 +1,21 @@
 #include "postgres/archive_gate.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "postgres/files/skip_file.hpp"
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/files/timeline_ends.hpp"
+#include "postgres/formats/divergence.hpp"
 #include "postgres/formats/history_file.hpp"
+#include "postgres/formats/own_timelines.hpp"
+#include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "postgres/process/server_process.hpp"
 #include "postgres/wal_archive.hpp"
-#include "system/file.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -26,20 +28,12 @@ bool has_passed(Deadline deadline) {
 
 // ---- the gate ------------------------------------------------------------------------------------------------------
 
-std::string skip_file(const Site& site) {
-  return fmt::format("{}/{}", site.data_directory(), kSkipArchiveFile);
-}
-
 asio::awaitable<void> set_skip_file(Site& site, bool is_wanted) {
-  auto set = [path = skip_file(site), is_wanted] {
-    const bool is_done = is_wanted
-                             ? static_cast<bool>(system::Fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)))
-                             : ::unlink(path.c_str()) == 0;
-    return std::error_code(is_done || errno == ENOENT ? 0 : errno, std::generic_category());
+  auto set = [path = site.data_directory(), is_wanted] {
+    return is_wanted ? make_skip_file(path) : remove_skip_file(path);
   };
-  const auto error = co_await on_file_thread(site.files, std::move(set));
-  if (error)
-    site.warn(fmt::format("could not {} {}: {}", is_wanted ? "create" : "remove", kSkipArchiveFile, error.message()));
+  const auto done = co_await on_file_thread(site.files, std::move(set));
+  if (!done) site.warn(done.error());
 }
 
 bool is_to_skip(const Site& site) {
@@ -110,6 +104,47 @@ asio::awaitable<void> await_search(Site& site, Deadline at_least_until) {
   }
 }
 
+// ---- the site's own timelines --------------------------------------------------------------------------------------
+
+constexpr std::string_view kWhyShutOut =
+    "the archive of this site is not read for now: its files may have the same names as the other site's. If both "
+    "share it, set standby_cluster.restore_command; see /usr/share/doc/matriarch/sites.md\n";
+
+model::Timeline timeline_of_data(const Site& site) {
+  const auto& node = site.board.now();
+  const model::Timeline running =
+      site.is_running() ? std::max(node.timeline, node.replica_timeline) : model::Timeline{};
+  return running.known() || !node.control ? running : position_from(*node.control).timeline;
+}
+
+// One job of the file thread asks and writes, so that a later review is never overtaken.
+template <typename IsShutOut>
+asio::awaitable<Outcome> settle_lasting_skip(Site& site, IsShutOut is_shut_out) {
+  struct Change {
+    bool before = false, after = false;
+  };
+  auto settle = [path = site.data_directory(), is_shut_out]() -> model::Result<Change, std::string> {
+    const bool before = has_lasting_skip_file(path), after = is_shut_out(path, before);
+    const auto written = before == after ? FileResult() : write_skip_file(path, after ? kWhyShutOut : "");
+    if (!written) return tl::unexpected(written.error());
+    return Change{.before = before, .after = after};
+  };
+  const auto change = co_await on_file_thread(site.files, std::move(settle));
+  if (!change) co_return failure(change.error());
+  site.archive_gate.is_shut_out = change->after;
+  if (change->before == change->after) co_return Outcome();
+  if (!restore_command_of(site).empty())
+    site.info(change->after ? std::string(trim(kWhyShutOut)) : std::string("the archive of this site is read again"));
+  co_await set_skip_file(site, site.archive_gate.is_skipping && is_to_skip(site));
+  co_return Outcome();
+}
+
+asio::awaitable<void> review_and_warn(std::shared_ptr<Site> site) {
+  const auto reviewed = co_await review_archive(site);
+  if (!reviewed) site->warn(reviewed.error().what);
+  site->archive_gate.is_in_review = false;
+}
+
 // ---- WAL -----------------------------------------------------------------------------------------------------------
 
 std::string silence_of(Milliseconds patience) {
@@ -160,7 +195,34 @@ asio::awaitable<void> allow_archive(std::shared_ptr<Site> site) {
 }
 
 void leave_archive_allowed(Site& site) {
-  if (site.archive_gate.is_skipping) site.files.post([path = skip_file(site)] { ::unlink(path.c_str()); });
+  // Should it fail, the next agent removes the file.
+  if (site.archive_gate.is_skipping) site.files.post([path = site.data_directory()] { (void)remove_skip_file(path); });
+}
+
+asio::awaitable<Outcome> review_archive(std::shared_ptr<Site> site) {
+  const auto& control = site->board.now().control;
+  const ArchiveReader known{.timeline = timeline_of_data(*site),
+                            .checkpoint_timeline = control ? control->checkpoint_timeline : model::Timeline{},
+                            .newest_in_archive = site->archive_gate.newest_timeline};
+  auto is_shut_out = [cluster = site->cluster, settings = site->settings, known](const std::string& path, bool so_far) {
+    if (!cluster || (!settings->dynamic.standby_cluster && !so_far)) return so_far;
+    ArchiveReader reader = known;
+    reader.history = read_history_file(path, newest_history_file(path));
+    reader.is_shut_out = so_far;
+    return is_shut_out_of_archive(reader, *cluster, *settings);
+  };
+  co_return co_await settle_lasting_skip(*site, std::move(is_shut_out));
+}
+
+void review_archive_soon(const std::shared_ptr<Site>& site) {
+  ArchiveGate& gate = site->archive_gate;
+  if ((gate.is_shut_out || site->settings->dynamic.standby_cluster) && !std::exchange(gate.is_in_review, true))
+    asio::co_spawn(site->executor, review_and_warn(site), asio::detached);
+}
+
+asio::awaitable<Outcome> reopen_archive(std::shared_ptr<Site> site) {
+  auto never = [](const std::string&, bool) { return false; };
+  co_return co_await settle_lasting_skip(*site, never);
 }
 
 void interrupt_cleanup(Site& site) {
@@ -183,7 +245,10 @@ asio::awaitable<void> consult_archive(std::shared_ptr<Site> site, model::Archive
   if (restore_command_of(*site).empty()) co_return;
   look_for_timelines(site, Milliseconds(500));
   bool is_to_be_read = false;
-  if (reading.patience.count() > 0) is_to_be_read = co_await archive_is_ahead(*site, reading.patience);
+  if (reading.patience.count() > 0 && site->archive_gate.is_shut_out)
+    give_up_archive(*site, site->board.now().lsn, "its files may be of another timeline with the same number");
+  else if (reading.patience.count() > 0)
+    is_to_be_read = co_await archive_is_ahead(*site, reading.patience);
   if (!is_to_be_read) {
     skip_archive(site);
     co_return co_await await_search(*site, Deadline());

@@ -1,4 +1,5 @@
-// Keeps a standby from waiting for its archive when it turns to an upstream, and when it is promoted.
+// Keeps a standby from waiting for its archive when it turns to an upstream, and when it is promoted; and from reading
+// an archive whose files it would mistake.
 #pragma once
 
 #include "postgres/site.hpp"
@@ -12,6 +13,14 @@ void skip_archive(const std::shared_ptr<Site>& site);
 asio::awaitable<void> allow_archive(std::shared_ptr<Site> site);
 // The same for an agent that ends, and may leave the server running.
 void leave_archive_allowed(Site& site);
+
+// Shuts this node out of its archive or lets it in again, as formats/own_timelines.hpp says. That outlasts the agent.
+// An error: the server must not be started.
+asio::awaitable<Outcome> review_archive(std::shared_ptr<Site> site);
+// The same in the background, where it can change something.
+void review_archive_soon(const std::shared_ptr<Site>& site);
+// For a rewind, which needs the WAL that this site wrote itself.
+asio::awaitable<Outcome> reopen_archive(std::shared_ptr<Site> site);
 
 // An archive_cleanup_command holds up the checkpointer, which promotions and stops need. The next one does its work.
 void interrupt_cleanup(Site& site);

@@ -85,6 +85,7 @@ asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
     co_return Outcome();
   }
   co_await allow_archive(site);
+  if (const auto reviewed = co_await review_archive(site); !reviewed) site->warn(reviewed.error().what);
   const auto control = co_await read_control_data(*site);
   if (!control) site->warn(control.error().what);
   const bool adopted = co_await adopt_running(site);

@@ -12,6 +12,7 @@
 #include "postgres/slot_copies.hpp"
 #include "postgres/source_server.hpp"
 #include "postgres/files/side_directory.hpp"
+#include "postgres/formats/own_timelines.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/tool_options.hpp"
 #include "postgres/transfer.hpp"
@@ -240,6 +241,9 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
 std::vector<model::ReplicaMethod> methods_for(const Site& site, const ports::Source& source) {
   if (source.basebackup_only) return {model::ReplicaMethod{.name = "basebackup"}};
   auto methods = source.remote ? model::methods_for_remote(*site.settings) : site.postgresql().create_replica_methods;
+  // The site's own backups do not lead to what the other site writes.
+  const auto is_our_backup = [](const model::ReplicaMethod& method) { return method.command.ends_with("matriarch standby-from-backup"); };
+  if (follows_without_archive(site.settings->dynamic)) std::erase_if(methods, is_our_backup);
   if (methods.empty()) methods.push_back({.name = "basebackup"});
   if (source.conn_url.empty()) std::erase_if(methods, [](const model::ReplicaMethod& method) { return !method.no_leader || method.name == "basebackup"; });
   return methods;

@@ -11,7 +11,6 @@
 #include "postgres/rewind.hpp"
 #include "postgres/same_timeline.hpp"
 #include "postgres/source_server.hpp"
-#include "postgres/wal_archive.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -157,11 +156,6 @@ asio::awaitable<model::DivergenceReport> check_divergence(std::shared_ptr<Site> 
     using Verdict = model::DivergenceReport::Verdict;
     report.verdict = namesake == Namesake::kNeedsCopy ? Verdict::kNeedsCopy : Verdict::kNeedsRewind;
     report.says = fmt::format("the leader has a timeline {} too, but it is another one", local->timeline);
-    if (leader.remote && !restore_command_of(*site).empty())
-      site->warn(
-          fmt::format("if this site was lost and does not share its archive, move the timelines that it has begun "
-                      "since, such as {}, out of its archive; see /usr/share/doc/matriarch/sites.md",
-                      local->timeline));
   }
   const bool can_follow = report.verdict == model::DivergenceReport::Verdict::kCompatible;
   // Only where it matters: a server that knows of no other timeline finds the leader's by itself.

@@ -199,6 +199,8 @@ void Instance::apply_settings(std::shared_ptr<const model::Settings> settings) {
   asio::co_spawn(site_->executor, reload_in_background(site_), asio::detached);
 }
 
+void Instance::apply_view(std::shared_ptr<const model::Cluster> view) { site_->cluster = std::move(view); }
+
 asio::awaitable<Outcome> Instance::attach() { return guarded(site_, attach_instance(site_)); }
 asio::awaitable<Outcome> Instance::refresh(model::Milliseconds timeout) { return postgres::refresh(site_, deadline_in(timeout)); }
 
@@ -256,10 +258,7 @@ asio::awaitable<Outcome> Instance::cut_stream() { return postgres::cut_stream(si
 asio::awaitable<Outcome> Instance::run_fence_command(model::MemberName against) { return postgres::run_fence_command(site_, std::move(against)); }
 asio::awaitable<Outcome> Instance::follow_by_reload(model::Upstream upstream) { return postgres::follow_by_reload(site_, std::move(upstream)); }
 asio::awaitable<Outcome> Instance::set_sync_names(std::string text) { return postgres::set_sync_names(site_, std::move(text)); }
-asio::awaitable<Outcome> Instance::sync_slots(std::shared_ptr<const model::Cluster> view) {
-  site_->cluster = view;
-  return postgres::sync_slots(site_, std::move(view));
-}
+asio::awaitable<Outcome> Instance::sync_slots(std::shared_ptr<const model::Cluster> view) { return postgres::sync_slots(site_, std::move(view)); }
 asio::awaitable<Outcome> Instance::resume_replay() { return postgres::resume_replay(site_); }
 asio::awaitable<Outcome> Instance::forget_own_wal() { return postgres::forget_own_wal(site_); }
 asio::awaitable<Outcome> Instance::reload() { return reload_now(site_); }

@@ -23,6 +23,7 @@ class Instance final : public ports::Postgres {
   std::shared_ptr<const model::PostgresNode> node() const override;
   void on_change(std::function<void(std::string)> callback) override;
   void apply_settings(std::shared_ptr<const model::Settings> settings) override;
+  void apply_view(std::shared_ptr<const model::Cluster> view) override;
 
   boost::asio::awaitable<ports::PostgresResult<void>> attach() override;
   boost::asio::awaitable<ports::PostgresResult<void>> refresh(model::Milliseconds timeout) override;

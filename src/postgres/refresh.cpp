@@ -25,6 +25,7 @@ asio::awaitable<Outcome> look_at_stopped(std::shared_ptr<Site> site) {
 
 asio::awaitable<Outcome> refresh(std::shared_ptr<Site> site, Deadline deadline) {
   if (!site->is_running()) co_return co_await look_at_stopped(site);
+  review_archive_soon(site);
   if (site->board.now().is_starting()) co_return failure("PostgreSQL is starting");
   const auto process = site->postmaster.process;
   const bool was_tried_just_now = site->session.backs_off();

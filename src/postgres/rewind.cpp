@@ -7,6 +7,7 @@
 #include <boost/system/system_error.hpp>
 #include <fmt/format.h>
 
+#include "postgres/archive_gate.hpp"
 #include "postgres/clone.hpp"
 #include "postgres/disk.hpp"
 #include "postgres/formats/archive_command.hpp"
@@ -178,6 +179,8 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
   co_await make_room_to_start(*site);
+  const auto reopened = co_await reopen_archive(site);
+  if (!reopened) co_return reopened;
   co_await archive_leftovers(*site, *leader, source.archives_from);
   if (hides_its_timeline(*site)) {
     const auto recovered = co_await recover_single_user(site);

@@ -137,6 +137,7 @@ struct ArchiveGate {
   Deadline skips_until{};
   bool was_fitted = false;                          // to a server that ran without it
   bool is_skipping = false;
+  bool is_shut_out = false, is_in_review = false;   // see formats/own_timelines.hpp
   std::optional<Reading> reading;                   // by the promotion under way
   model::Timeline newest_timeline;                  // with a history file there
   Deadline searched_at{};                           // when the last search for it began
@@ -201,7 +202,7 @@ struct Site : std::enable_shared_from_this<Site> {
   std::pair<model::Lsn, Deadline> archive_reached;  // as the leader last published it, and since when: by `archive_upkeep`
   std::shared_ptr<ArchiveDebt> archive_debt;        // a new one ends the work on the one before
   std::optional<FreeingReplay> freeing_replay;
-  std::shared_ptr<const model::Cluster> cluster;    // as the slots were last compared with; may be null
+  std::shared_ptr<const model::Cluster> cluster;    // as the agent last saw it; may be null
   DueCallbacks callbacks;
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started

@@ -203,6 +203,8 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
     if (!is_primary && site->board.now().control->was_primary()) noted = co_await note_own_wal(*site);
     if (!noted) co_return noted;
   }
+  const auto reviewed = co_await review_archive(site);
+  if (!reviewed) co_return reviewed;
   const auto prepared = co_await prepare_signal_files(*site, request);
   if (!prepared) co_return prepared;
   const auto written = co_await write_configuration(*site, request.role, true);

@@ -47,12 +47,6 @@ class Site(Herd):
         done = self.ctl(name, self.scope, *options, "--force", "--timeout", "60s", timeout=90)
         assert done.returncode == 0, done.stdout + done.stderr + self.diagnosis
 
-    def clear_archive_after(self, timeline):
-        """As docs/sites.md asks of a site that has come back."""
-        for name in self.archive.files():
-            if int(name[:8], 16) > timeline:
-                (self.archive.wal / name).rename(self.archive.directory / name)
-
     def kill_at_once(self):
         for node in self.nodes:
             system.freeze_family(node.process.pid)
@@ -150,6 +144,17 @@ def sites(living):
     return living
 
 
+def fill_wal_files(primary, count):
+    """Returns the name of the last."""
+    for _ in range(count):
+        [(_, last)] = primary.query("SELECT pg_logical_emit_message(true, 'filling', repeat('x', 100000)), pg_walfile_name(pg_switch_wal())")
+    return last
+
+
+def skips_archive(node):
+    return (node.data / "pgsql_tmp.skip_archive").exists()
+
+
 def wait_same_rows(sites):
     """Every node of both sites has what the primary has."""
     def rows(node):
@@ -206,6 +211,18 @@ def test_it_is_copied_anew_when_no_member_has_data(sites):
     wait_same_rows(sites)
 
 
+def test_a_member_is_not_made_from_the_backups_of_its_own_site(sites):
+    [replica] = sites.passive.replicas()
+    log_size = replica.log.stat().st_size
+    method = {"create_replica_methods": ["from_backup", "basebackup"], "from_backup": {"command": "matriarch standby-from-backup"}}
+    sites.passive.configure(**{f"postgresql.{name}": json.dumps(value) for name, value in method.items()})
+    replica.stop()
+    shutil.rmtree(replica.data)
+    replica.start()
+    sites.wait_healthy()
+    assert b"from_backup" not in replica.log.read_bytes()[log_size:], replica.tail()
+
+
 def test_planned_move_there_and_back(sites):
     for _ in range(2):
         with Watch(sites) as watch:
@@ -214,15 +231,15 @@ def test_planned_move_there_and_back(sites):
             watch.judge(nothing_may_be_lost=True)
         print(f"to {sites.active.scope}: {watch.client.gap_after(began):.1f} s without a commit")
         wait_same_rows(sites)
+        system.wait_until(lambda: not any(skips_archive(node) for node in sites.nodes), 30, "all read their archives again")
 
 
-def bring_back(sites, given_up, common_timeline):
+def bring_back(sites, given_up):
     """It takes itself for the active one, and some clients do too. What they write exists nowhere else and has to go."""
     with Writer(sites.active.nodes, first_id=time.monotonic_ns()) as writer:
         with Writer(given_up.nodes, first_id=time.monotonic_ns()) as astray:
             astray.wait_for_acks(100)
         given_up.follow(sites.active)
-        given_up.clear_archive_after(common_timeline)
         sites.wait_healthy()
         writer.wait_for_acks(100)
     assert lost_writes([writer], sites.leader()) == []
@@ -232,10 +249,10 @@ def bring_back(sites, given_up, common_timeline):
 
 def test_a_site_that_was_given_up_is_rewound(sites):
     """It never stopped: only the operator could not reach it any more."""
-    given_up, timeline = sites.active, sites.leader().status()["timeline"]
+    given_up = sites.active
     sites.passive.promote()
     sites.swap()
-    bring_back(sites, given_up, timeline)
+    bring_back(sites, given_up)
     assert [node for node in given_up.nodes if "running pg_rewind from remote member" in node.log.read_text()]
 
 
@@ -243,7 +260,7 @@ def test_a_site_that_was_given_up_is_rewound(sites):
 @pytest.mark.parametrize("leads_again", ["the old primary", "another node"])
 def test_a_site_that_was_lost_comes_back(sites, leads_again):
     """It recovers by itself, and begins a timeline of the same number as the other site did."""
-    lost, old_primary, timeline = sites.active, sites.leader(), sites.leader().status()["timeline"]
+    lost, old_primary = sites.active, sites.leader()
     with Watch(sites) as watch:
         lost.kill_at_once()
         sites.passive.promote()
@@ -259,21 +276,53 @@ def test_a_site_that_was_lost_comes_back(sites, leads_again):
     if old_primary.process is None:
         old_primary.start()
     lost.wait_healthy(60)
-    for _ in range(5):  # its archive gets files under the names that the other site uses next
-        [(_, last)] = lost.leader().query("SELECT pg_logical_emit_message(true, 'filling', repeat('x', 100000)), pg_walfile_name(pg_switch_wal())")
+    last = fill_wal_files(lost.leader(), 40)  # its archive gets files under the names that the other site uses next
     system.wait_until(lambda: last in lost.archive.files(), 30, f"{last} is archived")
-    assert json.loads(lost.ctl("history", "-f", "json").stdout)[-1]["TL"] == timeline, "the manual's way to that number"
-    bring_back(sites, lost, timeline)
-    assert any(f"such as {timeline + 1}, out of its archive" in node.log.read_text() for node in lost.nodes)
+    bring_back(sites, lost)
+    restarted = lost.replicas()[0]
+    restarted.stop()
+    restarted.start()
+    sites.wait_healthy()
+    assert sites.leader().query("SELECT pg_walfile_name(pg_current_wal_lsn())")[0][0] in lost.archive.files()
 
     servers = [node.postmaster() for node in lost.nodes]
     log_sizes = {node: node.log.stat().st_size for node in sites.nodes}
     with Watch(sites) as watch:
-        sites.move()
+        sites.active.follow(lost)
+        time.sleep(8)  # nobody sends WAL, so the members turn to their archive
+        lost.promote()
+        sites.swap()
         watch.judge(nothing_may_be_lost=True)
     wait_same_rows(sites)
     assert [node.postmaster() for node in lost.nodes] == servers, f"the move back has cost a member its data{lost.diagnosis}"
     assert [node.name for node, size in log_sizes.items() if b"this node diverged" in node.log.read_bytes()[size:]] == [], sites.diagnosis
+    system.wait_until(lambda: not any(skips_archive(node) for node in sites.nodes), 30, f"all read their archives again{sites.diagnosis}")
+
+
+@pytest.mark.long
+def test_a_rewound_site_does_not_replay_its_own_timeline_from_its_archive(sites):
+    """The other site has had a switchover meanwhile, so the way there leads across a timeline whose number both have used."""
+    def switch_over(site):
+        done = site.ctl("switchover", site.scope, "--leader", site.leader().name, "--candidate", site.replicas()[0].name, "--force", timeout=60)
+        assert done.returncode == 0, done.stdout + done.stderr
+        site.wait_healthy(60)
+
+    given_up = sites.active
+    sites.passive.promote()
+    sites.swap()
+    switch_over(given_up)
+    namesake = given_up.leader().status()["timeline"]
+    assert namesake == sites.leader().status()["timeline"]
+    last = fill_wal_files(given_up.leader(), 3)
+    system.wait_until(lambda: last in given_up.archive.files(), 30, f"{last} is archived")
+    fill_wal_files(sites.leader(), 2)
+    switch_over(sites.active)
+    log_sizes = {node: node.log.stat().st_size for node in given_up.nodes}
+    bring_back(sites, given_up)
+    assert [node for node, size in log_sizes.items() if b"running pg_rewind from remote member" in node.log.read_bytes()[size:]]
+    for node in given_up.nodes:  # a start would replay that timeline again
+        [(checkpoint,)] = node.query("SELECT timeline_id FROM pg_control_checkpoint()")
+        assert skips_archive(node) or checkpoint > namesake, node.name
 
 
 def has_been_sent_wal_since(node, log_size):
@@ -295,16 +344,16 @@ def test_a_standby_whose_agent_missed_the_return_of_its_site_is_copied_anew(site
     assert leader.status()["timeline"] == sites.leader().status()["timeline"]
     with Writer(given_up.nodes, first_id=time.monotonic_ns()) as astray:
         astray.wait_for_acks(100)
+    fill_wal_files(leader, 8)  # a sender refuses who is ahead of it
 
-    absent = given_up.replicas()[0]
+    absent = given_up.replicas()[-1]  # the commands ask the first node's store
     asleep = [absent.guardian(), *absent.agent(), *absent.store()]
     system.send(asleep, signal.SIGSTOP)
     try:
         given_up.follow(sites.active)
         system.wait_until(lambda: upstream_of(leader) == sites.leader().host, 90, lambda: f"{leader.name} is copied anew{sites.diagnosis}")
         log_size = absent.log.stat().st_size  # until here its leader may have sent it the old history
-        for _ in range(5):  # a sender refuses who is ahead of it
-            sites.leader().query("SELECT pg_logical_emit_message(true, 'filling', repeat('x', 100000)), pg_switch_wal()")
+        fill_wal_files(sites.leader(), 12)
         system.wait_until(lambda: has_been_sent_wal_since(absent, log_size), 30, lambda: f"WAL comes{absent.tail()}")
     finally:
         system.send(asleep, signal.SIGCONT)

@@ -45,6 +45,7 @@ class SimPostgres : public ports::Postgres {
   std::shared_ptr<const model::PostgresNode> node() const override { return seen_; }
   void on_change(std::function<void(std::string)> callback) override;
   void apply_settings(std::shared_ptr<const model::Settings> settings) override { settings_ = std::move(settings); }
+  void apply_view(std::shared_ptr<const model::Cluster>) override {}  // no site here has an archive of its own, and nothing blocks a stop
   boost::asio::awaitable<ports::PostgresResult<void>> attach() override;
   boost::asio::awaitable<ports::PostgresResult<void>> refresh(Milliseconds timeout) override;
   boost::asio::awaitable<ports::PostgresResult<void>> read_control_data() override;

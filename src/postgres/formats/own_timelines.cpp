@@ -1,0 +1,64 @@
+#include "postgres/formats/own_timelines.hpp"
+
+#include <algorithm>
+
+#include "model/json_text.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// Only a primary writes either key. Patroni claims nothing.
+model::Timeline last_own_timeline(const model::Cluster& cluster) {
+  return std::max(cluster.claimed_timeline, cluster.timeline());
+}
+
+// Not a number that it passed over: it found that in an archive which both sites share.
+bool was_on_timeline(const model::Cluster& cluster, model::Timeline timeline) {
+  const auto is_it = [&](const model::HistoryLine& line) { return line.timeline == timeline; };
+  return timeline == last_own_timeline(cluster) ||
+         (cluster.history && std::ranges::any_of(cluster.history->lines, is_it));
+}
+
+bool is_with_own_primary(const ArchiveReader& reader, const model::Cluster& cluster) {
+  const model::Member* leader = cluster.leader_member();
+  return leader != nullptr && leader->role == "primary" && reader.timeline >= last_own_timeline(cluster);
+}
+
+// After a planned move the other site is on our last timeline too, but soon has one beyond it.
+bool may_be_on_namesake(const ArchiveReader& reader, const model::Cluster& cluster) {
+  return was_on_timeline(cluster, reader.timeline) &&
+         std::max(reader.history.timeline, reader.newest_in_archive) <= last_own_timeline(cluster);
+}
+
+// After a rewind it replays all timelines that the other site has begun since the two histories parted.
+bool replays_namesake(const ArchiveReader& reader, const model::Cluster& cluster) {
+  if (!cluster.history) return false;
+  bool has_parted = false;
+  for (const model::HistoryLine& theirs : reader.history.lines) {
+    if (has_parted && theirs.timeline >= reader.checkpoint_timeline && was_on_timeline(cluster, theirs.timeline))
+      return true;
+    const auto ours = std::ranges::find(cluster.history->lines, theirs.timeline, &model::HistoryLine::timeline);
+    has_parted = has_parted || (ours != cluster.history->lines.end() && ours->lsn != theirs.lsn);
+  }
+  return false;
+}
+
+}  // namespace
+
+bool is_shut_out_of_archive(const ArchiveReader& reader, const model::Cluster& cluster,
+                            const model::Settings& settings) {
+  if (settings.tags.nostream()) return false;  // it has nothing else
+  if (!reader.timeline.known()) return reader.is_shut_out;
+  if (!settings.dynamic.standby_cluster) return reader.is_shut_out && !is_with_own_primary(reader, cluster);
+  return follows_without_archive(settings.dynamic) &&
+         (may_be_on_namesake(reader, cluster) || replays_namesake(reader, cluster));
+}
+
+// By the document: with lock_commands the settings have the node's own command in that place.
+bool follows_without_archive(const model::DynamicSettings& dynamic) {
+  const auto* section = dynamic.document.if_contains("standby_cluster");
+  return dynamic.standby_cluster && section != nullptr && section->is_object() &&
+         model::text_at(section->get_object(), "restore_command").empty();
+}
+
+}  // namespace matriarch::postgres

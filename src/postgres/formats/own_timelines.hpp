@@ -1,0 +1,29 @@
+// When a member of a standby cluster must not read the archive of its own site.
+//
+// Two sites number their timelines apart from each other. One that was lost comes back, promotes and archives, under
+// names that the other site uses too. PostgreSQL prefers a file of the archive to the one in pg_wal and overwrites it,
+// and a promotion then begins its timeline behind a record that nobody else has.
+#pragma once
+
+#include "model/cluster.hpp"
+#include "model/postgres.hpp"
+#include "model/settings.hpp"
+
+namespace matriarch::postgres {
+
+struct ArchiveReader {
+  model::Timeline timeline;             // of its data; 0: not known
+  model::Timeline checkpoint_timeline;  // where its replay begins after a start
+  model::HistoryFile history;           // the newest in pg_wal
+  model::Timeline newest_in_archive;
+  bool is_shut_out = false;  // so far
+};
+
+// While it may need a timeline of the other site whose number this cluster has used, and on through a promotion here.
+bool is_shut_out_of_archive(const ArchiveReader& reader, const model::Cluster& cluster,
+                            const model::Settings& settings);
+
+// A standby cluster of which nobody has said that its restore_command finds the other site's WAL.
+bool follows_without_archive(const model::DynamicSettings& dynamic);
+
+}  // namespace matriarch::postgres
