@@ -211,6 +211,27 @@ def test_it_is_copied_anew_when_no_member_has_data(sites):
     wait_same_rows(sites)
 
 
+@pytest.mark.long
+def test_a_member_is_copied_anew_when_the_new_copy_of_its_leader_begins_later(sites):
+    leader, [replica] = sites.passive.leader(), sites.passive.replicas()
+    replica.stop()
+    leader.stop()
+    shutil.rmtree(leader.data)
+    fill_wal_files(sites.leader(), 3)
+    [(redo,)] = sites.leader().query("CHECKPOINT; SELECT redo_lsn FROM pg_control_checkpoint()")
+    for source in sites.active.replicas():  # a copy of a standby begins at its last restart point
+        system.wait_until(lambda: source.query(f"CHECKPOINT; SELECT redo_lsn >= '{redo}' FROM pg_control_checkpoint()")[0][0], 30, "a restart point")
+    leader.start()
+    system.wait_until(lambda: sites.passive.standby_leader() is leader, 60, lambda: f"{leader.name} leads{sites.diagnosis}")
+    log_size = replica.log.stat().st_size
+    replica.start()
+    system.wait_until(lambda: b"lacks the WAL that comes next here" in replica.log.read_bytes()[log_size:], 60, lambda: f"a copy{replica.tail()}")
+    with Writer(sites.active.nodes, first_id=time.monotonic_ns()) as writer:
+        writer.wait_for_acks(100)
+    sites.wait_healthy()
+    wait_same_rows(sites)
+
+
 def test_a_member_is_not_made_from_the_backups_of_its_own_site(sites):
     [replica] = sites.passive.replicas()
     log_size = replica.log.stat().st_size

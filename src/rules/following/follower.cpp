@@ -193,7 +193,7 @@ bool cannot_go_on(const Situation& s) {
   const bool kept_up = node.wal_came_at >= s.memory.standby.copied_at + kKeepsUp;
   const auto next_copy = s.memory.standby.copied_at + (kept_up ? kBetweenCopies : kBetweenVainCopies);
   const bool is_time = s.seen.now >= s.memory.starts.retry_at && s.seen.now >= next_copy;
-  return lacks_wal && may_be_copied && is_time && !paused(s) && is_standby(s) && !in_standby_cluster(s) && !unlocked(s) &&
+  return lacks_wal && may_be_copied && is_time && !paused(s) && is_standby(s) && !unlocked(s) &&
          node.replication_state != model::ReplicationState::kStreaming && is_same_as_leader(s) && is_my_turn_to_be_copied(s);
 }
 Plan copy_anew(const Situation& s) {
