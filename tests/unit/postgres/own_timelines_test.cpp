@@ -52,7 +52,7 @@ TEST(OwnTimelines, ARewoundMemberReadsNoneUntilItsCheckpointIsBeyondThem) {
   const auto returned = site_that_led_on({1, 2}, 3);
   ArchiveReader rewound = reader_on(4);
   rewound.history.lines[1].lsn = {99};  // the other site's timeline 3 began elsewhere
-  for (const std::uint32_t checkpoint : {2, 3, 4}) {
+  for (const std::uint32_t checkpoint : {2U, 3U, 4U}) {
     rewound.checkpoint_timeline = {checkpoint};
     EXPECT_EQ(is_shut_out_of_archive(rewound, returned, following()), checkpoint < 4) << checkpoint;
   }
