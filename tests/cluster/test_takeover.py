@@ -39,6 +39,9 @@ def leave_only_postgresql(node):
     """The worst partition: the host seems lost, but any standby could go on confirming its commits."""
     route(node, "add", "priority", 10, "ipproto", "tcp", "sport", node.postgres_port, "lookup", "main")
     route(node, "add", "priority", 20, "ipproto", "tcp", "blackhole")
+    # Else the store's news could still come in on an open connection, and the agent would end its server.
+    deaf = f'table inet deaf {{ chain in {{ type filter hook input priority 0; iifname != "lo" tcp dport != {node.postgres_port} drop; }}; }}'
+    subprocess.run(["ip", "netns", "exec", node.place.name, "nft", "-f", "-"], input=deaf, text=True, check=True)
 
 
 @pytest.mark.smoke
