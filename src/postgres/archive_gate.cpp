@@ -117,6 +117,14 @@ model::Timeline timeline_of_data(const Site& site) {
   return running.known() || !node.control ? running : position_from(*node.control).timeline;
 }
 
+// 0: it may be any. After a rewind pg_control has the source's checkpoint, and replay begins where backup_label says.
+// What was read of it before that start tells nothing of the running server either.
+model::Timeline timeline_of_checkpoint(const Site& site) {
+  const auto& control = site.board.now().control;
+  const bool is_in_doubt = site.is_running() ? site.archive_gate.is_shut_out : site.directory.has_backup_label;
+  return control && !is_in_doubt ? control->checkpoint_timeline : model::Timeline{};
+}
+
 // One job of the file thread asks and writes, so that a later review is never overtaken.
 template <typename IsShutOut>
 asio::awaitable<Outcome> settle_lasting_skip(Site& site, IsShutOut is_shut_out) {
@@ -200,9 +208,8 @@ void leave_archive_allowed(Site& site) {
 }
 
 asio::awaitable<Outcome> review_archive(std::shared_ptr<Site> site) {
-  const auto& control = site->board.now().control;
   const ArchiveReader known{.timeline = timeline_of_data(*site),
-                            .checkpoint_timeline = control ? control->checkpoint_timeline : model::Timeline{},
+                            .checkpoint_timeline = timeline_of_checkpoint(*site),
                             .newest_in_archive = site->archive_gate.newest_timeline};
   auto is_shut_out = [cluster = site->cluster, settings = site->settings, known](const std::string& path, bool so_far) {
     if (!cluster || (!settings->dynamic.standby_cluster && !so_far)) return so_far;

@@ -152,7 +152,11 @@ def fill_wal_files(primary, count):
 
 
 def skips_archive(node):
-    return (node.data / "pgsql_tmp.skip_archive").exists()
+    """For good: an empty file is there for a moment after every start."""
+    try:
+        return (node.data / "pgsql_tmp.skip_archive").stat().st_size > 0
+    except FileNotFoundError:
+        return False
 
 
 def wait_same_rows(sites):
@@ -305,6 +309,7 @@ def test_a_site_that_was_lost_comes_back(sites, leads_again):
     restarted.start()
     sites.wait_healthy()
     assert sites.leader().query("SELECT pg_walfile_name(pg_current_wal_lsn())")[0][0] in lost.archive.files()
+    assert [node for node in sites.nodes if skips_archive(node)] == lost.nodes
 
     servers = [node.postmaster() for node in lost.nodes]
     log_sizes = {node: node.log.stat().st_size for node in sites.nodes}
