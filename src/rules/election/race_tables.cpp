@@ -27,7 +27,10 @@ Plan await_primary_of_the_pause(const Situation& s) {
   Plan plan = stand_back(s, fmt::format("not leading because {}, the primary of the pause, has not heard of its end", primary));
   plan.warnings.push_back(fmt::format("{} led in the pause and has not heard that it is over: its PostgreSQL may still take writes. Start its agent, or connect it again; once its "
                                       "PostgreSQL is known to be stopped, a failover makes another member lead", primary));
-  if (must_ask(s, {primary}, since_resumed(s))) plan.needs.poll_peers = contest(s).all.asked;
+  if (must_ask(s, {primary}, since_resumed(s))) {
+    plan.needs.poll_peers = contest(s).all.asked;
+    plan.needs.poll_peers.insert(primary);  // it may be known by name alone, and only its answer ends the asking
+  }
   return plan;
 }
 
