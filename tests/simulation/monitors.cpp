@@ -7,6 +7,9 @@ namespace matriarch::simulation {
 namespace {
 
 constexpr int kMostLooksAtOnce = 200;
+// The busiest rule that asks on purpose, catch-up, does so 40 times a second.
+constexpr int kMostPolls = 300;
+constexpr Milliseconds kMostPollsWithin{5'000};
 
 long long milliseconds(Instant::duration time) { return std::chrono::duration_cast<Milliseconds>(time).count(); }
 
@@ -24,6 +27,7 @@ const model::TaskRequest* promotion_in(const model::Decision& decision) {
 
 void Monitors::decided(NodeId node, const model::Observation& seen, const model::Decision& decision) {
   watch_for_spinning(node, seen, decision);
+  watch_for_flooding(node, seen, decision);
   check_repairs(node, seen, decision);
   for (const auto& rule : decision.path) ++scene_.report.rules[rule];
   for (const auto& duty : decision.duties) ++scene_.report.rules[duty];
@@ -49,6 +53,16 @@ void Monitors::watch_for_spinning(NodeId node, const model::Observation& seen, c
   if (++looks <= kMostLooksAtOnce) return;
   if (looks > kMostLooksAtOnce + 3) return;
   scene_.violation(fmt::format("n{} spins: look {} at one moment, rule {}, after '{}'", node + 1, looks, decision.rule, seen.last_event));
+}
+
+// The same circle through the network, where time passes: each answer is met with the next question.
+void Monitors::watch_for_flooding(NodeId node, const model::Observation& seen, const model::Decision& decision) {
+  Polls& polls = polls_[node];
+  if (seen.peers_asked_at == Instant{} || seen.peers_asked_at == polls.last) return;
+  if (scene_.world.now() >= polls.since + kMostPollsWithin) polls = {.since = scene_.world.now()};
+  polls.last = seen.peers_asked_at;
+  if (++polls.count != kMostPolls) return;
+  scene_.violation(fmt::format("n{} floods the others: {} polls in {} ms, rule {}", node + 1, polls.count, milliseconds(scene_.world.now() - polls.since), decision.rule));
 }
 
 // Data that is part of the leader's history is neither rewound nor replaced, and a former primary's that is not does not run beside it.

@@ -29,6 +29,7 @@ class Monitors {
 
  private:
   void watch_for_spinning(NodeId node, const model::Observation& seen, const model::Decision& decision);
+  void watch_for_flooding(NodeId node, const model::Observation& seen, const model::Decision& decision);
   void check_repairs(NodeId node, const model::Observation& seen, const model::Decision& decision);
   void check_leader_key(const std::string& leader);
   void check_fences(const model::SyncKey& record);
@@ -57,6 +58,11 @@ class Monitors {
   std::set<int> said_to_be_stopped_;  // branches of primaries that ran on in a pause when an operator made another node lead
   std::map<NodeId, bool> raced_without_record_;  // synchronous mode was not in force yet when the node asked for the lock
   std::map<NodeId, std::pair<Instant, int>> looks_;  // the last moment of one, and how many there were in it
+  struct Polls {
+    Instant since{}, last{};  // of the count, in true time; of the last poll, by the node's clock
+    int count = 0;
+  };
+  std::map<NodeId, Polls> polls_;
 };
 
 }  // namespace matriarch::simulation
