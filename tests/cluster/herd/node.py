@@ -226,7 +226,8 @@ class Node:
                 "connect_timeout=1")
 
     def connect(self):
-        connection = psycopg2.connect(self.dsn())
+        """For a test's own questions. A login can take seconds beside other clusters; who measures a silence connects with dsn()."""
+        connection = psycopg2.connect(self.dsn(), connect_timeout=10)
         connection.autocommit = True
         return connection
 
