@@ -63,11 +63,14 @@ std::string slots_query(int version) {
       version >= 170000 ? "(NOT temporary OR synced)" : "NOT temporary");  // what the server synchronises is temporary until it is complete
 }
 
+// Without who reports more than it was sent: a standby that was ahead at the promotion gets the rest of the old timeline,
+// and answers with its own position. PostgreSQL would let that confirm commits of the new one.
 std::string wal_senders_query() {
   return fmt::format(
       "(SELECT pg_catalog.json_agg(r) FROM (SELECT w.pid, a.application_name, w.sync_state, w.sync_priority, "
       "pg_catalog.pg_get_userbyid(a.usesysid) AS usename, pg_catalog.host(a.client_addr) AS client_addr, {} AS write_lsn, {} AS flush_lsn, {} AS replay_lsn "
-      "FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a WHERE w.state = 'streaming') r)",
+      "FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a "
+      "WHERE w.state = 'streaming' AND (w.flush_lsn > w.sent_lsn) IS NOT TRUE) r)",
       bytes("w.write_lsn"), bytes("w.flush_lsn"), bytes("w.replay_lsn"));
 }
 
