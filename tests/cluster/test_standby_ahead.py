@@ -1,9 +1,10 @@
-"""A failover leaves a standby with more WAL than the new primary. It connects on the old timeline, and reports a position that is beyond the new commits."""
+"""A failover leaves a member with more WAL than the new primary. It connects on the old timeline, and reports a position that is beyond the new commits."""
 import signal
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing
 
 import psycopg2.extras
+import pytest
 from herd import system
 from herd.cluster import Herd
 from herd.node import PASSWORDS
@@ -53,3 +54,29 @@ def test_it_confirms_no_commit_until_it_has_the_new_timeline(build):
         assert done.returncode == 0, done.stdout + done.stderr
         assert commit.result(60) == [(1,)]
         system.wait_until(lambda: ahead.can_only_be_read() and ahead.query("SELECT id FROM promised") == [(1,)], 30, "the standby has the commit")
+
+
+@pytest.mark.parametrize("mode", [True, "quorum"])
+def test_the_former_primary_confirms_nothing_with_the_wal_that_only_it_has(build, mode):
+    """It stays a synchronous standby in /sync. Without pg_rewind it starts as it is, and asks for WAL every five seconds."""
+    with ThreadPoolExecutor() as pool, Herd(build, scope="former", dynamic=STRICT | {"synchronous_mode": mode}) as herd:
+        for node in herd.nodes:
+            node.extra = {"postgresql": {"use_pg_rewind": False}}
+        herd.nodes[2].extra["tags"] = {"nosync": True, "nofailover": True}
+        herd.start(90)
+        former = herd.leader()
+        former.query("CREATE TABLE promised (id int); SELECT")
+        system.send([pid for (pid,) in former.query("SELECT pid FROM pg_stat_replication")], signal.SIGSTOP)
+        former.query("SET synchronous_commit = local; CREATE TABLE unconfirmed AS SELECT generate_series(1, 10000); SELECT")
+        former.kill_everything()
+        leader = herd.wait_leader(30, other_than=former)
+        system.wait_until(leader.postmaster_is_primary, 30, "the promotion")
+        commit = pool.submit(leader.query, "INSERT INTO promised VALUES (1) RETURNING id")
+        former.start()
+        system.wait_until(lambda: commit.done() or former.log.read_text().count("forked off current database system timeline") >= 3, 60, "it has tried")
+        assert not commit.done(), f"confirmed, and on no synchronous standby\n{leader.tail()}"
+
+        done = herd.ctl("reinit", herd.scope, former.name, "--force", timeout=90)
+        assert done.returncode == 0, done.stdout + done.stderr
+        assert commit.result(60) == [(1,)]
+        system.wait_until(lambda: former.can_only_be_read() and former.query("SELECT id FROM promised") == [(1,)], 30, "the standby has the commit")

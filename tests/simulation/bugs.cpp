@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "rules/house.hpp"
+#include "rules/sync/sync_names.hpp"
 #include "simulation/sim_node.hpp"
 
 namespace matriarch::simulation {
@@ -53,6 +54,15 @@ void count_consent_from_now(const model::Observation& seen, model::Decision& dec
     if (auto* extend = std::get_if<model::ExtendLease>(&action)) extend->sent_at = seen.now;
   }
 }
+void name_voters_unseen(const model::Observation& seen, model::Decision& decision) {
+  const model::SyncKey& sync = seen.cluster().sync;
+  for (auto& action : decision.actions) {
+    auto* start = std::get_if<model::StartTask>(&action);
+    if (!start || start->request.sync_names_before_start.text != rules::kNobody) continue;
+    const int needed = std::max(1, static_cast<int>(sync.voters.size()) - sync.quorum);
+    start->request.sync_names_before_start = model::parse_sync_names(rules::sync_names_text(sync.voters, needed, true));
+  }
+}
 void trust_standbys_at_once(const model::Observation&, model::Decision& decision) {
   auto& flush = decision.memory.sync.flush_at_change;
   if (!flush.known()) flush = model::Lsn{1};
@@ -84,6 +94,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"outside-sync-races", "a standby that commits did not wait for takes the lock", kByChance, without({"outside-sync", "no-longer-in-sync-set"})},
       {"votes-ignored", "in quorum mode a standby takes the lock without votes", kByAStory, without({"votes-missing", "await-every-member"})},
       {"standbys-trusted-at-once", "a standby is recorded before it has what was confirmed without it", kByChance, doing(trust_standbys_at_once)},
+      {"voters-named-unseen", "a new primary lets a voter confirm that is ahead on the old timeline", kByAStory, doing(name_voters_unseen)},
       {"nofailover-ignored", "a node tagged nofailover leads", kByChance, without({"not-allowed-to-promote", "no-longer-allowed"})},
       {"consent-forgotten", "a member that agreed to a primary without store takes the lock all the same", kByChance, seeing(forget_consent)},
       {"consent-from-answer", "consent is counted from the decision, not from the request", kByChance, doing(count_consent_from_now)},

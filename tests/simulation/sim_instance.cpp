@@ -283,6 +283,7 @@ void SimInstance::try_to_stream() {
   // The upstream must have everything this standby has.
   if (!wal_.includes(upstream.disk_.position, disk_.position)) {
     wal_.report_mixture(disk_.position, upstream.disk_.position, upstream_when_sent_, node_);
+    if (upstream.may_write() && wal_.descends(upstream.disk_.position.branch, disk_.position.branch)) upstream.hear_standby_that_is_ahead(node_, disk_.position.lsn);
     return again();
   }
   if (target_ >= 0 && !wal_.descends(upstream.disk_.position.branch, target_)) return again();
@@ -363,6 +364,13 @@ void SimInstance::confirmed(NodeId standby, std::uint64_t lsn, std::uint64_t con
     slot->second.has_xmin = sends_feedback_;
   }
   release_waiters(sender->second, standby);
+}
+
+// It is sent the end of the old timeline, reports its own position, and leaves. The agent's query does not show it.
+void SimInstance::hear_standby_that_is_ahead(NodeId standby, std::uint64_t lsn) {
+  if (troubles_.senders_are_stopped || senders_.contains(standby)) return;
+  release_waiters(senders_[standby] = {.flush = lsn, .names = sync_names_}, standby);
+  senders_.erase(standby);
 }
 
 bool SimInstance::is_slot_active(const std::string& name) const {

@@ -172,6 +172,7 @@ class SimInstance {
   void restore_from_archive();
   void receive(Position position, NodeId from, std::uint64_t connection);
   void confirmed(NodeId standby, std::uint64_t lsn, std::uint64_t connection);
+  void hear_standby_that_is_ahead(NodeId standby, std::uint64_t lsn);
   void take_configuration();
   void tell_senders();
   void tell_sender(NodeId standby, std::uint64_t connection);

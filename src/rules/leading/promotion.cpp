@@ -166,13 +166,18 @@ bool failed_lately_in_pause(const Situation& s) {
 }
 Plan await_next_try(const Situation& s) { return {.says = "the promotion failed, trying again soon", .keep_lease = true, .wake_at = s.memory.starts.retry_at}; }
 
+// No voter is named before it is seen to stream from here. One with more WAL than this node would report its position on
+// the old timeline, and PostgreSQL would confirm every new commit up to there (S5).
+std::string first_names(const Situation& s) {
+  if (!sync_requested(s)) return own_sync_names(s);
+  return min_sync(s) > 0 || !sync_plan(s).voters.empty() ? kNobody : "";
+}
+
 Plan promote(const Situation& s) {
-  model::SyncNames names = model::parse_sync_names(own_sync_names(s));
-  if (sync_requested(s)) names = sync_plan(s).names;
   return {.actions = {model::StartTask{{.kind = TaskKind::kPromote,
                                         .name = "promote",
                                         .role = model::PostgresRole::kPrimary,
-                                        .sync_names_before_start = names,
+                                        .sync_names_before_start = model::parse_sync_names(first_names(s)),
                                         .archive = archive_reading(s)}}},
           .says = as_leader(s).takeover ? kElected : kPromoting,
           .keep_lease = true};

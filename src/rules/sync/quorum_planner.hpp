@@ -8,6 +8,7 @@
 // Every step keeps q at or above both, so a plan may be interrupted anywhere.
 #pragma once
 
+#include <limits>
 #include <set>
 #include <variant>
 
@@ -16,6 +17,8 @@
 namespace matriarch::rules {
 
 struct QuorumState {
+  static constexpr int kNeverEnough = std::numeric_limits<int>::max();  // n, while no commit can be confirmed
+
   std::set<model::MemberName> voters;     // V, as recorded
   int quorum = 0;                         // q, as recorded
   std::set<model::MemberName> names;      // S, in effect

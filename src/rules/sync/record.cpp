@@ -18,14 +18,6 @@ std::set<MemberName> others_of(const SyncKey& sync, const MemberName& self) {
   return others;
 }
 
-// How many confirmations the first commits of the new primary wait for, so that the recorded votes stay valid (S6).
-int confirmations_with_votes(const Situation& s) {
-  const SyncKey& sync = cluster(s).sync;
-  const int members = static_cast<int>(sync.voters.size()) + (sync.active() && !sync.is_voter(sync.leader) ? 1 : 0);
-  const int waited_for = members - sync.quorum - 1 + (sync.is_leader_or_voter(me(s)) ? 0 : 1);
-  return std::max(waited_for, min_sync(s));
-}
-
 // A commit that waited for two voters may have reached only this one, which shows it from its promotion on. The other
 // would take it back.
 std::set<MemberName> without_those_behind(const Situation& s, std::set<MemberName> voters) {
@@ -53,19 +45,12 @@ bool needs_no_fence(const Situation& s, const MemberName& name) {
 }  // namespace
 
 // Votes: the universe of leader and voters stays what it was, and I become its leader. Otherwise only I may be promoted
-// without losing what is confirmed from now on, unless the strict mode makes commits wait for the old set.
+// without losing what is confirmed from now on, unless the strict mode makes commits wait.
 SyncPlan sync_plan(const Situation& s) {
   const std::set<MemberName> others = others_of(cluster(s).sync, me(s));
-  if (votes_are_counted(s) && !voters_lack_own_wal(s)) {
-    const int confirmations = confirmations_with_votes(s);
-    return {.voters = others,
-            .quorum = cluster(s).sync.quorum,
-            .names = sync_names(others, others.empty() ? min_sync(s) : confirmations, true)};
-  }
+  if (votes_are_counted(s) && !voters_lack_own_wal(s)) return {.voters = others, .quorum = cluster(s).sync.quorum};
   if (min_sync(s) == 0) return {};
-  const std::set<MemberName> kept = without_those_behind(s, others);
-  return {.voters = kept,
-          .names = sync_names(kept, kept.empty() ? min_sync(s) : static_cast<int>(kept.size()), quorum_requested(s))};
+  return {.voters = without_those_behind(s, others)};
 }
 
 model::WriteSync own_record(const Situation& s, const std::set<MemberName>& voters, int quorum) {

@@ -5,11 +5,10 @@
 
 namespace matriarch::rules {
 
-// The record and the names with which this node would be promoted.
+// The record with which this node would be promoted.
 struct SyncPlan {
   std::set<model::MemberName> voters;
   int quorum = 0;
-  model::SyncNames names;
 };
 SyncPlan sync_plan(const Situation& s);
 

@@ -189,7 +189,7 @@ namespace {
 
 bool serves(const Situation& s) { return holds_lease(s) && s.seen.postgres.is_running && s.seen.postgres.is_primary && sync_requested(s); }
 
-// A new primary inherits the names: its standbys get a moment to turn to it.
+// A new primary's standbys get a moment to turn to it.
 bool nobody_may_confirm(const Situation& s) {
   const bool is_new = s.seen.now < s.memory.primary.promoted_at + loop_wait(s);
   return serves(s) && min_sync(s) > 0 && !is_new && !s.seen.postgres.query_failed && picked_standbys(s).empty();

@@ -52,10 +52,6 @@ std::string sync_names_text(const std::set<MemberName>& names, int num, bool any
   return fmt::format("{} ({})", count, fmt::join(list, ","));
 }
 
-model::SyncNames sync_names(const std::set<MemberName>& names, int num, bool any) {
-  return model::parse_sync_names(sync_names_text(names, num, any));
-}
-
 std::set<MemberName> members_of(const model::SyncNames& names) {
   std::set<MemberName> members = names.members;
   members.erase(MemberName(kNobody));

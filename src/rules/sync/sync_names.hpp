@@ -13,7 +13,6 @@ inline constexpr const char* kNobody = "__patroni_strict_sync_replica_placeholde
 
 // names empty: "" when num is 0, else the placeholder. One name: the name; several: "N (a,b)"; with `any`: "ANY N (a,b)".
 std::string sync_names_text(const std::set<model::MemberName>& names, int num, bool any);
-model::SyncNames sync_names(const std::set<model::MemberName>& names, int num, bool any);
 // The members a commit really waits for: the placeholder is nobody.
 std::set<model::MemberName> members_of(const model::SyncNames& names);
 

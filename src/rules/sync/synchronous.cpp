@@ -27,6 +27,17 @@ using model::WriteKind;
 constexpr Milliseconds kReloadTakes{1'000};    // then the names are asked for again
 constexpr Milliseconds kLookAgainAfter{50};
 
+Names intersection(const Names& a, const Names& b) {
+  Names both;
+  std::set_intersection(a.begin(), a.end(), b.begin(), b.end(), std::inserter(both, both.end()));
+  return both;
+}
+bool contains_all(const Names& all, const Names& some) { return std::includes(all.begin(), all.end(), some.begin(), some.end()); }
+Names united(Names a, const Names& b) {
+  a.insert(b.begin(), b.end());
+  return a;
+}
+
 // ---- steps ---------------------------------------------------------------------------------------------------------
 
 std::string listed(const Names& names) {
@@ -65,6 +76,8 @@ Plan look_again(const Situation& s) {
 Plan nothing(const Situation&) { return {}; }
 
 const std::string& names_in_effect(const Situation& s) { return s.seen.postgres.sync_names.text; }
+// Then no commit is confirmed, and any record stays as good as it is.
+bool commits_are_blocked(const Situation& s) { return names_in_effect(s) == kNobody; }
 bool names_are_settled(const Situation& s) { return !s.memory.sync.asked_at || s.memory.sync.asked == names_in_effect(s); }
 
 // ---- ALTER SYSTEM --------------------------------------------------------------------------------------------------
@@ -134,11 +147,21 @@ bool offer_or_fence_is_outdated(const Situation& s) {
 
 bool names_are_awaited(const Situation& s) { return !names_are_settled(s) && s.seen.now < s.memory.sync.asked_at + kReloadTakes; }
 
+model::Moment end_of_patience(const Situation& s) { return s.memory.primary.promoted_at + loop_wait(s); }
+bool standbys_may_still_come(const Situation& s) { return commits_are_blocked(s) && picked_standbys(s).empty() && s.seen.now < end_of_patience(s); }
+Plan await_standbys(const Situation& s) {
+  Plan plan = look_again(s);
+  plan.wake_at = std::min(plan.wake_at, end_of_patience(s));
+  return plan;
+}
+
 // ---- strict mode without a standby ---------------------------------------------------------------------------------
 
 bool nobody_can_confirm(const Situation& s) { return min_sync(s) > 0 && picked_standbys(s).empty(); }
+// A name is kept, so that its standby confirms as soon as it is back. None is added: it may be ahead on an old timeline.
 std::string strict_names(const Situation& s) {
   const Names voters = voters_now(s);
+  if (!contains_all(waited_for_now(s), voters)) return kNobody;
   const int quorum = votes_are_counted(s) ? cluster(s).sync.quorum : 0;
   return sync_names_text(voters, std::max(min_sync(s), static_cast<int>(voters.size()) - quorum), votes_are_counted(s));
 }
@@ -158,19 +181,11 @@ bool counts_votes(const Situation& s) { return votes_are_counted(s); }
 
 // ---- priority mode: every commit waits for every voter -------------------------------------------------------------
 
-Names intersection(const Names& a, const Names& b) {
-  Names both;
-  std::set_intersection(a.begin(), a.end(), b.begin(), b.end(), std::inserter(both, both.end()));
-  return both;
+// Voters that stream, and without which no commit is confirmed.
+Names sound_voters(const Situation& s) {
+  const Names live = intersection(voters_now(s), live_standbys(s));
+  return commits_are_blocked(s) ? live : intersection(live, waited_for_now(s));
 }
-bool contains_all(const Names& all, const Names& some) { return std::includes(all.begin(), all.end(), some.begin(), some.end()); }
-Names united(Names a, const Names& b) {
-  a.insert(b.begin(), b.end());
-  return a;
-}
-
-// Voters that stream, and that commits wait for.
-Names sound_voters(const Situation& s) { return intersection(intersection(voters_now(s), waited_for_now(s)), live_standbys(s)); }
 
 bool has_unsound_voters(const Situation& s) { return sound_voters(s) != voters_now(s); }
 Plan drop_unsound_voters(const Situation& s) {
@@ -204,21 +219,14 @@ bool somebody_must_catch_up(const Situation& s) { return !every_pick_votes(s); }
 
 // ---- quorum mode ---------------------------------------------------------------------------------------------------
 
-// A new primary gives its standbys a moment to turn to it before it stops waiting for them.
-bool standbys_may_still_come(const Situation& s) {
-  const bool is_new = s.seen.now < s.memory.primary.promoted_at + loop_wait(s);
-  return is_new && picked_standbys(s).empty() && !waited_for_now(s).empty();
-}
-Plan await_standbys(const Situation& s) { return {.wake_at = s.memory.primary.promoted_at + loop_wait(s)}; }
-
 // With votes on record but the mode turned to a plain list, all of the chosen ones are waited for; then no vote is needed.
 int confirmations_wanted(const Situation& s) {
   return quorum_requested(s) ? std::max(sync_wanted(s), 1) : static_cast<int>(picked_standbys(s).size());
 }
 QuorumState quorum_state(const Situation& s) {
   const Names waited_for = waited_for_now(s);
-  return {.voters = voters_now(s), .quorum = cluster(s).sync.quorum, .names = waited_for,
-          .confirmations = std::min(s.seen.postgres.sync_names.num, static_cast<int>(waited_for.size())), .caught_up = caught_up_standbys(s)};
+  const int confirmations = commits_are_blocked(s) ? QuorumState::kNeverEnough : std::min(s.seen.postgres.sync_names.num, static_cast<int>(waited_for.size()));
+  return {.voters = voters_now(s), .quorum = cluster(s).sync.quorum, .names = waited_for, .confirmations = confirmations, .caught_up = caught_up_standbys(s)};
 }
 QuorumStep quorum_step(const Situation& s) { return next_quorum_step(quorum_state(s), picked_standbys(s), confirmations_wanted(s)); }
 
@@ -272,6 +280,8 @@ Table synchronous_table() {
               {"strict-block", must_block_commits, block_commits, "Strict mode and nobody can confirm: commits wait (the record stays)."},
               {"offer-or-fence-outdated", offer_or_fence_is_outdated, write_record_again,
                "Offer a take-over while its conditions hold, and lift the fence of a member that has become a standby (S32)."},
+              {"await-standbys-of-new-primary", standbys_may_still_come, await_standbys,
+               "Just promoted, and commits wait until a standby streams from here: look again soon, for a loop_wait."},
               {"strict-wait", nobody_can_confirm, nothing, "Strict mode and nobody can confirm: commits wait until somebody comes."},
               {"sync-by-votes", counts_votes, hand_over, "A quorum confirms commits, or one is still on record.", "quorum"},
               {"sync-by-list", always, hand_over, "Every listed standby confirms every commit.", "priority"},
@@ -302,7 +312,6 @@ Table quorum_table() {
       .about = "Any n of the listed standbys confirm a commit; a promotion needs votes (S6).",
       .verdicts =
           {
-              {"await-standbys-of-new-primary", standbys_may_still_come, await_standbys, "Just promoted: the standbys get a loop_wait to turn to this primary."},
               {"assign-quorum-names", quorum_names_must_change, assign_quorum_names, "The record is good under the new names too: let commits wait for them."},
               {"record-quorum", quorum_record_must_change, record_quorum, "Record standbys and a quorum that are good under the names in effect, and under the next ones."},
               {"list-to-quorum", names_are_a_list, turn_into_quorum, "The names in effect are a list: write them as a quorum."},

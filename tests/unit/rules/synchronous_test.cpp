@@ -286,6 +286,17 @@ TEST(Priority, StrictModeKeepsTheDeadStandbyOnRecord) {
   EXPECT_FALSE(has<SetSyncNames>(decision));
 }
 
+TEST(Priority, StrictModeNamesAStandbyOnRecordOnlyOnceItStreams) {
+  auto scene = a_synchronous_leader({"n2"}, kNobody);
+  scene.settings.dynamic.synchronous_mode_strict = true;
+  disconnect(scene, "n3");
+  EXPECT_THAT(decided(scene).actions, Contains(Action(SetSyncNames{"n2"})));
+  EXPECT_FALSE(has<WriteSync>(decided(scene)));
+  disconnect(scene, "n2");
+  EXPECT_FALSE(has<SetSyncNames>(decided(scene)));
+  EXPECT_FALSE(has<WriteSync>(decided(scene)));
+}
+
 TEST(Priority, AnOverrideThatNoLookHasSeenVoidsRecordAndProof) {
   auto scene = a_synchronous_leader({"n2"}, "n2");
   scene.seen.postgres.sync_overrides_ended = 1;
@@ -348,14 +359,31 @@ TEST(Quorum, RecordsTheVotersWhenOneOfThemHasCaughtUp) {
   EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .voters = names({"n2", "n3"}), .quorum = 1, .expected = {60}})));
 }
 
-TEST(Quorum, ANewPrimaryKeepsItsVotersForAMoment) {
-  auto scene = a_synchronous_leader({"n2", "n3"}, "ANY 1 (n2,n3)");
+Scene a_new_primary_of_a_quorum() {
+  auto scene = a_synchronous_leader({"n2", "n3"}, kNobody);
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kQuorum;
   scene.cluster.sync.quorum = 1;
   scene.memory.primary.promoted_at = scene.seen.now - 1s;
+  return scene;
+}
+
+TEST(Quorum, ANewPrimaryKeepsItsVotersForAMoment) {
+  auto scene = a_new_primary_of_a_quorum();
   disconnect(scene, "n2");
   disconnect(scene, "n3");
   EXPECT_THAT(decided(scene), FiredRule("await-standbys-of-new-primary"));
+  scene.memory.primary.promoted_at = scene.seen.now - 1h;
+  EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
+  EXPECT_FALSE(has<SetSyncNames>(decided(scene)));
+  scene.cluster.sync = {.leader = MemberName("n1"), .revision = {61}};
+  EXPECT_THAT(decided(scene).actions, Contains(Action(SetSyncNames{""})));
+}
+
+TEST(Quorum, ANewPrimaryNamesOnlyVotersThatStreamAndNeedsNoStoreForIt) {
+  auto scene = a_new_primary_of_a_quorum();
+  disconnect(scene, "n2");
+  EXPECT_THAT(decided(scene).actions, Contains(Action(SetSyncNames{"ANY 1 (n3)"})));
+  EXPECT_FALSE(has<WriteSync>(decided(scene)));
 }
 
 TEST(Quorum, APlainListIsReachedByWayOfVotes) {
@@ -395,7 +423,7 @@ TEST(Quorum, APromotionKeepsTheVotersAndTheirNumber) {
   EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .voters = names({"n2", "n3"}), .quorum = 1, .expected = {60}})));
   scene.cluster.sync = {.leader = MemberName("n1"), .voters = names({"n2", "n3"}), .quorum = 1, .revision = {61}};
   ASSERT_TRUE(task_in(decided(scene)));
-  EXPECT_EQ(task_in(decided(scene))->sync_names_before_start.text, "ANY 1 (n2,n3)");
+  EXPECT_EQ(task_in(decided(scene))->sync_names_before_start.text, kNobody) << "either may be ahead of this node";
 }
 
 TEST(Quorum, AFormerPrimaryKeepsOnlyVotersThatGetItsWal) {
@@ -408,7 +436,8 @@ TEST(Quorum, AFormerPrimaryKeepsOnlyVotersThatGetItsWal) {
   auto received = scene;
   received.seen.postgres.wal_senders = {{.application_name = MemberName("n2"), .flush = scene.seen.postgres.lsn}};
   ASSERT_TRUE(task_in(decided(received)));
-  EXPECT_EQ(task_in(decided(received))->sync_names_before_start.text, "ANY 1 (n2,n3)");
+  EXPECT_FALSE(has<WriteSync>(decided(received)));
+  EXPECT_EQ(task_in(decided(received))->sync_names_before_start.text, kNobody);
   scene.memory.candidacy.asked_at = scene.seen.postgres.state_since = scene.seen.now - Milliseconds(1'000);
   EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
 }
