@@ -58,6 +58,10 @@ asio::awaitable<std::optional<LocalPosition>> replayed_position(Site& site, Dead
   if (!identity || identity->empty() || identity->front().size() < 2) co_return std::nullopt;
   const auto timeline = to_number<std::uint32_t>(identity->front()[1].value_or(""));
   if (!timeline || *timeline == 0) co_return std::nullopt;
+  // Promoted by hand meanwhile, it has told of a timeline of its own.
+  std::string ask_again = "SELECT pg_catalog.pg_is_in_recovery()";
+  const auto after = co_await site.session.query(std::move(ask_again), deadline);
+  if (!after || after->size() != 1 || after->front()[0] != "t") co_return std::nullopt;
   co_return LocalPosition{.in_recovery = true, .timeline = {*timeline}, .lsn = *replayed};
 }
 

@@ -541,6 +541,19 @@ TEST_F(Replication, TimelinesOfOneNumberAreToldApart) {
   EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kNeedsCopy) << report.says;
 }
 
+// It is asked for its position as a standby, and for its timeline as a primary.
+TEST_F(Replication, AStandbyThatIsPromotedWhileItIsComparedGetsNoVerdict) {
+  Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
+  first.become_first();
+  second.clone_from(first);
+  ASSERT_FALSE(refreshed(second).is_primary);
+  second.sql("ALTER SYSTEM SET recovery_end_command = 'sleep 1'");
+  second.sql("ALTER SYSTEM SET pre_auth_delay = 3");
+  second.sql("SELECT pg_reload_conf(), pg_sleep(0.3), pg_promote(false)");
+  const auto report = loop.run(second.instance().check_divergence(first.as_source(), 10s));
+  EXPECT_EQ(report.verdict, model::DivergenceReport::Verdict::kUnknown) << report.says;
+}
+
 TEST_F(Replication, APromotionThatWasNeverSignalledLeavesASoundStandby) {
   Member first(loop, directory.path(), "node-1"), second(loop, directory.path(), "node-2");
   first.become_first();
