@@ -342,6 +342,7 @@ class Checker {
         break;
       case TaskKind::kRewind:
         if (leads && !seen_.dynamic().standby_cluster) broken("S18", "the lock holder's data is rewound");
+        if (paused && runs_as_primary(seen_)) broken("S16", "a running primary is rewound in pause");
         break;
       case TaskKind::kPostBootstrap:
       case TaskKind::kFollow:

@@ -60,10 +60,8 @@ Plan follow(const Situation& s) {
 
 // ---- following -----------------------------------------------------------------------------------------------------
 
-bool stays_as_it_is_in_pause(const Situation& s) {
-  if (!paused(s)) return false;
-  return may_write(s) ? !repair_is_due(s) || unlocked(s) : !upstream_for(s);
-}
+// Only an operator makes a second primary, and what it has written since is nowhere else.
+bool stays_as_it_is_in_pause(const Situation& s) { return paused(s) && (may_write(s) || !upstream_for(s)); }
 Plan change_nothing(const Situation& s) {
   if (!may_write(s)) return {.says = fmt::format("no action. I am ({})", me(s)), .is_calm = true, .keep_lease = holds_lease(s)};
   Plan plan{.says = "continue to run as primary without lock"};

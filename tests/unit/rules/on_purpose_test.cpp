@@ -28,6 +28,22 @@ TEST(OnPurpose, AServerStoppedInPauseIsNeitherStartedNorComparedNorRewound) {
   }
 }
 
+TEST(OnPurpose, AStandbyPromotedByHandInPauseKeepsItsDataWhateverItWasComparedAs) {
+  for (const bool may_be_rewound : {true, false}) {
+    auto scene = a_streaming_replica();
+    scene.settings.dynamic.pause = true;
+    scene.settings.postgresql.use_pg_rewind = may_be_rewound;
+    scene.settings.postgresql.remove_data_directory_on_diverged_timelines = true;
+    scene.member("n2").checkpoint_after_promote_done = true;
+    scene.memory.comparison.state = RewindState::kNeeded;
+    scene.seen.postgres.is_primary = true;
+    scene.seen.postgres.replication_state = ReplicationState::kNone;
+    const auto decision = decided(scene);
+    EXPECT_THAT(decision, FiredRule("as-it-is-in-pause"));
+    EXPECT_FALSE(has<StartTask>(decision));
+  }
+}
+
 TEST(OnPurpose, TheOldPrimaryOfASwitchoverInPauseComesBackOnce) {
   auto scene = a_standby_stopped_in_pause();
   scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kDemote, .demote = DemoteMode::kGraceful}};
