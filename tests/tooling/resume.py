@@ -27,6 +27,8 @@ def pytest_runtest_logreport(report):
     if report.failed:
         failed.add(report.nodeid)
         note(f"FAILED {line_of(report.nodeid)}")
+        if RECORD and "PYTEST_XDIST_WORKER" not in os.environ:  # pytest tells the cause at its end, which a stop prevents
+            print(f"\n{report.nodeid} failed:\n{report.longreprtext[-2000:]}", flush=True)
     elif report.when == "teardown" and report.nodeid not in failed:
         note(line_of(report.nodeid))
 

@@ -96,3 +96,10 @@ def test_pytest_repeats_only_the_files_that_have_not_passed_whole(tmp_path, opti
     assert run()[1].startswith("2 passed")
     code, said = run()
     assert code == 0 and "passed" not in said
+
+
+def test_the_cause_of_a_failure_is_told_before_a_stop(tmp_path):
+    (tmp_path / "test_two.py").write_text("import os\ndef test_slow(): assert 1.7 <= 1.5\ndef test_stopped(): os.kill(os.getpid(), 15)\n")
+    environment = os.environ | {"MATRIARCH_PASSED": str(tmp_path / "passed"), "PYTHONPATH": str(HERE)}
+    done = subprocess.run([sys.executable, "-m", "pytest", "-q", "-p", "resume"], cwd=tmp_path, env=environment, capture_output=True, text=True)
+    assert done.returncode == -15 and "assert 1.7 <= 1.5" in done.stdout
