@@ -186,7 +186,7 @@ def is_without_store(status):
 
 def late_replay(herd):
     """A reader on the standby holds up replay. A pause of it would not do: Patroni ends that."""
-    primary, standby, _ = herd.nodes
+    primary, standby, third = herd.nodes
     configure(herd, postgresql={"parameters": {"max_standby_streaming_delay": -1}})
     system.wait_until(lambda: standby.query("SHOW max_standby_streaming_delay") == [("-1",)], 60, lambda: f"n2 waits for readers{herd.diagnosis}")
     with contextlib.closing(primary.connect()) as connection, connection.cursor() as cursor:
@@ -197,6 +197,11 @@ def late_replay(herd):
         herd.reader.cursor().execute("SELECT count(*) FROM ballast")
         cursor.execute("TRUNCATE ballast")
         cursor.execute("INSERT INTO ballast SELECT repeat('x', 1000) FROM generate_series(1, 300)")
+    # A check may answer from positions that are a second old, so also from when the rows were on their way.
+    [(end,)] = primary.query("SELECT pg_current_wal_flush_lsn()")
+    for node, position, mode in ((standby, "receive", "write"), (third, "replay", "apply")):
+        system.wait_until(lambda: node.query(f"SELECT pg_last_wal_{position}_lsn() >= '{end}'") == [(True,)], 60, lambda: f"{node.name} has the rows{herd.diagnosis}")
+        await_status(herd, node, f"/readiness?lag=1kB&mode={mode}", 200)
     await_status(herd, standby, "/replica?lag=1kB", 503)
     await_status(herd, standby, "/replica?lag=1GB", 200)
     system.wait_until(lambda: member(primary, "n2").get("replay_lag", 0) not in (0, "unknown"), 60, lambda: f"the lag is known{herd.diagnosis}")
