@@ -136,9 +136,14 @@ class Guarded(Herd):
     @contextmanager
     def certificate_expired(self):
         """That of the nodes. It counts from the next connection on, and is renewed without a word to them."""
+        log = self.leader().log
+        logged = log.stat().st_size
         self.authority.issue("client", user=self.user, expired=True)
-        self.relay.break_connections()
         try:
+            self.relay.break_connections()
+            # While one thread of a node reads the new file, another may connect with the old certificate, and renew the lease on and on.
+            system.wait_until(lambda: b"has ended on" in log.read_bytes()[logged:], self.ttl_s, lambda: f"the primary has read the file{self.diagnosis}")
+            self.relay.break_connections()
             yield
         finally:
             self.authority.issue("client", user=self.user)
