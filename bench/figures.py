@@ -43,6 +43,11 @@ def ratio(above: list[float], below: list[float]) -> str:
     return f"{statistics.median(above) / statistics.median(below):.2f}" if above and below and statistics.median(below) else "-"
 
 
+def goal(values: list[float], at_most: float, unit: str = "s") -> str:
+    """The goal, and whether the median meets it. A missed goal never fails a benchmark: only a wrong result does."""
+    return f"{at_most:g} {unit}: {'met' if statistics.median(values) <= at_most else 'missed'}" if values else "-"
+
+
 def print_table(head: list[str], rows: list[list[str]]) -> None:
     print("", *(f"| {' | '.join(cells)} |" for cells in (head, ["---"] * len(head), *rows)), "", sep="\n", flush=True)
 
