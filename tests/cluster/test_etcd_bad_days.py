@@ -95,7 +95,7 @@ def test_all_of_etcd_hangs_for_less_than_the_lease(herd):
 @pytest.mark.parametrize("lost", [2, 3], ids=["no leader", "all down"])
 def test_a_primary_serves_until_its_lease_ends(herd, lost):
     """Without an answer the lease is neither lost nor prolonged."""
-    leader = herd.leader()
+    leader, agents = herd.leader(), [node.agent() for node in herd.nodes]
     with Watch(herd) as watch:
         at = time.monotonic()
         herd.etcd.kill(herd.etcd.servers[:lost])
@@ -109,7 +109,8 @@ def test_a_primary_serves_until_its_lease_ends(herd, lost):
         watch.judge()
         first = min(ack.acknowledged for ack in watch.client.acks if ack.acknowledged > last)
         print(f"etcd away at 0: last commit {last - at:.2f} s, demoted {demoted - at:.2f} s; etcd back at {returned - at:.2f} s, next commit {first - at:.2f} s")
-    assert herd.leader() is leader
+    assert herd.leader() is leader and herd.text("leader") == leader.name
+    assert [node.agent() for node in herd.nodes] == agents
 
 
 def test_with_failsafe_mode_a_primary_serves_without_store(herd):
@@ -149,13 +150,16 @@ def test_all_data_lost(herd):
 
 
 def test_our_lease_revoked(herd):
-    etcd = herd.etcd
+    agents = [node.agent() for node in herd.nodes]
     with Watch(herd) as watch:
-        at = time.monotonic()
-        etcd.ctl("lease", "revoke", f"{herd.lease_of_the_leader():x}")
+        revoked, at = herd.lease_of_the_leader(), time.monotonic()
+        herd.etcd.ctl("lease", "revoke", f"{revoked:x}")
+        system.wait_until(lambda: herd.lease_of_the_leader() not in (None, 0, revoked), 30, lambda: f"somebody leads with another lease{herd.diagnosis}")
         watch.client.wait_for_acks(50, 30)
         watch.judge()
         print(f"{watch.client.gap_after(at):.2f} s without a commit")
+    assert herd.text("leader") == herd.leader().name
+    assert [node.agent() for node in herd.nodes] == agents
 
 
 def test_compacted_and_defragmented(herd):

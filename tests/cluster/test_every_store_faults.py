@@ -8,13 +8,14 @@ from contextlib import contextmanager
 
 import pytest
 from herd import system
-from herd.stores import GuardedEmbedded, GuardedZooKeeper, every_store
+from herd.stores import GuardedEmbedded, GuardedEtcd, GuardedZooKeeper, every_store
 from herd.watch import Uneventful, Watch
 from herd.watchdog import StandInDevice
 from herd.writer import prepare
 
 pytestmark = [pytest.mark.long, pytest.mark.stores]
 STOPS_EARLY_S = 4.5  # up to 3.5 s to stop PostgreSQL before the watchdog bites, and one for the fault to be made
+not_on_etcd = pytest.mark.not_on(stores=[GuardedEtcd])  # test_etcd_bad_days.py has the same fault
 
 
 @pytest.fixture(scope="module", params=every_store("faults"))
@@ -142,10 +143,12 @@ def live_through(herd, outage):
     return leader.log.read_bytes()[logged:].decode(errors="replace")
 
 
+@not_on_etcd
 def test_gone(herd):
     live_through(herd, herd.gone())
 
 
+@not_on_etcd
 def test_leaderless(herd):
     live_through(herd, herd.leaderless())
 
@@ -171,6 +174,7 @@ def test_out_of_reach_in_failsafe_mode(herd):
         herd.configure(failsafe_mode="false")
 
 
+@not_on_etcd
 def test_lease_revoked(herd):
     with gently(Watch(herd)) as watch:
         revoked, began = herd.lease(), time.monotonic()
