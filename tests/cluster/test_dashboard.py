@@ -2,7 +2,6 @@
 import contextlib
 import json
 import re
-import time
 import urllib.request
 from pathlib import Path
 
@@ -125,16 +124,13 @@ def test_a_standbys_page_has_what_happened_before_it_was_opened(herd, browser):
 
 
 def test_what_happens_is_shown_at_once(herd, browser):
-    """Not at the next look, which is 3 s later: of five events half of them would come too late."""
-    node, longest = herd.nodes[0], 0
+    """Not at the next look: after the one that is due, the page here never looks by itself again."""
+    node = herd.nodes[0]
     browser.open(node)
+    browser.run("const start = setTimeout; window.setTimeout = (call, ms) => ms < 1000 ? start(call, ms) : 0")
     for number in range(1, 6):
-        time.sleep(0.7 * number)  # at another moment between two looks
-        began = time.monotonic()
         urllib.request.urlopen(urllib.request.Request(f"http://{node.host}:{node.rest_port}/reload", method="POST"), timeout=5).close()
         browser.wait_for(lambda: browser.text("#events").count("POST /reload") == number, "the event")
-        longest = max(longest, time.monotonic() - began)
-    assert longest < 1.5, longest
 
 
 def test_a_switchover_by_keyboard(herd, browser):

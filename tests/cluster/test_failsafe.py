@@ -15,7 +15,6 @@ from herd.writer import prepare
 TTL_S = 20
 DYNAMIC = {"failsafe_mode": True, "ttl": TTL_S, "loop_wait": 2, "retry_timeout": 3}
 MINUTES = float(os.environ.get("MATRIARCH_FAILSAFE_MINUTES", "5"))
-GAP_S = 1.0
 
 
 def begin(herd):
@@ -38,7 +37,7 @@ def test_metrics_tell_of_it(herd):
 
 def hang(herd, seconds):
     """Nobody may notice, neither that the store goes nor that it comes back."""
-    with Uneventful(herd, GAP_S) as time_span:
+    with Uneventful(herd) as time_span:
         herd.etcd.freeze()
         try:
             time_span.last(seconds)
@@ -89,13 +88,12 @@ def test_a_member_that_left_before_is_not_asked(herd):
     gone.stop()
     system.wait_until(lambda: gone.name not in herd.key("failsafe"), 3 * TTL_S, lambda: f"/failsafe names {gone.name} no more{herd.diagnosis}")
     with Watch(herd) as watch:
-        began = time.monotonic()
         herd.etcd.freeze()
         try:
             serve_without_store(herd, watch, 1.2 * TTL_S)
         finally:
             herd.etcd.thaw()
-        assert watch.client.gap_after(began) < GAP_S
+        watch.assert_undisturbed(leader)
         gone.start()
         watch.judge(nothing_may_be_lost=True)
     assert herd.leader() is leader

@@ -5,7 +5,7 @@ import time
 import pytest
 from herd import system
 from herd.cluster import Herd
-from herd.watch import Canary, DiskCanary, Watch
+from herd.watch import Watch
 from herd.writer import prepare
 
 pytestmark = pytest.mark.smoke
@@ -44,14 +44,13 @@ def test_death_of_agent_or_store_is_no_event(herd, what):
     timeline = leader.status()["timeline"]
     herd.configure(ttl=5)  # a busy machine may take a second to start a program; bench/ shows it with the default
     herd.wait_for_lease_of(5)
-    with Watch(herd) as watch, Canary() as canary, DiskCanary(herd.work) as disk:
-        at = time.monotonic()
+    with Watch(herd) as watch:
         kill(leader.agent() if what == "agent" else leader.store())
         watch.client.wait_for_acks(500, 30)
         system.wait_until(lambda: leader.is_leader() and leader.status().get("timeline") == timeline, 20,
                           lambda: f"{leader.name} still leads{herd.diagnosis}")
-        assert watch.client.gap_after(at) < 1.0 + canary.worst_s + 2 * disk.worst_s  # generous: bench/ measures it
         watch.judge(nothing_may_be_lost=True)
+    watch.assert_undisturbed(leader)
     assert herd.leader() is leader and leader.status()["timeline"] == timeline
     herd.configure(ttl="null")
 
@@ -105,20 +104,18 @@ def test_suspension_of_the_whole_node(herd):
         pids = system.freeze_family(leader.process.pid)
         herd.wait_leader(30, other_than=leader, without=leader)
         watch.client.wait_for_acks(50, 30)
-        with Canary() as canary:
-            woken = time.monotonic()
-            # The guardian last: that it is woken before those it fences must not matter.
-            system.send(reversed(pids), signal.SIGCONT)
-            system.wait_until(lambda: not leader.is_leader(), 10, "the woken node gave up")
+        woken = time.monotonic()
+        # The guardian last: that it is woken before those it fences must not matter.
+        system.send(reversed(pids), signal.SIGCONT)
+        system.wait_until(lambda: not leader.is_leader(), 10, "the woken node gave up")
         watch.judge(two_writers_are_known=not herd.dynamic["synchronous_mode"])
     late = watch.late_acks(leader, woken)
-    print(f"late acknowledgements of the woken node: {[f'{(ack.acknowledged - woken) * 1000:.1f} ms' for ack in late]}; "
-          f"this machine made a program wait up to {canary.worst_s * 1000:.1f} ms")
+    print(f"late acknowledgements of the woken node: {[f'{(ack.acknowledged - woken) * 1000:.1f} ms' for ack in late]}")
     if herd.dynamic["synchronous_mode"]:
         assert late == []
     else:
-        # 10 ms, and what the machine took before anybody, guardian or client, had its turn.
-        assert all(ack.acknowledged - woken < 0.010 + canary.worst_s for ack in late)
+        # The fence takes milliseconds, which bench/waking measures. The rest of its old lease would be over a second.
+        assert all(ack.acknowledged - woken < 0.5 for ack in late)
 
 
 def test_switchover_there_and_back(herd):

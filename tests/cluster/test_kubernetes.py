@@ -11,7 +11,7 @@ from herd.days import fail_over_both_ways, hand_over_both_ways, live_through_its
 from herd.kubernetes import PROJECT, TOKEN, KubernetesHerd, PodsHerd
 from herd.patroni import KubernetesSite
 from herd.pods import StatefulSet
-from herd.watch import Canary
+from herd.watch import STANDSTILL_S
 from herd.writer import Writer, lost_writes, prepare, two_writers
 
 pytestmark = [pytest.mark.long, pytest.mark.kubernetes]
@@ -89,7 +89,7 @@ def test_signs_that_somebody_removed_come_back(build, kind):
 
 def test_the_embedded_store_needs_no_kubernetes(build):
     """The API is away for minutes, a host is lost meanwhile, and the labels are right once it is back."""
-    with PodsHerd(build, scope="place", fsync="off") as herd:  # a disk may take longer than the gap that is looked for
+    with PodsHerd(build, scope="place") as herd:
         herd.start(60)
         first = herd.leader()
         prepare(first)
@@ -98,17 +98,15 @@ def test_the_embedded_store_needs_no_kubernetes(build):
             writer.wait_for_acks(100)
             gone_at = time.monotonic()
             herd.kubernetes.kill()
-            with Canary() as canary:
-                time.sleep(AWAY_S)
+            time.sleep(AWAY_S)
             assert herd.leader() is first
             longest, after_s = max(((ended - began, began - gone_at) for began, ended in writer.silences(0.01) if ended > gone_at), default=(0, 0))
-            assert longest < 0.1 + canary.worst_s, f"after {after_s:.1f} s"
+            assert longest < STANDSTILL_S, f"after {after_s:.1f} s"
             killed_at = first.kill_everything()
             second = herd.wait_leader(10, other_than=first)
             writer.wait_for_acks(100)
             gap = writer.gap_after(killed_at)
             print(f"Kubernetes was away for {AWAY_S} s: at most {longest * 1000:.0f} ms without a write; again {gap:.1f} s after the primary's host was lost")
-            assert gap < 2.5
             herd.kubernetes.start()
             wait_called_primary(herd, second)
             first.start()

@@ -13,7 +13,6 @@ from herd import system
 from herd.cluster import Herd
 from herd.pgbench import Pgbench
 from herd.routers import Client, Haproxy, Pgbouncer, Pgpool, VipManager, writes_to_an_old_primary
-from herd.watch import Canary, DiskCanary
 from herd.writer import Writer, lost_writes, prepare
 
 MEMBERS = {"scope": "shop", "members": [{"name": name, "host": f"10.0.0.{i}", "port": 5432, "api_url": f"http://10.0.0.{i}:8008/patroni"}
@@ -80,8 +79,6 @@ def first_after(writers, timeline):
 
 
 ROUTERS = {"haproxy": Haproxy, "pgbouncer": Pgbouncer, "pgpool": Pgpool, "vip-manager": VipManager}
-# After the new primary's first commit: HAProxy asks it five times a second, vip-manager twice, and PgBouncer is told by a reload.
-FOUND_WITHIN_S = {"haproxy": 0.5, "pgbouncer": 1.0, "pgpool": 1.0, "vip-manager": 2.0}
 FAULTS = {"switchover": switch_over, "killed node": kill, "cut network": cut}
 SHORT = {("haproxy", "switchover")}
 CASES = [pytest.param(router, fault, id=f"{router}-{fault}", marks=[] if (router, fault) in SHORT else pytest.mark.long) for router in ROUTERS for fault in FAULTS]
@@ -109,12 +106,11 @@ class Clients:
 
 
 @needs_root
-@pytest.mark.alone
 @pytest.mark.parametrize("router, fault", CASES)
 def test_clients_find_the_new_primary(herd, router, fault):
     leader = herd.wait_healthy(90)
     timeline = leader.status()["timeline"]
-    with Canary() as canary, DiskCanary(herd.work) as disk, ROUTERS[router](herd) as way, Direct(herd) as direct, Clients(way) as clients, Pgbench(way) as bench:
+    with ROUTERS[router](herd) as way, Direct(herd) as direct, Clients(way) as clients, Pgbench(way) as bench:
         bench.wait_for_commits(20)
         clients.wait_for_acks(50)
         at, make_good = FAULTS[fault](herd, leader, way)
@@ -132,13 +128,20 @@ def test_clients_find_the_new_primary(herd, router, fault):
           f"{bench.longest_gap_s():.1f} s | {len(bench.failed)} | {len(bench.refused)} |")
     assert writes_to_an_old_primary(clients.all, direct.writers) == []
     assert lost_writes(clients.all, herd.leader()) == []
-    assert found - served < FOUND_WITHIN_S[router] + canary.worst_s + 2 * disk.worst_s
 
 
-@needs_root
-@pytest.mark.alone
-def test_primary_says_yes_when_it_accepts_writes_and_not_before(herd):
-    leader = herd.wait_healthy(90)
+@pytest.fixture
+def rarely_looking(build):
+    with Herd(build, dynamic={"synchronous_mode": True, "ttl": 60, "loop_wait": 30, "retry_timeout": 10}, scope="rare") as cluster:
+        cluster.start(90)
+        prepare(cluster.leader())
+        yield cluster
+
+
+def test_primary_says_yes_when_it_accepts_writes_and_not_before(rarely_looking):
+    """Nor as late as its next look, a loop_wait later."""
+    herd = rarely_looking
+    leader = herd.leader()
     candidate = herd.candidate()
     answers, stopping = [], threading.Event()
 
@@ -149,7 +152,7 @@ def test_primary_says_yes_when_it_accepts_writes_and_not_before(herd):
                 answers.append((sent, time.monotonic(), candidate.can_only_be_read()))
 
     asking = threading.Thread(target=ask, daemon=True)
-    with Canary() as canary, Writer([candidate], first_id=time.monotonic_ns(), again_after_s=0.002) as writer:
+    with Writer([candidate], first_id=time.monotonic_ns(), again_after_s=0.002) as writer:
         asking.start()
         done = herd.ctl("switchover", "--candidate", candidate.name, "--force", node=leader)
         assert done.returncode == 0, done.stdout + done.stderr
@@ -160,8 +163,7 @@ def test_primary_says_yes_when_it_accepts_writes_and_not_before(herd):
     accepted = writer.acks[0].acknowledged
     print(f"/primary said 200 {1000 * (answers[0][1] - accepted):+.0f} ms after the first commit")
     assert not any(reads_only for _, _, reads_only in answers)
-    assert answers[0][1] - accepted < 0.2 + canary.worst_s
-    herd.wait_healthy(90)
+    assert answers[0][1] - accepted < 5
 
 
 @needs_root

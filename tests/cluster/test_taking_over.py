@@ -10,10 +10,10 @@ import pytest
 from herd import system
 from herd.guide import follow, steps
 from herd.patroni import SiteHerd
-from herd.watch import UNNOTICED_S, Canary, Watch
+from herd.watch import Watch
 from herd.writer import prepare
 
-pytestmark = [pytest.mark.long, pytest.mark.alone]  # the disk of other tests makes commits wait for longer than these allow
+pytestmark = pytest.mark.long
 
 
 @pytest.fixture(scope="module")
@@ -72,19 +72,19 @@ def take_over(herd, node, program):
 def test_takeover_in_pause_and_back(herd, node):
     assert follow(herd, "C3", node) == "process"
     leader, timeline, postgres = herd.leader(), herd.leader().status()["timeline"], SamePostgres(node)
-    with Watch(herd) as watch, Canary() as canary:
+    with Watch(herd) as watch:
         for program in ("matriarch", "patroni"):
             take_over(herd, node, program)
             watch.client.wait_for_acks(200, 30)
         watch.judge()
-    assert watch.client.silences(UNNOTICED_S + canary.worst_s) == [], herd.diagnosis
+    watch.assert_undisturbed(leader)
     assert herd.leader() is leader and leader.status()["timeline"] == timeline
     postgres.check()
 
 
 def test_takeover_from_a_killed_patroni(herd, node):
     leader, timeline, postgres = herd.leader(), herd.leader().status()["timeline"], SamePostgres(node)
-    with Watch(herd) as watch, Canary() as canary:
+    with Watch(herd) as watch:
         node.kill_service()
         postgres.check()
         node.runs = "matriarch"
@@ -92,7 +92,7 @@ def test_takeover_from_a_killed_patroni(herd, node):
         system.wait_until(lambda: node.status().get("matriarch") and node.status().get("state") == "running", 30, lambda: f"Matriarch answers{herd.diagnosis}")
         watch.client.wait_for_acks(200, 30)
         watch.judge()
-    assert watch.client.silences(UNNOTICED_S + canary.worst_s) == [], herd.diagnosis
+    watch.assert_undisturbed(leader)
     assert herd.leader() is leader and leader.status()["timeline"] == timeline
     postgres.check()
 
@@ -102,7 +102,7 @@ def test_takeover_while_postgres_stops(herd, node):
     """As when systemd loses its patience (TimeoutSec) and kills Patroni, which waits for a long checkpoint of PostgreSQL."""
     connection = node.connect()
     backend = connection.info.backend_pid
-    with Watch(herd) as watch, Canary() as canary:
+    with Watch(herd) as watch:
         said = len(node.log.read_text())
         system.send([backend], signal.SIGSTOP)  # a fast shutdown waits for it
         try:
@@ -118,7 +118,7 @@ def test_takeover_while_postgres_stops(herd, node):
             system.send([backend], signal.SIGCONT)
             connection.close()
         watch.judge()
-    assert watch.client.silences(UNNOTICED_S + canary.worst_s) == [], herd.diagnosis
+    watch.assert_undisturbed(herd.leader())
     assert node.postmaster() not in (None, old)
 
 

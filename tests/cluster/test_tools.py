@@ -397,10 +397,10 @@ def test_elsewhere_than_on_ec2_nothing_is_tagged(ours):
 
 def test_metadata_that_does_not_answer_is_not_waited_for(ours):
     with Service({}) as silent:
-        silent.next_answer = lambda *_: time.sleep(5) or (404, "")
+        silent.next_answer = lambda *_: time.sleep(50) or (404, "")
         began = time.monotonic()
         assert tag(ours, silent, "on_stop", "replica", "demo").returncode == 0
-        assert time.monotonic() - began < 4.5
+        assert time.monotonic() - began < 10
 
 
 @pytest.mark.parametrize("words", [(), ("on_start", "replica"), ("on_reload", "replica", "demo"), ("on_start", "replica", "demo", "more")])

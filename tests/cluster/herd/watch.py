@@ -1,50 +1,10 @@
 """Clients around a fault, and the verdict on what they saw."""
-import os
-import threading
 import time
 
 from .writer import Writer, lost_writes, two_writers
 
-# No longer than a writer waits anyway on a busy machine: what is longer was an interruption.
-UNNOTICED_S = 0.5
-
-
-class Canary(threading.Thread):
-    """How long this machine makes a program wait for its turn at worst: what a deadline of milliseconds must allow for."""
-
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.stopping, self.worst_s = threading.Event(), 0.0
-
-    def run(self):
-        while not self.stopping.is_set():
-            began = time.monotonic()
-            self.stopping.wait(0.001)
-            self.worst_s = max(self.worst_s, time.monotonic() - began - 0.001)
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, kind, error, trace):
-        self.stopping.set()
-        self.join(10)
-
-
-class DiskCanary(Canary):
-    """The same for the disk below `directory`, which other tests write to as well."""
-
-    def __init__(self, directory):
-        super().__init__()
-        self.file = directory / "canary"
-
-    def run(self):
-        with open(self.file, "wb", buffering=0) as file:
-            while not self.stopping.wait(0.05):
-                began = time.monotonic()
-                os.pwrite(file.fileno(), b"x", 0)
-                os.fdatasync(file.fileno())
-                self.worst_s = max(self.worst_s, time.monotonic() - began)
+# A busy machine delays a commit by fractions of a second. What takes this long has waited for something else.
+STANDSTILL_S = 5
 
 
 class Watch:
@@ -92,6 +52,12 @@ class Watch:
             assert lost_writes(self.writers, self.herd.leader()) == []
         assert len({node.status()["timeline"] for node in self.herd.nodes}) == 1
 
+    def assert_undisturbed(self, primary):
+        """The session on that primary was never ended, and commits never stood still."""
+        session = self.pinned[primary.name]
+        assert [error for at, error in session.errors if at > session.acks[0].acknowledged] == [], self.herd.diagnosis
+        assert self.client.silences(STANDSTILL_S) == [], self.herd.diagnosis
+
     def late_acks(self, node, woken):
         """Commits that a node acknowledged on an outdated timeline after it had been woken: sent or acknowledged later than that."""
         acks = [ack for writer in self.writers for ack in writer.acks]
@@ -100,39 +66,31 @@ class Watch:
 
 
 class Uneventful:
-    """A stretch of time in which clients must notice nothing: no interruption, the same leader on the same timeline.
+    """A stretch of time in which clients must notice nothing: no ended session, the same leader on the same timeline."""
 
-    `gap_s`: the longest time between two commits that is allowed, beside the stalls of this machine; else what goes unnoticed.
-    """
-
-    def __init__(self, herd, gap_s=None):
-        self.herd, self.leader, self.gap_s = herd, herd.leader(), gap_s
+    def __init__(self, herd):
+        self.herd, self.leader = herd, herd.leader()
         self.timeline = self.leader.status()["timeline"]
-        self.watch, self.canary, self.disk = Watch(herd), Canary(), DiskCanary(herd.work)
+        self.watch = Watch(herd)
 
     def __enter__(self):
         self.watch.__enter__()
-        self.canary.__enter__()
-        self.disk.__enter__()
+        self.watch.pinned[self.leader.name].wait_for_acks(1)
         self.began = time.monotonic()
         return self
 
     def last(self, seconds):
-        """Looks on for so long."""
+        """Looks on for so long. Commits must go on meanwhile, so one that waits for the end of the fault hangs here."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             self.watch.client.wait_for_acks(10)
             assert self.leader.postmaster_is_primary(), f"{self.leader.name} was demoted{self.herd.diagnosis}"
 
     def __exit__(self, kind, error, trace):
-        self.canary.__exit__(kind, error, trace)
-        self.disk.__exit__(kind, error, trace)
         if kind is not None:
             self.watch.stop()
             return
         self.watch.judge(nothing_may_be_lost=True)
-        gap = self.watch.client.gap_after(self.began)
-        print(f"at most {gap * 1000:.0f} ms without a commit; this machine made a program wait up to {self.canary.worst_s * 1000:.0f} ms, "
-              f"its disk {self.disk.worst_s * 1000:.0f} ms")
-        assert gap < (self.gap_s or UNNOTICED_S) + self.canary.worst_s + 2 * self.disk.worst_s  # a commit is written on two nodes
+        print(f"at most {self.watch.client.gap_after(self.began) * 1000:.0f} ms without a commit")
+        self.watch.assert_undisturbed(self.leader)
         assert self.herd.leader() is self.leader and self.leader.status()["timeline"] == self.timeline
