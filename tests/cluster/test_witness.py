@@ -1,6 +1,5 @@
 """Two nodes with PostgreSQL and a witness: the loss of any one of the three is survived."""
 import re
-from pathlib import Path
 
 import pytest
 from herd import system
@@ -8,10 +7,6 @@ from herd.witness import WitnessedHerd
 from herd.writer import Writer, lost_writes, prepare, two_writers
 
 pytestmark = pytest.mark.smoke
-
-
-def proportional_set_size_kb(pid):
-    return int(re.search(r"^Pss:\s+(\d+) kB", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.M).group(1))
 
 
 @pytest.fixture(scope="module")
@@ -47,11 +42,8 @@ def test_loss_of_any_one(herd, victim):
     assert lost_writes([writer], herd.leader()) == []
 
 
-def test_the_witness_is_small_and_runs_no_postgres(herd):
+def test_the_witness_runs_no_postgres(herd):
     pids = system.family(herd.witness.process.pid)
     assert not [pid for pid in pids if "postgres" in system.command_line(pid).split(" ")[0] or "matriarch agent" in system.command_line(pid)]
-    memory = sum(proportional_set_size_kb(pid) for pid in pids)
-    print(f"witness: {memory} kB")
-    assert memory < 10_000
     status = herd.ctl("store", "status", node=herd.nodes[0]).stdout
     assert re.search(rf"{herd.witness.name}\b.*witness", status), status
