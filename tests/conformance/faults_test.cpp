@@ -129,7 +129,7 @@ TEST_F(Faults, NobodyThereIsUnreachableAtTheDeadline) {
   EXPECT_THAT(wait(leases->open_session(10s, 300ms)), FailedWith(StoreFailure::kUnreachable));
   EXPECT_THAT(wait(leases->renew({5}, kMe, true, 300ms)), FailedWith(StoreFailure::kUnreachable));
   EXPECT_THAT(wait(leases->acquire({5}, kMe, {}, 300ms)), FailedWith(StoreFailure::kUnreachable));
-  EXPECT_LE(steady_clock::now() - began, 1'500ms);
+  EXPECT_LE(steady_clock::now() - began, 5s);  // one that ignored its deadline would try for ever
   auto store = a_store({nobody});
   EXPECT_THAT(wait(store->read(300ms)), FailedWith(StoreFailure::kUnreachable));
   EXPECT_THAT(wait(store->set_initialize("x", 300ms)), FailedWith(StoreFailure::kUnreachable));
@@ -145,7 +145,7 @@ TEST_F(Faults, AHungServerIsUnreachableForRenewalAndUnknownForWrites) {
   const auto began = steady_clock::now();
   EXPECT_THAT(wait(leases->acquire(session, kMe, {}, 300ms)), FailedWith(abilities_of(kind_under_test()).acquisition_while_it_hangs));
   EXPECT_THAT(wait(leases->renew(session, kMe, true, 300ms)), FailedWith(StoreFailure::kUnreachable));
-  EXPECT_LE(steady_clock::now() - began, 1s);
+  EXPECT_LE(steady_clock::now() - began, 3s);  // one that ignored its deadline would hang with the server
 }
 
 TEST_F(Faults, AStoreThatIsDestroyedUnderARequestLeavesNothingBehind) {

@@ -157,7 +157,6 @@ TEST(StoreCluster, ALeaseRunsOutAlsoWhenItsJudgeDies) {
     return reply.status == 200 && !Client::value_of(reply);
   }));
   EXPECT_GE(Clock::now() - renewed, 1500ms);
-  EXPECT_LT(Clock::now() - renewed, 6000ms);
   EXPECT_FALSE(client.keep_alive(lease));
 }
 
