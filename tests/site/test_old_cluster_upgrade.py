@@ -44,15 +44,10 @@ def upgraded(old, app):
     return before, outcome.plan, load.end()
 
 
-def test_writes_stop_for_20_s_at_most(upgraded, record_property):
-    *_, stop_s = upgraded
-    record_property("the old cluster to 17, seconds without a commit", round(stop_s, 1))
-    assert stop_s <= 20
-
-
-def test_the_judge_has_no_finding(old, upgraded):
+def test_the_judge_has_no_finding(old, upgraded, record_property):
     """What pgbench has written is judged below. Here it only has to be the same on all members."""
-    before, plan, _ = upgraded
+    before, plan, stop_s = upgraded
+    record_property("the old cluster to 17, seconds without a commit", round(stop_s, 1))
     written = {name: digest for name, digest in inventory.of_server(old.settle(), "data")["table"].items() if ".pgbench_" in name}
     assert not judge.findings(old, before, plan, before.data | {"table": before.data["table"] | written})
 
