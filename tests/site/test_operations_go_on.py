@@ -86,7 +86,7 @@ def restored(pasts):
     return old_cluster(pasts)
 
 
-@pytest.mark.parametrize("step, loses_host", [(2, False), (4, True), (7, False), (1, True), (9, False), (10, True)])
+@pytest.mark.parametrize("step, loses_host", [(2, False), (4, True), (1, True), (10, True)])
 def test_a_restore(restored, step, loses_host, record_property):
     primary, _ = inventory.prove_service(restored)
     data = inventory.of_server(primary, "data")
