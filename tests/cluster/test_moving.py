@@ -11,7 +11,7 @@ import pytest
 from herd import system
 from herd.guide import follow
 from herd.patroni import SiteHerd
-from herd.watch import UNNOTICED_S, Canary, Watch
+from herd.watch import STANDSTILL_S, Watch
 from herd.writer import prepare
 
 TOOLS = ["patronictl", "matriarch"]
@@ -24,7 +24,7 @@ class Diary:
     """What was planned while a client wrote, and when."""
 
     def __init__(self, watch):
-        self.client, self.planned = watch.client, []
+        self.client, self.pinned, self.planned = watch.client, watch.pinned, []
 
     def gap_of(self, what, action):
         began = time.monotonic()
@@ -36,7 +36,7 @@ class Diary:
         return began, ended
 
     def unplanned(self):
-        return [(began, ended) for began, ended in self.client.silences(UNNOTICED_S)
+        return [(began, ended) for began, ended in self.client.silences(STANDSTILL_S)
                 if not any(began < until and ended > since for since, until in self.planned)]
 
 
@@ -44,10 +44,14 @@ def move_all(herd, diary, to, of_a_replica, of_the_former_primary):
     """Every node, the primary last, after it has handed over. The steps are the guide's."""
     def move(node, step):
         assert not node.is_leader()
+        session = diary.pinned[herd.leader().name]
+        session.wait_for_acks(1)
+        errors = len(session.errors)
         follow(herd, step, node)
         follow(herd, "R2", node)
         follow(herd, "S1", node)
         herd.wait_healthy(60)
+        assert session.errors[errors:] == [], "a session on the primary was ended"
 
     primary = herd.leader()
     for node in herd.replicas():
@@ -69,7 +73,6 @@ def as_of_its_own_host(node):
 
 
 @pytest.mark.long
-@pytest.mark.alone
 def test_a_cluster_is_moved_node_by_node_and_back(build):
     with SiteHerd(build, dynamic=SYNCHRONOUS) as herd:
         print(f"Patroni {herd.version}")
@@ -80,7 +83,7 @@ def test_a_cluster_is_moved_node_by_node_and_back(build):
             follow(herd, "C1", node, FILE=str(as_of_its_own_host(node)))
             follow(herd, "C2", node)
         timeline = first.status()["timeline"]
-        with Watch(herd) as watch, Canary() as canary:
+        with Watch(herd) as watch:
             diary = Diary(watch)
             move_all(herd, diary, "matriarch", "R1", "R4")
             follow(herd, "A1", herd.nodes[0])
@@ -88,7 +91,6 @@ def test_a_cluster_is_moved_node_by_node_and_back(build):
             follow(herd, "A2", herd.nodes[0])
             move_all(herd, diary, "patroni", "B1", "B1")
             watch.judge()
-        print(f"{len(watch.client.acks)} commits; this machine made a program wait up to {canary.worst_s * 1000:.0f} ms")
         assert diary.unplanned() == [], "writing was interrupted, and no switchover was planned then"
         assert herd.leader().status()["timeline"] == timeline + len(diary.planned) == timeline + 2
 
