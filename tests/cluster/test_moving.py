@@ -160,7 +160,7 @@ def test_switchover_to_the_other_kind(mixed, leader, tool):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("tool", TOOLS)
+@pytest.mark.parametrize("leader, tool", [(0, "matriarch"), (1, "patronictl")], indirect=["leader"], ids=["patroni-leads", "matriarch-leads"])
 def test_pause_holds_for_both_kinds(mixed, leader, tool):
     mixed.ask(tool, "pause", mixed.scope, "--wait")
     try:
