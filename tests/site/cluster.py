@@ -4,8 +4,6 @@ import json
 from manual import answers_to, blocks, join_lines, until
 
 AUTHORITY = "/etc/matriarch/main/authority.crt"
-TAKEOVER_AFTER_S = 1.3  # of `create`
-BOUNDS_S = {"power cut": TAKEOVER_AFTER_S + 0.7, "switchover": 0.5}  # of the time without a commit
 
 
 class Cluster:

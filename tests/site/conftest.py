@@ -1,19 +1,11 @@
 """The site that a story begins with: see README.md."""
 import pytest
+from busy_site import add_app, add_repository, add_residents
 from cluster import Cluster
 from hosts import Site
 from old_cluster import Pasts
-from repository import Repository
-from residents import Residents
-from routers import start_routers
 from site_fixtures import installed_site, pytest_exception_interact, site  # noqa: F401
 from traits import SHARED
-
-
-def host_without_server(site, name):  # noqa: F811
-    [host] = site.begin(name)
-    host.type("pg_dropcluster --stop 15 main")
-    return host
 
 
 @pytest.fixture(scope="module")
@@ -24,26 +16,19 @@ def cluster(site):  # noqa: F811
 @pytest.fixture(scope="module")
 def repository(cluster):
     """Has the first backup, and gets the cluster's WAL."""
-    repository = Repository(host_without_server(cluster.site, "backup"), cluster)
-    # One restart for all.
-    cluster.configure(f"{Repository.SETTINGS} {Residents.SETTINGS} -p logging_collector=on -p log_destination=csvlog -p log_directory=/var/log/postgresql")
-    repository.take_first_backup()
-    return repository
+    return add_repository(cluster)
 
 
 @pytest.fixture(scope="module")
 def app(cluster):
     """The host of the routers and the clients."""
-    host = host_without_server(cluster.site, "app")
-    start_routers(host, cluster)
-    return host
+    return add_app(cluster)
 
 
 @pytest.fixture(scope="module")
 def residents(cluster, repository, app):
     """They come after the first backup, so all that they write must come back from the archive."""
-    [warehouse] = cluster.site.begin("warehouse")
-    return Residents(app, warehouse, cluster)
+    return add_residents(cluster, app)
 
 
 @pytest.fixture(scope="session")

@@ -68,14 +68,23 @@ class LateConsumer(Receiver):
     """programs/consumer. While anybody writes, it has never confirmed the end of the WAL."""
 
     name, SLOT = "consumer", {"type": "logical", "database": "postgres", "plugin": "test_decoding"}
-    DELAY_S, RECORD = 10, "/run/consumed"
+    DELAY_S, RECORD, STALL = 10, "/run/consumed", "/run/consumer-stalls"
 
     def __init__(self, host, cluster, writers):
         super().__init__(host, cluster)
         self.writers = writers
 
     def start(self, primary):
-        self.host.serve(self.name, shlex.join(["/src/programs/consumer", self.name, str(self.DELAY_S), self.RECORD, self.dsn]), again_after_s=1)
+        self.host.serve(self.name, shlex.join(["/src/programs/consumer", self.name, str(self.DELAY_S), self.RECORD, self.STALL, self.dsn]), again_after_s=1)
+
+    @contextmanager
+    def stalled(self):
+        """It reads and answers, but confirms nothing more."""
+        self.host.write(self.STALL, "")
+        try:
+            yield
+        finally:
+            self.host.type(f"rm {self.STALL}", quiet=True)
 
     def check(self, server):
         """A change may come twice: the copy of a slot is a little behind."""

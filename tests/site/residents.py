@@ -21,8 +21,9 @@ class Residents:
         self.direct = Writer(host, "direct", [f"host={node.name}.example.org {VERIFIED} {LOGIN}" for node in cluster.hosts])
         self.writers = [self.direct, *(Writer(host, name, [dsn]) for name, dsn in ROUTERS.items())]
         self.readers, self.receivewal = Readers(host, cluster), ReceiveWal(host, cluster)
+        self.consumer = LateConsumer(host, cluster, self.writers)
         tables = [*(writer.name for writer in self.writers), *Pgbench.AMOUNTS]
-        receivers = [Subscriber(warehouse, cluster, tables), LateConsumer(host, cluster, self.writers), JsonStream(host, cluster, self.writers), self.receivewal]
+        receivers = [Subscriber(warehouse, cluster, tables), self.consumer, JsonStream(host, cluster, self.writers), self.receivewal]
         self.all = [*self.writers, Pgbench(host, cluster), Maintenance(host, cluster), *receivers, self.readers]
         admit(receivers, cluster)
         primary = cluster.settle()

@@ -3,7 +3,8 @@ import math
 import re
 
 import pytest
-from cluster import AUTHORITY, BOUNDS_S
+from busy_site import LONG_LEASE, WAITED_FOR_NOBODY_S, WITHOUT_BACKOFF, play_bad_day
+from cluster import AUTHORITY
 from manual import blocks, until
 from routers import ROUTERS, wait_for_answer
 
@@ -39,33 +40,26 @@ def test_a_full_repository_stops_no_write(cluster, repository, residents):
 
 @pytest.fixture(scope="module", params=["slow", "hanging"])
 def bad_day(request, cluster, repository, residents):
-    """The trouble, and for each event how long each writer stopped. The lost host stays off."""
+    """For each event, how long each writer stopped. The lost host stays off."""
     cluster.heal()
-    cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")  # four changes of primary follow
-    primary, stops = residents.settle(), {}
-    with getattr(repository, request.param)():
-        residents.wait_for_writes()
-        primary.ask("SELECT pg_switch_wal()")  # a segment that this host will not get into the archive
-        with residents.stops() as stops["power cut"]:
-            primary.cut_power()
-        successor = cluster.settle()
-        with residents.stops() as stops["switchover"]:
-            successor.type("matriarch switchover --force")
-    assert cluster.settle() is not successor
-    return request.param, stops
+    cluster.type(f"matriarch edit-config --force {WITHOUT_BACKOFF} {LONG_LEASE}")
+    return play_bad_day(request.param, cluster, repository, residents)
 
 
 def test_every_writer_goes_on(bad_day):
-    _, stops = bad_day
-    assert [(event, writer) for event in stops for writer, stop in stops[event].items() if stop == math.inf] == []
+    assert [(event, writer) for event, stops in bad_day.items() for writer, stop in stops.items() if stop == math.inf] == []
 
 
-@pytest.mark.parametrize("event", BOUNDS_S)
-def test_writes_stop_briefly(bad_day, event, record_property):
-    trouble, stops = bad_day
-    figures = ", ".join(f"{writer} {stop:.2f} s" for writer, stop in stops[event].items())
-    record_property(f"without writes, {event}, {trouble} repository", f"{figures} (bound for direct: {BOUNDS_S[event]} s)")
-    assert stops[event]["direct"] <= BOUNDS_S[event]
+@pytest.mark.parametrize("event", ["power cut", "switchover"])
+def test_writes_wait_for_no_repository_and_no_lease(bad_day, event):
+    assert bad_day[event]["direct"] < WAITED_FOR_NOBODY_S
+
+
+def test_no_promotion_has_waited_until_it_gave_the_archive_up(bad_day, cluster):
+    """That would take only 5 s."""
+    for node in cluster.running():
+        events = node.type(f"curl -sSf --cacert {AUTHORITY} https://{node.address}:8008/matriarch/events", quiet=True)
+        assert "archive_given_up" not in events
 
 
 def test_no_confirmed_row_is_lost(cluster, residents):

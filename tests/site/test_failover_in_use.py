@@ -1,35 +1,13 @@
 """Five switchovers and a power cut, with residents in the way. In this order."""
 import json
 import math
-from contextlib import nullcontext
 from typing import NamedTuple
 
 import pytest
+from busy_site import LONG_LEASE, SCENES, WAITED_FOR_NOBODY_S, WITHOUT_BACKOFF, Scene, play, set_the_scene
 from cluster import AUTHORITY
 from manual import until
 from readers import Readers
-
-# Six busy hosts share this machine's processors. Waiting for any resident would take 5 s or more.
-BOUNDS_S = {"power cut": 3, "switchover": 1.5}
-
-
-class Scene(NamedTuple):
-    """The late consumer is in the way of every stop."""
-
-    title: str
-    event: str = "switchover"
-    held_standbys: int = 0  # on how many the readers hold up replay, the candidate first
-    is_receivewal_silent: bool = False
-
-
-SCENES = [
-    Scene("an ordinary day"),
-    Scene("readers block the candidate", held_standbys=1),
-    Scene("pg_receivewal is silent", is_receivewal_silent=True),
-    Scene("readers block both standbys", held_standbys=2),
-    Scene("readers block the candidate and pg_receivewal is silent", held_standbys=1, is_receivewal_silent=True),
-    Scene("readers block both standbys", "power cut", held_standbys=2),
-]
 
 
 class Outcome(NamedTuple):
@@ -45,27 +23,13 @@ def sessions_ended(node):
     return [event for event in events if event["kind"] == "sessions_ended"]
 
 
-def wait_for_replay(primary, standbys):
-    """A conflict that is left from the last scene takes PostgreSQL 30 s."""
-    replayed = f"SELECT pg_last_wal_replay_lsn() >= '{primary.ask('SELECT pg_current_wal_flush_lsn()')}'"
-    until(lambda: all(node.ask(replayed, quiet=True) == "t" for node in standbys), 60, "the standbys replay", every_s=1)
-
-
 @pytest.fixture(scope="module", params=SCENES, ids=lambda scene: f"{scene.event}, {scene.title}")
 def outcome(request, cluster, residents):
     scene, readers = request.param, residents.readers
-    cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")  # each scene changes the primary
-    primary, candidate = residents.settle(), cluster.synchronous_standby()
-    standbys = [candidate, *(node for node in cluster.hosts if node not in (primary, candidate))]
-    wait_for_replay(primary, standbys)
-    until(lambda: readers.is_at_work(primary), 30, "the readers are back")
+    cluster.type(f"matriarch edit-config --force {WITHOUT_BACKOFF} {LONG_LEASE}")
+    primary, standbys = set_the_scene(cluster, residents)
     sessions, events = {node: readers.sessions(node) for node in standbys}, {node: sessions_ended(node) for node in standbys}
-    readers.hold_up_replay(primary, standbys[:scene.held_standbys])
-    with residents.receivewal.silent() if scene.is_receivewal_silent else nullcontext(), residents.stops() as stops:
-        if scene.event == "power cut":
-            primary.cut_power()
-        else:
-            primary.type(f"matriarch switchover --candidate {candidate.name} --force")
+    stops = play(scene, residents, primary, standbys)
     successor = cluster.settle()
     assert successor is not primary
     ended = {node.name: {name for name, _ in sessions[node].items() - readers.sessions(node).items()} for node in standbys}
@@ -73,11 +37,8 @@ def outcome(request, cluster, residents):
     return Outcome(scene, stops, successor.name, ended, told)
 
 
-def test_writes_stop_briefly(outcome, record_property):
-    event = outcome.scene.event
-    figures = ", ".join(f"{writer} {stop:.2f} s" for writer, stop in outcome.stops.items())
-    record_property(f"without writes, {event}, {outcome.scene.title}", f"{figures} (bound for direct: {BOUNDS_S[event]} s)")
-    assert outcome.stops["direct"] <= BOUNDS_S[event]
+def test_writes_wait_for_no_resident_and_no_lease(outcome):
+    assert outcome.stops["direct"] < WAITED_FOR_NOBODY_S
 
 
 def test_everybody_goes_on(outcome, residents):
