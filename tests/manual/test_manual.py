@@ -1,6 +1,5 @@
 """The manual's links lead somewhere, and so do those that the program prints. Needs no build."""
 import re
-import subprocess
 from collections import Counter
 from pathlib import Path
 
@@ -81,7 +80,7 @@ def test_no_link_leaves_what_is_installed():
 
 
 def test_the_pages_of_the_last_release_still_lead_somewhere():
-    released = subprocess.check_output(["git", "ls-tree", "--name-only", "3c1e5e3", "docs/"], text=True, cwd=PROJECT).split()
+    released = Path(__file__).with_name("released_pages.txt").read_text().split()
     assert released and [name for name in released if not (PROJECT / name).exists()] == []
 
 
