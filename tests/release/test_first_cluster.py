@@ -21,11 +21,15 @@ def leader(hosts):
 
 
 @pytest.fixture(scope="module")
-def hosts(site, url):
+def hosts(site, url, releaser):
+    """The first takes the same package from the repository."""
     hosts = site.begin(*NAMES)
     for host in hosts:
         host.type("! command -v matriarch && test ! -e /usr/lib/postgresql/*/bin/postgres")
-        in_one_shell(host, *section("Install"), URL=url)
+    in_one_shell(hosts[0], *blocks("docs/packages.md", "## The apt repository", r"\n## "), URL=url)
+    _, (_, install) = section("Install")  # these hosts reach no mirror
+    for host in hosts[1:]:
+        host.type(f"cp /src/published/apt/pool/matriarch_{releaser.version}+*_amd64.deb /tmp && {install}", "y\n")
     return hosts
 
 

@@ -7,7 +7,7 @@ from base_system import output
 from manual import blocks, join_lines, until
 from writers import Writer
 
-[ADD_REPOSITORY], [[UPGRADE], *_] = blocks("docs/first-cluster.md", "## Install", "\n## "), blocks("docs/upgrading.md")
+[ADD_REPOSITORY], [[UPGRADE], *_] = blocks("docs/packages.md", "## The apt repository", "\n## "), blocks("docs/upgrading.md")
 
 
 def servers(hosts):
@@ -45,7 +45,7 @@ def writer(site, hosts):
     return writer
 
 
-def test_no_server_restarts_and_the_client_hardly_waits(hosts, writer, releaser):
+def test_no_server_restarts_and_the_client_writes_on(hosts, writer, releaser):
     before, began = servers(hosts), time.time()
     assert len(old := versions(hosts[0])) == 3 and releaser.version not in old
     for host in hosts:  # the primary first, which is the least careful order
@@ -58,7 +58,7 @@ def test_no_server_restarts_and_the_client_hardly_waits(hosts, writer, releaser)
     assert servers(hosts) == before
     stop = writer.longest_stop_since(began)
     print(f"{hosts[0].read('/etc/debian_version').strip()}: {len(writer.confirmed())} rows confirmed, longest time without a commit {stop:.2f} s")
-    assert stop < 1
+    assert stop < 5, "commits stood still"  # bench/site measures how long they wait
     writer.check(hosts[0])
     until(lambda: hosts[0].type("matriarch status", may_fail=True).startswith("main  OK"), 90, "nothing is wrong")
 
