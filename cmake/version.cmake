@@ -3,6 +3,5 @@ set(stamped ${PROJECT_BINARY_DIR}/version)
 add_custom_target(matriarch_version
   COMMAND ${CMAKE_COMMAND} -DRELEASE=${PROJECT_VERSION} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${stamped} -P ${CMAKE_CURRENT_LIST_DIR}/stamp.cmake
   BYPRODUCTS ${stamped}/version.cpp COMMENT "Looking up the version" VERBATIM)
-add_dependencies(matriarch_model matriarch_version)
-target_sources(matriarch_model PRIVATE ${stamped}/version.cpp)
-set_source_files_properties(${stamped}/version.cpp TARGET_DIRECTORY matriarch_model PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+add_dependencies(matriarch_modules matriarch_version)
+target_sources(matriarch_modules PRIVATE ${stamped}/version.cpp)

@@ -2,7 +2,7 @@
 add_executable(conformance main.cpp servers.cpp proxy.cpp fixture.cpp lease_test.cpp records_test.cpp watch_test.cpp faults_test.cpp
   cluster_test.cpp etcd_api_test.cpp protected_etcd_test.cpp found_etcd_test.cpp zookeeper_test.cpp kubernetes.cpp kubernetes_fixture.cpp ${PROJECT_SOURCE_DIR}/tests/unit/net/certificates.cpp)
 target_include_directories(conformance PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(conformance PRIVATE matriarch_warnings matriarch_store matriarch_system GTest::gmock)
+target_link_libraries(conformance PRIVATE matriarch_warnings matriarch_modules GTest::gmock)
 target_compile_definitions(conformance PRIVATE STORE_DRIVER="$<TARGET_FILE:store_driver>" CONSUL="${PROJECT_SOURCE_DIR}/build/consul-1.8/usr/bin/consul"
   KUBE_APISERVER="${PROJECT_SOURCE_DIR}/build/kube-apiserver/kube-apiserver")
 add_dependencies(conformance store_driver)
@@ -19,4 +19,4 @@ add_test(NAME conformance.zookeeper COMMAND conformance --store=zookeeper --gtes
 set_tests_properties(conformance.zookeeper PROPERTIES TIMEOUT 300)
 set_tests_properties(conformance.etcd conformance.etcd2 conformance.consul conformance.zookeeper PROPERTIES LABELS servers)
 matriarch_quick_to_build(conformance)
-matriarch_in_batches(conformance 5)
+matriarch_in_batches(conformance)

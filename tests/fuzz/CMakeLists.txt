@@ -1,13 +1,12 @@
-# One fuzzer a file: ROOM_WHAT.cpp becomes fuzz_ROOM_WHAT, linked with the room its name begins with. scripts/fuzz runs them.
+# One fuzzer a file: ROOM_WHAT.cpp becomes fuzz_ROOM_WHAT. scripts/fuzz runs them.
 # Other builds give each a main() that replays its corpus, as a test, so that none goes stale unseen.
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_*.cpp)
 add_library(fuzz_replay OBJECT EXCLUDE_FROM_ALL replay.cpp)
 target_link_libraries(fuzz_replay PRIVATE matriarch_warnings)
 foreach(source IN LISTS fuzzers)
   get_filename_component(name ${source} NAME_WE)
-  string(REGEX REPLACE "_.*" "" room ${name})
   add_executable(fuzz_${name} ${source})
-  target_link_libraries(fuzz_${name} PRIVATE matriarch_warnings matriarch_${room})
+  target_link_libraries(fuzz_${name} PRIVATE matriarch_warnings matriarch_modules)
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   if(MATRIARCH_FUZZ)
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)

@@ -2,23 +2,22 @@ file(GLOB simulation_sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER simulation_sources EXCLUDE REGEX "/(main_.*|story|.*_test)\\.cpp$")
 add_library(matriarch_simulation STATIC ${simulation_sources})
 target_include_directories(matriarch_simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-matriarch_in_batches(matriarch_simulation 5)
-target_link_libraries(matriarch_simulation PUBLIC matriarch_warnings matriarch_agent matriarch_rules matriarch_postgres matriarch_store
-  matriarch_consensus matriarch_guardian matriarch_settings matriarch_operations)
+matriarch_in_batches(matriarch_simulation "sim_")
+target_link_libraries(matriarch_simulation PUBLIC matriarch_warnings matriarch_modules)
 
 add_executable(matriarch-simulate main_simulate.cpp)
 # A seed is one long row of small allocations.
 if(NOT MATRIARCH_SANITIZE)
   target_link_libraries(matriarch-simulate PRIVATE :libtcmalloc_minimal.so.4)
 endif()
-target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation CLI11::CLI11)
+target_link_libraries(matriarch-simulate PRIVATE matriarch_simulation)
 
 add_executable(test_scripts judging_test.cpp script_test.cpp status_test.cpp)
-target_link_libraries(test_scripts PRIVATE matriarch_simulation matriarch_checks matriarch_rest GTest::gtest_main)
+target_link_libraries(test_scripts PRIVATE matriarch_simulation GTest::gtest_main)
 gtest_discover_tests(test_scripts TEST_PREFIX "simulation." DISCOVERY_TIMEOUT 60)
 
 add_executable(test_stories story.cpp story_test.cpp)
-matriarch_in_batches(test_stories 2)
+matriarch_in_batches(test_stories)
 target_link_libraries(test_stories PRIVATE matriarch_simulation GTest::gtest)
 target_compile_definitions(test_stories PRIVATE MATRIARCH_STORIES="${CMAKE_CURRENT_SOURCE_DIR}/stories")
 add_test(NAME simulation.stories COMMAND test_stories)
