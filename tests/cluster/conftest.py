@@ -13,14 +13,14 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "smoke: runs in ./check; what has no marker runs in ./check --full cluster")
+    config.addinivalue_line("markers", "smoke: runs in ./check; what has no marker runs in ./check --release")
     config.addinivalue_line("markers", "long: takes minutes; runs in ./check --full long")
     config.addinivalue_line("markers", "soak: hours under faults; runs in ./check --full soak")
     config.addinivalue_line("markers", "earlier: needs the programs of an earlier commit; runs in ./check --full earlier")
     config.addinivalue_line("markers", "browser: needs Chromium; runs in ./check --full dashboard")
     config.addinivalue_line("markers", "kubernetes: needs kube-apiserver; runs in ./check --full kubernetes")
     config.addinivalue_line("markers", "stores: the same on each of the five stores; runs in ./check --full stores")
-    config.addinivalue_line("markers", "not_on(stores): what cannot happen to these stores, as docs/stores.md says")
+    config.addinivalue_line("markers", "not_on(stores): what cannot happen to these stores, as docs/stores.md says, or what another test does to them")
     config.addinivalue_line("markers", "alone: loads the machine, or measures it; nothing runs beside it")
 
 

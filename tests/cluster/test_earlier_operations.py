@@ -10,9 +10,9 @@ pytestmark = [pytest.mark.long, pytest.mark.earlier]
 
 @pytest.fixture(scope="module")
 def earlier(request):
-    """The newest of them: the others have no restore."""
     programs = request.config.getoption("--earlier")[-1]
-    assert subprocess.run([f"{programs}/matriarch", "restore", "--help"], capture_output=True).returncode == 0
+    if subprocess.check_output([f"{programs}/matriarch", "--version"], text=True).startswith("matriarch 0.1."):
+        pytest.skip("the restore came with 0.2.0")
     return programs
 
 

@@ -8,6 +8,11 @@ from site_fixtures import installed_site, pytest_exception_interact, site  # noq
 from traits import SHARED
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "long: runs in ./check --hunt; what has no marker runs in ./check --release")
+    config.addinivalue_line("markers", "seeds: runs in ./check --hunt, each time with other seeds")
+
+
 @pytest.fixture(scope="module")
 def cluster(site):  # noqa: F811
     return Cluster(site.begin("db1", "db2", "db3"))

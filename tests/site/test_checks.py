@@ -9,6 +9,8 @@ import pytest
 import troubles
 from manual import until
 
+pytestmark = pytest.mark.long
+
 for module in pkgutil.iter_modules(troubles.__path__):
     importlib.import_module(f"troubles.{module.name}")
 

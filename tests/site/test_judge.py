@@ -5,6 +5,8 @@ import pytest
 import traits
 from old_cluster import sql
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture(scope="module")
 def old(pasts):

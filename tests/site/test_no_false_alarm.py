@@ -6,6 +6,7 @@ import yaml
 from manual import join_lines
 from troubles import FILE, SERVICE
 
+pytestmark = pytest.mark.long
 MINUTES = 10
 
 

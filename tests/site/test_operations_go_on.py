@@ -14,6 +14,7 @@ from day_two import FOR_OLDER_MINOR_VERSION
 from manual import until
 from old_cluster import sql
 
+pytestmark = pytest.mark.long
 # An upgrade refuses the first, and a subscriber has to begin anew after each restore.
 LEFT_OUT = [traits.MountAtWal, traits.Subscribed]
 

@@ -5,6 +5,8 @@ import time
 import pytest
 from generator import Story
 
+pytestmark = pytest.mark.seeds
+
 
 def seeds():
     for part in os.environ.get("SEEDS", "1-3").split(","):

@@ -1,42 +1,40 @@
-"""A plugin of pytest for `./check --full`: a part that was stopped leaves out the files that have passed.
+"""A plugin of pytest for the long tiers of `./check`: it leaves out the files that have passed, and notes each result.
 
-A file counts as a whole, because its tests may tell one story. MATRIARCH_PASSED names the record; without it nothing is left out.
-Failures go there too, so that `check` does not forget them over a stop.
+A file counts as a whole, because its tests may tell one story. scripts/check-tiers names and reads the two records.
 """
 import os
 from pathlib import Path
 
 import pytest
 
-RECORD = os.environ.get("MATRIARCH_PASSED")
-SERVER = os.environ.get("MATRIARCH_TEST_POSTGRES", "")  # one part runs the same tests on several
+RESULTS = None if "PYTEST_XDIST_WORKER" in os.environ else os.environ.get("MATRIARCH_RESULTS")
 failed, left_out = set(), []
 
 
-def line_of(nodeid):
-    return f"{nodeid.partition('@')[0]} {SERVER}"  # xdist appends the group
+def name_of(nodeid):
+    return nodeid.partition("@")[0]  # xdist appends the group
 
 
-def note(line):
-    if RECORD and "PYTEST_XDIST_WORKER" not in os.environ:
-        with open(RECORD, "a") as record:
-            print(line, file=record)
+def note(result, nodeid):
+    with open(RESULTS, "a") as results:
+        print(result, name_of(nodeid), file=results)
 
 
 def pytest_runtest_logreport(report):
+    if not RESULTS or report.nodeid in failed:
+        return
     if report.failed:
         failed.add(report.nodeid)
-        note(f"FAILED {line_of(report.nodeid)}")
-        if RECORD and "PYTEST_XDIST_WORKER" not in os.environ:  # pytest tells the cause at its end, which a stop prevents
-            print(f"\n{report.nodeid} failed:\n{report.longreprtext[-2000:]}", flush=True)
-    elif report.when == "teardown" and report.nodeid not in failed:
-        note(line_of(report.nodeid))
+        note("FAILED", report.nodeid)
+        print(f"\n{report.nodeid} failed:\n{report.longreprtext[-2000:]}", flush=True)  # pytest tells it at its end, which a stop prevents
+    elif report.when == "teardown":
+        note("passed", report.nodeid)
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
-    passed = set(Path(RECORD).read_text().splitlines()) if RECORD and Path(RECORD).exists() else set()
-    unfinished = {item.path for item in items if line_of(item.nodeid) not in passed}
+    passed = set(Path(os.environ.get("MATRIARCH_PASSED", os.devnull)).read_text().splitlines())
+    unfinished = {item.path for item in items if name_of(item.nodeid) not in passed}
     left_out[:] = [item for item in items if item.path not in unfinished]
     items[:] = [item for item in items if item.path in unfinished]
     config.hook.pytest_deselected(items=left_out)

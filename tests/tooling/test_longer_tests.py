@@ -1,6 +1,8 @@
-"""What only `./check --full` runs can at least be loaded. Tests in C++, the fuzzers among them, are part of every build."""
+"""What only the long tiers run is in one of them, and can at least be loaded. Tests in C++, the fuzzers among them, are part of every build."""
 import ast
+import re
 import runpy
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -17,9 +19,21 @@ def succeeds(*command):
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr
 
 
+def selections_of(suite):
+    """The expressions of markers with which parts run all files of that suite."""
+    parts = (PROJECT / "scripts/check-part").read_text()
+    parts = re.sub(r'clusters (?=")', "pytest tests/cluster -m ", re.sub(r".*\(\$1\).*", "", parts)) + "pytest tests/guardian"  # ctest runs that one
+    commands = [shlex.split(options) for options in re.findall(rf"pytest tests/{suite.name}(?![/\w])([^;\n]*)", parts)]
+    return [words[words.index("-m") + 1] if "-m" in words else "not nothing" for words in commands]
+
+
 @pytest.mark.parametrize("suite", SUITES, ids=lambda suite: suite.name)
-def test_its_tests_are_collected_and_have_their_fixtures(suite):
-    succeeds("-m", "pytest", "-q", "-p", "no:cacheprovider", "--setup-plan", "--strict-markers", suite)
+def test_its_tests_are_in_a_tier_and_have_their_fixtures(suite):
+    pytest_on_suite = ["-m", "pytest", "-q", "-p", "no:cacheprovider", "--strict-markers", suite]
+    succeeds(*pytest_on_suite, "--setup-plan")
+    in_no_part = " and ".join(f"not ({chosen})" for chosen in selections_of(suite))
+    done = subprocess.run([sys.executable, *pytest_on_suite, "--collect-only", "-m", in_no_part], capture_output=True, text=True, cwd=PROJECT)
+    assert done.returncode == pytest.ExitCode.NO_TESTS_COLLECTED, done.stdout[-3000:] + done.stderr
 
 
 @pytest.mark.parametrize("benchmark", BENCHMARKS, ids=lambda file: file.name)
