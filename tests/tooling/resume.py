@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 RESULTS = None if "PYTEST_XDIST_WORKER" in os.environ else os.environ.get("MATRIARCH_RESULTS")
-failed, left_out = set(), []
+failed, skipped, left_out = set(), set(), []
 
 
 def name_of(nodeid):
@@ -27,8 +27,10 @@ def pytest_runtest_logreport(report):
         failed.add(report.nodeid)
         note("FAILED", report.nodeid)
         print(f"\n{report.nodeid} failed:\n{report.longreprtext[-2000:]}", flush=True)  # pytest tells it at its end, which a stop prevents
+    elif report.skipped:
+        skipped.add(report.nodeid)
     elif report.when == "teardown":
-        note("passed", report.nodeid)
+        note("skipped" if report.nodeid in skipped else "passed", report.nodeid)
 
 
 @pytest.hookimpl(trylast=True)

@@ -84,6 +84,18 @@ def test_what_fails_because_it_is_stopped_is_no_failure(project):
     assert project.check("--full", "two", two="step x true")[:2] == (0, ["two", "x"])
 
 
+def test_a_stop_lets_tests_clean_up_also_when_their_runner_and_the_terminal_are_gone(project):
+    test = "import time\ntry: print(flush=True); time.sleep(60)\nfinally: time.sleep(1); open('build/cleaned', 'w')"
+    (project.root / "build/test.py").write_text(f"import signal; signal.signal(2, signal.default_int_handler)\n{test}")
+    (project.root / "build/two").write_text(f"read -r < <({sys.executable} build/test.py 2> /dev/null); echo begun; sleep 60")
+    with subprocess.Popen([project.root / "check", "--full", "two"], stdout=subprocess.PIPE, text=True) as check:
+        assert "begun\n" in check.stdout
+        assert project.check("--hunt", "1")[:2] == (1, []) and "is running" in project.said
+        check.stdout.close()
+        check.terminate()
+    assert (project.root / "build/cleaned").exists()
+
+
 @pytest.mark.parametrize("is_archive", [False, True])
 def test_for_full_a_result_is_good_for_its_sources_only(project, is_archive):
     if is_archive:
@@ -110,14 +122,15 @@ def test_after_a_mend_the_release_repeats_what_failed_and_says_where_each_passed
     assert project.check("--release", two="step x true; step y false") == (1, ["one", "two", "x", "y"], ["passed", "FAILED"])
     first = project.at
     project.commit()
-    assert project.check("--release", two="step x true; step y true") == (0, ["two", "y"], ["passed", "passed"])
+    assert project.check("--release", two="step x true; step y true") == (0, ["one", "two", "y"], ["passed", "passed"])
     assert f"1 at {first}, 1 at {project.at}" in project.said and f"y: FAILED at {first}, passed at {project.at}" in project.said
 
 
 def test_a_release_that_was_stopped_goes_on_at_a_later_commit(project):
     project.check("--release", two="step x true; stop")
     project.commit()
-    assert project.check("--release", two="step x true; step y true; stop")[1] == ["two", "y"]
+    assert project.check("--release", two="step x true; step y true; stop")[1] == ["one", "two", "y"]
+    assert project.check("--release", two="step x true; step y true; stop")[1] == ["two"]
     assert project.check("--release", "--anew", two="step x true")[:2] == (0, ["one", "two", "x"])
 
 
@@ -129,10 +142,10 @@ def test_a_release_that_has_passed_does_not_vouch_for_later_commits(project):
 
 
 def test_a_release_takes_over_no_result_of_an_earlier_commit(project):
-    project.check("--full", "one")
-    project.commit()
     project.check("--full", "two")
-    assert project.check("--release")[:2] == (0, ["one"])
+    project.commit()
+    project.check("--full", "one")
+    assert project.check("--release")[:2] == (0, ["two"])
 
 
 def test_a_hunt_ends_in_time_and_the_next_goes_on_there(project):
@@ -149,8 +162,9 @@ def test_a_hunt_begins_with_the_part_that_has_run_longest_ago(project):
     assert project.check("--hunt", "1", b="stop")[1] == ["three-b"]
 
 
-def test_a_step_that_is_longer_than_the_hunt_keeps_no_other_part_waiting(project):
-    assert project.check("--hunt", A_MOMENT, a="sleep 60")[1] == ["three-a"]
+def test_a_story_that_is_longer_than_the_hunt_keeps_no_other_part_waiting(project):
+    for _ in range(2):
+        assert project.check("--hunt", A_MOMENT, a='echo passed its beginning >> "$MATRIARCH_RESULTS"; sleep 60')[1] == ["three-a"]
     assert project.check("--hunt", "1", b="stop")[1] == ["three-b"]
 
 
@@ -167,7 +181,7 @@ def test_ctest_repeats_only_the_selected_tests_that_have_not_passed(tmp_path):
 
     def run():
         (tmp_path / "results").write_text("")
-        done = subprocess.run([SCRIPTS / "ctest-rest", tmp_path, "-R", "mine"], env=os.environ | records_in(tmp_path))
+        done = subprocess.run([SCRIPTS / "ctest-rest", tmp_path, "-E", "other"], env=os.environ | records_in(tmp_path))
         return done.returncode == 0, sorted(results_in(tmp_path))
 
     assert run() == (False, ["FAILED mine.mended", "passed mine.good one"])
@@ -185,13 +199,13 @@ def results_in(directory):
     """Those that have passed are left out next time."""
     results = (directory / "results").read_text().splitlines()
     with open(directory / "passed", "a") as passed:
-        passed.writelines(line.removeprefix("passed ") + "\n" for line in results if line.startswith("passed "))
+        passed.writelines(line.partition(" ")[2] + "\n" for line in results if not line.startswith("FAILED"))
     return results
 
 
 @pytest.mark.parametrize("options", [[], ["-n", "2", "--dist", "loadfile"]])
 def test_pytest_repeats_only_the_files_that_have_not_passed_whole(tmp_path, options):
-    (tmp_path / "test_good.py").write_text("def test_a(): pass\n")
+    (tmp_path / "test_good.py").write_text("import pytest\ndef test_a(): pass\ndef test_not_here(): pytest.skip()\n")
     (tmp_path / "test_story.py").write_text("import os\ndef test_b(): pass\ndef test_c(): assert os.path.exists('mended')\n")
 
     def run():
@@ -200,7 +214,7 @@ def test_pytest_repeats_only_the_files_that_have_not_passed_whole(tmp_path, opti
         return done.returncode, done.stdout.splitlines()[-1]
 
     assert run()[1].startswith("1 failed, 2 passed")
-    assert "FAILED test_story.py::test_c" in results_in(tmp_path)
+    assert {"FAILED test_story.py::test_c", "skipped test_good.py::test_not_here"} < set(results_in(tmp_path))
     (tmp_path / "mended").touch()
     assert run()[1].startswith("2 passed")
     assert "passed test_story.py::test_c" in results_in(tmp_path)
