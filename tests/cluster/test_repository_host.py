@@ -1,5 +1,6 @@
 """A repository on a host that is reached by ssh (docs/backups.md)."""
 import contextlib
+import shutil
 import subprocess
 
 import pytest
@@ -20,7 +21,8 @@ def ssh_between(cluster):
                                  f"SetEnv PATH={cluster.programs}:/usr/bin:/bin PGBACKREST_LOCK_PATH={home}/locks PGBACKREST_LOG_PATH={home}\n")
     (cluster.programs / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F none -p {port} -i {home}/key -oUserKnownHostsFile={home}/known "$@"\n')
     (cluster.programs / "ssh").chmod(0o755)
-    with subprocess.Popen([*system.unprivileged(), PROJECT / "build/sshd-9/usr/sbin/sshd", "-Dq", "-f", home / "server"]) as server:
+    sshd = shutil.copy(PROJECT / "build/sshd-9/usr/sbin/sshd", cluster.programs)
+    with subprocess.Popen([*system.unprivileged(), sshd, "-Dq", "-f", home / "server"]) as server:
         try:
             yield
         finally:
