@@ -22,12 +22,13 @@ function(matriarch_names_in file text answer)
   set(${answer} ${names} PARENT_SCOPE)
 endfunction()
 
-# Those in its unnamed namespaces.
+# Those that are static, or in an unnamed namespace.
 function(matriarch_private_names_of file answer)
   file(READ ${file} text)
   string(ASCII 4 end)
-  string(REPLACE "\n}  // namespace\n" "${end}" text "${text}")
-  string(REGEX MATCHALL "\nnamespace {\n[^${end}]*" text "${text}")
+  string(REPLACE "\n}  // namespace\n" "${end}\n" text "${text}")
+  string(REGEX REPLACE "(\nnamespace {\n[^\n]*)\n}\n" "\\1${end}\n" text "${text}")  # one of a single line has no comment
+  string(REGEX MATCHALL "\nnamespace {\n[^${end}]*|\nstatic [^\n]*" text "${text}")
   string(REPLACE "\nusing " "\n " text "${text}")  # an alias may be repeated
   matriarch_names_in(${file} "${text}" ${answer})
   return(PROPAGATE ${answer})
@@ -63,6 +64,23 @@ function(matriarch_share_a_name these those answer)
   endif()
 endfunction()
 
+# A source whose private name is also a header's would keep all users of that header out of its batch, if it came first.
+function(matriarch_hiders_last list)
+  foreach(source IN LISTS ${list})
+    matriarch_names_seen_by(${source} names)
+    matriarch_private_names_of(${source} private)
+    list(REMOVE_ITEM names "" ${private})
+    list(APPEND public ${names})
+    list(REMOVE_DUPLICATES public)
+  endforeach()
+  foreach(source IN LISTS ${list})
+    matriarch_private_names_of(${source} private)
+    matriarch_share_a_name("${private}" "${public}" hides)
+    list(APPEND hides_${hides} ${source})
+  endforeach()
+  set(${list} ${hides_NO} ${hides_YES} PARENT_SCOPE)
+endfunction()
+
 # matriarch_in_batches(TARGET [PATTERN...]): a batch for each pattern, with the sources whose path it is the first to match.
 # Two private functions of one name would not compile in one batch or, worse, be overloads of each other. So a source that
 # has such a name, or that no pattern matches, joins the first spare batch in which its names are its own, and
@@ -76,8 +94,9 @@ function(matriarch_in_batches target)
   target_compile_options(${target} PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "\\.cpp$")
+  list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
+  matriarch_hiders_last(sources)
   foreach(source IN LISTS sources)
-    cmake_path(ABSOLUTE_PATH source NORMALIZE)
     file(RELATIVE_PATH path ${CMAKE_CURRENT_SOURCE_DIR} ${source})
     set(batches "")
     foreach(pattern IN LISTS ARGN)
