@@ -143,7 +143,6 @@ def live_through(herd, outage):
     return leader.log.read_bytes()[logged:].decode(errors="replace")
 
 
-@not_on_etcd
 def test_gone(herd):
     live_through(herd, herd.gone())
 

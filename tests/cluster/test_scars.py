@@ -139,6 +139,7 @@ def test_dead_sync_standby(herd):
         standby.place.mend()
         watch.judge(nothing_may_be_lost=True)
     print(f"{gap * 1000:.0f} ms without a commit")
+    assert gap < 60 / 5
 
 
 def test_cancelled_sync_wait(herd):

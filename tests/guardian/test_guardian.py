@@ -12,6 +12,7 @@ import node as nodes
 from node import alive, boot_ns, parent_of, processes_in, wait_for
 
 MS = 1_000_000
+AT_ONCE = 1500 * MS  # what is left of the default lease of 2 s just before its renewal
 
 
 @pytest.fixture(autouse=True, scope="session")
@@ -157,6 +158,7 @@ def test_guardian_killed_is_fenced_by_the_agent(node, measure):
     gone = node.wait_until_gone()
     measure("guardian killed: PostgreSQL gone after", (gone - began) / MS)
     measure("guardian killed: last acknowledged commit after", (node.last_ack() - began) / MS)
+    assert gone - began < AT_ONCE
     wait_for(lambda: not alive(agent) and not alive(store))
 
 
@@ -169,6 +171,7 @@ def test_guardian_and_agent_killed_is_fenced_by_the_store(node, measure):
     kill(node.guardian.pid)
     gone = node.wait_until_gone()
     measure("guardian and agent killed: PostgreSQL gone after", (gone - began) / MS)
+    assert gone - began < AT_ONCE
     wait_for(lambda: not alive(store))
 
 
@@ -254,6 +257,7 @@ def test_postmaster_killed_alone_takes_its_backends_along(node, measure):
     gone = node.wait_until_gone()
     measure("postmaster killed alone: every backend gone after", (gone - began) / MS)
     measure("postmaster killed alone: last acknowledged commit after", (node.last_ack() - began) / MS)
+    assert gone - began < AT_ONCE
     wait_for(lambda: f"ended 9 {node.postmaster}" in node.ask("news"))
     assert node.fork() != 0, "it can be started again at once"
 
@@ -524,6 +528,7 @@ def test_an_adopted_postmaster_killed_alone_takes_its_backends_along(node, measu
     kill(node.postmaster)
     gone = node.wait_until_gone()
     measure("adopted postmaster killed alone: every backend gone after", (gone - began) / MS)
+    assert gone - began < AT_ONCE
 
 
 def test_only_a_postgres_of_the_directory_is_adopted(node):
