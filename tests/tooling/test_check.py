@@ -73,6 +73,13 @@ def test_it_goes_on_where_it_was_stopped(project):
     assert project.check("--full", "two", two="step x true")[:2] == (0, ["two", "x"])
 
 
+def test_the_table_may_be_piped_into_a_reader_that_leaves(project):
+    reading, writing = os.pipe()
+    os.close(reading)
+    with open(writing) as pipe:
+        assert subprocess.run([project.root / "check", "--table"], stdout=pipe, stderr=subprocess.PIPE, timeout=50).stderr == b""
+
+
 def test_a_failure_is_not_forgotten_over_a_stop(project):
     project.check("--full", "two", two="step x false; stop")
     assert project.check("--full", "two", two="step x true") == (1, ["two", "x"], ["-", "FAILED", "-", "-"])
