@@ -201,7 +201,10 @@ MemberState read_member_state(const json::object& patroni, const json::object& s
 }
 
 PeerStatus peer_status_of(const MemberState& state) {
-  if (!state.has_positions) return {.error = "PostgreSQL does not serve there"};
+  if (!state.has_positions) {
+    return {.error = "PostgreSQL does not serve there",
+            .has_stepped_down = state.role == "demoted" || state.role == "replica"};
+  }
   PeerStatus status{.reachable = true,
                     .in_recovery = state.in_recovery,
                     .lsn = state.in_recovery ? std::max(state.received, state.replayed) : Lsn{},

@@ -25,6 +25,7 @@ struct PeerStatus {
   Lsn written;                      // of a primary: where its WAL ends
   std::optional<bool> is_complete;  // succession/candidate.hpp; Patroni and earlier versions do not say
   bool may_have_unread_wal = false;
+  bool has_stepped_down = false;    // when not reachable: its agent answers, and does not run it as a primary
   std::optional<Revision> cut_for;  // as Observation::cut_for; `lsn` was measured afterwards
   bool operator==(const PeerStatus&) const = default;
 };

@@ -51,6 +51,18 @@ def test_writes_go_on_while_every_member_agrees(herd, seconds):
     hang(herd, seconds)
 
 
+def test_a_switchover_to_a_member_that_has_just_started_does_not_wait_for_a_lease(herd):
+    old, new = herd.leader(), herd.candidate()
+    new.stop()
+    new.start()
+    herd.wait_healthy()
+    began = time.monotonic()
+    done = herd.ctl("switchover", "--candidate", new.name, "--force", timeout=3 * TTL_S)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert herd.wait_leader(TTL_S, other_than=old) is new and time.monotonic() - began < TTL_S / 2
+    herd.wait_healthy()
+
+
 def serve_without_store(herd, watch, seconds):
     began = time.monotonic()
     system.wait_until(lambda: watch.client.acks[-1].acknowledged > began + seconds, 2 * seconds,

@@ -330,6 +330,8 @@ model::PeerStatus SimNode::status_for_peers() const {
   model::PeerStatus status;
   if (!instance.accepts_connections() || instance.takes_connections_in_vain() || instance.troubles().status_is_slow) {
     status.error = "PostgreSQL does not serve";
+    const auto last = patroni_ ? nullptr : snapshot();
+    status.has_stepped_down = last && (last->seen.postgres.role == model::PostgresRole::kDemoted || last->seen.postgres.role == model::PostgresRole::kReplica);
     return status;
   }
   status.reachable = true;

@@ -11,6 +11,7 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
+#include "rules/modes/failsafe.hpp"
 
 namespace matriarch::rules {
 namespace {
@@ -189,17 +190,13 @@ bool disk_is_in_trouble(const Situation& s) {
 Plan stand_back_for_disk(const Situation& s) { return stand_back(s, kNotHealthiest, "the disk: " + s.seen.postgres.disk_trouble); }
 
 // A consent that was given before this agent was restarted is forgotten here, but the primary that has it counts on it.
-bool consent_may_be_forgotten(const Situation& s) {
-  const auto& listed = cluster(s).failsafe;
-  if (!s.seen.dynamic().failsafe_mode || !listed || s.seen.now >= s.seen.started_at + ttl(s)) return false;
-  return std::any_of(listed->begin(), listed->end(), [&](const auto& member) {
-    const auto* answer = answer_of(s, member.first, since_leaderless(s));
-    return member.first != me(s) && !(answer && answer->reachable);
-  });
-}
+bool consent_may_be_forgotten(const Situation& s) { return !may_count_on_forgotten_consent(s).empty(); }
 Plan await_end_of_consent(const Situation& s) {
   Plan plan = stand_back(s, kNotHealthiest, "this agent has just started: a member that does not answer may be a primary in failsafe mode");
-  if (must_ask(s, contest(s).all.asked, since_leaderless(s))) plan.needs.poll_peers = contest(s).all.asked;
+  Names whom = may_count_on_forgotten_consent(s);  // a switchover does not ask the former leader by itself
+  whom.insert(contest(s).all.asked.begin(), contest(s).all.asked.end());
+  const bool answers_are_old = s.seen.peers_complete && s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter;
+  if (answers_are_old || must_ask(s, whom, since_leaderless(s))) plan.needs.poll_peers = std::move(whom);
   plan.wake_at = earliest(plan.wake_at, s.seen.started_at + ttl(s));
   return plan;
 }
@@ -256,7 +253,7 @@ Table leaderless_table() {
               {"abstaining", abstaining, abstain, "This node gave the lock back because it could not be promoted: let others go first.", "following"},
               {"not-allowed-to-promote", has<Reason::kNotAllowed>, stand_back_as_not_allowed, "Tagged nofailover: never lead (S10).", "following"},
               {"consent-may-be-forgotten", consent_may_be_forgotten, await_end_of_consent,
-               "An agent that has just started may have agreed to a primary without store: until a ttl has passed every member must answer (S14).", "following"},
+               "An agent that has just started may have agreed to a primary without store: until a ttl has passed the last leader, or else every member, must be known to have stopped (S14).", "following"},
               {"outside-failsafe", has<Reason::kOutsideFailsafe>, stand_back_for<Reason::kOutsideFailsafe>, "Not in the failsafe topology: a primary without store would not know of us (S14).", "following"},
               {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: only a standby that has ended its stream may stand for election (S32).", "following"},
               {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},

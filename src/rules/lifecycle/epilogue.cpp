@@ -134,6 +134,7 @@ StatusKey status_now(const Situation& s) {
   const auto& node = s.seen.postgres;
   StatusKey status{
       .optime = node.lsn, .current_site = s.seen.settings->site, .planned_ends = cluster(s).status.planned_ends};
+  if (node.is_primary && !s.seen.task && !s.seen.shutting_down) status.planned_ends.erase(node.timeline);  // it was started again by hand
   const bool all_slots = s.seen.dynamic().member_slots_ttl.count() > 0;
   for (const auto& slot : node.slots) {
     if (is_unfit_to_copy(s, slot)) continue;

@@ -50,6 +50,27 @@ bool may_be_bound_by_consent(const Situation& s) {
   return s.seen.dynamic().failsafe_mode && s.seen.now < s.seen.started_at + ttl(s);
 }
 
+// Nobody takes the lock while another counts on consent. So once a holder was seen, only the last one matters.
+Names may_count_on_forgotten_consent(const Situation& s) {
+  const auto& listed = cluster(s).failsafe;
+  if (!s.seen.dynamic().failsafe_mode || !listed || s.seen.now >= s.seen.started_at + ttl(s)) return {};
+  Names names;
+  if (const auto& before = s.memory.evidence.last_locked_view; before && before->leader) {
+    // Only a Matriarch puts its timeline on record before it promotes.
+    const model::Member* holder = before->leader_member();
+    const bool has_stopped = holder != nullptr && holder->data.contains("matriarch_version") &&
+                             cluster(s).status.planned_ends.contains(cluster(s).newest_timeline());
+    if (!has_stopped) names.insert(before->leader->name);
+  } else {
+    for (const auto& [name, url] : *listed) names.insert(name);
+  }
+  std::erase_if(names, [&](const model::MemberName& name) {
+    const auto* answer = answer_of(s, name, since_leaderless(s));
+    return name == me(s) || (answer != nullptr && (answer->reachable || answer->has_stepped_down));
+  });
+  return names;
+}
+
 bool relies_on_failsafe(const Situation& s) { return s.seen.dynamic().failsafe_mode && may_write(s) && holds_lease(s); }
 
 std::optional<Instant> members_are_bound_until(const Situation& s) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/observation.hpp"
+#include "rules/engine/peers.hpp"
 #include "rules/engine/rule.hpp"
 
 namespace matriarch::rules {
@@ -18,6 +19,8 @@ std::shared_ptr<const model::Cluster> view_with_exchanged_positions(const Situat
 
 // This node has agreed that a primary goes on without the store, or an earlier run of its agent may have.
 bool may_be_bound_by_consent(const Situation& s);
+// Who may still run as a primary on a consent of that earlier run.
+Names may_count_on_forgotten_consent(const Situation& s);
 // Whether the members' consent can prolong this node's lease.
 bool relies_on_failsafe(const Situation& s);
 // When the members' word to this node ends: until then none of them asks for the lock, also if it is given back. Nothing: it has ended.

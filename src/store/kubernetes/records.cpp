@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 2> kOfFence{"offer", "fenced"};
 // Patroni and earlier versions leave annotations that they do not know: a fence holds under the leader named here.
 constexpr std::string_view kFenceOf = "fence_of";
 constexpr std::array<std::string_view, 4> kOfFailover{"leader", "member", "site", "scheduled_at"};
-constexpr std::array<std::string_view, 4> kOfStatus{"optime", "slots", "retain_slots", "current_site"};
+constexpr std::array<std::string_view, 5> kOfStatus{"optime", "slots", "retain_slots", "current_site", "planned_ends"};
 // Our own records on the configuration's object, and their annotations.
 const std::map<std::string_view, std::string_view> kBesideConfig{{layout::kRoster, "matriarch-roster"},
                                                                  {layout::kOperation, "matriarch-operation"},
@@ -74,7 +74,7 @@ std::string failover_in(const Object& object) {
 std::optional<std::string> status_in(const Object& object) {
   json::object status;
   if (const auto* optime = object.annotation("optime")) status.emplace("optime", number_or_text(*optime));
-  for (const std::string_view name : {"slots", "retain_slots"}) {
+  for (const std::string_view name : {"slots", "retain_slots", "planned_ends"}) {
     const auto* text = object.annotation(name);
     auto value = text ? model::read_json(*text) : std::nullopt;
     if (value) status.emplace(name, std::move(*value));

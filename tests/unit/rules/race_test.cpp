@@ -285,6 +285,29 @@ TEST(Failsafe, AnAgentThatHasJustStartedLeadsOnlyIfEverybodyAnswers) {
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));
 }
 
+TEST(Failsafe, AnAgentThatHasJustStartedDoesNotWaitForALeaderThatHasStopped) {
+  auto scene = a_leaderless_cluster();
+  scene.settings.dynamic.failsafe_mode = true;
+  scene.cluster.failsafe =
+      std::map<MemberName, std::string>{{MemberName("n1"), "u"}, {MemberName("n2"), "u"}, {MemberName("n3"), "u"}};
+  scene.cluster.failover = FailoverKey{.leader = MemberName("n2"), .candidate = MemberName("n1")};
+  scene.seen.started_at = scene.seen.now - 1s;
+  scene.seen.peers.erase(MemberName("n2"));
+  EXPECT_TRUE(decided(scene).needs.poll_peers.contains(MemberName("n2")));
+  scene.answers("n2", {.error = "PostgreSQL does not serve there", .has_stepped_down = true});
+  EXPECT_TRUE(has<AcquireLease>(decided(scene)));
+
+  // Its service has ended. Its last word counts only for the newest timeline.
+  scene.answers("n2", {.error = "connection refused"});
+  auto before = std::make_shared<Cluster>(*scene.memory.evidence.last_locked_view);
+  before->members[MemberName("n2")].data["matriarch_version"] = "1";
+  scene.memory.evidence.last_locked_view = before;
+  scene.cluster.status.planned_ends = {scene.cluster.newest_timeline()};
+  EXPECT_TRUE(has<AcquireLease>(decided(scene)));
+  scene.cluster.claimed_timeline = {scene.cluster.newest_timeline().value + 1};
+  EXPECT_THAT(decided(scene), FiredRule("consent-may-be-forgotten"));
+}
+
 TEST(Race, WithAsManyBytesTheLaterTimelineIsAhead) {
   auto scene = a_leaderless_cluster();
   scene.seen.peers.at(MemberName("n3")).timeline = {2};
