@@ -5,6 +5,7 @@ MATRIARCH_FAILSAFE_MINUTES (5): how long it hangs in the long test.
 import os
 import time
 
+import psycopg2
 import pytest
 from herd import system
 from herd.etcd import EtcdHerd
@@ -109,6 +110,32 @@ def test_a_member_that_left_before_is_not_asked(herd):
         gone.start()
         watch.judge(nothing_may_be_lost=True)
     assert herd.leader() is leader
+
+
+def test_the_copies_of_a_slot_follow_it_while_the_store_is_away(build):
+    slots = {"changes": {"type": "logical", "database": "postgres", "plugin": "test_decoding"}}
+    dynamic = {"failsafe_mode": True, "ttl": 30, "loop_wait": 10, "retry_timeout": 10, "slots": slots, "postgresql": {"parameters": {"wal_level": "logical"}}}
+
+    def position_on(node):
+        try:
+            return node.query("SELECT confirmed_flush_lsn - '0/0' FROM pg_replication_slots WHERE slot_name = 'changes'")
+        except psycopg2.OperationalError:  # it restarts for its copy
+            return []
+    with EtcdHerd(build, scope="copies", size=2, servers=1, dynamic=dynamic, bare=True) as herd:
+        begin(herd)
+        primary, [standby] = herd.leader(), herd.replicas()
+        system.wait_until(lambda: position_on(standby), 90, "the standby has its copy")
+        herd.wait_healthy()
+        herd.etcd.freeze()
+        try:
+            for _ in range(2):
+                primary.query("SELECT pg_logical_emit_message(true, '', '')")
+                primary.query("SELECT count(*) FROM pg_logical_slot_get_changes('changes', NULL, NULL)")
+                began, read_to = time.monotonic(), position_on(primary)
+                system.wait_until(lambda: position_on(standby) >= read_to, 60, "the copy has got there")
+                print(f"the copy followed after {time.monotonic() - began:.0f} s")
+        finally:
+            herd.etcd.thaw()
 
 
 # ---- beside Patroni --------------------------------------------------------------------------------------------------------

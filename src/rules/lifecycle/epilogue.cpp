@@ -186,6 +186,8 @@ std::string slots_depend_on(const Situation& s) {
     if (const auto from = member.tags.replicatefrom()) text += from->text;
     if (member.tags.nostream()) text += '!';
   }
+  // Without the store, positions come with each failsafe round.
+  if (s.seen.failsafe) text += ' ' + std::to_string(s.seen.failsafe->last_update.time_since_epoch().count());
   return text;
 }
 bool slots_are_due(const Situation& s) {

@@ -95,7 +95,7 @@ Plan look_in_time(const Situation& s) { return {.wake_at = lease_runs_short(s)};
 
 bool round_is_due(const Situation& s) { return needs_consent(s) && s.seen.now >= s.memory.primary.failsafe_asked_at + failsafe_interval(s); }
 Plan ask_everybody(const Situation& s) {
-  return {.needs = {.failsafe_round = true},
+  return {.needs = {.fresh_positions = true, .failsafe_round = true},
           .wake_at = s.seen.now + failsafe_interval(s),
           .memory = remembering(s, [&](Memory& memory) { memory.primary.failsafe_asked_at = s.seen.now; })};
 }
