@@ -190,7 +190,7 @@ struct PostgresNode {
   ArchiveState archive;
   std::string access_stamp;              // changes when logins here may fare differently: the other members rehearse theirs again
   std::string disk_trouble;              // why this node can write nothing, or soon will not; empty: it can
-  bool disk_stalls = false;              // ... because nothing was written for matriarch.health.storage_stall_after
+  bool disk_stalls = false;              // ... because nothing was written, or its files were of no use, for matriarch.health.storage_stall_after
   bool is_unfit = false;                 // ... because the disk is full, or matriarch.health.command says so
   std::string health_warning;            // of that command
   int disk_used = 0;                     // percent, of the fullest file system with data or WAL

@@ -28,6 +28,7 @@ struct Look {
   int used = 0;  // percent
   std::string ballast_error = {};
   bool is_unfit = false;  // the trouble is certain, and a clean stop still possible
+  bool lacks_files = false;
 };
 
 void look_for_room(const std::string& directory, Look& look) {
@@ -48,6 +49,25 @@ void write_a_block(const std::string& directory, const char* name, Look& look) {
                        ::fdatasync(fd.get()) == 0;
   if (!written && errno != ENOSPC && errno != EDQUOT)
     look.trouble = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(errno));
+}
+
+// What every login and every checkpoint needs, asked with the server's own rights. A lack of descriptors or memory says
+// nothing about them.
+void look_at_files(const std::string& data_directory, Look& look) {
+  constexpr std::array<std::pair<const char*, int>, 5> kNeeded{{{"PG_VERSION", R_OK},
+                                                                {"global/pg_control", R_OK | W_OK},
+                                                                {"global/pg_filenode.map", R_OK},
+                                                                {"base", X_OK},
+                                                                {"pg_wal", W_OK | X_OK}}};
+  for (const auto& [name, rights] : kNeeded) {
+    const std::string path = data_directory + "/" + name;
+    if (::access(path.c_str(), rights) == 0) continue;
+    const int why = errno;
+    if (why != ENOENT && why != ENOTDIR && why != EACCES && why != EPERM && why != EROFS && why != EIO) continue;
+    look = {.trouble = fmt::format("PostgreSQL cannot use {}: {}", path, std::generic_category().message(why)),
+            .lacks_files = true};
+    return;
+  }
 }
 
 // The room that it has left does not make a full disk a sound one.
@@ -72,6 +92,8 @@ bool are_on_two_devices(const std::string& one, const std::string& other) {
 Look look_at(const std::string& data_directory, std::int64_t ballast, std::atomic<bool>& wal_writes) {
   Look look;
   const std::string wal = data_directory + "/pg_wal";
+  look_at_files(data_directory, look);
+  if (look.lacks_files) return look;
   look_at_ballast(wal, ballast, look);
   for (const std::string& directory : {data_directory, wal}) look_for_room(directory, look);
   look.is_unfit = !look.trouble.empty();
@@ -144,12 +166,21 @@ asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
   }
 }
 
+// Then the server is as good as one whose disk stands still. A slip of chown or mv may be undone before.
+bool has_lacked_files_for_long(Site& site, const Look& look) {
+  if (!look.lacks_files) site.lacks_files_since.reset();
+  if (!look.lacks_files) return false;
+  if (!site.lacks_files_since) site.lacks_files_since = boot_now();
+  const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
+  return patience.count() > 0 && boot_now() >= *site.lacks_files_since + patience;
+}
+
 // Nothing when the agent ends meanwhile.
 asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site) {
   const auto under_way = std::make_shared<UnderWay>();
   asio::co_spawn(site->executor, look(site, under_way), asio::detached);
   co_await await_look(*site, *under_way);
-  if (under_way->look) tell(*site, *under_way->look, false);
+  if (under_way->look) tell(*site, *under_way->look, has_lacked_files_for_long(*site, *under_way->look));
   co_return under_way->look;
 }
 
@@ -181,6 +212,7 @@ asio::awaitable<void> make_room_to_start(Site& site) {
 
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {
   std::string ballast_error;
+  site->lacks_files_since.reset();
   while (site->postmaster.is(process) && !site->closed) {
     const auto seen = co_await look_and_tell(site);
     if (!seen) co_return;

@@ -1,4 +1,5 @@
-// Keeps what node() says of the disks below data and WAL: how full they are, and whether they still write.
+// Keeps what node() says of the disks below data and WAL: how full they are, whether they still write, and
+// whether the server can use its files there.
 #pragma once
 
 #include <memory>

@@ -206,6 +206,7 @@ struct Site : std::enable_shared_from_this<Site> {
   DueCallbacks callbacks;
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started
+  std::optional<model::Instant> lacks_files_since;  // those that the server cannot do without: by `disk`
   bool fails_health_command = false;                // with exit code 2; `disk` tells it with its next look
   bool closed = false;                              // the Instance is gone: background coroutines end
 

@@ -90,6 +90,9 @@ std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member)
   const auto is_sound_standby = [](const MemberFacts& other) {
     return other.live.streams() && !has_disk_trouble(other);
   };
+  if (member.live.disk_trouble.starts_with("PostgreSQL cannot use"))
+    return Steps{{"on {member}: bring that file back, with its owner and rights",
+                  "if the data is gone: {matriarch} reinit {cluster} {member}, once another member leads"}};
   if (!member.live.runs_as_primary() || std::ranges::none_of(look.facts.members, is_sound_standby)) return std::nullopt;
   return Steps{kMakeRoom, {"{matriarch} switchover {cluster}", "if that takes longer"}};
 }
@@ -151,7 +154,8 @@ std::vector<Check> server_rows() {
   return {
       {"setting_refused", Verdict::kRisk, "each server's configuration files", "A server would not start again.",
        mend_the_setting(), of_each_agent(refuses_a_setting)},
-      {"disk_trouble", Verdict::kRisk, "a write to each disk", "A disk is full, or writes nothing.", kMakeRoom,
+      {"disk_trouble", Verdict::kRisk, "a write to each disk, and the server's own files",
+       "A disk is full or writes nothing, or the server cannot use its files.", kMakeRoom,
        with_steps(of_each_agent(disk_in_trouble), steps_for_disk)},
       {"no_connections",
        Verdict::kRisk,

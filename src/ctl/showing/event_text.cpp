@@ -48,7 +48,7 @@ constexpr EventRow kEventRows[] = {
     {"postgres_said", "error", "found in PostgreSQL's log: {reason}"},
     {"start_failed", "error", "could not start PostgreSQL: {reason}"},
     {"unresponsive", "error", "stops PostgreSQL: {reason}"},
-    {"disk_stalled", "error", "stops PostgreSQL because its disk stands still: {reason}"},
+    {"disk_stalled", "error", "stops PostgreSQL because of its disk: {reason}"},
     {"disk_trouble", "error", "has trouble with its disk: {reason}"},
     {"disk_sound", "info", "has a working disk again"},
     {"sessions_ended", "warning", "ended sessions ({sessions}): {reason}"},

@@ -60,11 +60,12 @@ Plan hand_over_cleanly(const Situation& s) {
 
 Rule stalled_disk_duty() {
   return {"disk-stalls", is_stalled, ask_who_could,
-          "Nothing was written for matriarch.health.storage_stall_after: ask who could take over."};
+          "Nothing was written, or the server could not use its files, for matriarch.health.storage_stall_after: ask "
+          "who could take over."};
 }
 Rule stalled_disk_verdict() {
   return {"disk-stalls-and-successor-ready", can_give_way, give_way,
-          "The primary's disk writes nothing, and another member can lead: kill the server, then give the lease back."};
+          "The primary can write nothing, and another member can lead: kill the server, then give the lease back."};
 }
 
 Rule unfit_duty() {

@@ -1,0 +1,64 @@
+"""A primary that runs on, but cannot use its data directory."""
+import shutil
+import time
+
+import pytest
+from herd import system
+from herd.by_hand import psql
+from herd.cluster import Herd
+
+PATIENCE_S = 2
+DYNAMIC = {"synchronous_mode": True, "matriarch": {"health": {"storage_stall_after": f"{PATIENCE_S}s"}, "failover": {"backoff_after": 0}}}
+
+
+@pytest.fixture(scope="module")
+def herd(build):
+    with Herd(build, dynamic=DYNAMIC, scope="files", bare=True) as herd:
+        herd.start()
+        psql(herd.leader(), "CREATE TABLE kept AS SELECT 1 AS id")
+        yield herd
+
+
+def test_the_files_of_a_table_and_the_agents_own_cause_no_failover(herd):
+    primary = herd.wait_healthy()
+    files = [primary.data / psql(primary, "SELECT pg_relation_filepath('kept')"), primary.data / "pg_wal/matriarch.probe"]
+    psql(primary, "CHECKPOINT")
+    for file in files:
+        file.chmod(0)
+    time.sleep(3 * PATIENCE_S)
+    for file in files:
+        file.chmod(0o600)
+    assert herd.leader() is primary and primary.status()["timeline"] == 1
+
+
+def test_while_no_standby_is_better_off_it_stays_and_promises_no_writes(herd):
+    primary = herd.wait_healthy()
+    for node in herd.nodes:
+        (node.data / "global/pg_filenode.map").chmod(0)
+    time.sleep(3 * PATIENCE_S)
+    said = herd.ctl("status").stdout
+    for node in [primary, *herd.replicas()]:
+        (node.data / "global/pg_filenode.map").chmod(0o600)
+    assert "pg_filenode.map: Permission denied" in said and "possible on" not in said
+    assert herd.wait_healthy() is primary and primary.status()["timeline"] == 1
+
+
+def close(data):
+    data.chmod(0)
+
+
+def empty(data):
+    for entry in data.iterdir():
+        shutil.rmtree(entry, ignore_errors=True) if entry.is_dir() else entry.unlink(missing_ok=True)
+
+
+@pytest.mark.parametrize("spoil", [close, empty])
+def test_a_standby_takes_over(herd, spoil):
+    old = herd.wait_healthy()
+    system.wait_until(lambda: "disk_trouble" not in herd.ctl("status", "--json").stdout.split('"checks"')[0], 20, "all disks are sound")
+    spoil(old.data)
+    new = herd.wait_leader(30, other_than=old)  # PostgreSQL itself looks once a minute
+    system.wait_until(lambda: new.query("SELECT pg_is_in_recovery()") == [(False,)], 20, "it is promoted")
+    assert new.query("SELECT * FROM kept") == [(1,)] and not old.postmaster_is_primary()
+    old.data.chmod(0o700)
+    herd.wait_healthy(90)
