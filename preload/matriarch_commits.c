@@ -1,4 +1,4 @@
-// Keeps what the synchronous standbys have not confirmed from clients and from logical consumers. See README.md.
+// Keeps what the synchronous standbys have not confirmed from clients, logical consumers and publishers. See README.md.
 #include "postgres.h"
 
 #include <signal.h>
@@ -10,8 +10,11 @@
 #include "fmgr.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
+#include "replication/logicalworker.h"
+#include "replication/origin.h"
 #include "replication/slot.h"
 #include "replication/syncrep.h"
+#include "replication/walreceiver.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "storage/ipc.h"
@@ -137,7 +140,7 @@ static XLogRecPtr wait_for_standbys(void) {
   unblock_cancels();
   if (ProcDiePending)
     ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
-                    errmsg("terminating logical decoding, which was waiting for synchronous replication")));
+                    errmsg("terminating logical replication, which was waiting for synchronous replication")));
   SetLatch(MyLatch);  // the wait may have used up a wake-up that was meant for our caller
   confirmed = flushed;
   return confirmed;
@@ -203,10 +206,32 @@ static void on_cache_reset(Datum arg, Oid relation) {
   (void)wait_for_standbys();
 }
 
+// ---- subscriptions -------------------------------------------------------------------------------------------------
+
+static walrcv_send_fn next_send;
+
+// A publisher never sends again what its subscriber has called flushed. One wait covers all that was applied by then.
+static void confirm_when_standbys_have_it(WalReceiverConn* publisher, const char* message, int length) {
+  static bool is_first = true;
+
+  // This worker takes what the one before it has applied for flushed.
+  if (is_first) (void)replorigin_session_get_progress(true);
+  is_first = false;
+  (void)wait_for_standbys();
+  next_send(publisher, message, length);
+}
+
+// A worker loads the code that speaks to its publisher, and then begins a transaction before it connects.
+static void hold_back_confirmations(XactEvent event, void* arg) {
+  if (next_send != NULL || WalReceiverFunctions == NULL || !IsLogicalWorker()) return;
+  next_send = WalReceiverFunctions->walrcv_send;
+  WalReceiverFunctions->walrcv_send = confirm_when_standbys_have_it;
+}
+
 // ---- loading -------------------------------------------------------------------------------------------------------
 
 void _PG_init(void) {
-  static bool is_loaded = true;
+  static bool is_loaded = true, protects_subscriptions = true;
   const char* site_libraries = getenv("MATRIARCH_SITE_LIBRARIES");
 
   if (!process_shared_preload_libraries_in_progress)
@@ -218,10 +243,13 @@ void _PG_init(void) {
                            "for the same WAL position")));
   DefineCustomBoolVariable("matriarch.commits_protected", "Shows that matriarch_commits is loaded.", NULL, &is_loaded,
                            true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+  DefineCustomBoolVariable("matriarch.subscriptions_protected", "Shows that this matriarch_commits covers them.", NULL,
+                           &protects_subscriptions, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
   // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
   if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);
 
   RegisterXactCallback(on_transaction_event, NULL);
+  RegisterXactCallback(hold_back_confirmations, NULL);
   next_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
   ProcessUtility_hook = on_utility;
   CacheRegisterRelcacheCallback(on_cache_reset, (Datum)0);

@@ -277,5 +277,33 @@ def test_polling_waits_before_it_consumes(server, function, replication):
     assert answer.result(10) == [(3,)]
 
 
+@pytest.fixture
+def publisher(build, server):
+    """The server subscribes to its table t, with PostgreSQL's defaults."""
+    other = Server(build)
+    other.ask("CREATE TABLE t (id int); CREATE PUBLICATION p FOR TABLE t; INSERT INTO t VALUES (0)")
+    server.name_standby("")
+    server.ask(f"CREATE SUBSCRIPTION s CONNECTION 'host={other.directory} user=postgres' PUBLICATION p")
+    system.wait_until(lambda: server.ask("SELECT srsubstate FROM pg_subscription_rel") == [("r",)], 20, "the table is copied")
+    yield other
+    server.name_standby("")
+    server.ask("DROP SUBSCRIPTION s")
+    other.run("pg_ctl", "stop", "-m", "immediate")
+    shutil.rmtree(other.directory)
+
+
+def test_a_subscription_confirms_only_what_the_standby_has(server, publisher):
+    server.name_standby("absent")
+    [(inserted_at,)] = publisher.ask("INSERT INTO t VALUES (1) RETURNING pg_current_wal_insert_lsn()")
+    is_confirmed = f"SELECT confirmed_flush_lsn > '{inserted_at}' FROM pg_replication_slots WHERE slot_name = 's'"
+    server.waiting()
+    server.ask("CHECKPOINT")  # all that it has applied is on its own disk
+    time.sleep(MOMENT_S)
+    assert publisher.ask(is_confirmed) == [(False,)]
+    server.name_standby("")
+    system.wait_until(lambda: publisher.ask(is_confirmed) == [(True,)], 20, "it is confirmed")
+    assert server.ask("SELECT * FROM t") == [(0,), (1,)]
+
+
 def test_it_says_that_it_is_loaded(server):
     assert server.ask("SHOW matriarch.commits_protected") == [("on",)]
