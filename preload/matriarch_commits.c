@@ -100,6 +100,41 @@ static void on_utility(PlannedStmt* plan, const char* text,
                        context, parameters, environment, receiver, completion);
 }
 
+// ---- strangers -----------------------------------------------------------------------------------------------------
+
+// synchronous_standby_names goes by application_name alone. So a sender that bears a member's name, and has not
+// connected as a member, is given another. That happens before SyncRepInitConfig() looks: when its stream begins, and
+// in each reload.
+
+static bool is_member = false;
+static char* members = NULL;
+static char name_of_stranger[NAMEDATALEN];  // its own; empty until it streams
+
+static bool is_among(const char* name, const char* list) {
+  for (;;) {
+    const size_t length = strcspn(list, ",");
+
+    if (length == strlen(name) && pg_strncasecmp(list, name, length) == 0) return true;
+    if (list[length] == '\0') return false;
+    list += length + 1;
+  }
+}
+
+static void name_stranger(const char* members_now, void* extra) {
+  char name[NAMEDATALEN];
+
+  if (name_of_stranger[0] == '\0') return;
+  strlcpy(name, is_among(name_of_stranger, members_now) ? "not a member: " : "", sizeof name);
+  strlcat(name, name_of_stranger, sizeof name);
+  if (strcmp(name, application_name) != 0) SetConfigOption("application_name", name, PGC_USERSET, PGC_S_OVERRIDE);
+}
+
+static void before_stream(void) {
+  if (is_member) return;
+  if (name_of_stranger[0] == '\0') strlcpy(name_of_stranger, application_name, sizeof name_of_stranger);
+  name_stranger(members, NULL);
+}
+
 // ---- logical decoding ----------------------------------------------------------------------------------------------
 
 static const PQcommMethods* next_methods;
@@ -181,8 +216,9 @@ static void put_when_confirmed(char type, const char* message, size_t length) {
   next_methods->putmessage_noblock(type, message, length);
 }
 
-// The row that answers CREATE_REPLICATION_SLOT. Its snapshot goes by the WAL, and so shows commits that still wait.
-static int put_row_when_confirmed(char type, const char* message, size_t length) {
+static int put_answer(char type, const char* message, size_t length) {
+  if (type == 'W' && am_walsender) before_stream();
+  // The row that answers CREATE_REPLICATION_SLOT. Its snapshot goes by the WAL, and so shows commits that still wait.
   if (type == 'D' && am_walsender && decodes_on_primary()) (void)wait_within_sender_timeout();
   return next_methods->putmessage(type, message, length);
 }
@@ -245,6 +281,10 @@ void _PG_init(void) {
                            true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
   DefineCustomBoolVariable("matriarch.subscriptions_protected", "Shows that this matriarch_commits covers them.", NULL,
                            &protects_subscriptions, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+  DefineCustomBoolVariable("matriarch.member", "Set by the members of the cluster when they connect to stream.", NULL,
+                           &is_member, false, PGC_BACKEND, GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, NULL);
+  DefineCustomStringVariable("matriarch.members", "The names that only a member may stream under.", NULL, &members, "",
+                             PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, name_stranger, NULL);
   // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
   if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);
 
@@ -255,7 +295,7 @@ void _PG_init(void) {
   CacheRegisterRelcacheCallback(on_cache_reset, (Datum)0);
   next_methods = PqCommMethods;
   methods = *next_methods;
-  methods.putmessage = put_row_when_confirmed;
+  methods.putmessage = put_answer;
   methods.putmessage_noblock = put_when_confirmed;
   PqCommMethods = &methods;
 

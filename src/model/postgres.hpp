@@ -70,6 +70,7 @@ struct WalSender {
   Lsn write, flush, replay;
   std::string usename, client_addr;      // for /patroni; client_addr is empty for a Unix socket
   int sync_priority = 0;
+  std::string slot = {};                 // that it holds
   bool operator==(const WalSender&) const = default;
 };
 
@@ -183,6 +184,7 @@ struct PostgresNode {
   std::vector<std::string> slots_to_copy;  // permanent logical slots that the leader has and this standby lacks
   bool syncs_slots = false;              // sync_replication_slots
   bool protects_commits = false;         // it has loaded preload/matriarch_commits
+  bool may_stream_as_stranger = false;   // standby: its primary_conninfo does not say to that library that it is a member
   std::string library_trouble;           // why it was started without, although that was asked for
   std::string complaint;                 // why it does not run, or receives no WAL, in the server's own words; empty: it said nothing
   bool awaits_other_timeline = false;    // standby: its upstream is not on the timeline that it asks for

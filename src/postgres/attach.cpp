@@ -5,6 +5,7 @@
 #include "postgres/archive_gate.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/files/side_directory.hpp"
+#include "postgres/formats/member_names.hpp"
 #include "postgres/next_password.hpp"
 #include "postgres/start.hpp"
 #include "system/file.hpp"
@@ -13,6 +14,11 @@ namespace matriarch::postgres {
 namespace {
 
 constexpr std::size_t kMaxConfSize = 16 << 20;
+
+asio::awaitable<std::string> reserved_names_in_file(Site& site) {
+  auto read = [path = site.paths().conf()] { return written_parameter(read_config(path), kMembersSetting); };
+  co_return co_await on_file_thread(site.files, std::move(read));
+}
 
 asio::awaitable<std::string> names_in_file(Site& site) {
   auto read = [path = site.paths().conf()]() -> model::Result<std::string, std::string> {
@@ -37,7 +43,7 @@ asio::awaitable<void> adopt_configuration(std::shared_ptr<Site> site) {
   if (!names.empty() && !is_users) site->configuration.sync_names = names;
   site->configuration.is_standby = site->observed.status ? site->observed.status->in_recovery : site->board.now().has_recovery_signal;
   site->configuration.upstream = site->board.now().upstream;
-  if (!site->observed.status) co_return;
+  if (!site->observed.status) co_return site->board.change([](model::PostgresNode& node) { node.may_stream_as_stranger = true; });
   std::string sql = "SELECT pg_catalog.current_setting('hot_standby_feedback') = 'on' AND source = 'configuration file' FROM pg_catalog.pg_settings "
                     "WHERE name = 'hot_standby_feedback'";
   const auto rows = co_await site->session.query(std::move(sql), site->tool_deadline());
@@ -88,6 +94,7 @@ asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
   if (const auto reviewed = co_await review_archive(site); !reviewed) site->warn(reviewed.error().what);
   const auto control = co_await read_control_data(*site);
   if (!control) site->warn(control.error().what);
+  site->configuration.reserved_names = co_await reserved_names_in_file(*site);
   const bool adopted = co_await adopt_running(site);
   take_role_from_files(*site);
   if (!adopted) co_return Outcome();

@@ -10,6 +10,7 @@
 #include "postgres/complaint.hpp"
 #include "postgres/formats/conninfo.hpp"
 #include "postgres/formats/interruptible.hpp"
+#include "postgres/formats/member_names.hpp"
 #include "model/guc_check.hpp"
 #include "model/guc_table.hpp"
 #include "postgres/formats/recovery_settings.hpp"
@@ -127,6 +128,11 @@ void fill_recovery(Site& site, ConfigFiles& files, std::vector<std::string>& com
   if (auto content = passfile_content(conninfo)) files.passfile.emplace(site.postgresql().pgpass, std::move(*content));
 }
 
+std::string names_to_reserve(const Site& site) {
+  if (!site.settings->dynamic.protect_commits) return {};
+  return site.cluster ? reserved_names(*site.cluster, site.configuration.reserved_names) : site.configuration.reserved_names;
+}
+
 void log_new(Site& site, std::vector<std::string> complaints) {
   if (complaints == site.of_configuration.complaints) return;
   for (const auto& complaint : complaints) site.warn(complaint);
@@ -237,6 +243,8 @@ asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site
 
   ConfigFiles files{.paths = site.paths()};
   files.conf.parameters = accepted.accepted;
+  site.configuration.reserved_names = names_to_reserve(site);
+  if (!site.configuration.reserved_names.empty()) files.conf.parameters[kMembersSetting] = site.configuration.reserved_names;
   files.directories = needed_directories(site, accepted.accepted);
   fill_access_files(site, parameters.values, role, files);
   fill_recovery(site, files, parameters.complaints);
@@ -297,6 +305,15 @@ void run_callback(Site& site, const std::string& event) {
   argv->push_back(site.settings->scope);
   const auto undisturbed = std::max(2 * site.settings->dynamic.timing.loop_wait, model::Milliseconds(10'000));
   site.callbacks.scripts.run(event, std::move(*argv), {.undisturbed = undisturbed, .limit = site.settings->callback_timeout});
+}
+
+asio::awaitable<void> reserve_member_names(Site& site) {
+  const std::string before = site.configuration.reserved_names;
+  if (names_to_reserve(site) == before || site.settings->dynamic.pause) co_return;
+  const auto done = co_await rewrite_and_reload(site);
+  if (done) co_return;
+  site.configuration.reserved_names = before;  // so that it is tried again
+  site.warn(fmt::format("{}: {}", kMembersSetting, done.error().what));
 }
 
 asio::awaitable<Outcome> rewrite_and_reload(Site& site) {

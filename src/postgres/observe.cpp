@@ -12,6 +12,7 @@
 #include "postgres/connection/accepting.hpp"
 #include "postgres/complaint.hpp"
 #include "postgres/formats/local_address.hpp"
+#include "postgres/formats/member_names.hpp"
 #include "postgres/names_in_force.hpp"
 #include "postgres/replay_blockers.hpp"
 #include "postgres/formats/text.hpp"
@@ -161,7 +162,11 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   if (status->in_recovery && receives_nothing(*site)) co_await learn_why_it_receives_nothing(site);
   else if (site->postmaster.process == process) forget_complaint(*site);
   auto upstream = status->in_recovery ? upstream_of(*site) : std::nullopt;
-  site->board.change([&](model::PostgresNode& node) { node.upstream = std::move(upstream); });
+  const bool is_stranger = upstream && parse_conninfo_of_server(site->observed.upstream.conninfo).value_or(Conninfo())["options"].find(kAsMember) == std::string::npos;
+  site->board.change([&](model::PostgresNode& node) {
+    node.upstream = std::move(upstream);
+    node.may_stream_as_stranger = is_stranger;
+  });
   // A health check may be the first to see it, and then nobody looks for it any more.
   if (site->board.now().replication_state != replication_before) site->board.tell("replication changed");
   co_return Outcome();

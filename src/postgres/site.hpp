@@ -58,6 +58,7 @@ struct Postmaster {
 struct Configuration {
   std::optional<std::string> sync_names;            // by the synchronous replication logic; wins over the user's
   bool hot_standby_feedback = false;                // forced: permanent logical slots are here or below
+  std::string reserved_names;                       // formats/member_names.hpp
   bool is_standby = false;                          // a recovery section is in force
   std::optional<model::Upstream> upstream;          // of it
   std::map<std::string, std::string> recovery;      // of a custom bootstrap: instead of what an upstream would give

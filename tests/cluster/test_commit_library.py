@@ -1,4 +1,5 @@
 """preload/matriarch_commits in a server of its own, whose synchronous standby never comes."""
+import contextlib
 import select
 import shutil
 import subprocess
@@ -303,6 +304,49 @@ def test_a_subscription_confirms_only_what_the_standby_has(server, publisher):
     server.name_standby("")
     system.wait_until(lambda: publisher.ask(is_confirmed) == [(True,)], 20, "it is confirmed")
     assert server.ask("SELECT * FROM t") == [(0,), (1,)]
+
+
+def list_members(server, names):
+    server.ask(f"ALTER SYSTEM SET matriarch.members = '{names}'")
+    server.ask("SELECT pg_reload_conf()")
+    system.wait_until(lambda: server.ask("SHOW matriarch.members") == [(names,)], 10, "the members are read")
+
+
+@contextlib.contextmanager
+def receiver(server, options=""):
+    """It bears the name of the synchronous standby, and confirms at once."""
+    directory = system.owned_directory(Path(tempfile.mkdtemp(dir=server.directory)))
+    source = f"host={server.directory} user=postgres application_name=Absent options='{options}'"
+    with subprocess.Popen([*system.unprivileged(), system.POSTGRES_BIN / "pg_receivewal", "--synchronous", "-n", "-D", directory, "-d", source], cwd="/") as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def streams_as(server, *senders):
+    query = "SELECT application_name, sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY 1"
+    system.wait_until(lambda: server.ask(query) == list(senders), 10, lambda: f"{senders}, not {server.ask(query)}")
+
+
+def test_only_a_member_confirms_under_its_name(server):
+    list_members(server, "other,absent")
+    with receiver(server):
+        streams_as(server, ("not a member: Absent", "async"))
+        answer = server.pool.submit(execute, server.connect(), "INSERT INTO t VALUES (1)")
+        server.waiting()
+        time.sleep(MOMENT_S)
+        assert not answer.done()
+        with receiver(server, "-c matriarch.member=on"):
+            answer.result(20)
+    list_members(server, "")
+
+
+def test_a_stream_that_runs_follows_the_list_of_members(server):
+    with receiver(server):
+        for names, sender in (("absentee", ("Absent", "sync")), ("absent", ("not a member: Absent", "async")), ("", ("Absent", "sync"))):
+            list_members(server, names)
+            streams_as(server, sender)
 
 
 def test_it_says_that_it_is_loaded(server):

@@ -384,6 +384,7 @@ std::vector<model::WalSender> SimInstance::wal_senders() const {
   for (const auto& [standby, sender] : senders_) {
     model::WalSender row{.pid = ++pid, .application_name = model::MemberName(names_.name_of(standby))};
     row.write = row.flush = row.replay = model::Lsn{sender.flush};
+    row.slot = sender.slot;
     if (sender.names.members.contains(row.application_name) || sender.names.star) {
       ++rank;
       row.sync_state = sync_names_.kind == model::SyncNames::Kind::kQuorum ? model::SyncState::kQuorum

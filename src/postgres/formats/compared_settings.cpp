@@ -22,7 +22,7 @@ constexpr std::string_view kNamesAndPlaces =
     "unix_socket_* bonjour* syslog_ident event_source ssl_passphrase_command* *.host *hostname *.port *node_name";
 constexpr std::string_view kFollowTheRole =
     "synchronous_standby_names synchronized_standby_slots sync_replication_slots hot_standby* max_standby_* "
-    "wal_receiver_* wal_retrieve_retry_interval recovery_* *.standby_slot_names *.primary_dsn";
+    "wal_receiver_* wal_retrieve_retry_interval recovery_* *.standby_slot_names *.primary_dsn matriarch.members";
 constexpr std::string_view kFittedToTheHost =
     "*_buffers effective_cache_size maintenance_work_mem autovacuum_work_mem autovacuum_max_workers huge_page* "
     "*shared_memory* max_parallel_* *_io_concurrency io_* *_page_cost m??_wal_size max_stack_depth "

@@ -4,6 +4,7 @@
 
 #include "model/guc_table.hpp"
 #include "model/quantity.hpp"
+#include "postgres/formats/member_names.hpp"
 #include "postgres/formats/setting_text.hpp"
 #include "postgres/formats/text.hpp"
 
@@ -58,7 +59,9 @@ Conninfo upstream_conninfo(const model::Settings& settings, const model::Upstrea
   if (upstream.remote && has_several_hosts && !upstream.slot.empty()) conninfo["target_session_attrs"] = "read-write";
   if (conninfo.contains("password")) conninfo["passfile"] = postgresql.pgpass;
   give_up_after(conninfo, std::chrono::seconds(10));
-  if (!upstream.remote) give_up_there_too(conninfo, major_version);
+  if (upstream.remote) return conninfo;
+  give_up_there_too(conninfo, major_version);
+  if (settings.dynamic.protect_commits && major_version >= 130000) conninfo["options"] += kAsMember;
   return conninfo;
 }
 

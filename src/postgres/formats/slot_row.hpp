@@ -13,6 +13,7 @@ struct SlotRow : model::PhysicalOrLogicalSlot {
   std::optional<std::uint32_t> catalog_xmin;
   std::string wal_status;  // "reserved", "lost", ...; empty before version 13
   bool synced = false;
+  int active_pid = 0;
   model::Lsn requested;  // where its WAL sender was asked to go on; 0: it has none, or was left to choose
   bool operator==(const SlotRow&) const = default;
 };

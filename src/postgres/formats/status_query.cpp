@@ -54,7 +54,7 @@ std::string moment(std::string_view timestamp) {
 
 std::string slots_query(int version) {
   return fmt::format(
-      "(SELECT pg_catalog.json_agg(s) FROM (SELECT slot_name, slot_type, active, temporary, plugin, d.datname AS database, xmin::text, catalog_xmin::text, "
+      "(SELECT pg_catalog.json_agg(s) FROM (SELECT slot_name, slot_type, active, active_pid, temporary, plugin, d.datname AS database, xmin::text, catalog_xmin::text, "
       "CASE WHEN slot_type = 'logical' AND active THEN (SELECT pg_catalog.substring(a.query, '^START_REPLICATION .* LOGICAL ([0-9A-Fa-f]+/[0-9A-Fa-f]+)') "
       "FROM pg_catalog.pg_stat_get_activity(active_pid) a) END AS requested, "
       "{} AS restart_lsn, {} AS confirmed_flush_lsn{}{} FROM pg_catalog.pg_get_replication_slots() LEFT JOIN pg_catalog.pg_database d ON d.oid = datoid "
@@ -127,6 +127,7 @@ std::vector<SlotRow> read_slots(const std::optional<std::string>& json, bool in_
     slot.restart_lsn = {number_of(row, "restart_lsn")};
     slot.confirmed_flush_lsn = {number_of(row, "confirmed_flush_lsn")};
     slot.active = truth_of(row, "active");
+    slot.active_pid = static_cast<int>(number_of(row, "active_pid"));
     slot.has_xmin = !model::text_at(row, "xmin").empty();
     slot.catalog_xmin = to_number<std::uint32_t>(model::text_at(row, "catalog_xmin"));
     slot.wal_status = model::text_at(row, "wal_status");
@@ -265,6 +266,10 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.sync_names = model::parse_sync_names(status.synchronous_standby_names);
   node.synchronous_commit = status.synchronous_commit.empty() ? "on" : status.synchronous_commit;
   node.wal_senders = status.wal_senders;
+  for (model::WalSender& sender : node.wal_senders) {
+    const auto held = std::ranges::find(status.slots, sender.pid, &SlotRow::active_pid);
+    if (held != status.slots.end()) sender.slot = held->name;
+  }
   node.slots.assign(status.slots.begin(), status.slots.end());
   node.syncs_slots = status.syncs_slots;
   node.protects_commits = status.protects_commits;

@@ -185,6 +185,7 @@ std::string slots_depend_on(const Situation& s) {
     text += ',' + name.text + '>';
     if (const auto from = member.tags.replicatefrom()) text += from->text;
     if (member.tags.nostream()) text += '!';
+    if (member.data.contains("streams_as_member")) text += '+';
   }
   // Without the store, positions come with each failsafe round.
   if (s.seen.failsafe) text += ' ' + std::to_string(s.seen.failsafe->last_update.time_since_epoch().count());

@@ -113,6 +113,7 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
   document["matriarch_version"] = model::kVersion;
   if (s.seen.dynamic().takeover && (node.server_version == 0 || node.server_version >= 130000)) document["knows_fence"] = true;
+  if (s.seen.dynamic().protect_commits && !node.may_stream_as_stranger) document["streams_as_member"] = true;
   if (!node.access_stamp.empty()) document["access_stamp"] = node.access_stamp;
   if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
   if (node.is_primary && node.archive.has_the_rest) document["completes_archive"] = true;

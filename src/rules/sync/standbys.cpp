@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "model/letter_case.hpp"
+#include "model/senders.hpp"
 #include "rules/election/catch_up.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/sync/sync_names.hpp"
@@ -37,11 +38,13 @@ Lsn confirming_position(const Situation& s, const WalSender& sender) {
 }
 
 const WalSender* sender_of(const Situation& s, const MemberName& name) {
-  const auto& senders = s.seen.postgres.wal_senders;
-  const auto found = std::find_if(senders.rbegin(), senders.rend(), [&](const WalSender& sender) {
-    return model::equal_without_case(sender.application_name.text, name.text);
-  });
-  return found == senders.rend() ? nullptr : &*found;
+  return model::senders_named(name, s.seen.postgres, cluster(s), s.seen.dynamic()).own;
+}
+
+// A stranger could confirm commits in its place. Without slots, that may be the rest of its own last connection.
+bool shares_its_name(const Situation& s, const MemberName& name) {
+  const auto senders = model::senders_named(name, s.seen.postgres, cluster(s), s.seen.dynamic());
+  return senders.own != nullptr && !senders.own->slot.empty() && !senders.strangers.empty();
 }
 
 // It is to stream from another member that streams from here: it will soon be gone.
@@ -108,13 +111,13 @@ std::vector<Ranked> ranked_by_site(const Situation& s, const std::vector<Standby
   const bool is_balanced = s.seen.dynamic().synchronous_cross_site == model::CrossSite::kBalanced && !here.empty();
   std::vector<Ranked> ranked;
   std::map<std::string, int> seen_of_site;
-  std::map<MemberName, std::tuple<bool, bool, bool, int, bool>> place;
+  std::map<MemberName, std::tuple<bool, bool, bool, bool, int, bool>> place;
   for (const Standby& standby : standbys) {
     const Member& member = *cluster(s).find(standby.name);
     const std::string site = member.site();
     const int round = seen_of_site[site]++;
     const bool adds_a_site = round == 0 && !site.empty() && site != here;
-    place[standby.name] = {standby.nofailover, member.data.contains("disk_trouble"), site.empty(), round, site == here};
+    place[standby.name] = {shares_its_name(s, standby.name), standby.nofailover, member.data.contains("disk_trouble"), site.empty(), round, site == here};
     ranked.push_back({standby, is_balanced && !adds_a_site ? SiteFit::kLastResort : site_fit_of(s, standby.name)});
   }
   if (is_balanced) std::ranges::stable_sort(ranked, {}, [&](const Ranked& one) { return place.at(one.standby.name); });
@@ -142,12 +145,16 @@ std::vector<Standby> sync_candidates(const Situation& s) {
   std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return site_fit_of(s, standby.name) == SiteFit::kWanted; });
   std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !cluster(s).find(standby.name)->data.contains("disk_trouble"); });
   std::stable_partition(standbys.begin(), standbys.end(), [](const Standby& standby) { return !standby.nofailover; });
+  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !shares_its_name(s, standby.name); });
   return standbys;
 }
 
 Names live_standbys(const Situation& s) {
   Names names;
-  for (const Standby& standby : without_laggards(s, sync_candidates(s))) names.insert(standby.name);
+  for (const Standby& standby : without_laggards(s, sync_candidates(s))) {
+    // Beside its replacement it cannot stay for a while: the stranger would take the second place.
+    if (!shares_its_name(s, standby.name) || picked_standbys(s).contains(standby.name)) names.insert(standby.name);
+  }
   return names;
 }
 
@@ -155,7 +162,7 @@ Names picked_standbys(const Situation& s) {
   const auto wanted = static_cast<std::size_t>(sync_wanted(s));
   Names picked;
   for (const auto& [standby, fit] : ranked_by_site(s, without_laggards(s, sync_candidates(s)))) {
-    const bool is_one_too_many = picked.size() >= wanted && (!quorum_requested(s) || standby.nofailover || fit != SiteFit::kWanted);
+    const bool is_one_too_many = picked.size() >= wanted && (!quorum_requested(s) || standby.nofailover || fit != SiteFit::kWanted || shares_its_name(s, standby.name));
     if ((!is_one_too_many && fit != SiteFit::kBarred) || joins_for_switchover(s, standby.name, *sender_of(s, standby.name))) picked.insert(standby.name);
   }
   return picked;

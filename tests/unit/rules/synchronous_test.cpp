@@ -50,6 +50,31 @@ void disconnect(Scene& scene, const std::string& name) {
   std::erase_if(scene.seen.postgres.wal_senders, [&](const WalSender& sender) { return sender.application_name.text == name; });
 }
 
+TEST(Priority, PrefersAStandbyWhoseNameNoStrangerBears) {
+  auto scene = a_synchronous_leader({}, "");
+  auto& senders = scene.seen.postgres.wal_senders;
+  senders.front().slot = "n2";
+  EXPECT_THAT(decided(scene).actions, Contains(Action(SetSyncNames{"n2"})));
+  senders.push_back({.pid = 2, .application_name = MemberName("N2"), .flush = senders.front().flush});
+  EXPECT_THAT(decided(scene).actions, Contains(Action(SetSyncNames{"n3"})));
+}
+
+TEST(Priority, AStrangerDoesNotStandInForAMemberThatIsAway) {
+  auto scene = a_synchronous_leader({}, "");
+  disconnect(scene, "n3");
+  scene.seen.postgres.slots = {{.name = "n2"}};
+  scene.cluster.members.at(MemberName("n2")).data = {{"state", "running"}};
+  EXPECT_FALSE(has<SetSyncNames>(decided(scene)));
+}
+
+TEST(Priority, AVoterWhoseNameAStrangerBearsLeavesTheRecordBeforeItsReplacementIsNamed) {
+  auto scene = a_synchronous_leader({"n2"}, "n2");
+  auto& senders = scene.seen.postgres.wal_senders;
+  senders.front().slot = "n2";
+  senders.push_back({.pid = 2, .application_name = MemberName("n2"), .flush = senders.front().flush});
+  EXPECT_THAT(decided(scene).actions, Contains(Action(WriteSync{.leader = MemberName("n1"), .expected = {60}})));
+}
+
 TEST(Priority, BeginsWithARecordOfTheLeaderAlone) {
   auto scene = a_synchronous_leader({}, "");
   scene.cluster.sync = {};

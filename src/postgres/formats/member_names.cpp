@@ -1,0 +1,24 @@
+#include "postgres/formats/member_names.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "postgres/formats/text.hpp"
+
+namespace matriarch::postgres {
+
+std::string reserved_names(const model::Cluster& cluster, const std::string& before) {
+  std::set<std::string> names;
+  for (const auto& [name, member] : cluster.members) {
+    if (member.data.contains("streams_as_member") && !model::why_never_synchronous(name)) names.insert(name.text);
+  }
+  for (const std::string_view text : split(before, ',')) {
+    const model::MemberName name{std::string(text)};
+    const bool is_listed = cluster.roster.entries.contains(name) && !cluster.roster.has_removed(name);
+    if (!cluster.members.contains(name) && (is_listed || cluster.sync.is_voter(name))) names.insert(name.text);
+  }
+  return fmt::format("{}", fmt::join(names, ","));
+}
+
+}  // namespace matriarch::postgres
