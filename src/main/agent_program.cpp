@@ -63,6 +63,7 @@
 #include "setup/node_card.hpp"
 #include "store/kubernetes/signpost.hpp"
 #include "store/layout/public_view.hpp"
+#include "store/harm_recorder.hpp"
 #include "store/registrar.hpp"
 #include "store/write_check.hpp"
 #include "system/inherited_listeners.hpp"
@@ -183,6 +184,8 @@ class AgentProgram {
     board_.on_publish([this] { steps_->note_change_of_store(); });
     registrar_.emplace(main_.get_executor(), store_->records(), board_, main_clock_, journal_);
     board_.on_publish([this] { registrar_->follow_board(); });
+    harm_recorder_.emplace(main_.get_executor(), store_->records(), main_clock_, journal_, settings_->name);
+    journal_.on_event([this](const model::RecordedEvent& event) { harm_recorder_->take(event); });
     return std::nullopt;
   }
 
@@ -486,6 +489,7 @@ class AgentProgram {
   std::optional<store::WriteCheck> write_check_;
   std::optional<Steps> steps_;
   std::optional<store::Registrar> registrar_;
+  std::optional<store::HarmRecorder> harm_recorder_;
   Inquiries inquiries_{api_loop_.executor(), board_, configuration_.source(), run_directory_};
   Admission admission_{{.executor = api_loop_.executor(), .board = board_, .journal = journal_, .wall_now = [this] { return main_clock_.wall_now(); },
                         .source = configuration_.source(), .run_directory = run_directory_}};

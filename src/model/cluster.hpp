@@ -123,9 +123,9 @@ struct HistoryKey {
   bool operator==(const HistoryKey&) const = default;
 };
 
-// What commands keep in the store for each other and for `status` (src/operations/README.md). No rule reads it.
+// What commands keep in the store for each other and for `status` (src/operations/README.md), and model/harms.hpp. No rule reads it.
 struct Ledger {
-  enum class Kind { kOperation, kBackups };
+  enum class Kind { kOperation, kBackups, kHarms };
   boost::json::object document;
   Revision revision;
   bool operator==(const Ledger&) const = default;
@@ -151,7 +151,7 @@ struct Cluster {
   Timeline claimed_timeline;              // the last number that a promotion was given; 0: none is known
   std::optional<std::map<MemberName, std::string>> failsafe;  // name -> api_url
   Roster roster;
-  Ledger operation, backups;
+  Ledger operation, backups, harms;
   Revision revision;                      // of the whole view: grows with every change of the store
 
   bool is_closed() const { return initialize == kMovedAway || initialize == kReservedForMove; }

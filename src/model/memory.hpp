@@ -71,6 +71,8 @@ struct Takeover {
   Instant noticed_at{}, won_at{};
   bool has_all_wal = false;       // that was confirmed: the archive can add nothing to it
   std::optional<TakeoverTimes> before_lease_end;
+  std::string how = {};           // "switchover", "stop" of its service, "restart" of this node, "forced", "failover"; empty: not known
+  Lsn published = {};             // how far the leader before had said that it was
   bool operator==(const Takeover&) const = default;
 };
 

@@ -155,6 +155,7 @@ struct PostgresNode {
   int server_version = 0;                // 150020, 0 = unknown
   Lsn lsn;                               // primary: flush LSN; standby: max(received, written, replayed)
   Lsn received, replayed;                // standby
+  Lsn recovery_ended_at;                 // primary: where it was promoted; 0: it was started as one
   bool may_have_unread_wal = false;      // standby: replay has not run out of WAL since its start, so its disk may have more than `lsn`
   Lsn latest_end;                        // standby: the upstream's end of WAL as its sender last reported it
   std::string replayed_timestamp;        // standby: of the last replayed commit, as postmaster_start_time; empty: none

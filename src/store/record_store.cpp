@@ -100,7 +100,7 @@ RecordStore::Written RecordStore::write_roster(model::Roster roster, Millisecond
 }
 
 RecordStore::Written RecordStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger, Milliseconds timeout) {
-  Change change{.name = std::string(kind == model::Ledger::Kind::kOperation ? layout::kOperation : layout::kBackups),
+  Change change{.name = std::string(layout::record_of(kind)),
                 .value = model::write_json(ledger.document),
                 .expected = ledger.revision};
   return make(std::move(change), timeout);

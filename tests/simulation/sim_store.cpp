@@ -196,7 +196,7 @@ asio::awaitable<StoreResult<model::Revision>> SimStore::write_roster(model::Rost
   co_return co_await write(std::move(transaction), timeout);
 }
 asio::awaitable<StoreResult<model::Revision>> SimStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger, Milliseconds timeout) {
-  const std::string_view key = kind == model::Ledger::Kind::kOperation ? layout::kOperation : layout::kBackups;
+  const std::string_view key = layout::record_of(kind);
   machine::Transaction transaction{.compare = {at_revision(key, ledger.revision)}, .success = {put(key, boost::json::serialize(ledger.document))}};
   co_return co_await write(std::move(transaction), timeout);
 }

@@ -26,6 +26,8 @@ constexpr EventRow kEventRows[] = {
      "became primary[ in place of {replaces}][: {cause}][ (election {election_ms} ms, promotion {promotion_ms} ms)]"
      "[; fence_command before that: {fence_ms} ms][; silence before that: {seal_ms} ms]"
      "[; the election: last call {grace_ms} ms, fencing {cut_ms} ms, comparing {votes_ms} ms, store {store_ms} ms]"},
+    {"commits_lost", "error", "was promoted at {lsn}, without at least {bytes} bytes of WAL[ that {from} had written]"},
+    {"finding_ended", "info", "saw the cause of {finding} gone", ShownIn::kEventsOnly},
     {"takeover_called_off", "warning",
      "called a take-over off, as {primary} is alive; the next needs {patience_ms} ms of silence"},
     {"fence_command_failed", "error", "could not fence {primary}: {reason}"},

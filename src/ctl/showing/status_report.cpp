@@ -13,6 +13,7 @@
 #include "checks/words.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/text_width.hpp"
+#include "model/harms.hpp"
 #include "model/json_text.hpp"
 #include "model/letter_case.hpp"
 #include "model/timestamp.hpp"
@@ -59,15 +60,24 @@ std::string since_text(const Facts& facts) {
   return since ? fmt::format(" since {} ({})", checks::time_text(*since), age_text(*since, facts.at)) : "";
 }
 
-// Of the last hour. Only Matriarch notes whether a change was planned, and a restore has a reason of its own.
+std::string_view name_of_change(const std::string& how) {
+  if (how == "switchover" || how == "stop") return "a planned change";
+  if (how == "forced") return "a forced failover";
+  return how == "failover" ? "a failover" : how == "restart" ? "a restart" : "a change";
+}
+
+// Of the last hour, as the new primary has put it on record. Patroni and earlier versions do not.
 std::string change_line(const Facts& facts) {
   const auto since = leader_since(facts);
   if (!since || *since < facts.at - std::chrono::hours(1)) return {};
-  const auto& last = facts.cluster.history->lines.back();
-  const bool is_known = !facts.lacks_records && facts.cluster.operation.document.empty() && last.reason == "no recovery target specified" &&
-                        std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.stored.data.contains("matriarch_version"); });
-  const char* how = facts.cluster.status.planned_ends.contains(last.timeline) ? "a planned change" : is_known ? "a failover" : "a change";
-  return fmt::format("{} {} ago made {} the primary; `events` tells why", how, age_text(*since, facts.at), last.new_leader);
+  const std::string& primary = facts.cluster.history->lines.back().new_leader;
+  auto change = model::last_change_in(facts.cluster.harms.document).value_or(model::ChangeOfPrimary());
+  if (change.to != primary || change.timeline != facts.cluster.newest_timeline()) change = {};
+  const std::string loss = change.lost_bytes > 0  ? fmt::format(", and lost at least {} of WAL", checks::bytes_text(change.lost_bytes))
+                           : change.may_have_lost ? ", and may have lost the last commits"
+                                                  : "";
+  return fmt::format("{} {} ago {} {} the primary{}; `events` tells why", name_of_change(change.how), age_text(*since, facts.at),
+                     change.how == "restart" ? "left" : "made", primary, loss);
 }
 
 std::string head_line(const Facts& facts, const Judgement& judgement) {

@@ -249,6 +249,7 @@ void apply(const Status& status, model::PostgresNode& node) {
   node.timeline = status.timeline;
   node.received = status.in_recovery ? status.received : model::Lsn{};
   node.replayed = status.in_recovery ? status.replayed : model::Lsn{};
+  node.recovery_ended_at = status.in_recovery ? model::Lsn{} : status.replayed;
   node.lsn = status.in_recovery ? std::max(status.received, status.replayed) : status.flushed;
   node.latest_end = status.in_recovery ? status.receiver.latest_end : model::Lsn{};
   node.replayed_timestamp = status.in_recovery ? status.replayed_at : std::string{};

@@ -33,6 +33,15 @@ bool leader_is_known(const Situation& s) {
   const bool has_asked = !has_lock(s) && s.memory.candidacy.asked_at;
   return !unlocked(s) && (!is_remembered || has_asked);
 }
+// Patroni does not say whether its service was stopped.
+std::string how_the_lead_came(const Situation& s) {
+  const auto& before = s.memory.evidence.last_locked_view;
+  if ((before && before->leader ? before->leader->name : former_leader(s)) == me(s)) return "restart";
+  if (request_is_in_force(s)) return cluster(s).failover->is_switchover() ? "switchover" : "forced";
+  if (cluster(s).status.planned_ends.contains(cluster(s).newest_timeline())) return "stop";
+  const model::Member* former = before ? before->leader_member() : nullptr;
+  return former != nullptr && former->data.contains("matriarch_version") ? "failover" : "";
+}
 std::optional<model::Takeover> takeover(const Situation& s) {
   if (!s.memory.leaderless_since()) return std::nullopt;
   const auto& before = s.memory.evidence.last_locked_view;
@@ -43,7 +52,9 @@ std::optional<model::Takeover> takeover(const Situation& s) {
           .noticed_at = *s.memory.leaderless_since(),
           .won_at = s.seen.now,
           .has_all_wal = has_all_confirmed_wal(s),
-          .before_lease_end = std::get<model::Electing>(s.memory.role).before_lease_end};
+          .before_lease_end = std::get<model::Electing>(s.memory.role).before_lease_end,
+          .how = how_the_lead_came(s),
+          .published = cluster(s).status.optime};
 }
 Plan remember_leader(const Situation& s) {
   return {.memory = remembering(s, [&](Memory& memory) {
@@ -113,9 +124,23 @@ boost::json::object describe(const model::Takeover& takeover, Instant promoted_a
   add("store_ms", times.committed_at, takeover.won_at);
   return details;
 }
+// A primary that fails has written more than it has published: only a part of the loss is known here.
+std::vector<model::Action> events_of_promotion(const Situation& s) {
+  const auto& won = as_leader(s).takeover;
+  if (!won) return {model::RecordEvent{"promoted", {}}};
+  boost::json::object details = describe(*won, s.seen.now);
+  details["how"] = won->how;
+  details["timeline"] = s.seen.postgres.timeline.value;
+  const bool is_safe = won->has_all_wal || won->how == "restart";
+  if (!is_safe && won->how != "switchover" && won->how != "stop") details["may_have_lost"] = true;
+  const model::Lsn end = s.seen.postgres.recovery_ended_at;
+  if (is_safe || !end.known() || model::reaches(end, won->published)) return {model::RecordEvent{"promoted", details}};
+  const std::uint64_t lost = model::bytes_behind(end, won->published);
+  details["lost_bytes"] = lost;
+  return {model::RecordEvent{"promoted", details}, model::RecordEvent{"commits_lost", {{"from", won->from.text}, {"bytes", lost}, {"lsn", model::format_lsn(end)}}}};
+}
 Plan note_promotion(const Situation& s) {
-  const auto details = as_leader(s).takeover ? describe(*as_leader(s).takeover, s.seen.now) : boost::json::object();
-  return {.actions = {model::RecordEvent{"promoted", details}}, .memory = remembering(s, [&](Memory& memory) {
+  return {.actions = events_of_promotion(s), .memory = remembering(s, [&](Memory& memory) {
             if (has_lock(s)) as_leader(memory).takeover.reset();
             memory.primary.promoted_at = s.seen.now;
             memory.candidacy.failed_promotions = 0;

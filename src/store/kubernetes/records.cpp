@@ -23,7 +23,8 @@ constexpr std::array<std::string_view, 5> kOfStatus{"optime", "slots", "retain_s
 // Our own records on the configuration's object, and their annotations.
 const std::map<std::string_view, std::string_view> kBesideConfig{{layout::kRoster, "matriarch-roster"},
                                                                  {layout::kOperation, "matriarch-operation"},
-                                                                 {layout::kBackups, "matriarch-backups"}};
+                                                                 {layout::kBackups, "matriarch-backups"},
+                                                                 {layout::kHarms, "matriarch-harms"}};
 
 // Ten years: beyond it the sum with a moment could overflow.
 constexpr std::int64_t kLongestTtl = 315'360'000;

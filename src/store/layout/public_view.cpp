@@ -58,6 +58,7 @@ json::object public_view(const model::Cluster& cluster) {
   const auto date = [&](std::string_view name, model::Revision revision) {
     if (auto* record = records.if_contains(name)) record->at("revision") = revision.value;
   };
+  date(kHarms, cluster.harms.revision);
   date(kStatus, cluster.status_revision);
   date(kFailover, cluster.failover_revision);
   if (cluster.config) date(kConfig, cluster.config->revision);

@@ -284,6 +284,7 @@ model::Cluster read_cluster(const Records& records, Revision revision, const mod
   };
   if (const Record* record = find(records, kOperation)) cluster.operation = read_or_copy(&before.operation, *record, read_ledger);
   if (const Record* record = find(records, kBackups)) cluster.backups = read_or_copy(&before.backups, *record, read_ledger);
+  if (const Record* record = find(records, kHarms)) cluster.harms = read_or_copy(&before.harms, *record, read_ledger);
   return cluster;
 }
 

@@ -4,6 +4,15 @@
 
 namespace matriarch::store::layout {
 
+std::string_view record_of(model::Ledger::Kind kind) {
+  switch (kind) {
+    case model::Ledger::Kind::kOperation: return kOperation;
+    case model::Ledger::Kind::kBackups: return kBackups;
+    case model::Ledger::Kind::kHarms: break;
+  }
+  return kHarms;
+}
+
 bool is_record(std::string_view name) {
   return std::find(kSingleRecords.begin(), kSingleRecords.end(), name) != kSingleRecords.end() || member_of(name);
 }

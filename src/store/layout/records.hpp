@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "model/names.hpp"
+#include "model/cluster.hpp"
 
 namespace matriarch::store::layout {
 
@@ -36,11 +36,14 @@ inline constexpr std::string_view kTimeline = "matriarch/timeline";  // ours: Pa
 inline constexpr std::string_view kRoster = "matriarch/roster";      // the same
 inline constexpr std::string_view kOperation = "matriarch/operation";
 inline constexpr std::string_view kBackups = "matriarch/backups";
+inline constexpr std::string_view kHarms = "matriarch/harms";
 inline constexpr std::string_view kInvitations = "matriarch/invitations";  // no part of the view
 // All but the members'. What is missing here is not read where others keep much below the same prefix.
-inline constexpr std::array kSingleRecords{kInitialize, kConfig, kLeader, kStatus, kLegacyOptime, kFailover, kHistory, kSync, kFailsafe, kTimeline, kRoster, kOperation, kBackups};
+inline constexpr std::array kSingleRecords{kInitialize, kConfig, kLeader, kStatus, kLegacyOptime, kFailover, kHistory, kSync, kFailsafe, kTimeline, kRoster, kOperation, kBackups, kHarms};
 
 inline std::string member_record(const model::MemberName& name) { return std::string(kMembers) + name.text; }
+
+std::string_view record_of(model::Ledger::Kind kind);
 
 // Whether a cluster keeps anything under that name.
 bool is_record(std::string_view name);

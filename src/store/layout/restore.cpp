@@ -9,8 +9,8 @@
 namespace matriarch::store::layout {
 namespace {
 
-constexpr std::array kRecordsOfTheData{kStatus,   kLegacyOptime, kFailover, kHistory,   kSync,
-                                       kFailsafe, kTimeline,     kRoster,   kOperation, kBackups};
+constexpr std::array kRecordsOfTheData{kStatus,   kLegacyOptime, kFailover,  kHistory, kSync, kFailsafe,
+                                       kTimeline, kRoster,       kOperation, kBackups, kHarms};
 
 std::string value_in(const Keys& keys, const std::string& prefix, std::string_view name) {
   const auto found = keys.find(prefix + std::string(name));

@@ -104,6 +104,7 @@ std::string write_failsafe(const std::map<MemberName, std::string>& members) {
 std::map<std::string_view, std::string> lasting_records(const model::Cluster& cluster) {
   std::map<std::string_view, std::string> records{{kStatus, write_status(cluster.status)}, {kRoster, write_roster(cluster.roster)},
                                                   {kOperation, model::write_json(cluster.operation.document)}, {kBackups, model::write_json(cluster.backups.document)}};
+  if (!cluster.harms.document.empty()) records[kHarms] = model::write_json(cluster.harms.document);
   if (cluster.config) records[kConfig] = write_config(cluster.config->document);
   if (const auto& sync = cluster.sync; sync.active()) records[kSync] = write_sync(sync.leader, sync.voters, sync.quorum, 0, sync.fenced);  // the offer names a session
   if (cluster.history) records[kHistory] = write_history(cluster.history->lines);

@@ -8,6 +8,7 @@
 #include "checks/times.hpp"
 #include "checks/words.hpp"
 #include "ctl/showing/status_report.hpp"
+#include "model/harms.hpp"
 #include "model/timestamp.hpp"
 #include "unit/ctl/desk.hpp"
 
@@ -468,11 +469,16 @@ TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
 
 TEST(StatusReport, TellsOfARecentChangeAndWhetherItWasPlanned) {
   auto facts = healthy();
-  for (auto& one : facts.members) one.stored.data["matriarch_version"] = "1";
   facts.cluster.history = model::HistoryKey{.lines = {{model::Timeline{7}, model::Lsn{1}, "no recovery target specified", "2030-03-04T10:51:57+00:00", "pg-a"}}};
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("\n  changed  a failover 30 s ago made pg-a the primary"));
-  facts.cluster.status.planned_ends = {model::Timeline{7}};
-  EXPECT_THAT(status_text(facts, judge(facts, "matriarch"), {}), HasSubstr("\n  changed  a planned change 30 s ago"));
+  const auto told_after = [&](const char* promotion) {
+    model::put_on_record(facts.cluster.harms.document, {.kind = "promoted", .details = object(promotion)}, model::MemberName("pg-a"));
+    return status_text(facts, judge(facts, "matriarch"), {});
+  };
+  EXPECT_THAT(told_after(R"({"how":"failover","timeline":8})"), HasSubstr("\n  changed  a failover 30 s ago made pg-a the primary;"));
+  EXPECT_THAT(told_after(R"({"how":"stop","timeline":8})"), HasSubstr("\n  changed  a planned change 30 s ago"));
+  EXPECT_THAT(told_after(R"({"how":"restart","timeline":8})"), HasSubstr("a restart 30 s ago left pg-a the primary;"));
+  EXPECT_THAT(told_after(R"({"how":"forced","timeline":8,"lost_bytes":2048})"), HasSubstr("a forced failover 30 s ago made pg-a the primary, and lost at least 2 kB"));
+  EXPECT_THAT(told_after(R"({"how":"stop","timeline":6})"), HasSubstr("\n  changed  a change 30 s ago")) << "that record is of an earlier one";
 }
 
 TEST(Words, HaveOneFormOfTime) {

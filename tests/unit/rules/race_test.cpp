@@ -153,7 +153,7 @@ TEST(Race, APromotionTellsWhomItReplacedAndHowLongItTook) {
   ASSERT_EQ(events.size(), 1u);
   EXPECT_EQ(events[0].kind, "promoted");
   EXPECT_EQ(boost::json::serialize(events[0].details),
-            R"({"replaces":"n2","because":"no leader","election_ms":40,"promotion_ms":0})");
+            R"({"replaces":"n2","because":"no leader","election_ms":40,"promotion_ms":0,"how":"","timeline":1,"may_have_lost":true})");
 }
 
 // n2 led for a moment, confirmed a commit, and was gone before it could record its timeline. n1 has more WAL, of the

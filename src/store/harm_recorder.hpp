@@ -1,0 +1,36 @@
+// Puts this member's events on the store's record of harms (model/harms.hpp).
+#pragma once
+
+#include <boost/asio/any_io_executor.hpp>
+#include <vector>
+
+#include "model/recorded_event.hpp"
+#include "ports/clock.hpp"
+#include "ports/journal.hpp"
+#include "ports/store.hpp"
+
+namespace matriarch::store {
+
+// On the store's executor, which must not run any more when this is destroyed.
+class HarmRecorder {
+ public:
+  HarmRecorder(boost::asio::any_io_executor executor, ports::Store& store, ports::Clock& clock, ports::Journal& journal,
+               model::MemberName me)
+      : executor_(std::move(executor)), store_(store), clock_(clock), journal_(journal), me_(std::move(me)) {}
+
+  // Every event, on any thread. Those for the record wait in memory until the store has taken them.
+  void take(const model::RecordedEvent& event);
+
+ private:
+  boost::asio::awaitable<void> write_all();
+
+  boost::asio::any_io_executor executor_;
+  ports::Store& store_;
+  ports::Clock& clock_;
+  ports::Journal& journal_;
+  model::MemberName me_;
+  std::vector<model::RecordedEvent> waiting_;
+  bool is_writing_ = false;
+};
+
+}  // namespace matriarch::store
