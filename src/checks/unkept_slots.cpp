@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
 
+#include "model/harms.hpp"
 #include "model/ignored_slots.hpp"
 #include "model/json_text.hpp"
 #include "model/permanent_slot.hpp"
@@ -17,7 +18,7 @@ using LiveSlot = model::PhysicalOrLogicalSlot;
 
 // An idle slot that the primary does not drop may have a consumer that comes now and then.
 bool is_in_use(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
-  return slot.active || slot.failover || !dynamic.use_slots || dynamic.pause;
+  return slot.active || slot.failover || !dynamic.use_slots || dynamic.pause || dynamic.keep_logical_slots;
 }
 
 bool is_permanent(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
@@ -94,7 +95,7 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
          .says = fmt::format(
              "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
              slot.database, fmt::join(without, " or "),
-             dynamic.use_slots && !slot.failover ? ", or once it is idle" : ""),
+             dynamic.use_slots && !slot.failover && !dynamic.keep_logical_slots ? ", or once it is idle" : ""),
          .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options),
          .restarts_standbys = !slot.failover});
   }
@@ -110,7 +111,8 @@ std::vector<std::string> find_unmade_slots(const Facts& facts) {
   for (const auto& [name, definition] : dynamic.slots) {
     const auto slot = model::read_permanent_slot(definition);
     const bool exists = std::ranges::count(*leader->live.logical_slots, std::string(name), &LiveSlot::name) > 0;
-    if (slot && slot->logical && slot->cluster_type != "standby" && !exists) unmade.emplace_back(name);
+    const bool is_withheld = model::has_harm(facts.cluster.harms.document, {model::kSlotLost, std::string(name)});
+    if (slot && slot->logical && slot->cluster_type != "standby" && !exists && !is_withheld) unmade.emplace_back(name);
   }
   return unmade;
 }

@@ -123,7 +123,7 @@ struct HistoryKey {
   bool operator==(const HistoryKey&) const = default;
 };
 
-// What commands keep in the store for each other and for `status` (src/operations/README.md), and model/harms.hpp. No rule reads it.
+// What commands keep in the store for each other and for `status` (src/operations/README.md), and model/harms.hpp. No rule reads its content.
 struct Ledger {
   enum class Kind { kOperation, kBackups, kHarms };
   boost::json::object document;

@@ -87,6 +87,7 @@ struct DynamicSettings {
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
   std::int64_t slot_wal_budget = 0;                // bytes; 0: none
+  bool keep_logical_slots = false;                 // the primary drops none for being idle
   BackupSettings backup;
   std::map<MemberName, MaintenanceNote> maintenance;  // of single members
   std::optional<StandbyClusterSettings> standby_cluster;

@@ -138,7 +138,9 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   site->observed.status = *status;
   site->observed.archive_mode = status->archive_mode;
   for (const std::string& slot : site->observed.consumers.look(*status))
-    site->journal.event("consumer_ahead", {{"slot", slot}, {"promoted_at", model::format_lsn(status->replayed)}});
+    site->journal.event(model::kConsumerAhead, {{"slot", slot},
+                                                {"came_from", model::format_lsn(std::ranges::find(status->slots, slot, &SlotRow::name)->requested)},
+                                                {"promoted_at", model::format_lsn(status->replayed)}});
   site->board.change([&](model::PostgresNode& node) {
     const auto before = std::pair(node.lsn, node.postmaster_start_time);
     const bool is_busy = status->replayed != node.replayed || !status->replay_held_by.empty();

@@ -25,6 +25,7 @@
 #include "postgres/connection/session.hpp"
 #include "postgres/connection/upstream_probe.hpp"
 #include "postgres/formats/returning_consumers.hpp"
+#include "postgres/formats/slot_losses.hpp"
 #include "postgres/formats/slot_row.hpp"
 #include "postgres/formats/status_query.hpp"
 #include "postgres/process/waiting.hpp"
@@ -199,6 +200,7 @@ struct Site : std::enable_shared_from_this<Site> {
   Observed observed;
   std::shared_ptr<NamesToRead> names_to_read;       // null: synchronous_standby_names has not changed since the server started
   Upkeep of_configuration, of_slots;                // by `configure` and `slots`
+  SlotLosses slot_losses;                           // by `slots`
   ArchiveGate archive_gate;
   std::pair<model::Lsn, Deadline> archive_reached;  // as the leader last published it, and since when: by `archive_upkeep`
   std::shared_ptr<ArchiveDebt> archive_debt;        // a new one ends the work on the one before

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "model/ignored_slots.hpp"
 #include "postgres/archive_upkeep.hpp"
 #include "postgres/configure.hpp"
 #include "postgres/formats/local_address.hpp"
@@ -22,7 +23,7 @@ using Wanted = std::map<std::string, WantedSlot>;
 SlotInputs inputs_of(const Site& site, const model::Cluster& cluster) {
   const auto& node = site.board.now();
   return {.cluster = cluster, .settings = *site.settings, .role = node.role, .is_primary = node.is_primary, .version = site.version(),
-          .may_have_own_wal = node.may_have_own_wal};
+          .may_have_own_wal = node.may_have_own_wal, .withheld = site.slot_losses.withheld(), .retired = site.slot_losses.retired()};
 }
 
 bool has_told_its_slots(const Site& site) {
@@ -42,7 +43,24 @@ asio::awaitable<bool> run(Site& site, std::string sql, std::vector<std::string> 
   co_return rows.has_value();
 }
 
+void look_for_losses(Site& site, const model::Cluster& cluster) {
+  auto news = site.slot_losses.look(*site.observed.status, cluster, site.settings->dynamic);
+  for (auto& event : news.events) site.journal.event(std::move(event.kind), std::move(event.details));
+  for (const model::Harm& harm : news.cleared) {
+    if (harm.check == model::kConsumerAhead) site.observed.consumers.forget(harm.subject);
+  }
+}
+
+// Not one that an operator has taken out of `slots`, or defined otherwise.
+bool is_missed_when_dropped(const Site& site, const std::string& name) {
+  const auto& node = site.board.now();
+  const auto slot = std::ranges::find(node.slots, name, &model::PhysicalOrLogicalSlot::name);
+  return node.is_primary && slot != node.slots.end() && slot->logical && !model::copies_a_table(*slot) &&
+         !site.settings->dynamic.slots.contains(name) && !site.slot_losses.retired().contains(name);
+}
+
 asio::awaitable<void> drop(Site& site, const std::string& name) {
+  const bool is_missed = is_missed_when_dropped(site, name);
   // One statement: a slot that somebody takes meanwhile is not dropped.
   std::string sql =
       "WITH slot AS (SELECT slot_name, active FROM pg_catalog.pg_replication_slots WHERE slot_name = $1), dropped AS (SELECT "
@@ -55,6 +73,7 @@ asio::awaitable<void> drop(Site& site, const std::string& name) {
     site.log(ports::Level::kError, fmt::format("Failed to drop replication slot '{}': {}", name, rows.error().what));
   } else {
     site.info(fmt::format("Dropped replication slot '{}'", name));
+    if (is_missed && rows->front()[1] == "1") site.journal.event(model::kSlotDropped, {{"slot", name}, {"reason", "it was idle, and not permanent"}});
   }
 }
 
@@ -199,6 +218,7 @@ asio::awaitable<Outcome> sync_slots(std::shared_ptr<Site> site, std::shared_ptr<
   const std::size_t other_slots = slots_beside_archive(*site, *view);
   const auto for_archive = co_await keep_up_archive(site, view, other_slots);
   if (!has_told_its_slots(*site)) co_return Outcome();
+  look_for_losses(*site, *view);
   const auto& node = site->board.now();
   WantedSlots wanted = wanted_slots(inputs_of(*site, *view));
   if (for_archive) wanted.slots.try_emplace(model::kArchiveSlot, WantedSlot{.lsn = *for_archive});

@@ -506,6 +506,7 @@ void add_own(Keys& keys) {
     {"matriarch.health.unresponsive_after", "time", D, "how long the postmaster of a primary may take no new connection before it is killed and treated as crashed; two attempts must have failed. A login that waits for a lock does not count. 0: never", {}, {.default_text = "ttl, but at least loop_wait + 4 s"}},
     {"matriarch.health.storage_stall_after", "time", D, "how long a primary's disk may write nothing, or its server be unable to use its files, before the primary is killed, if a standby with a working disk can take over; 0: never", duration(AT(dynamic.storage_stall_after), 0ms, 24h)},
     {"matriarch.protect_commits", "boolean", D, "in a synchronous mode, no cancel turns a commit's wait into a success, and logical consumers get only what the standbys have; needs a restart", flag(AT(dynamic.protect_commits))},
+    {"matriarch.keep_logical_slots", "boolean", D, "the primary drops no logical slot for being idle; status warns of one that is not permanent", flag(AT(dynamic.keep_logical_slots))},
     {"matriarch.slot_wal_budget", "size", D, "the most WAL that a slot may keep before PostgreSQL 13 or later gives it up; status names it at half of that. 0: no limit", megabytes(AT(dynamic.slot_wal_budget))},
     {"matriarch.backup.stanza", "string", D, "this cluster's name in pgBackRest; written by matriarch backup setup", text(AT(dynamic.backup.stanza))},
     {"matriarch.backup.every", "time", D, "between two backups, as in 12h, 1d or 2w; never or 0: only when asked", period(AT(dynamic.backup.every), 59)},

@@ -108,18 +108,6 @@ std::optional<Steps> steps_to_finish_copy(const Look& look, const MemberFacts& m
   return std::nullopt;
 }
 
-Findings consumers_ahead(const Look& look) {
-  Findings findings;
-  for (const Consumer& consumer : consumers_of(look.facts)) {
-    if (!consumer.slot.resumed_from.known()) continue;
-    findings.push_back(
-        {.text = fmt::format("the consumer of slot {} came back from {}, where {} cannot go on: it misses confirmed "
-                             "changes, and may have some that never counted",
-                             consumer.slot.name, model::format_lsn(consumer.slot.resumed_from), consumer.member)});
-  }
-  return findings;
-}
-
 // A restart that is still due is a finding of its own.
 std::string lacks_commit_library(const Look& look, const MemberFacts& member) {
   const Answered& live = member.live;
@@ -210,12 +198,6 @@ std::vector<Check> replication_rows() {
        "The next primary would lack a slot that is in use.",
        {"{matriarch} edit-config {cluster}", "name it under slots"},
        with_store(slots_not_kept)},
-      {"consumer_ahead",
-       Verdict::kRisk,
-       "where logical consumers go on",
-       "A consumer came back from a position that the primary never had, or from before its slot.",
-       {"synchronise that consumer anew, with a new slot", "/usr/share/doc/matriarch/change-capture.md"},
-       with_store(consumers_ahead)},
       {"commits_unprotected",
        Verdict::kWarn,
        "the library in each server",

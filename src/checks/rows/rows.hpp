@@ -17,6 +17,7 @@ std::vector<Check> store_rows();
 std::vector<Check> configuration_rows();
 std::vector<Check> server_rows();
 std::vector<Check> replication_rows();
+std::vector<Check> harm_rows();
 std::vector<Check> rehearsal_rows();
 std::vector<Check> difference_rows();
 std::vector<Check> router_rows();
@@ -33,6 +34,7 @@ inline constexpr std::array kParts{
     configuration_rows,  // what all members share
     server_rows,         // each member by itself
     replication_rows,    // each standby
+    harm_rows,           // what has happened, and is not over
     rehearsal_rows,      // what the next failover would need
     difference_rows,     // and what it would change
     router_rows,         // do clients get there?

@@ -32,6 +32,7 @@ int run_migrate_back(Context& context, Words words);
 int run_reload(Context& context, Words words);
 int run_restart(Context& context, Words words);
 int run_reinit(Context& context, Words words);
+int run_clear(Context& context, Words words);
 int run_flush(Context& context, Words words);
 int run_remove(Context& context, Words words);
 int run_demote_cluster(Context& context, Words words);

@@ -53,6 +53,7 @@ constexpr std::array kCommands{
     Command{"maintenance", kChange, kChanges, kResultOfChange, "Work on one member while the others go on", run_maintenance},
     Command{"drain", kChange, kChanges, kResultOfChange, "Wait until this host may go down, and hand over its roles", run_drain},
     Command{"flush", kChange, kChanges, kResultOfChange, "Discard scheduled restarts or a scheduled switchover", run_flush},
+    Command{"clear", kChange, kChanges, kResultOfChange, "End a finding of harm that you have dealt with, such as a lost slot", run_clear},
     Command{"demote-cluster", kChange, kChanges, kResultOfChange, "Turn a cluster into a standby cluster", run_demote_cluster},
     Command{"promote-cluster", kChange, kChanges, kResultOfChange, "Turn a standby cluster into one of its own", run_promote_cluster},
     Command{"remove", kChange, kChanges, kResultOfChange, "Erase the whole cluster from the store (one member: `member remove`)", run_remove},

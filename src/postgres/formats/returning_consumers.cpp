@@ -6,14 +6,18 @@ namespace matriarch::postgres {
 
 std::vector<std::string> ReturningConsumers::look(const Status& status) {
   std::erase_if(ahead_, [&](const auto& entry) {
-    return std::ranges::find(status.slots, entry.first, &SlotRow::name) == status.slots.end();
+    const auto slot = std::ranges::find(status.slots, entry.first, &SlotRow::name);
+    return slot == status.slots.end() || slot->has_new_consumer;
   });
   std::vector<std::string> found;
   std::set<std::string> awaited;
   const model::Lsn promoted_at = status.replayed;  // it stays where recovery has ended
   for (const SlotRow& slot : status.slots) {
     if (const auto made = new_slots_.find(slot.name); made != new_slots_.end() && slot.requested.known()) {
-      if (slot.requested < made->second) ahead_[slot.name] = slot.requested;
+      if (slot.requested < made->second) {
+        ahead_[slot.name] = slot.requested;
+        found.push_back(slot.name);
+      }
       new_slots_.erase(made);
     }
     if (!slot.logical || (!status.in_recovery && !awaited_.contains(slot.name))) continue;

@@ -18,7 +18,8 @@ class ReturningConsumers {
   std::vector<std::string> look(const Status& status);
   // It takes the place of one that is gone.
   void note_new_slot(const std::string& name, model::Lsn begins_at) { new_slots_[name] = begins_at; }
-  // Sets `resumed_from`, for as long as the slot stays.
+  void forget(const std::string& name) { ahead_.erase(name); }
+  // Sets `resumed_from`, for as long as the slot and its consumer stay.
   void mark(std::vector<model::PhysicalOrLogicalSlot>& slots) const;
 
  private:

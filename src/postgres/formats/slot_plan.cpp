@@ -171,6 +171,8 @@ bool must_be_dropped(const SlotInputs& in, const SlotRow& slot, const WantedSlot
   // From a new logical slot the consumer would go on without a word, and miss what lies between. A lost
   // copy stays for the same reason, until a sound one replaces it.
   if (wanted != nullptr) return slot.wal_status == "lost" && !slot.logical;
+  const bool has_a_consumer = slot.logical && !model::copies_a_table(slot) && !in.retired.contains(slot.name);
+  if (has_a_consumer && in.settings.dynamic.keep_logical_slots && !another_leads(in)) return false;
   // A store that has lost its content tells of no absent member until the leader has written its status again.
   if (in.cluster.status.slots.empty()) return false;
   return in.settings.dynamic.use_slots;  // without slots we made none, so none is ours to drop
@@ -208,7 +210,7 @@ void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlo
                   model::Lsn replayed, SlotPlan& plan) {
   if (slot != nullptr && slot->failover) return;  // the servers keep it in step themselves
   if (in.is_primary) {
-    if (slot == nullptr) plan.create_logical.push_back(name);
+    if (slot == nullptr && !in.withheld.contains(name)) plan.create_logical.push_back(name);
   } else if (slot == nullptr || slot->wal_status == "lost") {
     if (wanted.lsn.known()) plan.copy_logical.push_back(name);
   } else if (wanted.lsn.known() && !slot->active && positions_are_of_our_wal(in)) {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ struct SlotInputs {
   bool is_primary = false;
   int version = 150000;
   bool may_have_own_wal = false;  // then positions of the leader's WAL say nothing about ours
+  std::set<std::string> withheld = {}, retired = {};  // SlotLosses
 };
 struct WantedSlots {
   std::map<std::string, WantedSlot> slots;

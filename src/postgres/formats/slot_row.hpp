@@ -15,6 +15,7 @@ struct SlotRow : model::PhysicalOrLogicalSlot {
   bool synced = false;
   int active_pid = 0;
   model::Lsn requested;  // where its WAL sender was asked to go on; 0: it has none, or was left to choose
+  bool has_new_consumer = false;  // it was left to choose, as by a subscription that has applied nothing yet
   bool operator==(const SlotRow&) const = default;
 };
 

@@ -137,6 +137,7 @@ std::vector<SlotRow> read_slots(const std::optional<std::string>& json, bool in_
     const bool is_left_over = in_recovery && slot.failover && !slot.synced;  // of its time as the primary
     slot.is_lasting = !truth_of(row, "temporary") && slot.wal_status != "lost" && !is_left_over;
     slot.requested = model::parse_lsn(model::text_at(row, "requested")).value_or(model::Lsn{});
+    slot.has_new_consumer = !model::text_at(row, "requested").empty() && !slot.requested.known();
     slots.push_back(std::move(slot));
   });
   std::sort(slots.begin(), slots.end(), [](const SlotRow& a, const SlotRow& b) { return a.name < b.name; });

@@ -187,6 +187,7 @@ std::string slots_depend_on(const Situation& s) {
     if (member.tags.nostream()) text += '!';
     if (member.data.contains("streams_as_member")) text += '+';
   }
+  text += ' ' + std::to_string(cluster(s).harms.revision.value);  // a lost slot may have been cleared
   // Without the store, positions come with each failsafe round.
   if (s.seen.failsafe) text += ' ' + std::to_string(s.seen.failsafe->last_update.time_since_epoch().count());
   return text;

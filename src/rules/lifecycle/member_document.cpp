@@ -4,6 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 
+#include "model/ignored_slots.hpp"
 #include "model/version.hpp"
 #include "rules/election/failover_slots.hpp"
 #include "rules/engine/facts.hpp"
@@ -55,6 +56,12 @@ void add_pending_restart(const Situation& s, boost::json::object& document) {
     reasons[name] = boost::json::object{{"old_value", values.first}, {"new_value", values.second}};
   }
   document["pending_restart_reason"] = reasons;
+}
+
+// No standby has a copy of it, and its consumer will miss it on the next primary.
+bool stays_behind(const model::PhysicalOrLogicalSlot& slot, const model::DynamicSettings& dynamic) {
+  const bool is_copied = slot.failover || (dynamic.use_slots && dynamic.slots.contains(slot.name));
+  return slot.logical && slot.is_lasting && !is_copied && !model::is_ignored(slot, dynamic) && !model::copies_a_table(slot);
 }
 
 // The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
@@ -122,11 +129,13 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
   if (is_standby(s)) lacking.insert(node.slots_to_copy.begin(), node.slots_to_copy.end());
   if (!lacking.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(lacking, ", "));
   if (const auto slots = failover_slots(s); !slots.empty()) document["failover_slots"] = boost::json::array(slots.begin(), slots.end());
-  boost::json::array two_phase;
+  boost::json::array two_phase, unkept;
   for (const auto& slot : node.slots) {
+    if (node.is_primary && stays_behind(slot, s.seen.dynamic())) unkept.emplace_back(slot.name);
     if (node.is_primary && slot.two_phase && s.seen.dynamic().slots.contains(slot.name)) two_phase.emplace_back(slot.name);
   }
   if (!two_phase.empty()) document["two_phase_slots"] = std::move(two_phase);
+  if (!unkept.empty()) document["unkept_slots"] = std::move(unkept);
   return document;
 }
 

@@ -1,0 +1,106 @@
+// Harm that has happened, from the store's record of it. Somebody must still act.
+#include "model/harms.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
+
+#include "checks/consumers.hpp"
+#include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+std::vector<model::Harm> harms_of_kind(const Look& look, std::string_view check) {
+  auto harms = model::harms_in(look.facts.cluster.harms.document);
+  std::erase_if(harms, [&](const model::Harm& harm) { return harm.check != check; });
+  return harms;
+}
+
+Step step_to_clear(const model::Harm& harm, std::string remark) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.'; };
+  const std::string quoted = "'" + boost::replace_all_copy(harm.key(), "'", R"('\'')") + "'";
+  return {"{matriarch} clear " + (std::ranges::all_of(harm.subject, is_plain) ? harm.key() : quoted),
+          std::move(remark)};
+}
+
+// One that is still there is named by its server, with the statement that drops it.
+Findings slots_lost(const Look& look) {
+  Findings findings = by_probe(model::kSlotLost)(look);
+  const MemberFacts* leader = look.facts.leader();
+  for (const model::Harm& harm : harms_of_kind(look, model::kSlotLost)) {
+    if (leader != nullptr && leader->live.logical_slots &&
+        std::ranges::count(*leader->live.logical_slots, harm.subject, &model::PhysicalOrLogicalSlot::name) > 0)
+      continue;
+    findings.push_back(
+        {.text = fmt::format("the slot {} was lost at {} ({}): its consumer cannot go on, and no member makes it anew",
+                             harm.subject, harm.at, model::text_at(harm.details, "reason")),
+         .next = Steps{{"stop the consumer of " + harm.subject, "it has to be synchronised anew"},
+                       step_to_clear(harm, "a permanent slot is then made anew")}});
+  }
+  return findings;
+}
+
+Findings slots_dropped(const Look& look) {
+  Findings findings;
+  for (const model::Harm& harm : harms_of_kind(look, model::kSlotDropped)) {
+    findings.push_back(
+        {.text = fmt::format("the slot {} was dropped at {} ({}): its consumer cannot go on", harm.subject, harm.at,
+                             model::text_at(harm.details, "reason")),
+         .next = Steps{{fmt::format("synchronise the consumer of {} anew, with a permanent slot", harm.subject),
+                        "/usr/share/doc/matriarch/change-capture.md"},
+                       step_to_clear(harm, "if it is gone, or has another slot")}});
+  }
+  return findings;
+}
+
+const Step kSynchroniseAnew{"synchronise that consumer anew, with a new slot",
+                            "/usr/share/doc/matriarch/change-capture.md"};
+
+// An earlier version tells it only by its API.
+Findings consumers_ahead(const Look& look) {
+  const auto text = [](const std::string& slot, const std::string& position) {
+    return fmt::format(
+        "the consumer of slot {} came back from {}, where the primary cannot go on: it misses confirmed changes, and "
+        "may have some that never counted",
+        slot, position);
+  };
+  Findings findings;
+  for (const model::Harm& harm : harms_of_kind(look, model::kConsumerAhead)) {
+    findings.push_back({.text = text(harm.subject, model::text_at(harm.details, "came_from")),
+                        .next = Steps{kSynchroniseAnew, step_to_clear(harm, "if the finding outlasts that")}});
+  }
+  for (const Consumer& consumer : consumers_of(look.facts)) {
+    const model::PhysicalOrLogicalSlot& slot = consumer.slot;
+    if (slot.resumed_from.known() &&
+        !model::has_harm(look.facts.cluster.harms.document, {model::kConsumerAhead, slot.name}))
+      findings.push_back({.text = text(slot.name, model::format_lsn(slot.resumed_from))});
+  }
+  return findings;
+}
+
+}  // namespace
+
+std::vector<Check> harm_rows() {
+  return {
+      {model::kConsumerAhead, Verdict::kRisk, "where logical consumers go on",
+       "A consumer came back from a position that the primary never had, or from before its slot.", kSynchroniseAnew,
+       with_store(consumers_ahead)},
+      {model::kSlotLost,
+       Verdict::kWarn,
+       "each server's slots, and the store's record of harm",
+       "A slot was invalidated, or the new primary had no copy of it.",
+       {"drop the slot, and set its consumer up anew"},
+       slots_lost},
+      {model::kSlotDropped,
+       Verdict::kWarn,
+       "the store's record of harm",
+       "A logical slot that was not permanent is gone.",
+       {"{matriarch} clear slot_dropped:SLOT", "after its consumer is set up anew"},
+       with_store(slots_dropped)},
+  };
+}
+
+}  // namespace matriarch::checks

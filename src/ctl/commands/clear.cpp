@@ -1,0 +1,65 @@
+// clear: an operator has dealt with harm that is on record.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include "ctl/commands/commands.hpp"
+#include "ctl/failure.hpp"
+#include "ctl/tally.hpp"
+#include "model/harms.hpp"
+#include "store/layout/records.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+void list_harms(Context& context, Tally& tally, const std::string& cluster_name) {
+  boost::json::array keys;
+  for (const model::Harm& harm : model::harms_in(context.read(cluster_name)->harms.document)) {
+    fmt::print(context.out(), "{}\n", harm.key());
+    keys.emplace_back(harm.key());
+  }
+  if (keys.empty()) fmt::print(context.out(), "Nothing is on record.\n");
+  tally.details["on_record"] = std::move(keys);
+}
+
+void clear_harms(Context& context, Tally& tally, const std::string& cluster_name, const Words& keys) {
+  constexpr int kMostWrites = 5;
+  for (int attempt = 1;; ++attempt) {
+    model::Ledger record = context.read(cluster_name)->harms;
+    for (const std::string& key : keys) {
+      // After a write whose answer was lost, it may be gone already.
+      if (!model::clear_harm(record.document, key) && attempt == 1)
+        throw Failure{fmt::format("{} is not on record. `{} clear` lists what is", key, context.invocation())};
+    }
+    if (tally.only_says("PUT", std::string(store::layout::kHarms))) return;
+    const auto written = context.wait(
+        context.store(cluster_name).write_ledger(model::Ledger::Kind::kHarms, record, context.store_timeout()));
+    if (written) break;
+    if (written.error().failure == ports::StoreFailure::kRejected || attempt == kMostWrites)
+      throw Failure{fmt::format("the record could not be written: {}", written.error().what)};
+  }
+  tally.details["cleared"] = boost::json::value_from(keys);
+  fmt::print(context.out(), "Cleared: {}. A finding whose cause is still there comes back.\n", fmt::join(keys, ", "));
+}
+
+}  // namespace
+
+int run_clear(Context& context, Words words) {
+  Words keys;
+  std::optional<std::string> cluster_option;
+  Tally tally(context);
+  Arguments arguments(context, "[FINDING]...",
+                      "End findings of harm that you have dealt with, as `status` names them. Without any, list them");
+  arguments.option("--cluster", cluster_option, "The cluster, when it is not the configured one").rest(keys);
+  arguments.parse(std::move(words));
+  const std::string cluster_name = context.cluster_name(cluster_option);
+  if (!keys.empty()) context.store(cluster_name);  // a member's API will not do
+  return tally.carry_out(cluster_name, [&] {
+    if (keys.empty())
+      list_harms(context, tally, cluster_name);
+    else
+      clear_harms(context, tally, cluster_name, keys);
+    return 0;
+  });
+}
+
+}  // namespace matriarch::ctl
