@@ -192,6 +192,7 @@ void Instance::apply_settings(std::shared_ptr<const model::Settings> settings) {
                        settings->dynamic.synchronous_mode_strict != site_->settings->dynamic.synchronous_mode_strict ||
                        settings->dynamic.protect_commits != site_->settings->dynamic.protect_commits ||
                        settings->dynamic.manages_standby_slots() != site_->settings->dynamic.manages_standby_slots() ||
+                       settings->dynamic.slot_wal_budget != site_->settings->dynamic.slot_wal_budget ||
                        settings->dynamic.pause != site_->settings->dynamic.pause;
   site_->settings = std::move(settings);
   if (!differs || !site_->is_running()) return;

@@ -78,11 +78,12 @@ json::object bootstrap_section(Pace pace) {
                                 {"parameters", json::object{{"password_encryption", "scram-sha-256"}}}};
   const bool is_fast = pace == Pace::kFast;
   const json::object failover{{"takeover", true}, {"takeover_after", is_fast ? "300ms" : "1300ms"}};
+  const json::object ours{{"failover", failover}, {"protect_commits", true}, {"keep_logical_slots", true}};
   return {{"dcs", json::object{{"ttl", is_fast ? 4 : 12},
                                {"loop_wait", 1},
                                {"retry_timeout", is_fast ? 1 : 3},
                                {"synchronous_mode", true},
-                               {"matriarch", json::object{{"failover", failover}, {"protect_commits", true}}},
+                               {"matriarch", ours},
                                {"postgresql", postgresql}}},
           {"initdb", initdb_options({})}};
 }

@@ -49,6 +49,16 @@ void choose_postgresql(setup::Place& place, const std::string& cluster) {
     place.data_dir = fmt::format("{}/{}/{}", setup::postgresql_home(), major_version_of(place), cluster);
 }
 
+// A slot that nobody reads is kept, so it must not fill the disk.
+void limit_wal_of_slots(boost::json::object& configuration, std::filesystem::path data_dir) {
+  std::error_code failed;
+  while (!std::filesystem::exists(data_dir, failed) && data_dir.has_relative_path()) data_dir = data_dir.parent_path();
+  const std::uintmax_t megabytes = std::filesystem::space(data_dir, failed).capacity >> 20U;
+  if (failed) throw Failure{fmt::format("the size of the disk of {} is not known: {}", data_dir.string(), failed.message())};
+  configuration.at("bootstrap").at("dcs").at("matriarch").as_object()["slot_wal_budget"] =
+      megabytes >= 40 << 10 ? fmt::format("{}GB", megabytes / 4 >> 10U) : fmt::format("{}MB", megabytes / 4);
+}
+
 bool leads(const boost::json::object& status) {
   const auto *state = status.if_contains("state"), *role = status.if_contains("role");
   return state != nullptr && *state == "running" && role != nullptr && (*role == "primary" || *role == "master");
@@ -304,6 +314,7 @@ int run_create(Context& context, Words words) {
     configuration.at("bootstrap").at("initdb") = initdb;
   }
   if (options.node.site) configuration["site"] = *options.node.site;
+  if (!former) limit_wal_of_slots(configuration, place.data_dir);  // a slot of the former server may be beyond it
   if (former) configuration = former->configuration(std::move(configuration));
   if (!options.vip.empty()) configuration.at("matriarch").as_object()["vip"] = options.vip;
   if (options.repository) plan_backups(configuration, options, place);

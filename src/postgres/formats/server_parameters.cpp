@@ -29,8 +29,11 @@ void apply_own(const ParameterInputs& inputs, Values& values) {
   values["cluster_name"] = inputs.settings.scope;
   values["listen_addresses"] = postgresql.listen_addresses;
   values["port"] = fmt::format("{}", postgresql.port);
-  if (const std::int64_t budget = inputs.settings.dynamic.slot_wal_budget; budget > 0 && inputs.major_version >= 130000)
-    values["max_slot_wal_keep_size"] = fmt::format("{}MB", budget >> 20);
+  if (const std::int64_t budget = inputs.settings.dynamic.slot_wal_budget; budget > 0 && inputs.major_version >= 130000) {
+    std::string& limit = values["max_slot_wal_keep_size"];
+    const std::int64_t own = model::parse_integer(limit, "MB").value_or(-1);
+    if (own < 0 || own > budget >> 20) limit = fmt::format("{}MB", budget >> 20);
+  }
   if (inputs.hot_standby_off) values["hot_standby"] = "off";
   if (inputs.hot_standby_feedback) values["hot_standby_feedback"] = "on";
 }
