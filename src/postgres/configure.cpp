@@ -133,6 +133,14 @@ std::string names_to_reserve(const Site& site) {
   return site.cluster ? reserved_names(*site.cluster, site.configuration.reserved_names) : site.configuration.reserved_names;
 }
 
+// Not the rules themselves: they may hold a password.
+void tell_of_overwritten_hba(Site& site, const WrittenConfig& written) {
+  boost::json::object details{{"lines", written.overwritten->lines}, {"copy", written.copy}};
+  if (written.overwritten->is_by_hand) details["by_hand"] = true;
+  site.warn(fmt::format("pg_hba.conf had rules that postgresql.pg_hba lacks. It was written anew; the old one is {}", written.copy));
+  site.journal.event(model::kHbaOverwritten, std::move(details));
+}
+
 void log_new(Site& site, std::vector<std::string> complaints) {
   if (complaints == site.of_configuration.complaints) return;
   for (const auto& complaint : complaints) site.warn(complaint);
@@ -255,9 +263,10 @@ asio::awaitable<model::Result<Configured, std::string>> write_configuration(Site
   auto write = [files = std::move(files)] { return write_config(files); };
   const auto written = co_await on_file_thread(site.files, std::move(write));
   if (!written) co_return tl::unexpected(written.error());
+  if (written->overwritten) tell_of_overwritten_hba(site, *written);
   const auto taken_out = co_await take_out_overrides(site, role);
   if (!taken_out) co_return tl::unexpected(taken_out.error().what);
-  result.changed = *written;
+  result.changed = written->changed;
   co_return result;
 }
 

@@ -81,6 +81,18 @@ Findings consumers_ahead(const Look& look) {
   return findings;
 }
 
+Findings hba_overwritten(const Look& look) {
+  Findings findings;
+  for (const model::Harm& harm : harms_of_kind(look, model::kHbaOverwritten)) {
+    findings.push_back(
+        {.member = harm.subject,
+         .text = fmt::format("had rules in pg_hba.conf that were added by hand, and overwritten at {}; the old file is {}",
+                             harm.at, model::text_at(harm.details, "copy")),
+         .next = Steps{{"{matriarch} hba add RULE", "for each that is still needed"}, step_to_clear(harm, "")}});
+  }
+  return findings;
+}
+
 }  // namespace
 
 std::vector<Check> harm_rows() {
@@ -100,6 +112,12 @@ std::vector<Check> harm_rows() {
        "A logical slot that was not permanent is gone.",
        {"{matriarch} clear slot_dropped:SLOT", "after its consumer is set up anew"},
        with_store(slots_dropped)},
+      {model::kHbaOverwritten,
+       Verdict::kWarn,
+       "the store's record of harm",
+       "Rules that were added to pg_hba.conf by hand are gone.",
+       {"{matriarch} clear hba_overwritten:{member}", "after `hba add` of those that are needed"},
+       with_store(hba_overwritten)},
   };
 }
 

@@ -72,6 +72,7 @@ constexpr EventRow kEventRows[] = {
 
     {"setting_refused", "error", "has a setting that PostgreSQL refuses: {reason}"},
     {"override_removed", "warning", "undid ALTER SYSTEM for {settings}: {reason}"},
+    {"hba_overwritten", "warning", "wrote pg_hba.conf anew, without {lines} of its rules; the old one is {copy}"},
     {"reload_refused", "error", "refused a reload: {reason}"},
     {"store_moved", "info", "followed the cluster to the store {to}"},
     {"operation_taken_over", "warning", "goes on with {operation}, because {from} has fallen silent"},

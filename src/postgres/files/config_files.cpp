@@ -84,7 +84,7 @@ FileResult copy(const std::string& from, const std::string& to, mode_t mode) {
 
 }  // namespace
 
-model::Result<bool, std::string> write_config(const ConfigFiles& files) {
+model::Result<WrittenConfig, std::string> write_config(const ConfigFiles& files) {
   const ConfigPaths& paths = files.paths;
   for (const auto& directory : files.directories) {
     if (auto checked = check_directory(directory, paths.data_directory); !checked) return tl::unexpected(checked.error());
@@ -101,7 +101,7 @@ model::Result<bool, std::string> write_config(const ConfigFiles& files) {
   std::vector<File> wanted;
   if (files.passfile) wanted.push_back({files.passfile->first, files.passfile->second, 0600});
   wanted.push_back({paths.conf(), render(conf), mode_for(paths.conf(), paths.data_directory)});
-  if (files.hba) wanted.push_back({paths.hba(), render_lines(*files.hba), mode_for(paths.hba(), paths.data_directory)});
+  if (files.hba) wanted.push_back({paths.hba(), render_hba(*files.hba), mode_for(paths.hba(), paths.data_directory)});
   if (files.ident) wanted.push_back({paths.ident(), render_lines(*files.ident), mode_for(paths.ident(), paths.data_directory)});
   if (files.hosts) wanted.push_back({paths.hosts(), render_lines(*files.hosts), mode_for(paths.hosts(), paths.data_directory)});
   const std::string auto_conf = paths.auto_conf();
@@ -111,13 +111,18 @@ model::Result<bool, std::string> write_config(const ConfigFiles& files) {
     }
   }
 
-  bool changed = false;
+  WrittenConfig result;
+  if (files.hba) result.overwritten = overwritten_rules(read_config(paths.hba()), render_hba(*files.hba));
+  if (result.overwritten) {
+    result.copy = fmt::format("{}.edited-{}", paths.hba(), result.overwritten->checksum);
+    if (auto copied = copy(paths.hba(), result.copy, mode_for(paths.hba(), paths.data_directory)); !copied) return tl::unexpected(copied.error());
+  }
   for (const auto& file : wanted) {
     const auto written = write_if_changed(file.path, file.content, file.mode);
     if (!written) return tl::unexpected(written.error());
-    changed = changed || *written;
+    result.changed = result.changed || *written;
   }
-  return changed;
+  return result;
 }
 
 std::string read_config(const std::string& path) { return system::read_file(path, kMaxConfigFile).value_or(""); }

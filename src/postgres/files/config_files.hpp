@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "postgres/formats/config_text.hpp"
+#include "postgres/formats/hba_edits.hpp"
 #include "postgres/files/data_directory.hpp"
 
 namespace matriarch::postgres {
@@ -30,8 +31,13 @@ struct ConfigFiles {
   std::vector<std::string> directories;             // to be there and writable; relative ones are below the data directory
 };
 // Each file atomically, and only if its content differs. A postgresql.conf that we have not written is first renamed to
-// postgresql.base.conf and included. True when something was written.
-model::Result<bool, std::string> write_config(const ConfigFiles& files);
+// postgresql.base.conf and included. A pg_hba.conf with rules that others have put there is copied first.
+struct WrittenConfig {
+  bool changed = false;
+  std::optional<OverwrittenHba> overwritten = {};
+  std::string copy = {};                            // of that
+};
+model::Result<WrittenConfig, std::string> write_config(const ConfigFiles& files);
 
 // Empty where it cannot be read: that is the server's to complain of.
 std::string read_config(const std::string& path);

@@ -1,0 +1,21 @@
+// Whether somebody has edited the pg_hba.conf that the agent writes. Its last line is a checksum of the rules.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace matriarch::postgres {
+
+std::string render_hba(const std::vector<std::string>& lines);
+
+struct OverwrittenHba {
+  std::size_t lines = 0;    // rules that the new file lacks
+  bool is_by_hand = false;  // else the file has no checksum, and the configuration may have had them
+  std::string checksum;     // of its rules now
+};
+// Nothing: `wanted` lacks no rule of `present`, or only rules that the agent wrote itself.
+std::optional<OverwrittenHba> overwritten_rules(std::string_view present, std::string_view wanted);
+
+}  // namespace matriarch::postgres
