@@ -6,7 +6,9 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
+#include "postgres/formats/census.hpp"
 #include "postgres/formats/held_wal.hpp"
+#include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
 #include "postgres/source_server.hpp"
@@ -109,6 +111,19 @@ asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::C
   const auto rows = co_await site.session.query(glance_query(site), site.tool_deadline());
   if (!rows) co_return tl::unexpected(rows.error());
   co_return read_glance(rows->at(0), site, cluster, in_role_for);
+}
+
+asio::awaitable<Probed> take_census(Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for) {
+  // The launcher tries every 5 s, and the publisher may still hold the slot for the primary before.
+  constexpr std::chrono::seconds kTimeToConnect{15};
+  const auto rows = co_await site.session.query(census_query(site.version()), site.tool_deadline());
+  if (rows) co_return judge_census(*rows, {*site.settings, cluster, site.board.now(), in_role_for < kTimeToConnect});
+  Probed probed;
+  for (const char* check : kChecksOfCensus) {
+    probed.findings[check].push_back(
+        {.says = "could not ask its server: " + causes_in(rows.error().what), .kind = ProbeFinding::Kind::kUnknown});
+  }
+  co_return probed;
 }
 
 asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads) {

@@ -24,6 +24,9 @@ struct Glance {
 asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::Cluster& cluster,
                                                       std::chrono::seconds in_role_for);
 
+// formats/census.hpp. In a query of its own: DROP SUBSCRIPTION locks a catalog for as long as its publisher is silent.
+asio::awaitable<Probed> take_census(Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for);
+
 // Whether the virtual IP is here if this member leads, or could be set if not.
 asio::awaitable<ProbeFindings> look_for_virtual_ip(Site& site, bool leads);
 

@@ -6,6 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "postgres/formats/census.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/trial.hpp"
 #include "postgres/rehearsal/glance.hpp"
@@ -30,7 +31,7 @@ struct Trials {
   bool is_primary = false;
   Deadline in_role_since = steady_now();
   Glance glanced;  // the last that was answered
-  Trial glance, inventory, routers;
+  Trial glance, census, inventory, routers;
   std::map<model::MemberName, std::shared_ptr<Trial>> logins;
   std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
 
@@ -143,6 +144,10 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     probed.inventory["virtual_ip"] = site_->settings->vip.address;
     trials.glance.end(std::move(probed), steady_now());
     if (glanced) publish(glanced->access_stamp);
+    trials.census.begin({}, steady_now());
+    std::optional<Probed> counted;
+    if (glanced) counted = co_await take_census(*site_, *cluster, in_role_for);
+    trials.census.end(std::move(counted), steady_now());
   }
 
   void publish(const std::string& access_stamp) {
@@ -187,6 +192,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   boost::json::object document() const {
     RehearsalReport report(steady_now());
     report.add(trials_->glance, kChecksAtAGlance);
+    report.add(trials_->census, kChecksOfCensus);
     report.add(trials_->inventory, kChecksOfInventory);
     report.mention(kChecksOfRouters);
     if (looks_at_routers()) report.add(trials_->routers, kChecksOfRouters);

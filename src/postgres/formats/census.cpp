@@ -1,0 +1,151 @@
+#include "postgres/formats/census.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "model/letter_case.hpp"
+#include "model/quantity.hpp"
+#include "model/routers.hpp"
+#include "model/senders.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// Rows of kind, name, value, database, state. Health checks queue behind it, so it waits for no lock.
+constexpr std::string_view kCensusQuery = R"(SET LOCAL lock_timeout = 50;
+SELECT 'setting', name, setting, NULL, NULL FROM pg_settings WHERE name = 'fsync'
+UNION ALL SELECT 'setting', 'library', current_setting('matriarch.subscriptions_protected', true), NULL, NULL
+UNION ALL SELECT 'default', COALESCE(NULLIF(concat_ws(' in ', 'the role ' || rolname, 'the database ' || datname), ''),
+    'every role'), split_part(entry, '=', 2), NULL, NULL
+  FROM pg_db_role_setting LEFT JOIN pg_authid r ON r.oid = setrole LEFT JOIN pg_database d ON d.oid = setdatabase,
+    unnest(setconfig) entry WHERE entry LIKE 'synchronous\_commit=%' AND NOT pg_is_in_recovery()
+UNION ALL SELECT 'default', 'sessions without a default of their own', (SELECT f.setting FROM pg_file_settings f
+    WHERE lower(f.name) = s.name ORDER BY seqno DESC LIMIT 1), NULL, NULL
+  FROM pg_settings s WHERE name = 'synchronous_commit' AND source IN ('global', 'database', 'user', 'database user')
+UNION ALL SELECT 'subscription', quote_ident(subname), subsynccommit, datname::text,
+    CASE WHEN NOT subenabled THEN CASE WHEN {has_failed} THEN 'failed' ELSE 'disabled' END
+      WHEN EXISTS (SELECT FROM pg_stat_get_subscription(s.oid) w WHERE w.relid IS NULL AND w.received_lsn IS NOT NULL)
+      THEN 'runs' ELSE 'stopped' END
+  FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid WHERE NOT pg_is_in_recovery()
+UNION ALL SELECT 'slot', slot_name::text, age(catalog_xmin)::text, NULL, active::text FROM pg_get_replication_slots()
+  WHERE slot_type = 'logical' AND NOT pg_is_in_recovery()
+    AND age(catalog_xmin) > LEAST(GREATEST(current_setting('vacuum_freeze_min_age')::int, 100000), 50000000)
+ORDER BY 1, 2)";
+
+constexpr std::string_view kDisabledByError =
+    "subdisableonerr AND (SELECT apply_error_count > 0 FROM pg_stat_subscription_stats WHERE subid = s.oid)";
+
+struct CensusRow {
+  std::string kind, name, value, database, state;
+};
+
+bool waits_for_no_standby(const std::string& synchronous_commit) {
+  return model::lower(synchronous_commit) == "local" || model::parse_server_boolean(synchronous_commit) == false;
+}
+
+void name_in_census(Probed& probed, const char* list, const std::string& name) {
+  probed.inventory.at("census").at(list).as_array().emplace_back(name);
+}
+
+void judge_subscription(const CensusRow& row, bool has_library, const CensusInputs& in, Probed& probed) {
+  const std::string called = fmt::format("subscription {} (database {})", row.name, row.database);
+  name_in_census(probed, row.state == "disabled" ? "disabled_subscriptions" : "subscriptions", row.name);
+  if (row.state == "disabled") return;
+  if (in.settings.dynamic.synchronous() && !has_library && waits_for_no_standby(row.value)) {
+    probed.findings["subscription_unprotected"].push_back(
+        {.says = fmt::format("has the {}, which confirms rows that no standby has: after a failover they never come",
+                             called),
+         .next = fmt::format("on {{member}}: ALTER SUBSCRIPTION {} SET (synchronous_commit = on)        (in the database "
+                             "{}; with matriarch.protect_commits and a restart it is not needed)",
+                             row.name, row.database)});
+  }
+  if (row.state == "runs") return;
+  const bool has_failed = row.state == "failed";
+  probed.findings["subscription_stopped"].push_back(
+      {.says = fmt::format("gets nothing for the {}{}", called, has_failed ? ": an error has disabled it" : ""),
+       .kind = in.is_new_primary && !has_failed ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kFailed});
+}
+
+ProbeFinding slot_that_holds_vacuum(const CensusRow& row) {
+  ProbeFinding finding{
+      .says = fmt::format("cannot vacuum its catalogs: the slot {} is {} transactions behind", row.name, row.value)};
+  if (row.state == "false") {
+    finding.next = fmt::format(
+        "on {{member}}: SELECT pg_drop_replication_slot('{}')        (only if its consumer is gone for good; else start "
+        "that)",
+        row.name);
+  }
+  return finding;
+}
+
+std::string address_of_sender(const model::WalSender& sender) {
+  return sender.client_addr.empty() ? "this host" : sender.client_addr;
+}
+
+// The primary's own name is in no list of synchronous standbys.
+void judge_senders(const CensusInputs& in, Probed& probed) {
+  std::set<model::MemberName> names = in.cluster.sync.voters;
+  for (const auto& [name, member] : in.cluster.members) names.insert(name);
+  names.erase(in.settings.name);
+  std::set<const model::WalSender*> under_members_names;
+  for (const model::MemberName& name : names) {
+    const auto senders = model::senders_named(name, in.node, in.cluster, in.settings.dynamic);
+    under_members_names.insert(senders.own);
+    if (!in.settings.dynamic.synchronous()) continue;
+    for (const model::WalSender* stranger : senders.strangers) {
+      under_members_names.insert(stranger);
+      probed.findings["stranger_confirms"].push_back(
+          {.says = fmt::format("streams to another server under the name of {} (user {}, from {}): that could confirm "
+                               "commits which no member has",
+                               name, stranger->usename, address_of_sender(*stranger))});
+    }
+  }
+  for (const model::WalSender& sender : in.node.wal_senders) {
+    const auto slot = std::ranges::find(in.node.slots, sender.slot, &model::PhysicalOrLogicalSlot::name);
+    const bool is_consumer = slot != in.node.slots.end() && slot->logical;
+    if (!under_members_names.contains(&sender) && !is_consumer)
+      name_in_census(probed, "receivers", fmt::format("{} at {}", sender.application_name, address_of_sender(sender)));
+  }
+}
+
+void name_ways_in(const model::Settings& settings, Probed& probed) {
+  for (const model::HostPort& pooler : settings.pgbouncer.hosts)
+    name_in_census(probed, "ways_in", fmt::format("PgBouncer at {}:{}", pooler.host, pooler.port));
+  for (const model::Router& router : model::routers_in(settings.dynamic.document)) {
+    if (!router.is_pooler)
+      name_in_census(probed, "ways_in", fmt::format("HAProxy at {}:{}", router.address.host, router.address.port));
+  }
+  if (!settings.vip.address.empty()) name_in_census(probed, "ways_in", "the virtual IP " + settings.vip.address);
+}
+
+}  // namespace
+
+std::string census_query(int server_version) {
+  return fmt::format(fmt::runtime(kCensusQuery),
+                     fmt::arg("has_failed", server_version >= 150000 ? kDisabledByError : "false"));
+}
+
+Probed judge_census(std::span<const std::vector<std::optional<std::string>>> rows, const CensusInputs& inputs) {
+  Probed probed;
+  boost::json::object& census = probed.inventory["census"].emplace_object();
+  for (const char* list :
+       {"unsafe_settings", "weak_commits", "subscriptions", "disabled_subscriptions", "receivers", "ways_in"})
+    census[list].emplace_array();
+  bool has_library = false;  // its row comes before those of subscriptions
+  for (const auto& columns : rows) {
+    const auto text = [&](std::size_t column) { return columns.at(column).value_or(""); };
+    const CensusRow row{text(0), text(1), text(2), text(3), text(4)};
+    if (row.kind == "setting" && row.name == "library") has_library = row.value == "on";
+    if (row.kind == "setting" && row.value == "off") name_in_census(probed, "unsafe_settings", row.name);
+    if (row.kind == "default" && waits_for_no_standby(row.value)) name_in_census(probed, "weak_commits", row.name);
+    if (row.kind == "subscription") judge_subscription(row, has_library, inputs, probed);
+    if (row.kind == "slot") probed.findings["slot_holds_vacuum"].push_back(slot_that_holds_vacuum(row));
+  }
+  if (inputs.node.is_primary) judge_senders(inputs, probed);
+  name_ways_in(inputs.settings, probed);
+  return probed;
+}
+
+}  // namespace matriarch::postgres
