@@ -24,21 +24,4 @@ std::vector<Consumer> consumers_of(const Facts& facts) {
   return consumers;
 }
 
-std::string consumer_guarantee_of(const Facts& facts) {
-  const MemberFacts* leader = facts.leader();
-  const auto consumers = consumers_of(facts);
-  if (leader == nullptr || consumers.empty() || consumers.front().is_on_standby) return {};
-  const model::DynamicSettings dynamic = dynamic_of(facts);
-  const std::string danger = "after a failover they may keep changes that never counted, and miss later ones";
-  if (!dynamic.synchronous() || (facts.cluster.sync.voters.empty() && !dynamic.synchronous_mode_strict))
-    return "wait for no standby: " + danger;
-  const bool postgres_holds_them =
-      dynamic.manages_standby_slots() &&
-      std::ranges::all_of(consumers, [](const Consumer& one) { return one.is_on_standby || one.slot.failover; });
-  if (leader->live.protects_commits != true && !postgres_holds_them)
-    return "may be ahead of the synchronous standbys, without matriarch.protect_commits: " + danger;
-  return "get only what the synchronous standbys have: where the new primary has their slot they miss nothing, and "
-         "may get changes twice";
-}
-
 }  // namespace matriarch::checks

@@ -1,4 +1,4 @@
-// The logical consumers, and what they are promised.
+// The logical consumers.
 #pragma once
 
 #include <string>
@@ -17,8 +17,5 @@ struct Consumer {
 
 // Those of the primary first. A standby's copy of a slot has no consumer.
 std::vector<Consumer> consumers_of(const Facts& facts);
-
-// To those of the primary; it follows the word "consumers". Empty: it has none.
-std::string consumer_guarantee_of(const Facts& facts);
 
 }  // namespace matriarch::checks

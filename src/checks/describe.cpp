@@ -18,19 +18,87 @@ std::string with_link(std::string advice) {
 }
 
 std::string table_of(Depth depth) {
-  std::string text = "| check | severity | looks at | when it fails | next step |\n| --- | --- | --- | --- | --- |\n";
+  std::string text = 
+      "| check | severity | looks at | when it fails | next step | promises at stake |\n"
+      "| --- | --- | --- | --- | --- | --- |\n";
   for (const Check& check : all_checks()) {
     if (check.depth != depth) continue;
     std::string next =
         check.next.action.starts_with("{matriarch}") ? fmt::format("`{}`", check.next.action) : check.next.action;
     if (!check.next.remark.empty()) next += fmt::format(" ({})", check.next.remark);
-    text += fmt::format("| `{}` | {} | {} | {} | {} |\n", check.name, to_text(check.severity), check.looks_at,
-                        check.says, with_link(step_text({next}, "matriarch", "CLUSTER", "MEMBER")));
+    text += fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", check.name, to_text(check.severity), check.looks_at,
+                        check.says, with_link(step_text({next}, "matriarch", "CLUSTER", "MEMBER")), fmt::join(promises_resting_on(check), ", "));
   }
   return text;
 }
 
+std::string section_of(const Promise& promise) {
+  std::string text = fmt::format("### {}\n\nThe line `{}` of `status`; `{}` in JSON and in the metric. {}\n\n",
+                                 promise.title, promise.label, promise.name, promise.asked_by);
+  text += "| condition | seen by |\n| --- | --- |\n";
+  for (const Condition& condition : promise.conditions)
+    text += fmt::format("| {} | `{}` |\n", condition.says, fmt::join(condition.checks, "`, `"));
+  for (const Evidence& evidence : promise.evidence)
+    text += fmt::format("| {} | {} |\n", evidence.says, evidence.looks_at);
+  return text + "\n";
+}
+
 }  // namespace
+
+std::string promises_as_markdown() {
+  std::string sections;
+  for (const Promise& promise : all_promises()) sections += section_of(promise);
+  return fmt::format(R"(# What is promised
+
+`matriarch status` states a promise only while it sees each of its conditions hold. `what-if`, the dashboard and the metric
+`matriarch_promise` say the same. This page is printed from that table, by `matriarch checks --promises`.
+
+| a promise is | when | verdict |
+| --- | --- | --- |
+| kept | All its conditions are seen to hold. | |
+| not kept | One does not hold. `status` names the cause and the next step. | that of the [check](reference/checks.md) that fails |
+| unknown | One cannot be seen, as on a member that is silent or runs Patroni. | as the checks have it |
+| not asked for | The site has chosen otherwise, or has nothing of that kind. | no warning |
+
+## The promises
+
+{}## What is never promised
+
+At most one primary confirms commits, in every mode. The exception is a host without a [watchdog](watchdog.md) that is frozen for longer than its lease.
+
+No promise about data covers:
+
+- asynchronous mode. `maximum_lag_on_failover` counts from the primary's last published position, so it is no bound for the loss;
+- the time in which the primary has no synchronous standby. `synchronous_mode_strict` leaves no such time;
+- a session that sets `synchronous_commit` to `off` or `local` itself, and unlogged tables;
+- a commit that is cancelled while it waits, unless [`matriarch.protect_commits`](change-capture.md) is on;
+- rows whose client got an error: others may see them, and a failover may take them back;
+- `matriarch failover --candidate`, which promotes that standby even if it lacks commits;
+- [a host from a snapshot](failover.md#hosts-from-a-snapshot), when the members that know better are away;
+- a store that was edited by hand, restored, [recovered from one node](stores.md#the-majority-is-lost-for-good) or emptied;
+- a server that streams with a copy of a member's own `primary_conninfo` and slot;
+- a consumer that reads from a standby, or is itself named in `synchronous_standby_names`;
+- replication into the cluster by an extension such as pglogical, and a table that a subscription is still copying.
+
+A consumer may get changes twice after a change of primary. Whether your applications' own logins work is not checked.
+
+## Harm that has happened
+
+A restart or a switchover does not undo these, so their findings are kept in the store. `matriarch clear` lists them, and
+`matriarch clear FINDING` ends one when you have dealt with it.
+
+| finding | what happened | it ends by itself when |
+| --- | --- | --- |
+| `slot_lost:SLOT` | PostgreSQL invalidated a logical slot. With `matriarch.protect_commits`, also: the new primary had no copy of it. No member makes it anew meanwhile. | you drop the invalidated slot, or make the slot yourself |
+| `slot_dropped:SLOT` | A logical slot that was not permanent was dropped for being idle, or stayed behind in a change of primary. | a slot of that name is there again |
+| `consumer_ahead:SLOT` | Its consumer came back from a position where the primary cannot go on. | the slot is dropped, or a new consumer begins with it |
+| `hba_overwritten:MEMBER` | The agent wrote `pg_hba.conf` anew, without rules that were added by hand. The old file is kept beside it. | |
+
+A failover that has lost commits is no lasting finding, because nothing is left to mend. `status` tells of it for an hour, and
+`matriarch events` keeps the amount. That is the least: the primary may have written more than it had published.
+)",
+                     sections);
+}
 
 std::string checks_as_markdown() {
   return fmt::format(R"(# Checks

@@ -7,5 +7,6 @@ namespace matriarch::checks {
 
 // docs/checks.md.
 std::string checks_as_markdown();
+std::string promises_as_markdown();
 
 }  // namespace matriarch::checks

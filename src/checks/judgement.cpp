@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
 
-#include "checks/guarantee.hpp"
 #include "checks/times.hpp"
 #include "model/json_text.hpp"
 
@@ -55,19 +54,23 @@ std::string step_text(const Step& step, std::string_view program, std::string_vi
   return text;
 }
 
+const Statement& Judgement::promise(std::string_view name) const {
+  return *std::ranges::find(promises, name, [](const Statement& one) { return one.promise->name; });
+}
+
 Judgement judge(const Facts& facts, std::string_view program, Depth depth) {
   return judge_by(facts, program, [depth](const Check& check) { return check.depth <= depth; });
 }
 
 Judgement judge_by(const Facts& facts, std::string_view program, const std::function<bool(const Check&)>& applies) {
   const model::DynamicSettings dynamic = dynamic_of(facts);
-  Judgement judgement{.candidates = candidates_of(facts), .guarantee = guarantee_of(facts, dynamic)};
+  Judgement judgement{.candidates = candidates_of(facts)};
   const Look look{.facts = facts, .dynamic = dynamic, .candidates = judgement.candidates};
   bool lacks_an_answer = false;
   for (const Check& check : all_checks()) {
     if (!applies(check)) continue;
-    Result& result = judgement.results.emplace_back(Result{.check = &check});
-    for (const Finding& finding : check.find(look)) {
+    Result& result = judgement.results.emplace_back(Result{.check = &check, .findings = check.find(look)});
+    for (const Finding& finding : result.findings) {
       if (finding.kind == Finding::Kind::kFailed) {
         result.state = check.severity;
         judgement.causes.push_back(cause_of(check, finding, program, facts));
@@ -88,6 +91,7 @@ Judgement judge_by(const Facts& facts, std::string_view program, const std::func
   const bool somebody_answers =
       std::ranges::any_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
   if (!facts.store_answered() && !somebody_answers) judgement.verdict = Verdict::kUnknown;
+  judgement.promises = state_promises(look, judgement.results);
   judgement.failover_is_ready =
       facts.store_answered() && !dynamic.pause && std::ranges::any_of(judgement.candidates, &Candidate::eligible);
   return judgement;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "checks/causes.hpp"
+#include "checks/promise.hpp"
 #include "checks/rows/rows.hpp"
 
 namespace matriarch::checks {
@@ -16,20 +17,16 @@ struct Unknown {
   std::vector<std::string_view> checks;
 };
 
-struct Result {
-  const Check* check = nullptr;
-  Verdict state = Verdict::kOk;  // the check's severity, kOk or kUnknown
-};
-
 struct Judgement {
   Verdict verdict = Verdict::kUnknown;
   std::vector<Cause> causes;  // worst first
   std::vector<Unknown> unknowns;
   std::vector<Result> results;  // of every row
   std::vector<Candidate> candidates;
-  std::string guarantee;           // what synchronous replication promises now, in words
+  std::vector<Statement> promises;  // of every row of that table
   std::vector<std::string> next;   // of those that follow from no other, each once
   bool failover_is_ready = false;  // by itself, if the primary's host were lost now
+  const Statement& promise(std::string_view name) const;
 };
 
 // `program` is how the operator calls it.

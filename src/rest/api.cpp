@@ -269,7 +269,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers));
     if (routed.route == Route::kGetRecords && world_.history.answer) co_return co_await world_.history.answer(std::move(target), false);
     if (routed.route == Route::kMetrics && world_.store_disk) counters_.store_disk = co_await world_.store_disk();
-    if (routed.route == Route::kMetrics) counters_.checks = co_await check_results_->latest();
+    if (routed.route == Route::kMetrics) counters_.status = co_await check_results_->latest();
     if (routed.route == Route::kMetrics) count_certificates();
     if (routed.route == Route::kMetrics && world_.events_after) counters_.failovers.take(world_.events_after(counters_.failovers.seen()));
     if (routed.route == Route::kHealth || routed.route == Route::kHealthStatus || routed.route == Route::kReadiness) co_await wait_for_first_look();

@@ -11,26 +11,40 @@ namespace {
 // A run ends before the next one is due.
 constexpr model::Milliseconds kResultsLast{10'000}, kStatusEndsWithin{9'000}, kScrapeWaits{500};
 
-std::vector<CheckResult> results_in(const std::string& status) {
-  std::vector<CheckResult> results;
-  const auto document = model::read_json(status);
-  const auto* rows = document && document->is_object() ? document->get_object().if_contains("checks") : nullptr;
-  if (rows == nullptr || !rows->is_array()) return results;
-  for (const auto& row : rows->get_array()) {
-    if (!row.is_object()) continue;
-    const std::string state = model::text_at(row.get_object(), "state");
-    results.push_back({.name = model::text_at(row.get_object(), "name"),
-                       .severity = model::text_at(row.get_object(), "severity"),
-                       .state = state == "ok"       ? CheckResult::kOk
-                                : state == "failed" ? CheckResult::kFailed
-                                                    : CheckResult::kUnknown});
+std::vector<boost::json::object> rows_of_status(const boost::json::value& document, std::string_view key) {
+  std::vector<boost::json::object> found;
+  const auto* rows = document.is_object() ? document.get_object().if_contains(key) : nullptr;
+  for (const auto& row : rows != nullptr && rows->is_array() ? rows->get_array() : boost::json::array()) {
+    if (row.is_object()) found.push_back(row.get_object());
+  }
+  return found;
+}
+
+StatusResults results_in(const std::string& status) {
+  StatusResults results;
+  const boost::json::value document = model::read_json(status).value_or(nullptr);
+  for (const auto& row : rows_of_status(document, "checks")) {
+    const std::string state = model::text_at(row, "state");
+    results.checks.push_back({.name = model::text_at(row, "name"),
+                              .severity = model::text_at(row, "severity"),
+                              .state = state == "ok"       ? CheckResult::kOk
+                                       : state == "failed" ? CheckResult::kFailed
+                                                           : CheckResult::kUnknown});
+  }
+  for (const auto& row : rows_of_status(document, "promises")) {
+    const std::string state = model::text_at(row, "state");
+    results.promises.push_back({.name = model::text_at(row, "name"),
+                                .state = state == "kept"            ? PromiseResult::kKept
+                                         : state == "not kept"      ? PromiseResult::kNotKept
+                                         : state == "not asked for" ? PromiseResult::kNotAsked
+                                                                    : PromiseResult::kUnknown});
   }
   return results;
 }
 
 }  // namespace
 
-boost::asio::awaitable<std::vector<CheckResult>> CheckResults::latest() {
+boost::asio::awaitable<StatusResults> CheckResults::latest() {
   if (run_command_ && (!asked_at_ || clocks_.now() >= *asked_at_ + kResultsLast)) {
     asked_at_ = clocks_.now();
     boost::asio::co_spawn(executor_, renew(shared_from_this()), boost::asio::detached);
@@ -42,8 +56,9 @@ boost::asio::awaitable<std::vector<CheckResult>> CheckResults::latest() {
 boost::asio::awaitable<void> CheckResults::renew(std::shared_ptr<CheckResults> self) {
   std::vector<std::string> words{"status", "--json", "--events", "0"};
   const auto said = co_await self->run_command_(std::move(words), kStatusEndsWithin);
-  for (CheckResult& result : self->results_) result.state = CheckResult::kUnknown;
-  if (auto results = results_in(said.value_or("")); !results.empty()) self->results_ = std::move(results);
+  for (CheckResult& result : self->results_.checks) result.state = CheckResult::kUnknown;
+  for (PromiseResult& result : self->results_.promises) result.state = PromiseResult::kUnknown;
+  if (auto results = results_in(said.value_or("")); !results.checks.empty()) self->results_ = std::move(results);
   self->renewed_.ring();
 }
 

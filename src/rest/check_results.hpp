@@ -18,7 +18,7 @@ class CheckResults : public std::enable_shared_from_this<CheckResults> {
       : executor_(executor), run_command_(std::move(run_command)), clocks_(std::move(clocks)), renewed_(executor) {}
 
   // Results of over 10 s ago are renewed, which is awaited for half a second. After a run that failed, all are unknown.
-  boost::asio::awaitable<std::vector<CheckResult>> latest();
+  boost::asio::awaitable<StatusResults> latest();
 
  private:
   static boost::asio::awaitable<void> renew(std::shared_ptr<CheckResults> self);
@@ -27,7 +27,7 @@ class CheckResults : public std::enable_shared_from_this<CheckResults> {
   RunCommand run_command_;
   Clocks clocks_;
   CrossThreadBell renewed_;
-  std::vector<CheckResult> results_;
+  StatusResults results_;
   std::optional<model::Instant> asked_at_;
 };
 

@@ -176,9 +176,13 @@ void add_own(const Reading& reading, const NodeStatus& status, const ApiCounters
     sample(counters.store_disk->p99, "0.99");
     sample(counters.store_disk->longest, "1");
   }
-  if (!counters.checks.empty()) page.describe("matriarch_check", "gauge", "A check of `matriarch status` for the whole cluster, as seen from here: 0 ok, 1 failed, 2 unknown.");
-  for (const CheckResult& check : counters.checks) {
+  if (!counters.status.checks.empty()) page.describe("matriarch_check", "gauge", "A check of `matriarch status` for the whole cluster, as seen from here: 0 ok, 1 failed, 2 unknown.");
+  for (const CheckResult& check : counters.status.checks) {
     page.sample(fmt::format("{}", static_cast<int>(check.state)), fmt::format("check=\"{}\",level=\"{}\"", escape_label(check.name), escape_label(check.severity)));
+  }
+  if (!counters.status.promises.empty()) page.describe("matriarch_promise", "gauge", "A promise of `matriarch status`, as seen from here: 0 kept, 1 not kept, 2 unknown, 3 not asked for.");
+  for (const PromiseResult& promise : counters.status.promises) {
+    page.sample(fmt::format("{}", static_cast<int>(promise.state)), fmt::format("promise=\"{}\"", escape_label(promise.name)));
   }
   add_phases(counters.failovers, page);
   page.add("matriarch_api_seconds_total", "counter", "Time spent answering requests.", counters.seconds);

@@ -24,6 +24,18 @@ struct CheckResult {
   State state = kUnknown;
 };
 
+// Of one row of docs/promises.md.
+struct PromiseResult {
+  enum State { kKept = 0, kNotKept = 1, kUnknown = 2, kNotAsked = 3 };
+  std::string name;
+  State state = kUnknown;
+};
+
+struct StatusResults {
+  std::vector<CheckResult> checks;
+  std::vector<PromiseResult> promises;
+};
+
 // What the API counts of itself, and what it asked for.
 struct ApiCounters {
   std::map<unsigned, std::uint64_t> answers;  // by status
@@ -31,7 +43,7 @@ struct ApiCounters {
   std::optional<model::WallTime> certificate_end, store_certificate_end;
   std::optional<StoreDisk> store_disk;
   FailoverPhases failovers;
-  std::vector<CheckResult> checks;
+  StatusResults status;
 };
 
 std::string metrics_text(const Reading& reading, const NodeStatus& status, const ApiCounters& counters);

@@ -83,7 +83,7 @@ Judgement examine_this_host(Context& context, Facts& facts, const std::string& f
 std::string passed_text(const Judgement& judgement) {
   std::vector<std::string_view> subjects;
   std::size_t of_status = 0;
-  for (const auto& [check, state] : judgement.results) {
+  for (const auto& [check, state, findings] : judgement.results) {
     if (state != Verdict::kOk) continue;
     if (check->depth == checks::Depth::kDoctor)
       subjects.push_back(check->looks_at);

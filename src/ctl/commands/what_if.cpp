@@ -11,6 +11,8 @@
 #include "ctl/reaching/facts.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/reaching/member_calls.hpp"
+#include "ctl/showing/status_report.hpp"
+#include "model/visible_text.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -71,11 +73,22 @@ std::string writes_text(const Facts& facts, const Outlook& outlook) {
                      at_once ? "" : "for 15 s more because too few servers are complete, ");
 }
 
-std::string loss_text(const Outlook& outlook) {
+std::string loss_text(const Outlook& outlook, const checks::Statement& commits) {
   if (outlook.may_lack_commits && !outlook.loss_bytes) return "confirmed commits may be, if a failover is forced";
   if (outlook.lost_leader.empty() || !outlook.loss_bytes) return {};
-  if (outlook.is_synchronous) return "no commit that was confirmed";
+  if (outlook.is_synchronous) return commits.is_kept() ? "no commit that was confirmed" : "confirmed commits may be";
   return *outlook.loss_bytes == 0 ? "as far as is known nothing; what is written until then may be" : "up to " + checks::bytes_text(*outlook.loss_bytes) + ", and what is written until then";
+}
+
+// What `status` says now of the data that a change of primary puts at stake, where that is less than the whole promise.
+std::vector<std::string> reservations_of(const checks::Judgement& judgement) {
+  std::vector<std::string> lines;
+  for (const char* name : {"commits", "consumers", "subscriptions"}) {
+    const checks::Statement& statement = judgement.promise(name);
+    if (!statement.is_kept() && !statement.text.empty()) lines.push_back(fmt::format("{:<9}{}", statement.promise->label, statement.text));
+    for (const std::string& note : statement.notes) lines.push_back(fmt::format("{:<9}{}", statement.promise->label, note));
+  }
+  return lines;
 }
 
 }  // namespace
@@ -90,7 +103,9 @@ int run_what_if(Context& context, Words words) {
   if (!facts.store_answered()) throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
   const auto down = members_meant(facts, named);
   const Outlook outlook = without_members(facts, down);
-  const std::string writes = writes_text(facts, outlook), lost = loss_text(outlook);
+  const checks::Judgement judgement = judge(facts, context.invocation());
+  const checks::Statement& commits = judgement.promise("commits");
+  const std::string writes = writes_text(facts, outlook), lost = loss_text(outlook, commits);
   if (context.answers_in_json()) {
     json::object document = context.begin_document("what-if", cluster_name);
     document["down"] = json::array(down.begin(), down.end());
@@ -98,7 +113,8 @@ int run_what_if(Context& context, Words words) {
     for (const auto& member : outlook.members) members.push_back({{"name", member.name}, {"leads", member.leads}, {"rule", member.rule}, {"says", member.says}});
     document["members"] = std::move(members);
     document["store_has_majority"] = outlook.store_has_majority;
-    document["may_lose_confirmed_commits"] = outlook.may_lack_commits;
+    document["may_lose_confirmed_commits"] = outlook.may_lack_commits || (!outlook.lost_leader.empty() && !commits.is_kept());
+    document["promises"] = promises_json(judgement);
     document["writes"] = writes;
     document["loss_bytes"] = outlook.loss_bytes && !outlook.is_synchronous ? json::value(*outlook.loss_bytes) : json::value(nullptr);
     context.print_json(document);
@@ -108,6 +124,7 @@ int run_what_if(Context& context, Words words) {
   if (std::ranges::count(outlook.members, true, &Expectation::leads) > 1) fmt::print(context.out(), "only one leads: the first of these to take the lock\n");
   fmt::print(context.out(), "writes   {}\n", writes);
   if (!lost.empty()) fmt::print(context.out(), "lost     {}\n", lost);
+  for (const std::string& line : outlook.lost_leader.empty() ? std::vector<std::string>() : reservations_of(judgement)) fmt::print(context.out(), "{}\n", model::on_one_line(line));
   if (down != named && !facts.store_members) fmt::print(context.out(), "store    is taken to keep its majority: where its servers are is not known here\n");
   return 0;
 }

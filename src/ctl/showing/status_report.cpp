@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <map>
 
 #include "checks/backups.hpp"
 #include "checks/consumers.hpp"
 #include "checks/operation.hpp"
-#include "checks/outlook.hpp"
-#include "checks/reach.hpp"
 #include "checks/takeover_time.hpp"
 #include "checks/times.hpp"
 #include "checks/words.hpp"
@@ -101,46 +100,19 @@ const json::object* section(const MemberFacts& member, std::string_view key) {
   return value && value->is_object() ? &value->get_object() : nullptr;
 }
 
-// Silence is no proof: the leader may serve those who can reach it.
-std::string not_known_from_here(const Facts& facts) {
-  for (const auto& member : facts.members) {
-    if (!member.live.runs_as_primary()) continue;
-    const std::string waiting = member.live.commits_wait_for >= 2.0 ? ", and its commits wait for a standby" : "";
-    return fmt::format("not known from here: {} runs as a primary{}", member.name, waiting);
-  }
-  if (!facts.store_answered()) {
-    const bool has_heard_all = facts.members.size() > 1 && std::ranges::all_of(facts.members, [](const MemberFacts& member) { return member.live.there; });
-    if (has_heard_all && facts.life_elsewhere().empty()) return "not possible: no member runs as a primary";
-    return fmt::format("not known from here: {}", facts.life_elsewhere().empty() ? "the store does not answer" : "this host does not reach the store");
-  }
-  return fmt::format("not known from here: {} holds the leader key and does not answer", facts.cluster.leader->name);
+std::string promise_lines(const checks::Statement& statement, const std::vector<std::string>& more = {}) {
+  if (statement.text.empty()) return {};
+  std::vector<std::string> lines{statement.text};
+  lines.insert(lines.end(), statement.notes.begin(), statement.notes.end());
+  lines.insert(lines.end(), more.begin(), more.end());
+  return labelled(statement.promise->label, lines);
 }
 
-std::string writes_line(const Facts& facts) {
-  const auto* leader = facts.leader();
-  if (!facts.store_answered() && !leader) return not_known_from_here(facts);
-  if (leader && !leader->live.there) return not_known_from_here(facts);
-  if (leader && leader->live.has_no_free_connection()) return fmt::format("possible on {}, for the sessions that it has", leader->name);
-  if (!leader || !leader->live.runs_as_primary()) return model::modes_of(facts.cluster).standby_cluster ? "none: a standby cluster" : "not possible";
-  if (const auto seconds = checks::seconds_commits_wait(facts)) return fmt::format("commits on {} have waited for {:.0f} s", leader->name, *seconds);
-  if (const auto dynamic = dynamic_of(facts); dynamic.synchronous() && dynamic.synchronous_mode_strict && !checks::somebody_can_confirm(facts, *leader, {})) {
-    return fmt::format("commits on {} wait for a standby", leader->name);
-  }
-  if (!checks::standbys_shut_out(facts).empty()) return fmt::format("possible on {} only for those who reach it, which its standbys do not", leader->name);
-  const auto margin = leader->live.lease_margin;
-  return fmt::format("possible on {}{}", leader->name, margin ? fmt::format(" (lease valid for {:.1f} s more)", *margin) : "");
-}
-
-std::string failover_line(const Facts& facts, const Judgement& judgement) {
-  if (model::modes_of(facts.cluster).paused) return "off: the cluster is paused";
-  std::string ready;
-  for (const auto& candidate : judgement.candidates) {
-    if (!candidate.eligible()) continue;
-    ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name, candidate.loss_bytes ? fmt::format(" ({} behind)", checks::bytes_text(*candidate.loss_bytes)) : "");
-  }
-  const std::string when = checks::takeover_time(facts, dynamic_of(facts));
-  if (!ready.empty() && facts.cluster.leader && !when.empty()) ready += (when.starts_with("after") ? "; take-over is on, " : "; ") + when;
-  return ready.empty() ? "nobody is ready to take over" : ready;
+// What only the primary could tell is unknown for all of them at once: they share a line.
+bool shares_a_line(const checks::Statement& statement, const std::vector<std::string>& more) {
+  const bool is_optional = statement.promise->name != "commits" && statement.promise->name != "failover";
+  const bool is_untold = statement.state == checks::PromiseState::kUnknown && is_optional && statement.checks.empty() && statement.notes.empty();
+  return more.empty() && (statement.text.empty() || is_untold);
 }
 
 std::vector<std::string> unknown_lines(const Judgement& judgement) {
@@ -310,7 +282,7 @@ std::string duration_text(std::chrono::seconds duration) {
 std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service) {
   std::string text = head_line(facts, judgement);
   text += labelled("doing", operation_lines(facts));
-  if (tells_of_service) text += labelled("writes", {writes_line(facts)});
+  if (tells_of_service) text += promise_lines(judgement.promise("writes"));
   if (const std::string line = change_line(facts); tells_of_service && !line.empty()) text += labelled("changed", {line});
   std::vector<std::string> because;
   for (const auto* cause : checks::in_reading_order(judgement.causes)) {
@@ -324,7 +296,6 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement, bool te
 
 std::vector<std::string> consumer_lines(const Facts& facts) {
   std::vector<std::string> lines;
-  if (std::string promised = checks::consumer_guarantee_of(facts); !promised.empty()) lines.push_back("consumers " + promised);
   for (const auto& consumer : checks::consumers_of(facts)) {
     lines.push_back(fmt::format("{} is {} behind{}{}", consumer.slot.name, checks::bytes_text(consumer.lag_bytes), consumer.slot.active ? "" : ", not connected",
                                 consumer.is_on_standby ? ", and unprotected: it reads from the standby " + consumer.member : ""));
@@ -343,21 +314,35 @@ json::array consumers_json(const Facts& facts) {
 
 std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events) {
   std::string text = verdict_text(facts, judgement, true);
-  if (facts.store_answered()) {
-    text += labelled("commits", {judgement.guarantee}) + labelled("slots", consumer_lines(facts));
-    if (facts.members.size() + facts.lost.size() > 1) text += labelled("failover", {failover_line(facts, judgement)});
-    std::vector<std::string> blocked;
-    for (const auto& candidate : judgement.candidates) {
-      if (!candidate.eligible()) blocked.push_back(blocked_line(candidate));
-    }
-    text += labelled("blocked", blocked);
+  std::vector<std::string> blocked, others;
+  for (const auto& candidate : judgement.candidates) {
+    if (!candidate.eligible()) blocked.push_back(blocked_line(candidate));
   }
-  if (const auto line = checks::backups_line(facts.cluster.backups.document); !line.empty()) text += labelled("backups", {checks::with_plain_times(line)});
+  std::map<checks::PromiseState, std::vector<std::string_view>> together;
+  for (const checks::Statement& statement : judgement.promises) {
+    const std::string_view name = statement.promise->name;
+    if (name == "writes" || !facts.store_answered()) continue;
+    const auto more = name == "consumers" ? consumer_lines(facts) : std::vector<std::string>();
+    if (shares_a_line(statement, more)) together[statement.state].push_back(name);
+    else text += promise_lines(statement, more);
+    if (name == "failover") text += labelled("blocked", blocked);
+  }
+  for (const auto& [state, names] : together) others.push_back(fmt::format("{}: {}", to_text(state), fmt::join(names, ", ")));
+  text += labelled("others", others);
   text += labelled("planned", planned_lines(facts));
   if (!facts.members.empty() || !facts.lost.empty() || !facts.held.empty()) text += member_rows(facts, judgement);
   std::vector<std::string> last;
   for (const auto& event : events) last.push_back(fmt::format("{}  {}  {}  {}", event.at, event.member, event.kind, event.text));
   return text + labelled("events", last);
+}
+
+json::array promises_json(const Judgement& judgement) {
+  json::array rows;
+  for (const checks::Statement& one : judgement.promises) {
+    rows.push_back({{"name", one.promise->name}, {"title", one.promise->title}, {"state", to_text(one.state)}, {"text", or_null(one.text)},
+                    {"notes", json::value_from(one.notes)}, {"checks", json::value_from(one.checks)}});
+  }
+  return rows;
 }
 
 void add_verdict(const Judgement& judgement, json::object& document) {
@@ -370,7 +355,7 @@ void add_verdict(const Judgement& judgement, json::object& document) {
     because.back().at("follows") = {{"code", first.code}, {"member", or_null(first.member)}, {"index", *cause.follows}};
   }
   for (const auto& one : judgement.unknowns) unknown.push_back({{"member", or_null(one.member)}, {"text", one.text}, {"checks", json::value_from(one.checks)}});
-  for (const auto& [check, state] : judgement.results) {
+  for (const auto& [check, state, findings] : judgement.results) {
     results.push_back({{"name", check->name}, {"severity", word_for(check->severity)}, {"state", state == check->severity ? "failed" : word_for(state)}});
   }
   document["because"] = std::move(because);
@@ -395,11 +380,13 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff ? "off" : modes.synchronous == model::SynchronousMode::kOn ? "on" : "quorum";
   document["backups"] = or_null(checks::backups_line(facts.cluster.backups.document));
   document["operation"] = operation_of(facts).is_under_way() ? json::value(checks::to_json(operation_of(facts))) : json::value(nullptr);
-  document["writes"] = writes_line(facts);
+  document["promises"] = promises_json(judgement);
+  document["writes"] = judgement.promise("writes").text;
   document["changed"] = or_null(change_line(facts));
   document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
-  document["guarantee"] = judgement.guarantee;
-  document["consumer_guarantee"] = or_null(checks::consumer_guarantee_of(facts));
+  document["guarantee"] = judgement.promise("commits").text;
+  const std::string to_consumers = checks::consumers_of(facts).empty() ? "" : judgement.promise("consumers").text;
+  document["consumer_guarantee"] = or_null(to_consumers.starts_with("consumers ") ? to_consumers.substr(to_consumers.find(' ') + 1) : to_consumers);
   document["consumers"] = consumers_json(facts);
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};
   if (facts.store_members) {

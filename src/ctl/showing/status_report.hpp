@@ -21,6 +21,7 @@ struct RecentEvent {
 // work and whether the primary has just changed.
 std::string verdict_text(const Facts& facts, const Judgement& judgement, bool tells_of_service = false);
 void add_verdict(const Judgement& judgement, boost::json::object& document);
+boost::json::array promises_json(const Judgement& judgement);
 
 std::string status_text(const Facts& facts, const Judgement& judgement, const std::vector<RecentEvent>& events);
 

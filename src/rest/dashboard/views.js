@@ -13,8 +13,16 @@ export function showHead(report) {
   if (verdict.textContent !== text) verdict.textContent = text;
   byId("service").textContent = [`Writes: ${report.writes.replace(/ \(lease.*/, "")}.`, report.changed && `Lately: ${report.changed.split(";")[0]}.`].filter(Boolean).join(" ");
   byId("seen").replaceChildren("as of ", moment(report.generated_at));
-  byId("guarantee").textContent = !report.store.ok ? "Without the store, members may be missing here." : isServing(report) ? report.guarantee : "";
-  byId("backups").textContent = report.backups ? `Backups: ${report.backups}` : "";
+  byId("members-missing").hidden = report.store.ok;
+}
+
+const kPromiseStates = {"kept": ["ok", "Kept"], "not kept": ["risk", "Not kept"], "unknown": ["", "Unknown"], "not asked for": ["", "Not asked for"]};
+
+export function showPromises(report) {
+  const detail = ({state, text, notes}) => [text?.replace(`${state}: `, "").replace(/ \(lease.*/, ""), ...notes].filter(Boolean);
+  draw("promises", report.promises.map((promise) => [promise.state, promise.title.replaceAll("`", ""), detail(promise)]), (all) => all.map(([state, title, lines]) =>
+    el("li", {}, el("span", {class: `badge ${kPromiseStates[state][0]}`}, kPromiseStates[state][1]),
+      el("div", {}, title, lines.map((line) => el("div", {class: "quiet"}, line))))));
 }
 
 const timeLeft = (seconds) => seconds === null ? "The time left is not known." : `About ${seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`} left of this step.`;
@@ -57,7 +65,6 @@ export function showTrouble(report) {
 
 export function showConsumers(report) {
   byId("consumers").hidden = report.consumers.length === 0;
-  byId("consumer-guarantee").textContent = report.consumer_guarantee ? `They ${report.consumer_guarantee}.` : "";
   draw("consumer-list", report.consumers, (all) => all.map(({slot, database, member, connected, lag_bytes, on_standby}) => el("li", {},
     el("code", {}, slot), ` (${database}) on ${member}: ${bytes(lag_bytes)} behind`, !connected && ", not connected", on_standby && ", unprotected on a standby")));
 }

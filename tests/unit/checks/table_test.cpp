@@ -22,7 +22,7 @@ TEST(Checks, EachHasItsOwnNameAndANextStep) {
 
 TEST(Checks, NoneIsOkWhileNobodyAnswers) {
   const Facts facts{.store_kind = "embedded", .store_error = "timed out"};
-  for (const auto& [check, state] : judge(facts, "matriarch", Depth::kDoctor).results)
+  for (const auto& [check, state, findings] : judge(facts, "matriarch", Depth::kDoctor).results)
     EXPECT_NE(state, Verdict::kOk) << check->name;
 }
 
@@ -30,6 +30,29 @@ TEST(Checks, TheManualsPageIsPrintedFromTheTable) {
   std::stringstream page;
   page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/reference/checks.md").rdbuf();
   EXPECT_TRUE(page.str() == checks_as_markdown()) << "run: matriarch checks > docs/reference/checks.md";
+}
+
+TEST(Promises, RestOnChecksOfStatus) {
+  for (const Promise& promise : all_promises()) {
+    for (const Condition& condition : promise.conditions) {
+      for (const std::string_view name : condition.checks) {
+        const auto check = std::ranges::find(all_checks(), name, &Check::name);
+        EXPECT_TRUE(check != all_checks().end() && check->depth == Depth::kStatus) << name;
+      }
+    }
+  }
+}
+
+TEST(Promises, NoneIsStatedWhileNobodyAnswers) {
+  const Facts facts{.store_kind = "embedded", .store_error = "timed out"};
+  for (const Statement& statement : judge(facts, "matriarch").promises)
+    EXPECT_EQ(statement.state, PromiseState::kUnknown) << statement.promise->name;
+}
+
+TEST(Promises, TheManualsPageIsPrintedFromTheTable) {
+  std::stringstream page;
+  page << std::ifstream(MATRIARCH_PROJECT_DIR "/docs/promises.md").rdbuf();
+  EXPECT_TRUE(page.str() == promises_as_markdown()) << "run: matriarch checks --promises > docs/promises.md";
 }
 
 TEST(Checks, ConsequencesNameChecksAndFormNoCircle) {

@@ -210,7 +210,7 @@ std::set<std::string> metrics_of_a_member() {
                                         .certificate_end = end,
                                         .store_certificate_end = end,
                                         .store_disk = rest::StoreDisk{},
-                                        .checks = {{"paused", "warn"}}}));
+                                        .status = {.checks = {{"paused", "warn"}}, .promises = {}}}));
 }
 
 TEST_F(Generate, EveryMetricExists) {

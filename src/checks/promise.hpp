@@ -1,0 +1,69 @@
+// What a promise is: one row of the table in promises/. It is stated only while each of its conditions is seen to hold.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "checks/check.hpp"
+
+namespace matriarch::checks {
+
+// Whose findings count against a condition, beside those about the whole cluster.
+enum class Whose { kPrimary, kConfirming, kSuccessor, kAnybody };
+
+struct Condition {
+  std::string_view says;
+  std::vector<std::string_view> checks;  // none of them finds anything
+  Whose whose = Whose::kPrimary;
+  bool only_shows = false;  // if they fail, the promise may still hold, but is not known to
+};
+
+// What has to be seen, and is no fault if it is not: the promise is then unknown.
+struct Evidence {
+  std::string_view says, looks_at;
+  std::string (*lacks)(const Look&);  // why it is not seen; empty: it is
+};
+
+struct Promise {
+  std::string_view name;   // stable: in `status --json`, and the label of the metric
+  std::string_view label;  // of its line in `status`
+  std::string_view title;
+  std::string_view asked_by;  // for the manual
+  // Nothing: the site asks for it. Empty: it has nothing of that kind. Else what it has chosen.
+  std::optional<std::string> (*declined)(const Look&);
+  std::vector<Condition> conditions;
+  std::vector<Evidence> evidence;
+  std::string (*sentence)(const Look&);                     // while it is kept
+  std::string (*otherwise)(const Look&) = nullptr;          // plainer words than the cause, where it has any
+  std::vector<std::string> (*notes)(const Look&) = nullptr;  // what is there, and is not covered
+};
+const std::vector<Promise>& all_promises();
+
+// The numbers are those of the metric.
+enum class PromiseState { kKept = 0, kNotKept = 1, kUnknown = 2, kNotAsked = 3 };
+std::string_view to_text(PromiseState state);  // "kept", "not kept", "unknown", "not asked for"
+
+struct Statement {
+  const Promise* promise = nullptr;
+  PromiseState state = PromiseState::kUnknown;
+  std::string text = {};                     // the whole line. Empty: not asked for, and nothing is there
+  std::vector<std::string_view> checks = {};  // that keep it from being stated
+  std::vector<std::string> notes = {};
+  bool is_kept() const { return state == PromiseState::kKept; }
+};
+
+struct Result {
+  const Check* check = nullptr;
+  Verdict state = Verdict::kOk;  // the check's severity, kOk or kUnknown
+  Findings findings = {};
+};
+
+// One for each promise. A check that is not among `results` counts as not made.
+std::vector<Statement> state_promises(const Look& look, std::span<const Result> results);
+
+// The names of the promises that cannot be stated while it fails.
+std::vector<std::string_view> promises_resting_on(const Check& check);
+
+}  // namespace matriarch::checks

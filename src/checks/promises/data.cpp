@@ -1,0 +1,303 @@
+// What is promised about the data: to clients, to consumers, to publishers, and for a restore.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/backups.hpp"
+#include "checks/census.hpp"
+#include "checks/consumers.hpp"
+#include "checks/promises/promises.hpp"
+#include "checks/times.hpp"
+#include "model/harms.hpp"
+#include "model/ignored_slots.hpp"
+#include "model/json_text.hpp"
+#include "model/letter_case.hpp"
+#include "model/permanent_slot.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+Census census_of_primary(const Look& look) {
+  return census_of(look.facts.leader()).value_or(Census());
+}
+
+// A few by name: the line has to fit the screen.
+std::string some_of(const std::vector<std::string>& names) {
+  constexpr std::ptrdiff_t kMostNamed = 4;
+  if (std::ssize(names) <= kMostNamed) return fmt::format("{}", fmt::join(names, ", "));
+  return fmt::format("{} and {} more", fmt::join(names.begin(), names.begin() + kMostNamed, ", "),
+                     std::ssize(names) - kMostNamed);
+}
+
+// ---- what the synchronous standbys have ----------------------------------------------------------------------------
+
+// The primary first.
+std::vector<const MemberFacts*> those_that_confirm(const Facts& facts) {
+  std::vector<const MemberFacts*> members;
+  for (const MemberFacts& member : facts.members) {
+    if (facts.leads(member)) members.insert(members.begin(), &member);
+    if (!facts.leads(member) && facts.cluster.sync.is_voter(member.stored.name)) members.push_back(&member);
+  }
+  return members;
+}
+
+// Empty: the site has chosen nothing that takes away from synchronous replication.
+std::string choice_against_standbys(const Look& look) {
+  if (!look.dynamic.synchronous()) return "asynchronous";
+  for (const MemberFacts* member : those_that_confirm(look.facts)) {
+    if (const auto census = census_of(member); census && !census->unsafe_settings.empty())
+      return fmt::format("{} is off on {}", census->unsafe_settings.front(), member->name);
+  }
+  return {};
+}
+
+int confirmations_needed(const Look& look) {
+  return static_cast<int>(look.facts.cluster.sync.voters.size()) - look.facts.cluster.sync.quorum;
+}
+
+bool is_waited_for(const MemberFacts& standby, const MemberFacts& primary) {
+  const auto* senders = primary.live.document.if_contains("replication");
+  return senders != nullptr && senders->is_array() && std::ranges::any_of(senders->get_array(), [&](const auto& row) {
+           if (!row.is_object()) return false;
+           const std::string state = model::text_at(row.get_object(), "sync_state");
+           return (state == "sync" || state == "quorum") &&
+                  model::equal_without_case(model::text_at(row.get_object(), "application_name"), standby.name);
+         });
+}
+
+std::string standbys_are_not_seen(const Look& look) {
+  const MemberFacts* primary = look.facts.leader();
+  if (primary == nullptr || !primary->live.runs_as_primary()) return "no primary answers";
+  const auto confirms = [&](const MemberFacts* member) {
+    return member != primary && member->live.streams() && is_waited_for(*member, *primary);
+  };
+  return std::ranges::count_if(those_that_confirm(look.facts), confirms) >= std::max(confirmations_needed(look), 1)
+             ? ""
+             : "the synchronous standbys are not seen to confirm commits";
+}
+
+std::string settings_are_not_seen(const Look& look) {
+  for (const MemberFacts* member : those_that_confirm(look.facts)) {
+    if (!census_of(member)) return member->name + " does not tell its settings";
+  }
+  return {};
+}
+
+const Condition kMembersConfirm{"Commits wait for synchronous standbys, and only members can confirm them.",
+                                {"two_primaries", "no_sync_standby", "sync_overridden", "stranger_confirms"}};
+const Evidence kStandbysConfirm{"Those standbys stream, and the primary waits for them.",
+                                "the primary's WAL senders, and each standby's own word", standbys_are_not_seen};
+const Evidence kSettingsAreKnown{"They and the primary run with `fsync`.", "their settings", settings_are_not_seen};
+
+// ---- commits -------------------------------------------------------------------------------------------------------
+
+// As the primary has it, wherever it was set; else as the shared configuration says.
+std::string synchronous_commit_of(const Facts& facts) {
+  if (const MemberFacts* leader = facts.leader(); leader != nullptr && !leader->live.synchronous_commit.empty())
+    return leader->live.synchronous_commit;
+  return model::text_at(settings::mapping_at(settings::mapping_at(facts.configuration(), "postgresql"), "parameters"),
+                        "synchronous_commit");
+}
+
+// maximum_lag_on_failover is no bound: it counts from a position that may be a loop_wait old.
+std::optional<std::string> commits_may_be_lost(const Look& look) {
+  if (look.dynamic.standby_cluster) return "";
+  if (!look.dynamic.synchronous()) return "asynchronous, so a failover loses all that the new primary has not received";
+  if (const std::string commit = synchronous_commit_of(look.facts); commit == "local" || commit == "off")
+    return fmt::format("synchronous_commit is {}: commits wait for no standby, and a failover may lose them", commit);
+  if (const std::string choice = choice_against_standbys(look); !choice.empty())
+    return choice + ", so a power cut may lose commits";
+  return std::nullopt;
+}
+
+std::string where_commits_are(const Look& look) {
+  const auto& standbys = look.facts.cluster.sync.voters;
+  const bool is_quorum = look.dynamic.synchronous_mode == model::SynchronousMode::kQuorum;
+  const int needed = confirmations_needed(look);
+  std::string text = fmt::format("every commit is on the primary and on {}{}",
+                                 is_quorum ? fmt::format("{} of ", needed) : "", fmt::join(standbys, ", "));
+  if (look.dynamic.pause || std::ranges::none_of(look.candidates, &Candidate::eligible)) return text;
+  const std::string who = !is_quorum    ? (needed == 1 ? "either" : "all but one of them")
+                          : needed == 1 ? "one node"
+                                        : fmt::format("{} nodes", needed);
+  return fmt::format("{}: {} may be lost without losing a commit", text, who);
+}
+
+std::string who_had_the_commits(const Look& look) {
+  const model::SyncKey& sync = look.facts.cluster.sync;
+  if (!look.facts.store_answered() || look.facts.cluster.leader || sync.voters.empty()) return {};
+  return fmt::format("the last primary was {}; its synchronous standbys: {}", sync.leader, fmt::join(sync.voters, ", "));
+}
+
+std::vector<std::string> beside_the_commits(const Look& look) {
+  const Census census = census_of_primary(look);
+  std::vector<std::string> notes;
+  if (!look.dynamic.synchronous()) return notes;
+  if (!census.weak_commits.empty())
+    notes.push_back("except for " + some_of(census.weak_commits) + ": synchronous_commit is off or local there");
+  if (!census.receivers.empty()) notes.push_back("also streaming, and not counted: " + some_of(census.receivers));
+  return notes;
+}
+
+// ---- consumers -----------------------------------------------------------------------------------------------------
+
+bool may_have_consumers(const Look& look) {
+  const auto is_logical = [](const auto& entry) {
+    return model::read_permanent_slot(entry.value()).value_or(model::PermanentSlot()).logical;
+  };
+  const auto is_of_a_slot = [](const model::Harm& harm) { return harm.check != model::kHbaOverwritten; };
+  const MemberFacts* leader = look.facts.leader();
+  return leader == nullptr || !leader->live.logical_slots || !consumers_of(look.facts).empty() ||
+         std::ranges::any_of(look.dynamic.slots, is_logical) ||
+         std::ranges::any_of(model::harms_in(look.facts.cluster.harms.document), is_of_a_slot);
+}
+
+std::optional<std::string> consumers_may_be_ahead(const Look& look) {
+  if (look.dynamic.standby_cluster || !may_have_consumers(look)) return "";
+  const auto consumers = consumers_of(look.facts);
+  if (consumers.empty()) return std::nullopt;
+  const std::string danger = "after a failover consumers may keep changes that never counted, and miss later ones";
+  if (const std::string choice = choice_against_standbys(look); !choice.empty()) return choice + ", so " + danger;
+  const auto is_held_by_postgres = [&](const Consumer& one) {
+    return one.is_on_standby || (look.dynamic.manages_standby_slots() && one.slot.failover);
+  };
+  if (look.dynamic.protect_commits || std::ranges::all_of(consumers, is_held_by_postgres)) return std::nullopt;
+  return "without matriarch.protect_commits, " + danger;
+}
+
+std::string consumers_are_not_held(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  if (leader == nullptr || !leader->live.logical_slots) return "the primary does not tell its slots";
+  if (look.dynamic.protect_commits && leader->live.protects_commits != true) return "the library waits for a restart";
+  return choice_against_standbys(look).empty() ? "" : "no slot is seen";
+}
+
+std::string what_consumers_get(const Look&) {
+  return "consumers get only what the synchronous standbys have: they miss nothing, and may get changes twice";
+}
+
+std::vector<std::string> consumers_left_out(const Look& look) {
+  std::vector<std::string> names;
+  for (const Consumer& consumer : consumers_of(look.facts)) {
+    if (consumer.is_on_standby || model::is_ignored(consumer.slot, look.dynamic)) names.push_back(consumer.slot.name);
+  }
+  if (names.empty()) return {};
+  return {"except for slots that are ignored, or read from a standby: " + some_of(names)};
+}
+
+// ---- subscriptions -------------------------------------------------------------------------------------------------
+
+std::optional<std::string> subscriptions_may_miss_rows(const Look& look) {
+  if (look.dynamic.standby_cluster) return "";
+  const auto census = census_of(look.facts.leader());
+  if (!census) return std::nullopt;
+  if (census->subscriptions.empty()) return census->disabled_subscriptions.empty() ? "" : "all are disabled";
+  if (const std::string choice = choice_against_standbys(look); !choice.empty())
+    return fmt::format("{}, so after a failover rows may be missing in {}", choice, some_of(census->subscriptions));
+  return std::nullopt;
+}
+
+std::string which_subscriptions_run(const Look& look) {
+  return "running, and complete after a failover: " + some_of(census_of_primary(look).subscriptions);
+}
+
+std::vector<std::string> subscriptions_left_out(const Look& look) {
+  const Census census = census_of_primary(look);
+  if (census.disabled_subscriptions.empty()) return {};
+  return {"disabled: " + some_of(census.disabled_subscriptions)};
+}
+
+// ---- restore -------------------------------------------------------------------------------------------------------
+
+std::optional<std::string> has_no_backups(const Look& look) {
+  if (!look.dynamic.backup.stanza.empty()) return std::nullopt;
+  return "";
+}
+
+std::string repository_is_not_seen(const Look& look) {
+  constexpr std::chrono::minutes kThreeLooks{30};
+  const boost::json::object& ledger = look.facts.cluster.backups.document;
+  if (model::text_at(ledger, "restorable_from").empty()) return "no backup is known that could be restored";
+  return is_older_than(ledger, "looked_at", kThreeLooks, look.facts.at) ? "the repository was not looked at lately" : "";
+}
+
+std::string what_can_be_restored(const Look& look) {
+  const boost::json::object& ledger = look.facts.cluster.backups.document;
+  return fmt::format("restorable from {} to the newest archived WAL", model::text_at(ledger, "restorable_from"));
+}
+
+std::vector<std::string> the_last_backup(const Look& look) {
+  const std::string line = backups_line(look.facts.cluster.backups.document);
+  return line.empty() ? std::vector<std::string>() : std::vector{with_plain_times(line)};
+}
+
+}  // namespace
+
+Promise commits_promise() {
+  return {.name = "commits",
+          .label = "commits",
+          .title = "No confirmed commit is lost",
+          .asked_by = "`synchronous_mode` asks for it, unless `fsync` or `synchronous_commit` is turned off. `status` "
+                      "names the roles and databases whose own `synchronous_commit` leaves them out.",
+          .declined = commits_may_be_lost,
+          .conditions = {kMembersConfirm,
+                         {"With `matriarch.protect_commits`, the primary has the library.", {"commits_unprotected"}}},
+          .evidence = {kStandbysConfirm, kSettingsAreKnown},
+          .sentence = where_commits_are,
+          .otherwise = who_had_the_commits,
+          .notes = beside_the_commits};
+}
+
+Promise consumers_promise() {
+  return {.name = "consumers",
+          .label = "slots",
+          .title = "Logical consumers miss nothing",
+          .asked_by = "It needs a synchronous mode, and `matriarch.protect_commits` or "
+                      "`manage_synchronized_standby_slots`: see [change capture](change-capture.md).",
+          .declined = consumers_may_be_ahead,
+          .conditions = {{"No slot was lost or dropped, and no consumer is ahead.",
+                          {"consumer_ahead", "slot_lost", "slot_dropped", "slot_not_made"}},
+                         {"Each slot has copies that would last.", {"slot_not_kept", "lacks_slots"}, Whose::kAnybody},
+                         kMembersConfirm,
+                         {"The primary has the library that holds consumers back.", {"commits_unprotected"}}},
+          .evidence = {{"The primary holds them back.", "its slots and its library", consumers_are_not_held},
+                       kStandbysConfirm,
+                       kSettingsAreKnown},
+          .sentence = what_consumers_get,
+          .notes = consumers_left_out};
+}
+
+Promise subscriptions_promise() {
+  return {.name = "subscriptions",
+          .label = "incoming",
+          .title = "What the cluster subscribes to is complete",
+          .asked_by = "It covers the enabled subscriptions of a cluster with a synchronous mode.",
+          .declined = subscriptions_may_miss_rows,
+          .conditions = {{"Each confirms only what the synchronous standbys have.", {"subscription_unprotected"}},
+                         {"Each runs.", {"subscription_stopped"}},
+                         kMembersConfirm},
+          .evidence = {kStandbysConfirm, kSettingsAreKnown},
+          .sentence = which_subscriptions_run,
+          .notes = subscriptions_left_out};
+}
+
+Promise restore_promise() {
+  return {.name = "restore",
+          .label = "backups",
+          .title = "Any time since the oldest backup can be restored",
+          .asked_by = "[`matriarch backup setup`](backups.md) asks for it.",
+          .declined = has_no_backups,
+          .conditions = {{"The archive has no gap, and no other server's timeline.", {"archive_gap", "foreign_timeline"}},
+                         {"The primary archives its WAL.", {"archive_behind", "archive_trouble"}},
+                         {"The repository can be read, and no trial restore has failed or is overdue.",
+                          {"repository_trouble", "backup_unverified"},
+                          Whose::kPrimary,
+                          true}},
+          .evidence = {{"There is a backup to begin with.", "the primary's last look at the repository",
+                        repository_is_not_seen}},
+          .sentence = what_can_be_restored,
+          .notes = the_last_backup};
+}
+
+}  // namespace matriarch::checks

@@ -1,0 +1,178 @@
+// What clients are promised about reaching a primary.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "checks/census.hpp"
+#include "checks/outlook.hpp"
+#include "checks/promises/promises.hpp"
+#include "checks/reach.hpp"
+#include "checks/takeover_time.hpp"
+#include "checks/times.hpp"
+#include "checks/words.hpp"
+#include "model/routers.hpp"
+
+namespace matriarch::checks {
+namespace {
+
+// ---- writes --------------------------------------------------------------------------------------------------------
+
+std::optional<std::string> takes_no_writes(const Look& look) {
+  if (!look.dynamic.standby_cluster) return std::nullopt;
+  return "this is a standby cluster";
+}
+
+std::string where_writes_work(const Look& look) {
+  const MemberFacts& leader = *look.facts.leader();
+  const auto margin = leader.live.lease_margin;
+  return fmt::format("possible on {}{}", leader.name,
+                     margin ? fmt::format(" (lease valid for {:.1f} s more)", *margin) : "");
+}
+
+std::string primary_is_not_seen(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  return leader != nullptr && leader->live.runs_as_primary() ? "" : "no primary tells how far its WAL is";
+}
+
+// Silence is no proof: the leader may serve those who can reach it.
+std::string not_known_from_here(const Facts& facts) {
+  for (const MemberFacts& member : facts.members) {
+    if (!member.live.runs_as_primary()) continue;
+    return fmt::format("not known from here: {} runs as a primary{}", member.name,
+                       member.live.commits_wait_for >= 2.0 ? ", and its commits wait for a standby" : "");
+  }
+  if (const MemberFacts* leader = facts.leader(); leader != nullptr && facts.store_answered())
+    return fmt::format("not known from here: {} holds the leader key and does not answer", leader->name);
+  if (!facts.life_elsewhere().empty()) return "not known from here: this host does not reach the store";
+  const bool has_heard_all = std::ranges::all_of(facts.members, [](const MemberFacts& one) { return one.live.there; });
+  return has_heard_all && facts.members.size() > 1 ? "not possible: no member runs as a primary"
+                                                   : "not known from here: the store does not answer";
+}
+
+std::string what_clients_meet(const Look& look) {
+  const Facts& facts = look.facts;
+  const MemberFacts* leader = facts.leader();
+  if (leader == nullptr ? !facts.store_answered() : !leader->live.there) return not_known_from_here(facts);
+  if (leader != nullptr && leader->live.has_no_free_connection())
+    return fmt::format("only for the sessions that {} has", leader->name);
+  if (leader == nullptr || leader->live.state != "running" || (leader->live.has_positions && leader->live.in_recovery))
+    return "not possible";
+  if (const auto seconds = seconds_commits_wait(facts))
+    return fmt::format("commits on {} have waited for {:.0f} s", leader->name, *seconds);
+  if (look.dynamic.synchronous() && look.dynamic.synchronous_mode_strict && !somebody_can_confirm(facts, *leader, {}))
+    return fmt::format("commits on {} wait for a standby", leader->name);
+  return {};
+}
+
+// Strict mode names a placeholder until a standby has caught up.
+std::string nobody_is_waited_for(const Look& look) {
+  const bool is_strict = look.dynamic.synchronous() && look.dynamic.synchronous_mode_strict;
+  return is_strict && look.facts.cluster.sync.voters.empty() ? "the mode is strict, and no standby is synchronous yet" : "";
+}
+
+// ---- failover ------------------------------------------------------------------------------------------------------
+
+std::optional<std::string> has_one_member(const Look& look) {
+  if (look.facts.members.size() + look.facts.lost.size() + look.facts.held.size() != 1) return std::nullopt;
+  return "";
+}
+
+std::string nobody_is_ready(const Look& look) {
+  return std::ranges::any_of(look.candidates, &Candidate::eligible) ? "" : "no standby is seen";
+}
+
+std::string who_takes_over(const Look& look) {
+  std::string ready;
+  for (const Candidate& candidate : look.candidates) {
+    if (!candidate.eligible()) continue;
+    ready += fmt::format("{}{}{}", ready.empty() ? "ready: " : ", then ", candidate.name,
+                         candidate.loss_bytes ? fmt::format(" ({} behind)", bytes_text(*candidate.loss_bytes)) : "");
+  }
+  const std::string when = takeover_time(look.facts, look.dynamic);
+  if (when.empty()) return fmt::format("{}; after the ttl of {}", ready, seconds_text(look.dynamic.timing.ttl));
+  return ready + (when.starts_with("after") ? "; take-over is on, " : "; ") + when;
+}
+
+std::string why_nobody_takes_over(const Look& look) {
+  if (!look.facts.store_answered()) return {};
+  if (model::modes_of(look.facts.cluster).paused) return "off: the cluster is paused";
+  return nobody_is_ready(look).empty() ? "" : "nobody is ready to take over";
+}
+
+// ---- ways in -------------------------------------------------------------------------------------------------------
+
+std::optional<std::string> has_no_way_in(const Look& look) {
+  const auto has_one = [](const MemberFacts& member) { return !census_of(&member).value_or(Census()).ways_in.empty(); };
+  if (std::ranges::any_of(look.facts.members, has_one) || !model::routers_in(look.dynamic.document).empty())
+    return std::nullopt;
+  if (look.dynamic.standby_cluster || census_of(look.facts.leader())) return "";
+  return std::nullopt;
+}
+
+std::string ways_in_are_not_seen(const Look& look) {
+  if (look.dynamic.standby_cluster) return "a standby cluster does not ask its routers";
+  return census_of(look.facts.leader()).value_or(Census()).ways_in.empty() ? "the primary names none" : "";
+}
+
+std::string where_ways_in_lead(const Look& look) {
+  return fmt::format("to {}: {}", look.facts.leader()->name,
+                     fmt::join(census_of(look.facts.leader()).value_or(Census()).ways_in, ", "));
+}
+
+}  // namespace
+
+Promise writes_promise() {
+  return {.name = "writes",
+          .label = "writes",
+          .title = "Writes work",
+          .asked_by = "Every cluster asks for it, except a standby cluster.",
+          .declined = takes_no_writes,
+          .conditions = {{"Exactly one member leads, and runs as a primary.",
+                          {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running",
+                           "leader_in_recovery"},
+                          Whose::kPrimary},
+                         {"It can use its files, and is not read-only.", {"disk_trouble", "primary_read_only"}},
+                         {"It takes new connections.", {"no_connections", "connections_used_up", "primary_port_closed"}},
+                         {"Commits return.", {"commits_blocked", "commits_wait"}},
+                         {"It answers, and its agent has logged in anew within the last minute.",
+                          {"leader_unreachable", "agent_login", "agent_stuck"},
+                          Whose::kPrimary,
+                          true}},
+          .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
+                       {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for}},
+          .sentence = where_writes_work,
+          .otherwise = what_clients_meet};
+}
+
+Promise failover_promise() {
+  return {.name = "failover",
+          .label = "failover",
+          .title = "A lost primary is replaced in the time that `status` names",
+          .asked_by = "Every cluster with a second member asks for it.",
+          .declined = has_one_member,
+          .conditions = {{"The rules would let a standby lead, and the store keeps its majority without the primary.",
+                          {"no_candidate", "no_leader_key", "paused"}},
+                         {"The primary has the store.", {"failsafe_active"}},
+                         {"The store answers here.", {"store_unreachable"}, Whose::kPrimary, true},
+                         {"Nothing would hold that standby up.",
+                          {"store_takes_no_writes", "agent_stuck", "replay_paused", "standby_behind", "script_missing"},
+                          Whose::kSuccessor}},
+          .evidence = {{"That standby answers.", "each member's API", nobody_is_ready}},
+          .sentence = who_takes_over,
+          .otherwise = why_nobody_takes_over};
+}
+
+Promise ways_in_promise() {
+  return {.name = "ways_in",
+          .label = "ways in",
+          .title = "Each way in leads to the primary",
+          .asked_by = "It covers the routers of `matriarch route`, the poolers in `matriarch.pgbouncer`, and the virtual IP.",
+          .declined = has_no_way_in,
+          .conditions = {{"Each router leads to the primary, and holds no client back.", {"router_astray", "router_paused"}},
+                         {"Each would follow a change of primary.", {"router_not_followed"}},
+                         {"The virtual IP is on the primary alone.", {"virtual_ip"}, Whose::kAnybody}},
+          .evidence = {{"The primary knows them.", "the primary's configuration", ways_in_are_not_seen}},
+          .sentence = where_ways_in_lead};
+}
+
+}  // namespace matriarch::checks
