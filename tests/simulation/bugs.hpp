@@ -34,6 +34,7 @@ struct Bugs {
   bool server_begins_anew = false;       // after the crash of a process, also where commits wait for standbys
   bool cancel_confirms = false;          // the library lets a cancel end a commit's wait
   bool consumer_reads_ahead = false;     // or lets a consumer have what no standby has
+  bool subscription_confirms_early = false;  // or a publisher hear of it
   bool few_agree = false;                // a failsafe round needs one member, not all
   std::function<model::Decision(const model::Memory&, const model::Observation&)> decide;  // empty: the rules
   bool needs_takeover = false;           // every seed has a synchronous mode, and take-over on

@@ -76,6 +76,12 @@ void logical_subscriber(Modes& modes, Random&) {
   modes.dynamic["slots"] = {{"changes", {{"type", "logical"}, {"database", "postgres"}, {"plugin", "pgoutput"}}}};
 }
 
+// A server outside streams under a member's name wherever protect_commits is set. Only the library keeps it from confirming commits.
+void stranger(Modes& modes, Random&) {
+  if (!modes.protects_commits || modes.has_second_site || !modes.dynamic.contains("synchronous_mode")) return;
+  modes.dynamic.emplace("matriarch", boost::json::object()).first->value().as_object()["protect_commits"] = true;
+}
+
 // With a long lease the old primary lives on beside the new one.
 void takeover(Modes& modes, Random& random) {
   if (!modes.dynamic.contains("synchronous_mode")) return;
@@ -129,6 +135,8 @@ const Mode kModes[] = {
     {"hot standby feedback", 0.4, [](Modes& modes, Random&) { modes.sends_feedback = true; }},
     {"logical subscriber", 0.4, logical_subscriber},
     {"protected commits", 0.5, [](Modes& modes, Random&) { modes.protects_commits = modes.patronis.empty(); }},
+    {"publisher", 0.4, [](Modes& modes, Random&) { modes.has_publisher = modes.protects_commits; }},
+    {"stranger", 0.4, stranger},
     {"trouble from the start", 0.15, [](Modes& modes, Random&) { modes.begins_in_trouble = true; }},
 };
 

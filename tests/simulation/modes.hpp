@@ -20,6 +20,7 @@ struct Modes {
   bool sends_feedback = false;              // hot_standby_feedback: slots have an xmin
   bool has_subscriber = false;              // a logical one, through a permanent slot
   bool protects_commits = false;            // every server has preload/matriarch_commits
+  bool has_publisher = false;               // the cluster subscribes to a server outside
   bool has_watchdogs = false;               // each machine has a device
   bool needs_watchdog = false;              // and nobody leads without one
   bool has_second_site = false;             // a cluster outside, which this one follows or is followed by

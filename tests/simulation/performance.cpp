@@ -6,7 +6,7 @@
 
 namespace matriarch::simulation {
 
-Performance::Performance(const Options& options) : scene(options), monitors(scene), subscriber(scene) {
+Performance::Performance(const Options& options) : scene(options), monitors(scene), subscriber(scene), publisher(scene) {
   scene.stage.decided = [this](NodeId node, const model::Observation& seen, const model::Decision& decision) {
     monitors.decided(node, seen, decision);
     scene.report.digest = digest_with(scene.report.digest, node, seen.now, decision);
@@ -31,6 +31,7 @@ void Performance::schedule_clients() {
   scene.after(scene.world.random().between(Milliseconds(20), Milliseconds(240)), [this] {
     for (auto& instance : scene.instances) instance->client_commit();
     subscriber.read();
+    publisher.send();
     schedule_clients();
   });
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "simulation/monitors.hpp"
+#include "simulation/publisher.hpp"
 #include "simulation/scene.hpp"
 #include "simulation/subscriber.hpp"
 
@@ -14,6 +15,7 @@ class Performance {
   Scene scene;
   Monitors monitors;
   Subscriber subscriber;
+  Publisher publisher;
 
   // Machines are switched on, and clients begin.
   void begin();

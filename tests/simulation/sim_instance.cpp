@@ -417,10 +417,22 @@ void SimInstance::client_commit() {
   });
 }
 
+std::optional<Position> SimInstance::commit_without_waiting() {
+  if (!may_write() || !disk_.initialized || troubles_.disk_stalls || troubles_.disk_is_full) return std::nullopt;
+  disk_.position.lsn += kCommitBytes;
+  send_wal();
+  return disk_.position;
+}
+
+bool SimInstance::stranger_confirms() const {
+  return !stranger_.empty() && sync_names_.num == 1 && sync_names_.members.contains(model::MemberName(stranger_)) &&
+         ("," + reserved_names_ + ",").find("," + stranger_ + ",") == std::string::npos;
+}
+
 // Durable here. As syncrep.c: whether it waits is settled now, for whom is each WAL sender's business.
 void SimInstance::await_confirmation(Position commit) {
   if (!commits_wait_) return wal_.acknowledge(commit, node_, false);
-  if (commit.lsn <= released_up_to_) return wal_.acknowledge(commit, node_, true);
+  if (commit.lsn <= released_up_to_ || stranger_confirms()) return wal_.acknowledge(commit, node_, true);
   waiters_.push_back(commit);
   if (!std::exchange(watches_waiters_, true)) watch_waiters();
 }

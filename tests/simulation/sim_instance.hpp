@@ -118,6 +118,9 @@ class SimInstance {
   void replay_slowly(bool slowly = true) { replays_slowly_ = slowly; }
   void send_feedback() { sends_feedback_ = true; }  // hot_standby_feedback
   void answer_cancels(OnCancel how) { on_cancel_ = how; }
+  // It has all WAL at once, and confirms commits whenever the library lets it bear that name.
+  void admit_stranger(std::string name) { stranger_ = std::move(name); }
+  std::string& reserved_names() { return reserved_names_; }  // matriarch.members, in the file
   // How far a commit would be confirmed now; nothing: commits wait for nobody.
   std::optional<std::uint64_t> released_up_to() const { return commits_wait_ ? std::optional(released_up_to_) : std::nullopt; }
   bool is_slot_active(const std::string& name) const;
@@ -147,6 +150,7 @@ class SimInstance {
 
   // One commit by a client that is connected to it. Acknowledged when it is durable here and confirmed as configured.
   void client_commit();
+  std::optional<Position> commit_without_waiting();  // as a subscription's; nothing: it cannot be written
   // From an older copy of it, while nothing runs. What it had is only known to others, until it has caught up.
   void put_back(const Disk& copy);
   bool has_gone_back() const { return reached_.branch >= 0 && !wal_.includes(disk_.position, reached_); }
@@ -180,6 +184,7 @@ class SimInstance {
   void release_waiters(const Sender& by, NodeId standby);
   std::optional<std::uint64_t> confirmed_up_to(const Sender& by, NodeId standby) const;
   void await_confirmation(Position commit);
+  bool stranger_confirms() const;
   void watch_waiters();
   void cancel_oldest_waiter();
   void send_wal();
@@ -209,6 +214,7 @@ class SimInstance {
   bool restores_ = false;             // a file is on its way from the archive
   Troubles troubles_;
   OnCancel on_cancel_ = OnCancel::kPromisesNothing;
+  std::string stranger_, reserved_names_;
   model::SyncNames sync_names_;
   bool commits_wait_ = false;         // what the checkpointer last told the backends
   std::uint64_t released_up_to_ = 0;  // by any WAL sender

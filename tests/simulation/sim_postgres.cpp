@@ -5,6 +5,7 @@
 
 #include "model/timestamp.hpp"
 #include "postgres/formats/status_query.hpp"
+#include "postgres/formats/member_names.hpp"
 
 namespace matriarch::simulation {
 
@@ -167,6 +168,13 @@ void SimPostgres::look() {
   if (!disk.initialized || (was_running && !node->is_running)) node->control.reset();
   if (node->state != before) node->state_since = clock_.now();
   seen_ = std::move(node);
+}
+
+// Where the configuration no longer asks for the library, nothing is promised about strangers: then none comes.
+void SimPostgres::apply_view(std::shared_ptr<const model::Cluster> view) {
+  std::string& names = instance().reserved_names();
+  names = postgres::reserved_names(*view, bugs_.forgets_absent_names ? "" : names);
+  instance().admit_stranger(settings_->dynamic.protect_commits ? "n2" : "");
 }
 
 void SimPostgres::read_control() {

@@ -15,6 +15,7 @@ struct PostgresBugs {
   bool mixes_moments = false;           // a standby is compared by its position of now and its timeline of a moment ago
   bool dead_block_the_living = false;   // PostgreSQL is not told that the process in postmaster.pid is dead
   bool cut_without_proof = false;       // a reload counts as the cut
+  bool forgets_absent_names = false;    // the name of a member whose key is gone is free for a stranger
 };
 
 struct SlotBugs {
@@ -45,7 +46,7 @@ class SimPostgres : public ports::Postgres {
   std::shared_ptr<const model::PostgresNode> node() const override { return seen_; }
   void on_change(std::function<void(std::string)> callback) override;
   void apply_settings(std::shared_ptr<const model::Settings> settings) override { settings_ = std::move(settings); }
-  void apply_view(std::shared_ptr<const model::Cluster>) override {}  // no site here has an archive of its own, and nothing blocks a stop
+  void apply_view(std::shared_ptr<const model::Cluster> view) override;
   boost::asio::awaitable<ports::PostgresResult<void>> attach() override;
   boost::asio::awaitable<ports::PostgresResult<void>> refresh(Milliseconds timeout) override;
   boost::asio::awaitable<ports::PostgresResult<void>> read_control_data() override;
