@@ -7,6 +7,7 @@
 #include "postgres/formats/config_text.hpp"
 #include "postgres/formats/conninfo.hpp"
 #include "postgres/formats/control_data.hpp"
+#include "postgres/formats/hba_edits.hpp"
 #include "postgres/formats/log_formats.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/postmaster_file.hpp"
@@ -52,6 +53,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)pg::parse_end_of_record(text, text, {0x1511B00});
   if (const auto file = pg::parse_postmaster_file(text)) expect(file->pid > 0);
   (void)pg::parse_postmaster_options(text);
+  expect(!pg::overwritten_rules(text, text) && !pg::overwritten_rules(pg::render_hba({text}), ""));
   expect(pg::without_commit_library(text).size() <= text.size());
   (void)pg::parse_version_output(text);
   (void)pg::parse_major_version(text);

@@ -1,7 +1,7 @@
 """Standbys that get or apply no WAL, and slots that a failover would lose."""
 from manual import until
 
-from troubles import NOT_AT_A_SITE, trouble
+from troubles import DATA, NOT_AT_A_SITE, SERVICE, trouble
 
 
 @trouble("replay_paused")
@@ -65,6 +65,42 @@ def library_is_gone(scene):
 
 
 NOT_AT_A_SITE["consumer_ahead"] = "the library keeps consumers from getting ahead: tests/cluster/test_protected_commits.py"
+NOT_AT_A_SITE["stranger_confirms"] = NOT_AT_A_SITE["subscription_unprotected"] = "the library closes that hole: tests/cluster/test_promises.py"
+
+
+@trouble("subscription_stopped")
+def publisher_is_gone(scene):
+    scene.primary.ask("CREATE SUBSCRIPTION astray CONNECTION 'host=127.0.0.1 port=9' PUBLICATION prices WITH (connect = false)")
+    scene.primary.ask("ALTER SUBSCRIPTION astray ENABLE")
+    yield
+    for statement in ("ALTER SUBSCRIPTION astray DISABLE", "ALTER SUBSCRIPTION astray SET (slot_name = NONE)", "DROP SUBSCRIPTION astray"):
+        scene.primary.ask(statement)
+
+
+@trouble("slot_holds_vacuum")
+def slot_that_nobody_reads(scene):
+    scene.primary.ask("SELECT pg_create_logical_replication_slot('idle', 'test_decoding')")
+    scene.configure("-p vacuum_freeze_min_age=0")
+    scene.primary.ask("DO 'BEGIN FOR i IN 0..100000 LOOP PERFORM txid_current(); COMMIT; END LOOP; END'")
+    found = yield
+    scene.follow(found["slot_holds_vacuum"])
+    scene.configure("-s postgresql.parameters.vacuum_freeze_min_age=null")
+
+
+@trouble("slot_dropped")
+def idle_slot_in_an_older_cluster(scene):
+    scene.configure("-s matriarch.keep_logical_slots=false")
+    scene.primary.ask("SELECT pg_create_logical_replication_slot('idle', 'test_decoding')")
+    found = yield
+    scene.follow(found["slot_dropped"], step=1)
+    scene.configure("-s matriarch.keep_logical_slots=true")
+
+
+@trouble("hba_overwritten")
+def rule_added_by_hand(scene):
+    scene.standby.type(f"echo 'hostssl shop shop 10.9.0.0/16 scram-sha-256' >> {DATA}/pg_hba.conf && systemctl reload {SERVICE}")
+    found = yield
+    scene.follow(found["hba_overwritten"], step=1)
 
 
 @trouble("archive_trouble")
