@@ -250,8 +250,8 @@ static walrcv_send_fn next_send;
 static void confirm_when_standbys_have_it(WalReceiverConn* publisher, const char* message, int length) {
   static bool is_first = true;
 
-  // This worker takes what the one before it has applied for flushed.
-  if (is_first) (void)replorigin_session_get_progress(true);
+  // This worker takes what the one before it has applied for flushed. On 13, one that copies a table has no origin.
+  if (is_first && replorigin_session_origin != InvalidRepOriginId) (void)replorigin_session_get_progress(true);
   is_first = false;
   (void)wait_for_standbys();
   next_send(publisher, message, length);

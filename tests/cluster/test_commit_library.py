@@ -306,6 +306,23 @@ def test_a_subscription_confirms_only_what_the_standby_has(server, publisher):
     assert server.ask("SELECT * FROM t") == [(0,), (1,)]
 
 
+def test_a_table_is_copied_while_the_publisher_is_written_to(server, publisher):
+    """Its worker then has to catch up, and so confirms rows too."""
+    for one in server, publisher:
+        one.ask("CREATE TABLE late (id int)")
+    server.ask("CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(1); RETURN NEW; END';"
+               "CREATE TRIGGER stall BEFORE INSERT ON late FOR EACH ROW EXECUTE FUNCTION stall(); ALTER TABLE late ENABLE ALWAYS TRIGGER stall")
+    publisher.ask("INSERT INTO late VALUES (1); ALTER PUBLICATION p ADD TABLE late")
+    with contextlib.closing(server.connect()) as holder:
+        execute(holder, "SELECT pg_advisory_lock(1)")
+        server.ask("ALTER SUBSCRIPTION s REFRESH PUBLICATION")
+        system.wait_until(lambda: server.ask("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'advisory'"), 20, "the copy has begun")
+        publisher.ask("INSERT INTO late VALUES (2); INSERT INTO t VALUES (2)")
+        system.wait_until(lambda: server.ask("SELECT 1 FROM t WHERE id = 2"), 20, "the other table is ahead")
+    system.wait_until(lambda: server.ask("SELECT * FROM late") == [(1,), (2,)], 20, "the table has caught up")
+    assert "terminated by signal" not in (server.directory / "log").read_text()
+
+
 def list_members(server, names):
     server.ask(f"ALTER SYSTEM SET matriarch.members = '{names}'")
     server.ask("SELECT pg_reload_conf()")
