@@ -111,6 +111,12 @@ std::optional<std::string> commits_may_be_lost(const Look& look) {
   return std::nullopt;
 }
 
+std::string library_is_not_seen(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  const bool is_loaded = leader != nullptr && leader->live.protects_commits == true;
+  return look.dynamic.protect_commits && !is_loaded ? "the library waits for a restart" : "";
+}
+
 std::string where_commits_are(const Look& look) {
   const auto& standbys = look.facts.cluster.sync.voters;
   const bool is_quorum = look.dynamic.synchronous_mode == model::SynchronousMode::kQuorum;
@@ -169,7 +175,7 @@ std::optional<std::string> consumers_may_be_ahead(const Look& look) {
 std::string consumers_are_not_held(const Look& look) {
   const MemberFacts* leader = look.facts.leader();
   if (leader == nullptr || !leader->live.logical_slots) return "the primary does not tell its slots";
-  if (look.dynamic.protect_commits && leader->live.protects_commits != true) return "the library waits for a restart";
+  if (std::string cause = library_is_not_seen(look); !cause.empty()) return cause;
   return choice_against_standbys(look).empty() ? "" : "no slot is seen";
 }
 
@@ -243,7 +249,9 @@ Promise commits_promise() {
           .declined = commits_may_be_lost,
           .conditions = {kMembersConfirm,
                          {"With `matriarch.protect_commits`, the primary has the library.", {"commits_unprotected"}}},
-          .evidence = {kStandbysConfirm, kSettingsAreKnown},
+          .evidence = {kStandbysConfirm,
+                       kSettingsAreKnown,
+                       {"That library does not wait for a restart.", "the primary's settings", library_is_not_seen}},
           .sentence = where_commits_are,
           .otherwise = who_had_the_commits,
           .notes = beside_the_commits};

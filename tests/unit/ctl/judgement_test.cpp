@@ -342,6 +342,12 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
   }
 }
 
+TEST(Promises, DoNotCountOnALibraryThatIsNotLoadedYet) {
+  auto facts = promising_everything();
+  member(facts, "pg-a").live.protects_commits.reset();
+  EXPECT_EQ(reservations(facts), "commits unknown, consumers unknown");
+}
+
 TEST(Promises, CallNobodyDispensableWhileNobodyCouldTakeOver) {
   auto facts = promising_everything();
   EXPECT_EQ(judge(facts, "matriarch").promise("commits").text, "every commit is on the primary and on pg-b: either may be lost without losing a commit");
