@@ -13,6 +13,15 @@ const SlotRow* slot_named(const std::string& name, const Status& status) {
   return found == status.slots.end() ? nullptr : &*found;
 }
 
+std::set<std::string> slots_told_by(const model::Member& leader, std::string_view key) {
+  std::set<std::string> names;
+  const auto* told = leader.data.if_contains(key);
+  for (const auto& name : told != nullptr && told->is_array() ? told->get_array() : boost::json::array()) {
+    if (name.is_string()) names.emplace(name.get_string());
+  }
+  return names;
+}
+
 bool is_over(const model::Harm& harm, const SlotRow* slot) {
   if (harm.check == model::kConsumerAhead) return slot == nullptr || slot->has_new_consumer;
   return (harm.check == model::kSlotLost || harm.check == model::kSlotDropped) && slot != nullptr && slot->is_lasting;
@@ -76,11 +85,9 @@ void SlotLosses::note_what_the_primary_has(const model::Cluster& cluster, const 
   }
   const model::Member* leader = cluster.leader_member();
   if (leader == nullptr || leader->role != "primary") return;
-  never_copied_.clear();
-  const auto* told = leader->data.if_contains("unkept_slots");
-  for (const auto& name : told != nullptr && told->is_array() ? told->get_array() : boost::json::array()) {
-    if (name.is_string()) never_copied_.emplace(name.get_string());
-  }
+  never_copied_ = slots_told_by(*leader, "unkept_slots");
+  copied_by_postgres_ = slots_told_by(*leader, "failover_slots");
+  std::erase_if(copied_by_postgres_, [&](const auto& name) { return permanent_.contains(name); });
 }
 
 void SlotLosses::tell_of_loss(const std::string& slot, const char* reason, News& news) {
@@ -90,6 +97,7 @@ void SlotLosses::tell_of_loss(const std::string& slot, const char* reason, News&
 }
 
 void SlotLosses::find_losses(const Status& status, News& news) {
+  to_inherit_.merge(std::exchange(copied_by_postgres_, {}));
   for (const std::string& name : std::exchange(to_inherit_, {})) {
     if (slot_named(name, status) == nullptr) tell_of_loss(name, "the new primary had no copy of it", news);
   }

@@ -34,10 +34,11 @@ class SlotLosses {
   void tell_of_loss(const std::string& slot, const char* reason, News& news);
 
   std::set<std::string> permanent_, retired_;
-  std::set<std::string> to_inherit_, never_copied_;  // the primary's, while this server is a standby
-  std::set<std::string> invalidated_;                // here, at the last look
-  std::set<std::string> unrecorded_;                 // told as lost, and not seen on the record yet
-  std::set<std::string> told_as_ended_;              // keys
+  // The primary's, while this server is a standby.
+  std::set<std::string> to_inherit_, copied_by_postgres_, never_copied_;
+  std::set<std::string> invalidated_;    // here, at the last look
+  std::set<std::string> unrecorded_;     // told as lost, and not seen on the record yet
+  std::set<std::string> told_as_ended_;  // keys
   std::vector<model::Harm> recorded_;
 };
 

@@ -71,6 +71,17 @@ TEST_F(LostSlots, OneThatTheNewPrimaryHadNoCopyOfIsLostWhereCommitsAreProtected)
   EXPECT_THAT(look({}), ElementsAre("slot_lost:feed"));
 }
 
+TEST_F(LostSlots, SoIsOneThatPostgresShouldHaveCopied) {
+  cluster.leader = model::LeaderKey{.name = model::MemberName("n2")};
+  model::Member& leader = cluster.members[cluster.leader->name];
+  leader.role = "primary";
+  leader.data["failover_slots"] = boost::json::array{"feed", "other"};
+  look({.in_recovery = true});
+  cluster.leader.reset();
+  look({.in_recovery = true});
+  EXPECT_THAT(look({}), ElementsAre("slot_lost:other"));
+}
+
 TEST(ReservedNames, AreThoseOfMembersThatSayWhatTheyAreAndStayWhileOneIsAway) {
   model::Cluster cluster;
   cluster.members[model::MemberName("ours")].data["streams_as_member"] = true;
