@@ -9,7 +9,7 @@
 namespace matriarch::model {
 namespace {
 
-constexpr std::size_t kMostHarms = 100;
+constexpr std::size_t kMostHarms = 100;  // a tool may leave slots of ever new names; members and lasting slots are few
 
 std::uint64_t harm_number(const boost::json::object& details, std::string_view key) {
   const auto* value = details.if_contains(key);
@@ -73,7 +73,7 @@ void put_on_record(boost::json::object& record, const RecordedEvent& event, cons
     record["change"] = std::move(change);
   }
   const auto harm = harm_told_by(event, witness);
-  if (!harm || (record.size() >= kMostHarms && harm->check != kSlotLost)) return;
+  if (!harm || (record.size() >= kMostHarms && harm->check == kSlotDropped)) return;
   boost::json::object details = event.details;
   details["at"] = format_timestamp(event.at);
   record[harm->key()] = std::move(details);

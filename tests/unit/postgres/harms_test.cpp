@@ -82,6 +82,16 @@ TEST_F(LostSlots, SoIsOneThatPostgresShouldHaveCopied) {
   EXPECT_THAT(look({}), ElementsAre("slot_lost:other"));
 }
 
+TEST(Harms, SlotsThatAreThrownAwayCrowdNothingElseOut) {
+  boost::json::object record;
+  const model::MemberName witness("n1");
+  for (int i = 0; i < 1000; ++i)
+    model::put_on_record(record, {.kind = model::kSlotDropped, .details = {{"slot", std::to_string(i)}}}, witness);
+  EXPECT_EQ(record.size(), 100U);
+  model::put_on_record(record, {.kind = model::kConsumerAhead, .details = {{"slot", "feed"}}}, witness);
+  EXPECT_TRUE(model::has_harm(record, {model::kConsumerAhead, "feed"}));
+}
+
 TEST(ReservedNames, AreThoseOfMembersThatSayWhatTheyAreAndStayWhileOneIsAway) {
   model::Cluster cluster;
   cluster.members[model::MemberName("ours")].data["streams_as_member"] = true;
