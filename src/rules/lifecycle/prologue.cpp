@@ -33,14 +33,16 @@ bool leader_is_known(const Situation& s) {
   const bool has_asked = !has_lock(s) && s.memory.candidacy.asked_at;
   return !unlocked(s) && (!is_remembered || has_asked);
 }
-// Patroni does not say whether its service was stopped.
+// A primary may also die in a switchover. Patroni does not say whether it stopped in order.
 std::string how_the_lead_came(const Situation& s) {
   const auto& before = s.memory.evidence.last_locked_view;
   if ((before && before->leader ? before->leader->name : former_leader(s)) == me(s)) return "restart";
-  if (request_is_in_force(s)) return cluster(s).failover->is_switchover() ? "switchover" : "forced";
-  if (cluster(s).status.planned_ends.contains(cluster(s).newest_timeline())) return "stop";
+  const bool is_asked_for = request_is_in_force(s);
+  if (is_asked_for && !cluster(s).failover->is_switchover()) return "forced";
+  if (cluster(s).status.planned_ends.contains(cluster(s).newest_timeline())) return is_asked_for ? "switchover" : "stop";
   const model::Member* former = before ? before->leader_member() : nullptr;
-  return former != nullptr && former->data.contains("matriarch_version") ? "failover" : "";
+  if (former != nullptr && former->data.contains("matriarch_version")) return "failover";
+  return is_asked_for ? "switchover" : "";
 }
 std::optional<model::Takeover> takeover(const Situation& s) {
   if (!s.memory.leaderless_since()) return std::nullopt;

@@ -156,6 +156,20 @@ TEST(Race, APromotionTellsWhomItReplacedAndHowLongItTook) {
             R"({"replaces":"n2","because":"no leader","election_ms":40,"promotion_ms":0,"how":"","timeline":1,"may_have_lost":true})");
 }
 
+TEST(Race, ASwitchoverInWhichThePrimaryDiedIsAFailover) {
+  auto scene = a_healthy_leader();
+  auto before = std::make_shared<Cluster>(scene.cluster);
+  before->leader = LeaderKey{.name = MemberName("n2")};
+  before->members[MemberName("n2")].data["matriarch_version"] = "0.3.0";
+  scene.memory.evidence.last_locked_view = before;
+  scene.memory.role = model::Electing{scene.seen.now - 40ms};
+  scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kPromote}};
+  scene.cluster.failover = model::FailoverKey{.leader = MemberName("n2"), .candidate = MemberName("n1")};
+  EXPECT_EQ(actions_of<RecordEvent>(decided(scene)).at(0).details.at("how"), "failover");
+  scene.cluster.status.planned_ends.insert(scene.cluster.newest_timeline());
+  EXPECT_EQ(actions_of<RecordEvent>(decided(scene)).at(0).details.at("how"), "switchover");
+}
+
 // n2 led for a moment, confirmed a commit, and was gone before it could record its timeline. n1 has more WAL, of the
 // time before (simulation, seed 16497).
 TEST(Race, ALaterTimelineIsNoVote) {
