@@ -318,7 +318,10 @@ void run_callback(Site& site, const std::string& event) {
 
 asio::awaitable<void> reserve_member_names(Site& site) {
   const std::string before = site.configuration.reserved_names;
-  if (names_to_reserve(site) == before || site.settings->dynamic.pause) co_return;
+  const std::string wanted = names_to_reserve(site);
+  // A pause leaves the files alone, but no member may be kept from confirming commits.
+  const bool keeps_member_out = site.board.now().is_primary && releases_a_name(before, wanted);
+  if (wanted == before || (site.settings->dynamic.pause && !keeps_member_out)) co_return;
   const auto done = co_await rewrite_and_reload(site);
   if (done) co_return;
   site.configuration.reserved_names = before;  // so that it is tried again

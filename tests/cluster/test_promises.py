@@ -1,6 +1,7 @@
 """What `status` promises beside a site's neighbours, and the harm that it remembers."""
 import contextlib
 import json
+import re
 import shutil
 import subprocess
 import tempfile
@@ -109,6 +110,22 @@ def test_a_stranger_confirms_nothing_also_while_the_member_is_away(protected):
         time.sleep(2)  # two of the primary's loops
         assert primary.query(senders) == [(f"not a member: {member.name}", "async")]
     member.start()
+
+
+def test_a_standby_that_is_pointed_by_hand_in_a_pause_confirms_commits(protected):
+    primary, member = until_ok(protected), protected.candidate()
+    run(protected, "pause", "--wait")
+    [(conninfo,)] = member.query("SHOW primary_conninfo")
+    by_hand = re.sub(r" options=('[^']*'|\S*)", "", conninfo) + " keepalives_idle=77"
+    assert "matriarch.member" in conninfo and "matriarch.member" not in by_hand
+    [(sender,)] = primary.query(f"SELECT pid FROM pg_stat_replication WHERE application_name = '{member.name}'")
+    psql(member, f"ALTER SYSTEM SET primary_conninfo = $${by_hand}$$", "SELECT pg_reload_conf()")
+    try:
+        until(protected, lambda: primary.query(f"SELECT 1 FROM pg_stat_replication WHERE application_name = '{member.name}' AND pid <> {sender}"
+                                               " AND state = 'streaming'"))
+    finally:
+        psql(member, "ALTER SYSTEM RESET primary_conninfo", "SELECT pg_reload_conf()")
+        run(protected, "resume", "--wait")
 
 
 def test_without_the_library_a_stranger_is_a_risk_and_is_avoided(plain):

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "postgres/formats/text.hpp"
@@ -19,6 +20,13 @@ std::string reserved_names(const model::Cluster& cluster, const std::string& bef
     if (!cluster.members.contains(name) && (is_listed || cluster.sync.is_voter(name))) names.insert(name.text);
   }
   return fmt::format("{}", fmt::join(names, ","));
+}
+
+bool releases_a_name(const std::string& before, const std::string& after) {
+  const auto kept = split(after, ',');
+  return std::ranges::any_of(split(before, ','), [&](std::string_view name) {
+    return !name.empty() && std::ranges::find(kept, name) == kept.end();
+  });
 }
 
 }  // namespace matriarch::postgres

@@ -14,5 +14,6 @@ inline constexpr const char* kMembersSetting = "matriarch.members";
 // The value of that setting: the members whose keys say that they connect so. One that is away stays as `before` has
 // it, since that is when a stranger takes its place.
 std::string reserved_names(const model::Cluster& cluster, const std::string& before);
+bool releases_a_name(const std::string& before, const std::string& after);
 
 }  // namespace matriarch::postgres
