@@ -18,7 +18,7 @@ std::string with_link(std::string advice) {
 }
 
 std::string table_of(Depth depth) {
-  std::string text = 
+  std::string text =
       "| check | severity | looks at | when it fails | next step | promises at stake |\n"
       "| --- | --- | --- | --- | --- | --- |\n";
   for (const Check& check : all_checks()) {
@@ -27,7 +27,8 @@ std::string table_of(Depth depth) {
         check.next.action.starts_with("{matriarch}") ? fmt::format("`{}`", check.next.action) : check.next.action;
     if (!check.next.remark.empty()) next += fmt::format(" ({})", check.next.remark);
     text += fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", check.name, to_text(check.severity), check.looks_at,
-                        check.says, with_link(step_text({next}, "matriarch", "CLUSTER", "MEMBER")), fmt::join(promises_resting_on(check), ", "));
+                        check.says, with_link(step_text({next}, "matriarch", "CLUSTER", "MEMBER")),
+                        fmt::join(promises_resting_on(check), ", "));
   }
   return text;
 }

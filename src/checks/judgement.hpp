@@ -24,8 +24,8 @@ struct Judgement {
   std::vector<Result> results;  // of every row
   std::vector<Candidate> candidates;
   std::vector<Statement> promises;  // of every row of that table
-  std::vector<std::string> next;   // of those that follow from no other, each once
-  bool failover_is_ready = false;  // by itself, if the primary's host were lost now
+  std::vector<std::string> next;    // of those that follow from no other, each once
+  bool failover_is_ready = false;   // by itself, if the primary's host were lost now
   const Statement& promise(std::string_view name) const;
 };
 

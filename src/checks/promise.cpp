@@ -56,7 +56,8 @@ Statement state_promise(const Promise& promise, const Look& look, std::span<cons
   }
   if (statement.is_kept()) {
     statement.text = promise.sentence(look);
-  } else if (const std::string plainer = promise.otherwise != nullptr ? promise.otherwise(look) : ""; !plainer.empty()) {
+  } else if (const std::string plainer = promise.otherwise != nullptr ? promise.otherwise(look) : "";
+             !plainer.empty()) {
     statement.text = plainer;
   }
   statement.text = with_plain_times(std::move(statement.text));

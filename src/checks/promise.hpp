@@ -35,8 +35,8 @@ struct Promise {
   std::optional<std::string> (*declined)(const Look&);
   std::vector<Condition> conditions;
   std::vector<Evidence> evidence;
-  std::string (*sentence)(const Look&);                     // while it is kept
-  std::string (*otherwise)(const Look&) = nullptr;          // plainer words than the cause, where it has any
+  std::string (*sentence)(const Look&);                      // while it is kept
+  std::string (*otherwise)(const Look&) = nullptr;           // plainer words than the cause, where it has any
   std::vector<std::string> (*notes)(const Look&) = nullptr;  // what is there, and is not covered
 };
 const std::vector<Promise>& all_promises();
@@ -48,7 +48,7 @@ std::string_view to_text(PromiseState state);  // "kept", "not kept", "unknown",
 struct Statement {
   const Promise* promise = nullptr;
   PromiseState state = PromiseState::kUnknown;
-  std::string text = {};                     // the whole line. Empty: not asked for, and nothing is there
+  std::string text = {};                      // the whole line. Empty: not asked for, and nothing is there
   std::vector<std::string_view> checks = {};  // that keep it from being stated
   std::vector<std::string> notes = {};
   bool is_kept() const { return state == PromiseState::kKept; }

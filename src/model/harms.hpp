@@ -14,8 +14,8 @@
 namespace matriarch::model {
 
 // Each is the kind of an event, and the name of the check that shows it.
-inline constexpr const char *kSlotLost = "slot_lost", *kSlotDropped = "slot_dropped", *kConsumerAhead = "consumer_ahead",
-                            *kHbaOverwritten = "hba_overwritten";
+inline constexpr const char *kSlotLost = "slot_lost", *kSlotDropped = "slot_dropped",
+                            *kConsumerAhead = "consumer_ahead", *kHbaOverwritten = "hba_overwritten";
 // The event whose detail "finding" names a harm that is over.
 inline constexpr const char* kFindingEnded = "finding_ended";
 

@@ -133,7 +133,8 @@ std::string where_commits_are(const Look& look) {
 std::string who_had_the_commits(const Look& look) {
   const model::SyncKey& sync = look.facts.cluster.sync;
   if (!look.facts.store_answered() || look.facts.cluster.leader || sync.voters.empty()) return {};
-  return fmt::format("the last primary was {}; its synchronous standbys: {}", sync.leader, fmt::join(sync.voters, ", "));
+  return fmt::format("the last primary was {}; its synchronous standbys: {}", sync.leader,
+                     fmt::join(sync.voters, ", "));
 }
 
 std::vector<std::string> beside_the_commits(const Look& look) {
@@ -225,7 +226,8 @@ std::string repository_is_not_seen(const Look& look) {
   constexpr std::chrono::minutes kThreeLooks{30};
   const boost::json::object& ledger = look.facts.cluster.backups.document;
   if (model::text_at(ledger, "restorable_from").empty()) return "no backup is known that could be restored";
-  return is_older_than(ledger, "looked_at", kThreeLooks, look.facts.at) ? "the repository was not looked at lately" : "";
+  return is_older_than(ledger, "looked_at", kThreeLooks, look.facts.at) ? "the repository was not looked at lately"
+                                                                        : "";
 }
 
 std::string what_can_be_restored(const Look& look) {
@@ -244,8 +246,9 @@ Promise commits_promise() {
   return {.name = "commits",
           .label = "commits",
           .title = "No confirmed commit is lost",
-          .asked_by = "`synchronous_mode` asks for it, unless `fsync` or `synchronous_commit` is turned off. `status` "
-                      "names the roles and databases whose own `synchronous_commit` leaves them out.",
+          .asked_by =
+              "`synchronous_mode` asks for it, unless `fsync` or `synchronous_commit` is turned off. `status` "
+              "names the roles and databases whose own `synchronous_commit` leaves them out.",
           .declined = commits_may_be_lost,
           .conditions = {kMembersConfirm,
                          {"With `matriarch.protect_commits`, the primary has the library.", {"commits_unprotected"}}},
@@ -261,8 +264,9 @@ Promise consumers_promise() {
   return {.name = "consumers",
           .label = "slots",
           .title = "Logical consumers miss nothing",
-          .asked_by = "It needs a synchronous mode, and `matriarch.protect_commits` or "
-                      "`manage_synchronized_standby_slots`: see [change capture](change-capture.md).",
+          .asked_by =
+              "It needs a synchronous mode, and `matriarch.protect_commits` or "
+              "`manage_synchronized_standby_slots`: see [change capture](change-capture.md).",
           .declined = consumers_may_be_ahead,
           .conditions = {{"No slot was lost or dropped, and no consumer is ahead.",
                           {"consumer_ahead", "slot_lost", "slot_dropped", "slot_not_made"}},
@@ -291,21 +295,22 @@ Promise subscriptions_promise() {
 }
 
 Promise restore_promise() {
-  return {.name = "restore",
-          .label = "backups",
-          .title = "Any time since the oldest backup can be restored",
-          .asked_by = "[`matriarch backup setup`](backups.md) asks for it.",
-          .declined = has_no_backups,
-          .conditions = {{"The archive has no gap, and no other server's timeline.", {"archive_gap", "foreign_timeline"}},
-                         {"The primary archives its WAL.", {"archive_behind", "archive_trouble"}},
-                         {"The repository can be read, and no trial restore has failed or is overdue.",
-                          {"repository_trouble", "backup_unverified"},
-                          Whose::kPrimary,
-                          true}},
-          .evidence = {{"There is a backup to begin with.", "the primary's last look at the repository",
-                        repository_is_not_seen}},
-          .sentence = what_can_be_restored,
-          .notes = the_last_backup};
+  return {
+      .name = "restore",
+      .label = "backups",
+      .title = "Any time since the oldest backup can be restored",
+      .asked_by = "[`matriarch backup setup`](backups.md) asks for it.",
+      .declined = has_no_backups,
+      .conditions = {{"The archive has no gap, and no other server's timeline.", {"archive_gap", "foreign_timeline"}},
+                     {"The primary archives its WAL.", {"archive_behind", "archive_trouble"}},
+                     {"The repository can be read, and no trial restore has failed or is overdue.",
+                      {"repository_trouble", "backup_unverified"},
+                      Whose::kPrimary,
+                      true}},
+      .evidence = {{"There is a backup to begin with.", "the primary's last look at the repository",
+                    repository_is_not_seen}},
+      .sentence = what_can_be_restored,
+      .notes = the_last_backup};
 }
 
 }  // namespace matriarch::checks

@@ -67,7 +67,8 @@ std::string what_clients_meet(const Look& look) {
 // Strict mode names a placeholder until a standby has caught up.
 std::string nobody_is_waited_for(const Look& look) {
   const bool is_strict = look.dynamic.synchronous() && look.dynamic.synchronous_mode_strict;
-  return is_strict && look.facts.cluster.sync.voters.empty() ? "the mode is strict, and no standby is synchronous yet" : "";
+  return is_strict && look.facts.cluster.sync.voters.empty() ? "the mode is strict, and no standby is synchronous yet"
+                                                             : "";
 }
 
 // ---- failover ------------------------------------------------------------------------------------------------------
@@ -122,26 +123,27 @@ std::string where_ways_in_lead(const Look& look) {
 }  // namespace
 
 Promise writes_promise() {
-  return {.name = "writes",
-          .label = "writes",
-          .title = "Writes work",
-          .asked_by = "Every cluster asks for it, except a standby cluster.",
-          .declined = takes_no_writes,
-          .conditions = {{"Exactly one member leads, and runs as a primary.",
-                          {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running",
-                           "leader_in_recovery"},
-                          Whose::kPrimary},
-                         {"It can use its files, and is not read-only.", {"disk_trouble", "primary_read_only"}},
-                         {"It takes new connections.", {"no_connections", "connections_used_up", "primary_port_closed"}},
-                         {"Commits return.", {"commits_blocked", "commits_wait"}},
-                         {"It answers, and its agent has logged in anew within the last minute.",
-                          {"leader_unreachable", "agent_login", "agent_stuck"},
-                          Whose::kPrimary,
-                          true}},
-          .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
-                       {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for}},
-          .sentence = where_writes_work,
-          .otherwise = what_clients_meet};
+  return {
+      .name = "writes",
+      .label = "writes",
+      .title = "Writes work",
+      .asked_by = "Every cluster asks for it, except a standby cluster.",
+      .declined = takes_no_writes,
+      .conditions = {{"Exactly one member leads, and runs as a primary.",
+                      {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running",
+                       "leader_in_recovery"},
+                      Whose::kPrimary},
+                     {"It can use its files, and is not read-only.", {"disk_trouble", "primary_read_only"}},
+                     {"It takes new connections.", {"no_connections", "connections_used_up", "primary_port_closed"}},
+                     {"Commits return.", {"commits_blocked", "commits_wait"}},
+                     {"It answers, and its agent has logged in anew within the last minute.",
+                      {"leader_unreachable", "agent_login", "agent_stuck"},
+                      Whose::kPrimary,
+                      true}},
+      .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
+                   {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for}},
+      .sentence = where_writes_work,
+      .otherwise = what_clients_meet};
 }
 
 Promise failover_promise() {
@@ -166,9 +168,11 @@ Promise ways_in_promise() {
   return {.name = "ways_in",
           .label = "ways in",
           .title = "Each way in leads to the primary",
-          .asked_by = "It covers the routers of `matriarch route`, the poolers in `matriarch.pgbouncer`, and the virtual IP.",
+          .asked_by =
+              "It covers the routers of `matriarch route`, the poolers in `matriarch.pgbouncer`, and the virtual IP.",
           .declined = has_no_way_in,
-          .conditions = {{"Each router leads to the primary, and holds no client back.", {"router_astray", "router_paused"}},
+          .conditions = {{"Each router leads to the primary, and holds no client back.",
+                          {"router_astray", "router_paused"}},
                          {"Each would follow a change of primary.", {"router_not_followed"}},
                          {"The virtual IP is on the primary alone.", {"virtual_ip"}, Whose::kAnybody}},
           .evidence = {{"The primary knows them.", "the primary's configuration", ways_in_are_not_seen}},

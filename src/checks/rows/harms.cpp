@@ -86,8 +86,9 @@ Findings hba_overwritten(const Look& look) {
   for (const model::Harm& harm : harms_of_kind(look, model::kHbaOverwritten)) {
     findings.push_back(
         {.member = harm.subject,
-         .text = fmt::format("had rules in pg_hba.conf that were added by hand, and overwritten at {}; the old file is {}",
-                             harm.at, model::text_at(harm.details, "copy")),
+         .text =
+             fmt::format("had rules in pg_hba.conf that were added by hand, and overwritten at {}; the old file is {}",
+                         harm.at, model::text_at(harm.details, "copy")),
          .next = Steps{{"{matriarch} hba add RULE", "for each that is still needed"}, step_to_clear(harm, "")}});
   }
   return findings;

@@ -75,7 +75,8 @@ std::vector<Check> rehearsal_rows() {
        Verdict::kRisk,
        "the primary's WAL senders",
        "Another server streams under a member's name, and could confirm commits.",
-       {"give that server another application_name", "or turn on matriarch.protect_commits, which keeps it asynchronous"},
+       {"give that server another application_name",
+        "or turn on matriarch.protect_commits, which keeps it asynchronous"},
        by_probe("stranger_confirms")},
       {"subscription_unprotected",
        Verdict::kRisk,
@@ -87,7 +88,8 @@ std::vector<Check> rehearsal_rows() {
        Verdict::kWarn,
        "the workers of the primary's subscriptions",
        "A subscription gets nothing from its publisher.",
-       {"on {member}: look for \"logical replication\" in PostgreSQL's log", "disable a subscription that is not needed"},
+       {"on {member}: look for \"logical replication\" in PostgreSQL's log",
+        "disable a subscription that is not needed"},
        by_probe("subscription_stopped")},
   };
 }

@@ -13,7 +13,8 @@ int run_checks(Context& context, Words words) {
   bool of_promises = false;
   arguments.flag("--promises", of_promises, "The promises that rest on them, and what is never promised");
   arguments.parse(std::move(words));
-  if (of_promises && context.answers_in_json()) arguments.fail("--promises does not go with --json: each check names its promises");
+  if (of_promises && context.answers_in_json())
+    arguments.fail("--promises does not go with --json: each check names its promises");
   if (!context.answers_in_json()) {
     context.out() << (of_promises ? checks::promises_as_markdown() : checks::checks_as_markdown());
     return 0;

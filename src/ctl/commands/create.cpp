@@ -54,7 +54,8 @@ void limit_wal_of_slots(boost::json::object& configuration, std::filesystem::pat
   std::error_code failed;
   while (!std::filesystem::exists(data_dir, failed) && data_dir.has_relative_path()) data_dir = data_dir.parent_path();
   const std::uintmax_t megabytes = std::filesystem::space(data_dir, failed).capacity >> 20U;
-  if (failed) throw Failure{fmt::format("the size of the disk of {} is not known: {}", data_dir.string(), failed.message())};
+  if (failed)
+    throw Failure{fmt::format("the size of the disk of {} is not known: {}", data_dir.string(), failed.message())};
   configuration.at("bootstrap").at("dcs").at("matriarch").as_object()["slot_wal_budget"] =
       megabytes >= 40 << 10 ? fmt::format("{}GB", megabytes / 4 >> 10U) : fmt::format("{}MB", megabytes / 4);
 }

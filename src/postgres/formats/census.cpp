@@ -57,9 +57,10 @@ void judge_subscription(const CensusRow& row, bool has_library, const CensusInpu
     probed.findings["subscription_unprotected"].push_back(
         {.says = fmt::format("has the {}, which confirms rows that no standby has: after a failover they never come",
                              called),
-         .next = fmt::format("on {{member}}: ALTER SUBSCRIPTION {} SET (synchronous_commit = on)        (in the database "
-                             "{}; with matriarch.protect_commits and a restart it is not needed)",
-                             row.name, row.database)});
+         .next =
+             fmt::format("on {{member}}: ALTER SUBSCRIPTION {} SET (synchronous_commit = on)        (in the database "
+                         "{}; with matriarch.protect_commits and a restart it is not needed)",
+                         row.name, row.database)});
   }
   if (row.state == "runs") return;
   const bool has_failed = row.state == "failed";
@@ -73,7 +74,8 @@ ProbeFinding slot_that_holds_vacuum(const CensusRow& row) {
       .says = fmt::format("cannot vacuum its catalogs: the slot {} is {} transactions behind", row.name, row.value)};
   if (row.state == "false") {
     finding.next = fmt::format(
-        "on {{member}}: SELECT pg_drop_replication_slot('{}')        (only if its consumer is gone for good; else start "
+        "on {{member}}: SELECT pg_drop_replication_slot('{}')        (only if its consumer is gone for good; else "
+        "start "
         "that)",
         row.name);
   }

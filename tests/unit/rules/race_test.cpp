@@ -152,8 +152,9 @@ TEST(Race, APromotionTellsWhomItReplacedAndHowLongItTook) {
   const auto events = actions_of<RecordEvent>(decision);
   ASSERT_EQ(events.size(), 1u);
   EXPECT_EQ(events[0].kind, "promoted");
-  EXPECT_EQ(boost::json::serialize(events[0].details),
-            R"({"replaces":"n2","because":"no leader","election_ms":40,"promotion_ms":0,"how":"","timeline":1,"may_have_lost":true})");
+  EXPECT_EQ(
+      boost::json::serialize(events[0].details),
+      R"({"replaces":"n2","because":"no leader","election_ms":40,"promotion_ms":0,"how":"","timeline":1,"may_have_lost":true})");
 }
 
 TEST(Race, ASwitchoverInWhichThePrimaryDiedIsAFailover) {
