@@ -124,14 +124,14 @@ static void name_stranger(const char* members_now, void* extra) {
   char name[NAMEDATALEN];
 
   if (name_of_stranger[0] == '\0') return;
-  strlcpy(name, is_among(name_of_stranger, members_now) ? "not a member: " : "", sizeof name);
-  strlcat(name, name_of_stranger, sizeof name);
+  snprintf(name, sizeof name, "%s%s", is_among(name_of_stranger, members_now) ? "not a member: " : "",
+           name_of_stranger);
   if (strcmp(name, application_name) != 0) SetConfigOption("application_name", name, PGC_USERSET, PGC_S_OVERRIDE);
 }
 
 static void before_stream(void) {
   if (is_member) return;
-  if (name_of_stranger[0] == '\0') strlcpy(name_of_stranger, application_name, sizeof name_of_stranger);
+  if (name_of_stranger[0] == '\0') snprintf(name_of_stranger, sizeof name_of_stranger, "%s", application_name);
   name_stranger(members, NULL);
 }
 
@@ -250,8 +250,11 @@ static walrcv_send_fn next_send;
 static void confirm_when_standbys_have_it(WalReceiverConn* publisher, const char* message, int length) {
   static bool is_first = true;
 
-  // This worker takes what the one before it has applied for flushed. On 13, one that copies a table has no origin.
-  if (is_first && replorigin_session_origin != InvalidRepOriginId) (void)replorigin_session_get_progress(true);
+#if PG_VERSION_NUM < 140000
+  if (replorigin_session_origin == InvalidRepOriginId) is_first = false;  // it copies a table
+#endif
+  // This worker takes what the one before it has applied for flushed.
+  if (is_first) (void)replorigin_session_get_progress(true);
   is_first = false;
   (void)wait_for_standbys();
   next_send(publisher, message, length);
