@@ -103,7 +103,8 @@ class Trial {
   int compare_store_and_api() {
     const auto findings_by = [&](const model::Cluster& cluster) {
       const checks::Judgement said = status_on(scene_, *scene_.nodes.front(), cluster);
-      std::string text = fmt::format("{} {} {}", to_text(said.verdict), said.failover_is_ready, said.guarantee);
+      std::string text = fmt::format("{} {}", to_text(said.verdict), said.failover_is_ready);
+      for (const auto& promise : said.promises) text += "\n" + promise.text;
       for (const auto& cause : said.causes) text += fmt::format("\n{} {} {}", cause.code, cause.member, cause.text);
       return text;
     };
