@@ -158,6 +158,7 @@ asio::awaitable<void> SimPatroni::publish(const Cluster& cluster) {
   boost::json::object document{{"conn_url", fmt::format("postgres://{}:5432/postgres", name_.text)}, {"api_url", fmt::format("http://{}:8008/patroni", name_.text)},
                                {"state", model::to_text(node->state)}, {"role", instance().is_primary() ? "primary" : "replica"}, {"version", "4.1.0"},
                                {"xlog_location", node->lsn.value}};
+  if (node->replication_state == model::ReplicationState::kStreaming) document["replication_state"] = "streaming";
   if (const auto& tags = stage_.nodes[static_cast<std::size_t>(node_)]->tags(); !tags.empty()) document["tags"] = tags;
   if (const auto timeline = node->is_primary ? node->timeline : node->replica_timeline; timeline.known()) document["timeline"] = timeline.value;
   (void)co_await store_.publish_member(name_, std::move(document), session_, settings_.timing.retry_timeout);
