@@ -344,7 +344,8 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
 
 TEST(Promises, DoNotCountOnALibraryThatIsNotLoadedYet) {
   auto facts = promising_everything();
-  member(facts, "pg-a").live.protects_commits.reset();
+  member(facts, "pg-a").live.protects_commits = false;
+  member(facts, "pg-a").live.pending_restart = true;
   EXPECT_EQ(reservations(facts), "commits unknown, consumers unknown");
 }
 
