@@ -1,7 +1,6 @@
 """What `status` promises beside a site's neighbours, and the harm that it remembers."""
 import contextlib
 import json
-import re
 import shutil
 import subprocess
 import tempfile
@@ -114,10 +113,10 @@ def test_a_stranger_confirms_nothing_also_while_the_member_is_away(protected):
 
 def test_a_standby_that_is_pointed_by_hand_in_a_pause_confirms_commits(protected):
     primary, member = until_ok(protected), protected.candidate()
-    run(protected, "pause", "--wait")
     [(conninfo,)] = member.query("SHOW primary_conninfo")
-    by_hand = re.sub(r" options=('[^']*'|\S*)", "", conninfo) + " keepalives_idle=77"
-    assert "matriarch.member" in conninfo and "matriarch.member" not in by_hand
+    by_hand = conninfo.replace("matriarch.member=on", "work_mem=1MB")
+    assert by_hand != conninfo
+    run(protected, "pause", "--wait")
     [(sender,)] = primary.query(f"SELECT pid FROM pg_stat_replication WHERE application_name = '{member.name}'")
     psql(member, f"ALTER SYSTEM SET primary_conninfo = $${by_hand}$$", "SELECT pg_reload_conf()")
     try:
