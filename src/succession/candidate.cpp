@@ -31,6 +31,7 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .whole_records_to = answer.replay ? answer.replay->position : answer.lsn,
           .had = had,
           .has = completeness(answer.lsn, had, answer.is_complete.value_or(true), answer.may_have_unread_wal),
+          .is_replaying = answer.may_have_unread_wal && !answer.is_complete.value_or(true),
           .may_have_own_wal = key != nullptr && may_say("own_wal"),
           .is_standby = answer.in_recovery.value_or(false),
           .tags = answer.tags,

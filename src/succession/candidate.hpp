@@ -26,6 +26,7 @@ struct Candidate {
   model::Lsn whole_records_to;       // `at` may lie within a record that was never finished
   model::Lsn had;                    // at least
   Completeness has = Completeness::kComplete;
+  bool is_replaying = false;      // then `at` may be too low, whatever it has
   bool may_have_own_wal = false;  // then its timeline may only share a number with that of the others
   bool is_standby = true;
   model::Tags tags;

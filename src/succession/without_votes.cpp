@@ -32,7 +32,7 @@ std::set<model::MemberName> awaited_members(const Candidate& candidate, const El
   std::erase_if(awaited, [&](const model::MemberName& name) {
     const auto has_told = [&](const Candidate& one) {
       return model::equal_without_case(one.name.text, name.text) && one.at.lsn.known() &&
-             (&one == &candidate || one.has != Completeness::kReplaying);
+             (&one == &candidate || !one.is_replaying);
     };
     return has_told(candidate) || all.first(has_told) || all.cluster.roster.has_removed(name);
   });

@@ -166,6 +166,18 @@ TEST(Completeness, APositionThatMayBeTooLowProvesNothing) {
   EXPECT_THAT(decided(leaderless_for(scene, 10min)), FiredRule("votes-missing"));
 }
 
+// The last leader may be a snapshot that only this standby gives away (simulation, seed 726949972).
+TEST(Completeness, AStandbyThatHasNotReplayedWhatItHadIsWaitedFor) {
+  auto scene = restarted(a_leaderless_cluster(), "n1", "n3");
+  scene.cluster.status.slots["n3"] = scene.seen.postgres.lsn;
+  auto behind = unproven(scene, -8);
+  scene.answers("n3", behind);
+  EXPECT_THAT(decided(scene), FiredRule("take-lock"));
+  behind.may_have_unread_wal = true;
+  scene.answers("n3", behind);
+  EXPECT_THAT(decided(scene), FiredRule("await-every-member"));
+}
+
 TEST(Completeness, TheRestOfAnUnfinishedRecordShowsNoOlderCopy) {
   auto scene = restarted(a_leaderless_cluster(), "n1", "n3");
   auto answer = a_standby_at(scene, unproven(scene, 1 << 20).lsn);
