@@ -73,7 +73,9 @@ void hang_agent(Scene& scene, Random& dice) {
 // A second machine gets the first one's file, addresses and all. It must not get in while the first one answers; if that goes away, so does
 // the second: who replaces a machine does the same, and nothing tells the two apart.
 bool shows_itself(Scene& scene, const SimNode& node) {
-  return node.takes_requests() && !node.is_frozen() && scene.network.is_calm() && scene.raft.cluster()->find(model::MemberName(node.name())) != nullptr;
+  const auto cluster = scene.raft.cluster();
+  const model::Member* key = cluster->find(model::MemberName(node.name()));
+  return node.takes_requests() && !node.is_frozen() && scene.network.is_calm() && key != nullptr && !key->api_url.empty();
 }
 void watch_namesake(Scene& scene, SimNode& copy, SimNode& original, Instant until) {
   constexpr Milliseconds kGlance{10};
