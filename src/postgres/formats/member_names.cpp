@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "model/json_text.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
@@ -17,7 +18,11 @@ std::string reserved_names(const model::Cluster& cluster, const std::string& bef
   for (const std::string_view text : split(before, ',')) {
     const model::MemberName name{std::string(text)};
     const bool is_listed = cluster.roster.entries.contains(name) && !cluster.roster.has_removed(name);
-    if (!cluster.members.contains(name) && (is_listed || cluster.sync.is_voter(name))) names.insert(name.text);
+    const model::Member* member = cluster.find(name);
+    // Only of a server that runs is it known how it streams.
+    const bool is_away = member == nullptr ? is_listed || cluster.sync.is_voter(name)
+                                           : model::text_at(member->data, "state") != "running";
+    if (is_away) names.insert(name.text);
   }
   return fmt::format("{}", fmt::join(names, ","));
 }

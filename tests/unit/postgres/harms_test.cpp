@@ -95,11 +95,12 @@ TEST(Harms, SlotsThatAreThrownAwayCrowdNothingElseOut) {
 TEST(ReservedNames, AreThoseOfMembersThatSayWhatTheyAreAndStayWhileOneIsAway) {
   model::Cluster cluster;
   cluster.members[model::MemberName("ours")].data["streams_as_member"] = true;
-  cluster.members[model::MemberName("patroni")];
+  cluster.members[model::MemberName("patroni")].data["state"] = "running";
+  cluster.members[model::MemberName("held")].data["state"] = "stopped";
   cluster.roster.entries[model::MemberName("away")];
   cluster.roster.entries[model::MemberName("gone")].state = model::RosterEntry::State::kRemoved;
   EXPECT_EQ(reserved_names(cluster, ""), "ours");
-  EXPECT_EQ(reserved_names(cluster, "away,gone,patroni"), "away,ours");
+  EXPECT_EQ(reserved_names(cluster, "away,gone,held,patroni"), "away,held,ours");
 }
 
 TEST(HbaEdits, OnlyRulesThatSomebodyElseWroteAndThatWouldVanishCount) {
