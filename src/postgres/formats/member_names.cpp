@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <set>
 
-#include "model/json_text.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
@@ -20,8 +19,7 @@ std::string reserved_names(const model::Cluster& cluster, const std::string& bef
     const bool is_listed = cluster.roster.entries.contains(name) && !cluster.roster.has_removed(name);
     const model::Member* member = cluster.find(name);
     // Only of a server that runs is it known how it streams.
-    const bool is_away = member == nullptr ? is_listed || cluster.sync.is_voter(name)
-                                           : model::text_at(member->data, "state") != "running";
+    const bool is_away = member == nullptr ? is_listed || cluster.sync.is_voter(name) : !member->is_running();
     if (is_away) names.insert(name.text);
   }
   return fmt::format("{}", fmt::join(names, ","));

@@ -95,8 +95,8 @@ TEST(Harms, SlotsThatAreThrownAwayCrowdNothingElseOut) {
 TEST(ReservedNames, AreThoseOfMembersThatSayWhatTheyAreAndStayWhileOneIsAway) {
   model::Cluster cluster;
   cluster.members[model::MemberName("ours")].data["streams_as_member"] = true;
-  cluster.members[model::MemberName("patroni")].data["state"] = "running";
-  cluster.members[model::MemberName("held")].data["state"] = "stopped";
+  cluster.members[model::MemberName("patroni")].state = "running";
+  cluster.members[model::MemberName("held")].state = "stopped";
   cluster.roster.entries[model::MemberName("away")];
   cluster.roster.entries[model::MemberName("gone")].state = model::RosterEntry::State::kRemoved;
   EXPECT_EQ(reserved_names(cluster, ""), "ours");
