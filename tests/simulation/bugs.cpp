@@ -111,7 +111,7 @@ std::vector<NamedBug> deliberate_bugs() {
       {"cancel-confirms", "with protected commits, a client that cancels is told of success", kByChance, {.cancel_confirms = true}},
       {"consumer-reads-ahead", "with protected commits, a consumer gets what no standby has", kByChance, {.consumer_reads_ahead = true}},
       {"subscription-confirms-early", "with protected commits, a publisher is told of rows that no standby has", kByChance, {.subscription_confirms_early = true}},
-      {"stranger-takes-absent-name", "a stranger may confirm commits under the name of a member whose key is gone", kByChance, {.postgres = {.forgets_absent_names = true}}},
+      {"stranger-takes-absent-name", "a stranger may confirm commits under the name of a member whose key is gone", kByChance, {.postgres = {.forgets_absent_names = true}, .needs_takeover = true}},
       {"namesakes-let-in", "a node starts although another one runs under its name", kByChance, {.namesakes_are_let_in = true}},
       {"names-trusted-at-once", "synchronous_standby_names counts as in force when a session shows it", kByChance, seeing(trust_names_at_once)},
       {"older-copy-leads", "a synchronous standby leads although it was set back to an older copy", kByAStory, without({"data-went-back", "lagging", "lags-after-all"})},
