@@ -79,7 +79,7 @@ No promise about data covers:
 - a store that was edited by hand, restored, [recovered from one node](stores.md#the-majority-is-lost-for-good) or emptied;
 - a server that streams with a copy of a member's own `primary_conninfo` and slot;
 - a consumer that reads from a standby, or is itself named in `synchronous_standby_names`;
-- replication into the cluster by an extension such as pglogical, and a table that a subscription is still copying.
+- replication into the cluster by an extension such as pglogical.
 
 A consumer may get changes twice after a change of primary. Whether your applications' own logins work is not checked.
 

@@ -138,7 +138,7 @@ def test_without_the_library_a_stranger_is_a_risk_and_is_avoided(plain):
 
 
 @contextlib.contextmanager
-def subscription(herd):
+def subscription(herd, *on_publisher):
     """The cluster subscribes to a server of its own, which the function that is yielded stops and starts."""
     primary = herd.leader()
     home = system.owned_directory(Path(tempfile.mkdtemp(dir=herd.work)))
@@ -147,7 +147,7 @@ def subscription(herd):
         tool(primary, "pg_ctl", action, "-D", home / "data", "-l", home / "log", "-o", f"-k {home} -h '' -c wal_level=logical")
     tool(primary, "initdb", "-N", "-A", "trust", "-U", "postgres", home / "data")
     pg_ctl("start")
-    tool(primary, "psql", "-h", home, "-U", "postgres", "-c", "CREATE PUBLICATION prices")
+    tool(primary, "psql", "-h", home, "-U", "postgres", "-c", "; ".join(["CREATE PUBLICATION prices", *on_publisher]))
     psql(primary, f"CREATE SUBSCRIPTION \"Prices\" CONNECTION 'host={home} user=postgres' PUBLICATION prices WITH (slot_name = prices)")
     try:
         yield pg_ctl
@@ -167,6 +167,17 @@ def test_a_subscription_is_promised_only_while_it_runs(protected):
         psql(primary, 'ALTER SUBSCRIPTION "Prices" DISABLE')
         assert 'disabled: "Prices"' in run(protected, "status")
         pg_ctl("start")
+
+
+def test_a_subscription_is_not_promised_while_a_table_cannot_be_copied(protected):
+    primary = until_ok(protected)
+    table = "CREATE TABLE fares (id int PRIMARY KEY); INSERT INTO fares VALUES (1)"
+    psql(primary, table)
+    with subscription(protected, table, "INSERT INTO fares VALUES (2)", "ALTER PUBLICATION prices ADD TABLE fares"):
+        assert "fails to copy the table public.fares" in until(protected, lambda: finding(protected, "subscription_incomplete"))["text"]
+        psql(primary, "TRUNCATE fares")
+        until(protected, lambda: promise(protected, "subscriptions")["state"] == "kept", 90)
+        assert primary.query("SELECT id FROM fares ORDER BY 1") == [(1,), (2,)]
 
 
 def test_without_the_library_the_statement_that_is_named_protects_a_subscription(plain):

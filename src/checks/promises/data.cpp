@@ -287,7 +287,7 @@ Promise subscriptions_promise() {
           .asked_by = "It covers the enabled subscriptions of a cluster with a synchronous mode.",
           .declined = subscriptions_may_miss_rows,
           .conditions = {{"Each confirms only what the synchronous standbys have.", {"subscription_unprotected"}},
-                         {"Each runs.", {"subscription_stopped"}},
+                         {"Each runs, and has copied its tables.", {"subscription_stopped", "subscription_incomplete"}},
                          kMembersConfirm},
           .evidence = {kStandbysConfirm, kSettingsAreKnown},
           .sentence = which_subscriptions_run,

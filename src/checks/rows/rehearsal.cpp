@@ -91,6 +91,12 @@ std::vector<Check> rehearsal_rows() {
        {"on {member}: look for \"logical replication\" in PostgreSQL's log",
         "disable a subscription that is not needed"},
        by_probe("subscription_stopped")},
+      {"subscription_incomplete",
+       Verdict::kWarn,
+       "the tables of the primary's subscriptions",
+       "The first copy of a table fails, so that table gets no rows.",
+       {"on {member}: look for the table's name in PostgreSQL's log", "the copy is tried again by itself"},
+       by_probe("subscription_incomplete")},
   };
 }
 

@@ -27,20 +27,28 @@ UNION ALL SELECT 'collation', (pg_identify_object('pg_collation'::regclass, oid,
 constexpr const char* kRecordedDefaultCollation = R"(
 UNION ALL SELECT 'database', quote_ident(datname), datcollversion, pg_database_collation_actual_version(oid)
   FROM pg_database WHERE datname = current_database() AND datcollversion IS NOT NULL)";
+// Rows of kind, subscription, first table, and the number of tables; the kind tells whether a worker copies one.
+constexpr const char* kTablesToCopy = R"(
+UNION ALL SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_get_subscription(s.oid) w WHERE w.relid IS NOT NULL)
+    THEN 'copying' ELSE 'to copy' END, quote_ident(subname), min(srrelid::regclass::text), count(*)::text
+  FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid
+  WHERE subenabled AND srsubstate NOT IN ('r', 's') AND NOT pg_is_in_recovery() GROUP BY s.oid, subname)";
 // The C library has one version for all its locales.
 constexpr const char* kUnrecordedDefaultCollation = R"(
 UNION ALL SELECT 'unrecorded', datcollate::text, NULL, pg_collation_actual_version(
     (SELECT min(oid) FROM pg_collation WHERE collprovider = 'c' AND collversion IS NOT NULL))
   FROM pg_database WHERE datname = current_database() AND datcollate !~* '^(C|C\..*|POSIX)$')";
 
-DatabaseNeeds read_needs(const std::string& database, const Rows& rows) {
+DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const DatabaseNeeds& before) {
   DatabaseNeeds needs;
   for (const Row& row : rows) {
     const std::string kind = row[0].value_or(""), name = row[1].value_or("");
     if (kind == "library") needs.libraries.insert(name);
     if (kind == "extension") needs.extensions.insert(name);
     if (kind == "unrecorded" && row[3]) needs.unrecorded_collations[name] = row[3].value_or("");
-    if (!row[2] || row[2] == row[3]) continue;
+    const bool is_copy = kind == "copying" || kind == "to copy";
+    if (is_copy) needs.copies[name] = {row[2].value_or(""), row[3].value_or(""), kind == "copying"};
+    if (is_copy || !row[2] || row[2] == row[3]) continue;
     const bool is_default = kind == "database";
     needs.collations.push_back(
         {.says = fmt::format("has version {} of the {}, but the database {} was sorted by {}: indexes may miss rows",
@@ -51,6 +59,7 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows) {
                          "REFRESH {}VERSION",
                          database, is_default ? "DATABASE" : "COLLATION", name, is_default ? "COLLATION " : "")});
   }
+  needs.missing_tables = judge_table_copies(database, before.copies, needs.copies, std::chrono::steady_clock::now());
   return needs;
 }
 
@@ -68,7 +77,7 @@ void note_vain_visit(const Site& site, const std::string& database, const QueryE
 
 asio::awaitable<QueryResult<Rows>> ask_for_needs(Site& site, Connection& open, std::string database) {
   const Deadline deadline = deadline_in(model::Milliseconds(3'000));
-  std::string sql = kNeedsOfDatabase;
+  std::string sql = std::string(kNeedsOfDatabase) + kTablesToCopy;
   sql += open.server_version() >= 150000 ? kRecordedDefaultCollation : kUnrecordedDefaultCollation;
   if (database == site.postgresql().database) co_return co_await query_past_conflicts(open, std::move(sql), deadline);
   Conninfo conninfo = rehearsal_conninfo(site);
@@ -89,7 +98,7 @@ std::vector<std::string> databases_in_turn(const Databases& databases, const std
   int sound = 0, troubled = 0;
   for (const auto& [visited_at, name] : oldest_first) {
     const DatabaseNeeds& needs = databases.at(name);
-    int& taken = needs.not_seen || !needs.collations.empty() ? troubled : sound;
+    int& taken = needs.not_seen || !needs.collations.empty() || !needs.copies.empty() ? troubled : sound;
     if (visited_at == Deadline{} || taken++ < kInOneRound) names.push_back(name);
   }
   return names;
@@ -129,7 +138,7 @@ asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& conne
     if (!rows && !connection.usable()) co_return tl::unexpected(rows.error());
     DatabaseNeeds& needs = databases[name];
     if (rows)
-      needs = read_needs(name, *rows);
+      needs = read_needs(name, *rows, needs);
     else
       note_vain_visit(site, name, rows.error(), needs);
     needs.visited_at = std::chrono::steady_clock::now();

@@ -1,7 +1,9 @@
-// What the databases need of this host: libraries, extensions, and the collations that their indexes were sorted by.
+// What only a login to each database shows: its libraries and extensions, the collations that its indexes were sorted
+// by, and the tables that its subscriptions still lack.
 #pragma once
 
 #include "postgres/formats/probe.hpp"
+#include "postgres/formats/table_copies.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
@@ -9,7 +11,8 @@ namespace matriarch::postgres {
 struct DatabaseNeeds {
   std::set<std::string> libraries, extensions;
   std::map<std::string, std::string> unrecorded_collations;  // before version 15: its locale -> the version here
-  ProbeFindings collations;
+  ProbeFindings collations, missing_tables;
+  CopiesBySubscription copies;
   std::optional<ProbeFinding> not_seen;
   Deadline visited_at{};
   std::string refused_under;  // the access stamp, if the agent may not enter

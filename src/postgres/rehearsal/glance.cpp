@@ -38,6 +38,7 @@ SELECT left(md5(concat(pg_conf_load_time(),
     ARRAY(SELECT xmin FROM pg_proc WHERE proname IN ('pg_ls_dir', 'pg_stat_file', 'pg_read_binary_file') ORDER BY oid),
     (SELECT xmin FROM pg_database WHERE datname = current_database()))), 8),
   md5(concat(ARRAY(SELECT xmin FROM pg_database ORDER BY oid), ARRAY(SELECT xmin FROM pg_db_role_setting WHERE setrole = 0),
+    ARRAY(SELECT xmin FROM pg_subscription ORDER BY oid), EXISTS (SELECT FROM pg_stat_get_subscription(NULL) WHERE relid IS NOT NULL),
     (SELECT (size, modification) FROM pg_stat_file('postgresql.auto.conf', true)))),
   'on' IN (current_setting('wal_log_hints'), current_setting('data_checksums')),
   (SELECT count(*) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend' AND application_name <> '{ours}')

@@ -102,7 +102,7 @@ Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory
 }
 
 constexpr auto kChecksBehindLogin = std::span(kChecksOfInventory).subspan<1>();
-constexpr auto kChecksOfDatabases = std::span(kChecksOfInventory).last<3>();
+constexpr auto kChecksOfDatabases = std::span(kChecksOfInventory).last<4>();
 
 void note_not_seen(std::span<const char* const> checks, const ProbeFinding& why, Probed& probed) {
   for (const char* check : checks) probed.findings[check].push_back(why);
@@ -114,6 +114,8 @@ void note_databases(const Databases& databases, Probed& probed) {
   std::map<ProbeFinding::Kind, ProbeFinding> not_seen;  // one stands for all of its kind
   for (const auto& [name, needs] : databases) {
     std::ranges::copy(needs.collations, std::back_inserter(probed.findings["collation_version"]));
+    std::ranges::copy(needs.missing_tables, std::back_inserter(probed.findings["subscription_incomplete"]));
+    if (!needs.missing_tables.empty()) probed.wants_retry = true;
     for (const auto& [locale, version] : needs.unrecorded_collations) versions[locale] = version;
     if (const auto& why = needs.not_seen) not_seen.emplace(why->kind, *why);
   }

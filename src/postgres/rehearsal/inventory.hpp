@@ -7,8 +7,9 @@
 
 namespace matriarch::postgres {
 
-inline constexpr std::array kChecksOfInventory{"agent_login",     "primary_read_only", "settings_differ",
-                                               "library_missing", "libraries_differ",  "collation_version"};
+inline constexpr std::array kChecksOfInventory{
+    "agent_login",      "primary_read_only", "settings_differ",        "library_missing",
+    "libraries_differ", "collation_version", "subscription_incomplete"};
 
 // Kept between two inventories of one running server.
 struct InventoryMemory {

@@ -67,6 +67,8 @@ def library_is_gone(scene):
 NOT_AT_A_SITE["consumer_ahead"] = "the library keeps consumers from getting ahead: tests/cluster/test_protected_commits.py"
 NOT_AT_A_SITE["stranger_confirms"] = NOT_AT_A_SITE["subscription_unprotected"] = "the library closes that hole: tests/cluster/test_promises.py"
 
+NOT_AT_A_SITE["subscription_incomplete"] = "it needs a publisher: tests/cluster/test_promises.py"
+
 
 @trouble("subscription_stopped")
 def publisher_is_gone(scene):
