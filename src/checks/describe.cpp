@@ -91,9 +91,9 @@ A restart or a switchover does not undo these, so their findings are kept in the
 | finding | what happened | it ends by itself when |
 | --- | --- | --- |
 | `slot_lost:SLOT` | PostgreSQL invalidated a logical slot. With `matriarch.protect_commits`, also: the new primary had no copy of it. No member makes it anew meanwhile. | you drop the invalidated slot, or make the slot yourself |
-| `slot_dropped:SLOT` | A logical slot that was not permanent was dropped for being idle, or stayed behind in a change of primary. | a slot of that name is there again |
+| `slot_dropped:SLOT` | A logical slot that was not permanent was dropped for being idle, or stayed behind in a change of primary. | never |
 | `consumer_ahead:SLOT` | Its consumer came back from a position where the primary cannot go on. | the slot is dropped, or a consumer begins with it that names no position, as a restarted `pg_recvlogical` does |
-| `hba_overwritten:MEMBER` | The agent wrote `pg_hba.conf` anew, without rules that were added by hand. The old file is kept beside it. | |
+| `hba_overwritten:MEMBER` | The agent wrote `pg_hba.conf` anew, without rules that were added by hand. The old file is kept beside it. | never |
 
 A failover that has lost commits is no lasting finding, because nothing is left to mend. `status` tells of it for an hour, and
 `matriarch events` keeps the amount. That is the least: the primary may have written more than it had published.

@@ -206,7 +206,7 @@ def test_an_idle_slot_is_kept_with_a_warning_and_missed_after_a_switchover(prote
     until_ok(protected)
 
 
-def test_a_dropped_slot_outlasts_a_switchover_and_a_restart_until_it_is_back(plain):
+def test_a_dropped_slot_outlasts_a_switchover_and_a_restart_until_it_is_cleared(plain):
     primary = until_ok(plain)
     psql(primary, "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
     until(plain, lambda: finding(plain, "slot_dropped"))
@@ -218,6 +218,9 @@ def test_a_dropped_slot_outlasts_a_switchover_and_a_restart_until_it_is_back(pla
     plain.wait_healthy()
     assert "idle" in finding(plain, "slot_dropped")["text"]
     plain.configure(**{"slots.feed": PERMANENT})
+    until(plain, lambda: all(has_slot(node, "feed") for node in plain.nodes))
+    assert finding(plain, "slot_dropped"), "its consumer would go on with a gap"
+    run(plain, "clear", "slot_dropped:feed")
     until_ok(plain)
     plain.configure(slots="null")
     until(plain, lambda: not has_slot(plain.leader(), "feed"))

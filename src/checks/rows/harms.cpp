@@ -26,6 +26,8 @@ Step step_to_clear(const model::Harm& harm, std::string remark) {
           std::move(remark)};
 }
 
+constexpr const char* kHowToSynchronise = "/usr/share/doc/matriarch/change-capture.md, \"Synchronise a consumer anew\"";
+
 // One that is still there is named by its server, with the statement that drops it.
 Findings slots_lost(const Look& look) {
   Findings findings = by_probe(model::kSlotLost)(look);
@@ -49,15 +51,15 @@ Findings slots_dropped(const Look& look) {
     findings.push_back(
         {.text = fmt::format("the slot {} was dropped at {} ({}): its consumer cannot go on", harm.subject, harm.at,
                              model::text_at(harm.details, "reason")),
-         .next = Steps{{fmt::format("synchronise the consumer of {} anew, with a permanent slot", harm.subject),
-                        "/usr/share/doc/matriarch/change-capture.md"},
-                       step_to_clear(harm, "if it is gone, or has another slot")}});
+         .next = Steps{
+             {fmt::format("stop the consumer of {}, then synchronise it anew with a permanent slot", harm.subject),
+              kHowToSynchronise},
+             step_to_clear(harm, "after that, or if the consumer is gone")}});
   }
   return findings;
 }
 
-const Step kSynchroniseAnew{"synchronise that consumer anew, with a new slot",
-                            "/usr/share/doc/matriarch/change-capture.md"};
+const Step kSynchroniseAnew{"stop that consumer, then synchronise it anew", kHowToSynchronise};
 
 // An earlier version tells it only by its API.
 Findings consumers_ahead(const Look& look) {
@@ -105,7 +107,7 @@ std::vector<Check> harm_rows() {
        Verdict::kWarn,
        "each server's slots, and the store's record of harm",
        "A slot was invalidated, or the new primary had no copy of it.",
-       {"drop the slot, and set its consumer up anew"},
+       {"stop its consumer, drop the slot, and synchronise the consumer anew"},
        slots_lost},
       {model::kSlotDropped,
        Verdict::kWarn,

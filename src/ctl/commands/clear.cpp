@@ -38,7 +38,7 @@ void clear_harms(Context& context, Tally& tally, const std::string& cluster_name
       throw Failure{fmt::format("the record could not be written: {}", written.error().what)};
   }
   tally.details["cleared"] = boost::json::value_from(keys);
-  fmt::print(context.out(), "Cleared: {}. A finding whose cause is still there comes back.\n", fmt::join(keys, ", "));
+  fmt::print(context.out(), "Cleared: {}.\n", fmt::join(keys, ", "));
 }
 
 }  // namespace

@@ -66,7 +66,7 @@ ProbeFindings lost_slots(const Status& status, const boost::json::object& perman
     const bool is_copy = slot.synced || (status.in_recovery && permanent.contains(slot.name));  // and is made anew
     if (slot.wal_status != "lost" || is_copy || slot.name == model::kArchiveSlot) continue;
     findings.push_back({.says = fmt::format("has lost the slot {}: its consumer cannot go on", slot.name),
-                        .next = step_to_drop(slot, "then set its consumer up anew")});
+                        .next = step_to_drop(slot, "stop its consumer first, and synchronise it anew afterwards")});
   }
   return findings;
 }

@@ -22,9 +22,10 @@ std::set<std::string> slots_told_by(const model::Member& leader, std::string_vie
   return names;
 }
 
+// That a dropped slot is there again proves nothing: its consumer may go on from there, without what lies between.
 bool is_over(const model::Harm& harm, const SlotRow* slot) {
   if (harm.check == model::kConsumerAhead) return slot == nullptr || slot->has_new_consumer;
-  return (harm.check == model::kSlotLost || harm.check == model::kSlotDropped) && slot != nullptr && slot->is_lasting;
+  return harm.check == model::kSlotLost && slot != nullptr && slot->is_lasting;
 }
 
 }  // namespace
