@@ -295,6 +295,7 @@ def test_a_forced_failover_says_what_it_has_lost(build):
         until(herd, lambda: herd.key("status")["optime"] >= written)
         primary.kill_everything()
         behind.start()
+        until(herd, lambda: "has not received are lost" in herd.ctl("failover", "--candidate", behind.name, "--dry-run").stderr, 60)
         until(herd, lambda: herd.ctl("failover", "--candidate", behind.name, "--force").returncode == 0, 60)
         until(herd, lambda: "a forced failover" in (status(herd)["changed"] or ""))
         assert "lost at least 3." in status(herd)["changed"] and "without at least 3" in run(herd, "events")

@@ -91,6 +91,14 @@ void confirm_asynchronous(Context& context, const Cluster& cluster, const Handov
   if (!context.prompt().confirm(fmt::format("Are you sure you want to failover to the asynchronous node {}?", *order.candidate))) throw Failure{"Aborting failover"};
 }
 
+void warn_of_loss(Context& context, const Cluster& cluster, const Handover& order) {
+  if (!context.strict() || order.is_switchover() || !order.candidate) return;
+  const bool guarded = model::modes_of(cluster).synchronous != model::SynchronousMode::kOff && cluster.sync.active();
+  if (guarded && cluster.sync.is_leader_or_voter(model::MemberName(*order.candidate))) return;
+  fmt::print(context.streams().err, "Warning: {} is no synchronous standby, so confirmed commits that it has not received are lost{}\n", *order.candidate,
+             cluster.leader ? ". A switchover loses nothing" : "");
+}
+
 // A store without a leader may be only one half of the cluster.
 void refuse_second_primary(Context& context, const Cluster& cluster, const std::string& cluster_name, const Handover& order) {
   if (cluster.leader || order.risks_two_primaries) return;
@@ -236,6 +244,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   choose_leader(context, *cluster, cluster_name, order);
   choose_candidate(context, *cluster, cluster_name, order);
   refuse_second_primary(context, *cluster, cluster_name, order);
+  warn_of_loss(context, *cluster, order);
   confirm_asynchronous(context, *cluster, order);
   ask_for_synchronous(context, *cluster, order);
   const auto time = choose_time(context, *cluster, order);
