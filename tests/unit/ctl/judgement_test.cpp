@@ -325,6 +325,8 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
       {"commits unknown, consumers unknown, subscriptions unknown", [](Facts& f) { member(f, "pg-b").live.own.erase("inventory"); }},
       {"commits not asked for, consumers not asked for, subscriptions not asked for",
        [](Facts& f) { member(f, "pg-b").live.own["inventory"] = object(R"({"census":{"unsafe_settings":["fsync"]}})"); }},
+      {"commits not asked for",
+       [](Facts& f) { member(f, "pg-a").live.own.at("inventory").at("census").as_object()["weak_commits"] = boost::json::array{"every role"}; }},
       {"failover not kept", [](Facts& f) { member(f, "pg-b").stored.tags.custom["nofailover"] = true; }},
       {"failover not kept", [](Facts& f) { probe_finds(f, "pg-b", "script_missing"); }},
       {"consumers not kept", [](Facts& f) { member(f, "pg-c").stored.data["lacks_slots"] = "feed"; }},
