@@ -74,9 +74,9 @@ std::string writes_text(const Facts& facts, const Outlook& outlook) {
 }
 
 std::string loss_text(const Outlook& outlook, const checks::Statement& commits) {
-  if (outlook.may_lack_commits && !outlook.loss_bytes) return "confirmed commits may be, if a failover is forced";
+  if (outlook.may_lack_commits && !outlook.loss_bytes) return "confirmed commits may be lost, if a failover is forced";
   if (outlook.lost_leader.empty() || !outlook.loss_bytes) return {};
-  if (outlook.is_synchronous) return commits.is_kept() ? "no commit that was confirmed" : "confirmed commits may be";
+  if (outlook.is_synchronous) return commits.is_kept() ? "no commit that was confirmed" : "confirmed commits may be lost";
   return *outlook.loss_bytes == 0 ? "as far as is known nothing; what is written until then may be" : "up to " + checks::bytes_text(*outlook.loss_bytes) + ", and what is written until then";
 }
 
@@ -114,7 +114,7 @@ int run_what_if(Context& context, Words words) {
     document["members"] = std::move(members);
     document["store_has_majority"] = outlook.store_has_majority;
     document["may_lose_confirmed_commits"] = outlook.may_lack_commits || (!outlook.lost_leader.empty() && !commits.is_kept());
-    document["promises"] = promises_json(judgement);
+    document["promises_now"] = promises_json(judgement);
     document["writes"] = writes;
     document["loss_bytes"] = outlook.loss_bytes && !outlook.is_synchronous ? json::value(*outlook.loss_bytes) : json::value(nullptr);
     context.print_json(document);
