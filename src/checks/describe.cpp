@@ -61,11 +61,11 @@ std::string promises_as_markdown() {
 | unknown | One cannot be seen, as on a member that is silent or runs Patroni. | as the checks have it |
 | not asked for | The site has chosen otherwise, or has nothing of that kind. | no warning |
 
+In every mode, at most one primary confirms commits. The exception is a host without a [watchdog](watchdog.md) that is frozen for longer than its lease.
+
 ## The promises
 
 {}## What is never promised
-
-At most one primary confirms commits, in every mode. The exception is a host without a [watchdog](watchdog.md) that is frozen for longer than its lease.
 
 No promise about data covers:
 
@@ -95,8 +95,8 @@ A restart or a switchover does not undo these, so their findings are kept in the
 | `consumer_ahead:SLOT` | Its consumer came back from a position where the primary cannot go on. | the slot is dropped, or a consumer begins with it that names no position, as a restarted `pg_recvlogical` does |
 | `hba_overwritten:MEMBER` | The agent wrote `pg_hba.conf` anew, without rules that were added by hand. The old file is kept beside it. | never |
 
-A failover that has lost commits is no lasting finding, because nothing is left to mend. `status` tells of it for an hour, and
-`matriarch events` keeps the amount. That is the least: the primary may have written more than it had published.
+A failover that has lost commits is no lasting finding, because nothing is left to mend. `status` tells of it for an hour, or until the
+next change of primary. `matriarch events` keeps the amount. That is the least: the primary may have written more than it had published.
 )",
                      sections);
 }
