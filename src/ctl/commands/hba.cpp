@@ -49,7 +49,7 @@ int list_hba(Context& context, const std::string& cluster_name) {
     if (list.owner.empty() && !list.used_by.empty()) text += fmt::format(": used by {}", fmt::join(list.used_by, ", "));
     text += list.used_by.empty() && silent.empty() ? ": used by no member\n" : "\n";
     json::array lines;
-    for (const auto& rule : parse_hba(list.lines)) {
+    for (const auto& rule : model::parse_hba(list.lines)) {
       lines.emplace_back(model::without_secrets(rule.text));
       text += fmt::format("{:3}  {}\n", lines.size(), model::without_secrets(rule.text));
     }
@@ -77,9 +77,9 @@ bool is_masked(const std::string& line) {
   return !has_secret(line) && has_secret(boost::replace_all_copy(line, "***", "x"));
 }
 
-std::vector<HbaField> fields_of(const std::string& line, bool masks) {
-  const auto rules = parse_hba({masks ? model::without_secrets(line) : line});
-  return rules.size() == 1 ? rules.front().fields : std::vector<HbaField>();
+std::vector<model::HbaField> fields_of(const std::string& line, bool masks) {
+  const auto rules = model::parse_hba({masks ? model::without_secrets(line) : line});
+  return rules.size() == 1 ? rules.front().fields : std::vector<model::HbaField>();
 }
 
 // Blanks and comments do not count. A member masks the secrets in its own lines, so only it can tell these apart.
@@ -87,7 +87,7 @@ std::vector<std::size_t> find_hba_lines(const HbaList& list, const std::string& 
   const bool compares_masked = !list.owner.empty() || is_masked(line);
   const auto wanted = fields_of(line, compares_masked);
   std::vector<std::size_t> places;
-  for (const auto& rule : parse_hba(list.lines)) {
+  for (const auto& rule : model::parse_hba(list.lines)) {
     if (!wanted.empty() && fields_of(rule.text, compares_masked) == wanted) places.push_back(rule.at);
   }
   if (places.size() > 1 && is_masked(line))
@@ -117,9 +117,9 @@ HbaLineMeant hba_line_meant(const std::vector<HbaList>& lists, const std::string
   HbaLineMeant meant;
   for (const auto& list : lists) {
     if (some_are_used && list.used_by.empty()) continue;
-    const auto rules = parse_hba(list.lines);
+    const auto rules = model::parse_hba(list.lines);
     if (number == 0 || number > rules.size()) throw Failure{fmt::format("{} has no line {}", list.place(), word)};
-    const HbaRule& rule = rules[number - 1];
+    const model::HbaRule& rule = rules[number - 1];
     if (!meant.text.empty() && fields_of(meant.text, true) != fields_of(rule.text, true))
       throw Failure{fmt::format("line {} is not the same everywhere: give its text, from `hba list`", word)};
     if (meant.text.empty()) meant.text = rule.text;
@@ -137,14 +137,14 @@ std::size_t place_of_new_line(const HbaList& list, const HbaOrder& order, const 
 }
 
 void warn_if_shadowed(Context& context, const HbaChange& change, const std::string& line) {
-  const HbaRule added = parse_hba({line}).front();
-  HbaRule with_tls = added;  // which is how most clients come
+  const model::HbaRule added = model::parse_hba({line}).front();
+  model::HbaRule with_tls = added;  // which is how most clients come
   if (added.type == "host" && added.method == "reject") with_tls.type = "hostssl";
-  for (const auto& rule : parse_hba(change.list.lines)) {
-    if (rule.at >= change.at || !shadows(rule, with_tls)) continue;
+  for (const auto& rule : model::parse_hba(change.list.lines)) {
+    if (rule.at >= change.at || !model::shadows(rule, with_tls)) continue;
     fmt::print(context.streams().err,
                "Warning: there it has no effect{} (see --before and --first): '{}' matches first\n",
-               shadows(rule, added) ? "" : " on connections with TLS", model::without_secrets(rule.text));
+               model::shadows(rule, added) ? "" : " on connections with TLS", model::without_secrets(rule.text));
     return;
   }
 }
@@ -174,7 +174,7 @@ std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaOr
       list.lines.insert(place, order.line);
     } else {
       if (list.lines.size() == 1) throw Failure{"that is the last line of " + list.place()};
-      if (place->ends_with('\\') || parse_hba({*place}).size() != 1)
+      if (place->ends_with('\\') || model::parse_hba({*place}).size() != 1)
         throw Failure{"that line is written together with others: edit " + list.place()};
       list.lines.erase(place);
       if (found.size() > 1)
@@ -233,7 +233,7 @@ void take_hba_back(Context& context, Tally& tally, const std::string& cluster_na
 int change_hba(Context& context, Tally& tally, const std::string& cluster_name, const HbaOrder& order) {
   const auto cluster = context.read(cluster_name);
   std::map<std::string, std::string> silent;
-  HbaLines sought;
+  model::HbaLines sought;
   for (const std::string& line : {order.line, order.before.value_or("")}) {
     if (has_secret(line)) sought.push_back(line);
   }
@@ -259,8 +259,9 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
   if (!changes.empty() && !order.force && !tally.is_dry_run() && !context.prompt().confirm("Apply these changes?"))
     throw Failure{"nothing was changed"};
   tally.details["changed"] = !changes.empty();
-  const HbaTrial trial(context, *cluster,
-                       order.adds() && !changes.empty() && !tally.is_dry_run() ? HbaLines{order.line} : HbaLines());
+  const HbaTrial trial(
+      context, *cluster,
+      order.adds() && !changes.empty() && !tally.is_dry_run() ? model::HbaLines{order.line} : model::HbaLines());
   write_shared_hba(context, tally, cluster_name, *cluster, after.shared);
   for (const auto& change : changes) {
     if (!change.list.owner.empty()) write_own_hba(tally, *cluster, change, order);
@@ -283,7 +284,7 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
 void check_new_hba_line(const Arguments& arguments, const std::string& line) {
   if (const auto why = settings::why_not_text(line)) arguments.fail("Invalid value for 'LINE': it " + *why);
   if (is_masked(line)) arguments.fail("Invalid value for 'LINE': *** only stands for a secret; give the secret itself");
-  const auto rules = parse_hba({line});
+  const auto rules = model::parse_hba({line});
   if (rules.size() != 1 || line.find_first_of("\r\n") != std::string::npos || line.ends_with('\\'))
     arguments.fail("Invalid value for 'LINE': give one line of pg_hba.conf");
   if (!rules.front().mistake.empty()) arguments.fail("Invalid value for 'LINE': " + rules.front().mistake);

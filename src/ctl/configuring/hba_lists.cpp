@@ -25,7 +25,7 @@ T hba_part(const json::object& object, std::string_view key, T otherwise = {}) {
 std::optional<HbaList> shared_hba_list(const ClusterHba& hba, const std::string& key) {
   const auto section = hba_part<json::object>(hba.shared, "postgresql");
   if (!section.contains(key)) return std::nullopt;
-  return HbaList{.key = key, .lines = hba_part<HbaLines>(section, key)};
+  return HbaList{.key = key, .lines = hba_part<model::HbaLines>(section, key)};
 }
 
 std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& member, const std::string& key) {
@@ -37,7 +37,7 @@ std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& mem
                .key = key,
                .file = model::text_at(own, "file"),
                .obstacle = closed.empty() ? model::text_at(own, "obstacle") : closed,
-               .lines = hba_part<HbaLines>(own, "lines")};
+               .lines = hba_part<model::HbaLines>(own, "lines")};
   const auto places = hba_part<std::vector<std::vector<std::size_t>>>(own, "found");
   for (std::size_t i = 0; i < std::min(places.size(), hba.sought.size()); ++i) list.found[hba.sought[i]] = places[i];
   return list;
@@ -53,7 +53,7 @@ HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool lea
   return list.value_or(HbaList{.owner = member, .key = kHbaFile});
 }
 
-HbaLogin hba_login(const json::object& needed, const json::object& server, bool is_its_own) {
+model::HbaLogin hba_login(const json::object& needed, const json::object& server, bool is_its_own) {
   const std::string sslmode = model::text_at(needed, "sslmode"), system_user = model::text_at(server, "system_user");
   const std::string user = model::text_at(needed, "user");
   return {.user = user.empty() ? system_user : user,
@@ -78,11 +78,11 @@ struct HbaTrouble {
 std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& after, const std::string& server,
                                     bool leads) {
   const json::object& told = after.members.at(server);
-  const auto old_rules = parse_hba(list_in_force(before, server, leads).lines, hba_part<int>(told, "version"));
-  const auto rules = parse_hba(list_in_force(after, server, leads).lines, hba_part<int>(told, "version"));
+  const auto old_rules = model::parse_hba(list_in_force(before, server, leads).lines, hba_part<int>(told, "version"));
+  const auto rules = model::parse_hba(list_in_force(after, server, leads).lines, hba_part<int>(told, "version"));
   std::vector<HbaTrouble> troubles;
   for (const auto& rule : rules) {
-    if (!rule.mistake.empty() && std::ranges::count(old_rules, rule.text, &HbaRule::text) == 0)
+    if (!rule.mistake.empty() && std::ranges::count(old_rules, rule.text, &model::HbaRule::text) == 0)
       troubles.push_back({.what = "would be refused, and keep PostgreSQL from starting",
                           .why = fmt::format("{}, in '{}'", rule.mistake, rule.text)});
   }
@@ -90,10 +90,10 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
     for (const auto& needed : hba_part<std::vector<json::object>>(of_client, "logins")) {
       const std::string purpose = model::text_at(needed, "purpose");
       if (model::text_at(needed, "to") != server || (purpose == "rewind" && !leads)) continue;
-      const HbaLogin login = hba_login(needed, told, client == server);
-      const HbaVerdict was = judge_login(old_rules, login), is = judge_login(rules, login);
-      if (is == was || is.kind == HbaVerdict::kAdmitted || was.kind == HbaVerdict::kRefused) continue;
-      const bool is_unsure = is.kind == HbaVerdict::kUnsure;
+      const model::HbaLogin login = hba_login(needed, told, client == server);
+      const model::HbaVerdict was = model::judge_login(old_rules, login), is = model::judge_login(rules, login);
+      if (is == was || is.kind == model::HbaVerdict::kAdmitted || was.kind == model::HbaVerdict::kRefused) continue;
+      const bool is_unsure = is.kind == model::HbaVerdict::kUnsure;
       const std::string from = login.address == "local" ? "the Unix socket"
                                : login.address.empty()  ? client
                                                         : login.address;

@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "ctl/configuring/hba_rules.hpp"
+#include "model/hba_rules.hpp"
 
 namespace matriarch::ctl {
 
@@ -14,7 +14,7 @@ inline constexpr const char* kHbaFile = "pg_hba.conf";
 struct ClusterHba {
   boost::json::object shared;                          // the dynamic configuration
   std::map<std::string, boost::json::object> members;  // what they told (node/requests/logins.cpp)
-  HbaLines sought = {};                                // the lines that they were asked to find
+  model::HbaLines sought = {};                         // the lines that they were asked to find
 };
 
 struct HbaList {
@@ -22,7 +22,7 @@ struct HbaList {
   std::string key;    // "pg_hba", "pg_hba_replica", ..., or kHbaFile
   std::string file;
   std::string obstacle;  // why that is not ours to write
-  HbaLines lines;
+  model::HbaLines lines;
   std::set<std::string> used_by;
   std::map<std::string, std::vector<std::size_t>> found;  // where its owner, who sees the secrets, has the sought lines
   std::string place() const;                              // for people

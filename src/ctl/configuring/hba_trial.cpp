@@ -37,8 +37,8 @@ bool will_get_line(const ClusterHba& hba, const std::string& member) {
   });
 }
 
-HbaLines shared_lines_of(const json::object& document) {
-  HbaLines lines;
+model::HbaLines shared_lines_of(const json::object& document) {
+  model::HbaLines lines;
   for (const auto& list : hba_lists({.shared = document}))
     lines.insert(lines.end(), list.lines.begin(), list.lines.end());
   return lines;
@@ -46,7 +46,7 @@ HbaLines shared_lines_of(const json::object& document) {
 
 }  // namespace
 
-HbaTrial::HbaTrial(Context& context, const model::Cluster& cluster, HbaLines added)
+HbaTrial::HbaTrial(Context& context, const model::Cluster& cluster, model::HbaLines added)
     : context_(context), cluster_(cluster), added_(std::move(added)), before_(added_.empty() ? ClusterHba() : ask()) {}
 
 ClusterHba HbaTrial::ask() const {
@@ -103,8 +103,8 @@ void take_configuration_back(Context& context, const std::string& cluster_name, 
 
 void write_tried_configuration(Context& context, const std::string& cluster_name, const model::Cluster& cluster,
                                const json::object& wanted) {
-  HbaLines added = context.strict() && cluster.config ? shared_lines_of(wanted) : HbaLines();
-  for (const auto& line : added.empty() ? HbaLines() : shared_lines_of(cluster.config->document))
+  model::HbaLines added = context.strict() && cluster.config ? shared_lines_of(wanted) : model::HbaLines();
+  for (const auto& line : added.empty() ? model::HbaLines() : shared_lines_of(cluster.config->document))
     std::erase(added, line);
   const HbaTrial trial(context, cluster, added);
   write_configuration(context, cluster_name, cluster, wanted);

@@ -10,7 +10,7 @@ namespace matriarch::ctl {
 class HbaTrial {
  public:
   // Before the change.
-  HbaTrial(Context& context, const model::Cluster& cluster, HbaLines added);
+  HbaTrial(Context& context, const model::Cluster& cluster, model::HbaLines added);
 
   // After it. Waits until the members have a new line in their files; returns what servers refuse and did not before,
   // or nothing.
@@ -21,7 +21,7 @@ class HbaTrial {
 
   Context& context_;
   const model::Cluster& cluster_;
-  HbaLines added_;
+  model::HbaLines added_;
   ClusterHba before_;
 };
 

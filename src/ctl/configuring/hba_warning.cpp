@@ -8,8 +8,8 @@
 namespace matriarch::ctl {
 namespace {
 
-std::map<std::string, HbaLines> shared_hba_lines(const boost::json::object& document) {
-  std::map<std::string, HbaLines> lines;
+std::map<std::string, model::HbaLines> shared_hba_lines(const boost::json::object& document) {
+  std::map<std::string, model::HbaLines> lines;
   for (const auto& list : hba_lists({.shared = document})) lines[list.key] = list.lines;
   return lines;
 }
@@ -17,7 +17,7 @@ std::map<std::string, HbaLines> shared_hba_lines(const boost::json::object& docu
 }  // namespace
 
 ClusterHba gather_hba(Context& context, const model::Cluster& cluster, std::map<std::string, std::string>& silent,
-                      const HbaLines& sought) {
+                      const model::HbaLines& sought) {
   auto logins = ask_about_logins(context, cluster, "hba", sought);
   silent = std::move(logins.silent);
   for (const auto& [name, why] : silent)

@@ -8,7 +8,7 @@ namespace matriarch::ctl {
 
 // With a warning for each member that does not tell its part.
 ClusterHba gather_hba(Context& context, const model::Cluster& cluster, std::map<std::string, std::string>& silent,
-                      const HbaLines& sought = {});
+                      const model::HbaLines& sought = {});
 
 // Both return [{"certain", "text"}].
 boost::json::array tell_lock_outs(Context& context, const std::vector<LockOut>& found);

@@ -7,8 +7,8 @@
 #include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
 
-#include "ctl/configuring/hba_rules.hpp"
 #include "model/guc_check.hpp"
+#include "model/hba_rules.hpp"
 #include "model/member_view.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
@@ -138,7 +138,7 @@ json::array configured_hba(const model::Settings& settings) {
                                                                                : settings.postgresql.pg_hba;
   if (lines.empty()) return list_of(field_of("error", "has no pg_hba in its settings, and no server to ask"));
   json::array rules;
-  for (const ctl::HbaRule& rule : ctl::parse_hba(lines)) {
+  for (const model::HbaRule& rule : model::parse_hba(lines)) {
     if (!rule.mistake.empty()) continue;
     const bool has_netmask = rule.network && rule.host.text.find('/') == std::string::npos;
     const std::string address =

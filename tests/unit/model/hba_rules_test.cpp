@@ -1,11 +1,11 @@
-#include "ctl/configuring/hba_rules.hpp"
+#include "model/hba_rules.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <random>
 
-namespace matriarch::ctl {
+namespace matriarch::model {
 namespace {
 
 using enum HbaVerdict::Kind;
@@ -72,4 +72,4 @@ TEST(Hba, AWiderLineShadowsALaterOne) {
 }
 
 }  // namespace
-}  // namespace matriarch::ctl
+}  // namespace matriarch::model

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace matriarch::ctl {
+namespace matriarch::model {
 
 using HbaLines = std::vector<std::string>;
 
@@ -52,4 +52,4 @@ struct HbaVerdict {
 };
 HbaVerdict judge_login(const std::vector<HbaRule>& rules, const HbaLogin& login);
 
-}  // namespace matriarch::ctl
+}  // namespace matriarch::model

@@ -1,4 +1,4 @@
-#include "ctl/configuring/hba_rules.hpp"
+#include "model/hba_rules.hpp"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -6,12 +6,11 @@
 #include <algorithm>
 #include <array>
 #include <bitset>
+#include <boost/algorithm/string/trim.hpp>
 #include <charconv>
 #include <sstream>
 
-#include "settings/values.hpp"
-
-namespace matriarch::ctl {
+namespace matriarch::model {
 namespace {
 
 // `words` has a blank between two of them.
@@ -251,7 +250,7 @@ std::vector<HbaRule> parse_hba(const HbaLines& lines, int version) {
   std::vector<HbaRule> rules;
   HbaRule rule;
   const auto finish = [&] {
-    rule.text = std::string(settings::trimmed(rule.text));
+    boost::trim(rule.text, std::locale::classic());
     rule.fields = hba_fields(rule.text);
     if (!rule.fields.empty()) {
       rule.mistake = read_hba_rule(rule, version);
@@ -291,4 +290,4 @@ HbaVerdict judge_login(const std::vector<HbaRule>& rules, const HbaLogin& login)
   return !login.may_use_tls || (login.may_be_plain && plain.kind < encrypted.kind) ? plain : encrypted;
 }
 
-}  // namespace matriarch::ctl
+}  // namespace matriarch::model
