@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include "postgres/files/ballast.hpp"
+#include "postgres/files/tablespaces.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
@@ -109,11 +110,18 @@ struct UnderWay {
   std::shared_ptr<std::atomic<bool>> wal_writes = std::make_shared<std::atomic<bool>>(false);
 };
 
-asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way) {
+// Without a tablespace a member is a worse choice to lead, but a primary stays: its other tables work.
+asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way,
+                           TablespaceWatch tablespaces) {
   auto work = [data = site->data_directory(), size = site->settings->dynamic.ballast,
-               wal_writes = under_way->wal_writes] { return look_at(data, size, *wal_writes); };
+               wal_writes = under_way->wal_writes, tablespaces, is_standby = !site->board.now().is_primary] {
+    Look found = look_at(data, size, *wal_writes);
+    if (found.trouble.empty()) found.trouble = tablespaces.trouble(data, is_standby);
+    return found;
+  };
   under_way->look = co_await on_file_thread(site->disk_thread, std::move(work));
-  if (site->fails_health_command && under_way->look->trouble.empty()) {
+  if (site->fails_health_command &&
+      (under_way->look->trouble.empty() || under_way->look->trouble.starts_with("the tablespace"))) {
     under_way->look->trouble = model::kFailsHealthCommand;
     under_way->look->is_unfit = true;
   }
@@ -176,19 +184,20 @@ bool has_lacked_files_for_long(Site& site, const Look& look) {
 }
 
 // Nothing when the agent ends meanwhile.
-asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site) {
+asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site, TablespaceWatch tablespaces) {
   const auto under_way = std::make_shared<UnderWay>();
-  asio::co_spawn(site->executor, look(site, under_way), asio::detached);
+  asio::co_spawn(site->executor, look(site, under_way, std::move(tablespaces)), asio::detached);
   co_await await_look(*site, *under_way);
   if (under_way->look) tell(*site, *under_way->look, has_lacked_files_for_long(*site, *under_way->look));
   co_return under_way->look;
 }
 
 asio::awaitable<void> look_while_down(std::shared_ptr<Site> site, std::weak_ptr<void> wanted) {
+  const TablespaceWatch tablespaces;
   for (;;) {
     co_await sleep_for(kBetweenLooks);
     if (wanted.expired() || site->closed) co_return;
-    if (!site->is_running()) co_await look_and_tell(site);
+    if (!site->is_running()) co_await look_and_tell(site, tablespaces);
   }
 }
 
@@ -212,9 +221,10 @@ asio::awaitable<void> make_room_to_start(Site& site) {
 
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {
   std::string ballast_error;
+  const TablespaceWatch tablespaces;
   site->lacks_files_since.reset();
   while (site->postmaster.is(process) && !site->closed) {
-    const auto seen = co_await look_and_tell(site);
+    const auto seen = co_await look_and_tell(site, tablespaces);
     if (!seen) co_return;
     const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)

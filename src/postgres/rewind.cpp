@@ -1,5 +1,6 @@
 #include "postgres/rewind.hpp"
 
+#include <algorithm>
 #include <array>
 #include <exception>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "postgres/archive_gate.hpp"
 #include "postgres/clone.hpp"
 #include "postgres/disk.hpp"
+#include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/handed_conninfo.hpp"
 #include "postgres/lock_files.hpp"
@@ -119,6 +121,16 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_under_mark(Site
   co_return outcome;
 }
 
+// pg_rewind deletes what its source lacks. Empty: there is no such tablespace.
+asio::awaitable<std::string> tablespace_only_here(Site& site, const ports::Source& source) {
+  const auto lacking = co_await tablespaces_lacking_at(site, source, site.tool_deadline());
+  if (lacking.empty()) co_return std::string();
+  auto look = [path = site.data_directory()] { return look_at_tablespaces(path); };
+  auto here = co_await on_file_thread(site.files, std::move(look));
+  const auto kept = std::ranges::find_if(lacking, [&](const std::string& link) { return here[link] != 0; });
+  co_return kept == lacking.end() ? "" : *kept;
+}
+
 // Nobody knows how far that rewind came. The data may be untouched, so it stays until the copy is complete.
 asio::awaitable<Outcome> replace_by_a_copy(std::shared_ptr<Site> site, ports::Source source) {
   site->warn("an earlier rewind did not end: the data directory may be between two histories, and is copied anew");
@@ -166,6 +178,8 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   begin_transfer(*site, model::PostgresState::kStopped);
   co_await look_at_directory(*site);
   (void)co_await read_control_data(*site);  // can_rewind() sees whether it is there
+  const std::string tablespace = co_await tablespace_only_here(*site, source);
+  if (!tablespace.empty()) co_return failure(fmt::format("Can not use {} for rewind: it lacks the tablespace pg_tblspc/{}, whose files would be deleted here", source.name, tablespace));
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
   if (half_rewound) co_return co_await replace_by_a_copy(site, std::move(source));
   const bool possible = co_await can_rewind(*site);

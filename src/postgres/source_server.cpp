@@ -68,6 +68,21 @@ asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& si
   co_return model::Result<void, std::string>();
 }
 
+asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
+                                                                 Deadline deadline) {
+  std::vector<std::string> lacking;
+  auto conninfo = source_conninfo(*site.settings, leader, rewind_user(site));
+  if (!conninfo) co_return lacking;
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (!connection) co_return lacking;
+  std::string sql = R"(SELECT oid FROM pg_tablespace t WHERE oid >= 16384
+  AND NOT EXISTS (SELECT FROM pg_ls_dir('pg_tblspc/' || t.oid, true, false) name WHERE name LIKE 'PG\_%'))";
+  const auto rows = co_await (*connection)->query(std::move(sql), deadline);
+  for (const Row& row : rows.value_or(Rows())) lacking.push_back(row.at(0).value_or(""));
+  co_return lacking;
+}
+
 asio::awaitable<model::Result<bool, std::string>> is_in_recovery(Site& site, const ports::Source& source,
                                                                  Deadline deadline) {
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);

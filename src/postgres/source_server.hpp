@@ -31,6 +31,10 @@ asio::awaitable<Outcome> take_over_history(Site& site, const ports::Source& lead
 asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& site, const ports::Source& leader,
                                                                         Deadline deadline);
 
+// The tablespaces whose directory it does not find, by their numbers. None if it does not tell.
+asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
+                                                                 Deadline deadline);
+
 // Asked as pg_basebackup would connect: the other users may have no access there.
 asio::awaitable<model::Result<bool, std::string>> is_in_recovery(Site& site, const ports::Source& source,
                                                                  Deadline deadline);

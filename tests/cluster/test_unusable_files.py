@@ -62,3 +62,25 @@ def test_a_standby_takes_over(herd, spoil):
     assert new.query("SELECT * FROM kept") == [(1,)] and not old.postmaster_is_primary()
     old.data.chmod(0o700)
     herd.wait_healthy(90)
+
+
+def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(build):
+    with Herd(build, size=2, dynamic=DYNAMIC | {"postgresql": {"use_pg_rewind": True}}, scope="spaces", bare=True) as pair:
+        pair.start()
+        old, [standby] = pair.wait_healthy(), pair.replicas()
+        psql(old, "SET allow_in_place_tablespaces = on", "CREATE TABLESPACE cold LOCATION ''", "CREATE TABLE archive TABLESPACE cold AS SELECT 1 AS id", "CHECKPOINT")
+        table = psql(old, "SELECT pg_relation_filepath('archive')")
+        system.wait_until(lambda: psql(standby, "SELECT count(*) FROM pg_class WHERE relname = 'archive'") == 1, 20, "the standby has it")
+        psql(standby, "CHECKPOINT")
+        place, away = (standby.data / table).parent.parent, pair.work / "unmounted"
+        place.rename(away)
+        system.wait_until(lambda: "is missing, or closed" in pair.ctl("status").stdout, 20, "status names it")
+        old.kill_everything()
+        system.wait_until(lambda: pair.leader() is standby and standby.postmaster_is_primary(), 90, "the only standby leads")
+        psql(standby, "CREATE TABLE later ()")
+        old.start()
+        system.wait_until(lambda: "would be deleted here" in old.log(), 60, old.log)
+        assert (old.data / table).exists() and "possible on" not in pair.ctl("status", node=standby).stdout
+        away.rename(place)
+        pair.wait_healthy(120)
+        assert old.query("SELECT * FROM archive") == standby.query("SELECT * FROM archive") == [(1,)]

@@ -93,6 +93,11 @@ std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member)
   if (member.live.disk_trouble.starts_with("PostgreSQL cannot use"))
     return Steps{{"on {member}: bring that file back, with its owner and rights",
                   "if the data is gone: {matriarch} reinit {cluster} {member}, once another member leads"}};
+  if (member.live.disk_trouble.starts_with("the tablespace")) {
+    return Steps{{"on {member}: mount that disk, or give the directory back to its owner"},
+                 {"{matriarch} reinit {cluster} {member}",
+                  "if its files are gone or the finding stays; only while a member with all files leads"}};
+  }
   if (!member.live.runs_as_primary() || std::ranges::none_of(look.facts.members, is_sound_standby)) return std::nullopt;
   return Steps{kMakeRoom, {"{matriarch} switchover {cluster}", "if that takes longer"}};
 }
