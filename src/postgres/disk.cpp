@@ -12,6 +12,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <cerrno>
+#include <filesystem>
 #include <system_error>
 
 #include "postgres/files/ballast.hpp"
@@ -52,16 +53,31 @@ void write_a_block(const std::string& directory, const char* name, Look& look) {
     look.trouble = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(errno));
 }
 
+// Empty: there is one that the server can enter, or none at all.
+std::string one_of_closed_databases(const std::string& data_directory) {
+  std::string closed;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator one(data_directory + "/base", failed); one != end(one);
+       one.increment(failed)) {
+    const std::string name = one->path().filename();
+    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
+    if (::access(one->path().c_str(), X_OK) == 0) return {};
+    closed = "base/" + name;
+  }
+  return closed;
+}
+
 // What every login and every checkpoint needs, asked with the server's own rights. A lack of descriptors or memory says
 // nothing about them.
 void look_at_files(const std::string& data_directory, Look& look) {
-  constexpr std::array<std::pair<const char*, int>, 5> kNeeded{{{"PG_VERSION", R_OK},
-                                                                {"global/pg_control", R_OK | W_OK},
-                                                                {"global/pg_filenode.map", R_OK},
-                                                                {"base", X_OK},
-                                                                {"pg_wal", W_OK | X_OK}}};
-  for (const auto& [name, rights] : kNeeded) {
-    const std::string path = data_directory + "/" + name;
+  const std::array<std::pair<std::string, int>, 6> needed{{{"PG_VERSION", R_OK},
+                                                           {"global/pg_control", R_OK | W_OK},
+                                                           {"global/pg_filenode.map", R_OK},
+                                                           {"base", X_OK},
+                                                           {"pg_wal", W_OK | X_OK},
+                                                           {one_of_closed_databases(data_directory), X_OK}}};
+  for (const auto& [name, rights] : needed) {
+    const std::string path = fmt::format("{}/{}", data_directory, name);
     if (::access(path.c_str(), rights) == 0) continue;
     const int why = errno;
     if (why != ENOENT && why != ENOTDIR && why != EACCES && why != EPERM && why != EROFS && why != EIO) continue;

@@ -47,12 +47,17 @@ def close(data):
     data.chmod(0)
 
 
+def close_databases(data):
+    for database in (data / "base").iterdir():
+        database.chmod(0)
+
+
 def empty(data):
     for entry in data.iterdir():
         shutil.rmtree(entry, ignore_errors=True) if entry.is_dir() else entry.unlink(missing_ok=True)
 
 
-@pytest.mark.parametrize("spoil", [close, empty])
+@pytest.mark.parametrize("spoil", [close, close_databases, empty])
 def test_a_standby_takes_over(herd, spoil):
     old = herd.wait_healthy()
     system.wait_until(lambda: "disk_trouble" not in herd.ctl("status", "--json").stdout.split('"checks"')[0], 20, "all disks are sound")
@@ -60,7 +65,8 @@ def test_a_standby_takes_over(herd, spoil):
     new = herd.wait_leader(30, other_than=old)  # PostgreSQL itself looks once a minute
     system.wait_until(lambda: new.query("SELECT pg_is_in_recovery()") == [(False,)], 20, "it is promoted")
     assert new.query("SELECT * FROM kept") == [(1,)] and not old.postmaster_is_primary()
-    old.data.chmod(0o700)
+    for directory in (old.data, *old.data.glob("base/*")):
+        directory.chmod(0o700)
     herd.wait_healthy(90)
 
 
