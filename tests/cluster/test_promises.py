@@ -149,6 +149,7 @@ def subscription(herd, *on_publisher):
     pg_ctl("start")
     tool(primary, "psql", "-h", home, "-U", "postgres", "-c", "; ".join(["CREATE PUBLICATION prices", *on_publisher]))
     psql(primary, f"CREATE SUBSCRIPTION \"Prices\" CONNECTION 'host={home} user=postgres' PUBLICATION prices WITH (slot_name = prices)")
+    pg_ctl.home = home
     try:
         yield pg_ctl
     finally:
@@ -178,6 +179,20 @@ def test_a_subscription_is_not_promised_while_a_table_cannot_be_copied(protected
         psql(primary, "TRUNCATE fares")
         until(protected, lambda: promise(protected, "subscriptions")["state"] == "kept", 90)
         assert primary.query("SELECT id FROM fares ORDER BY 1") == [(1,), (2,)]
+
+
+def test_a_subscription_that_waits_for_a_lock_is_not_called_running(protected):
+    primary = until_ok(protected)
+    protected.configure(**{"postgresql.parameters.wal_receiver_timeout": "4s"})
+    psql(primary, "CREATE TABLE tolls (id int)")
+    with subscription(protected, "CREATE TABLE tolls (id int)", "ALTER PUBLICATION prices ADD TABLE tolls") as pg_ctl:
+        until(protected, lambda: promise(protected, "subscriptions")["state"] == "kept", 90)
+        with contextlib.closing(primary.connect()) as holder:
+            holder.cursor().execute("BEGIN; LOCK tolls")
+            tool(primary, "psql", "-h", pg_ctl.home, "-U", "postgres", "-c", "INSERT INTO tolls VALUES (1)")
+            assert "held up" in until(protected, lambda: finding(protected, "subscription_stopped"))["text"]
+        until(protected, lambda: promise(protected, "subscriptions")["state"] == "kept")
+    protected.configure(**{"postgresql.parameters.wal_receiver_timeout": "null"})
 
 
 def test_without_the_library_the_statement_that_is_named_protects_a_subscription(plain):

@@ -14,6 +14,7 @@ namespace matriarch::postgres {
 namespace {
 
 // Rows of kind, name, value, database, state. Health checks queue behind it, so it waits for no lock.
+// A worker that reads asks its publisher for an answer after half of wal_receiver_timeout, and ends after the whole.
 constexpr std::string_view kCensusQuery = R"(SET LOCAL lock_timeout = 50;
 SELECT 'setting', name, setting, NULL, NULL FROM pg_settings WHERE name = 'fsync'
 UNION ALL SELECT 'setting', 'library', current_setting('matriarch.subscriptions_protected', true), NULL, NULL
@@ -26,8 +27,9 @@ UNION ALL SELECT 'default', 'sessions without a default of their own', (SELECT f
   FROM pg_settings s WHERE name = 'synchronous_commit' AND source IN ('global', 'database', 'user', 'database user')
 UNION ALL SELECT 'subscription', quote_ident(subname), subsynccommit, datname::text,
     CASE WHEN NOT subenabled THEN CASE WHEN {has_failed} THEN 'failed' ELSE 'disabled' END
-      WHEN EXISTS (SELECT FROM pg_stat_get_subscription(s.oid) w WHERE w.relid IS NULL AND w.received_lsn IS NOT NULL)
-      THEN 'runs' ELSE 'stopped' END
+      ELSE COALESCE((SELECT min(CASE WHEN current_setting('wal_receiver_timeout') <> '0' AND now() - last_msg_receipt_time
+          > current_setting('wal_receiver_timeout')::interval THEN 'stalled' ELSE 'runs' END)
+        FROM pg_stat_get_subscription(s.oid) w WHERE w.relid IS NULL AND w.received_lsn IS NOT NULL), 'stopped') END
   FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid WHERE NOT pg_is_in_recovery()
 UNION ALL SELECT 'slot', slot_name::text, age(catalog_xmin)::text, NULL, active::text FROM pg_get_replication_slots()
   WHERE slot_type = 'logical' AND NOT pg_is_in_recovery()
@@ -65,7 +67,10 @@ void judge_subscription(const CensusRow& row, bool has_library, const CensusInpu
   if (row.state == "runs") return;
   const bool has_failed = row.state == "failed";
   probed.findings["subscription_stopped"].push_back(
-      {.says = fmt::format("gets nothing for the {}{}", called, has_failed ? ": an error has disabled it" : ""),
+      {.says = fmt::format("gets nothing for the {}{}", called,
+                           has_failed               ? ": an error has disabled it"
+                           : row.state == "stalled" ? ": its worker is held up, as by a lock"
+                                                    : ""),
        .kind = in.is_new_primary && !has_failed ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kFailed});
 }
 
