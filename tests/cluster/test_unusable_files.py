@@ -1,11 +1,14 @@
 """A primary that runs on, but cannot use its data directory."""
+import os
 import shutil
+import signal
 import time
 
 import pytest
 from herd import system
 from herd.by_hand import psql
 from herd.cluster import Herd
+from herd.etcd import EtcdHerd
 
 PATIENCE_S = 2
 DYNAMIC = {"synchronous_mode": True, "matriarch": {"health": {"storage_stall_after": f"{PATIENCE_S}s"}, "failover": {"backoff_after": 0}}}
@@ -71,21 +74,24 @@ def test_a_standby_takes_over(herd, spoil):
 
 
 def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(build):
-    with Herd(build, size=2, dynamic=DYNAMIC | {"postgresql": {"use_pg_rewind": True}}, scope="spaces", bare=True) as pair:
+    postgresql = {"use_pg_rewind": True, "parameters": {"allow_in_place_tablespaces": "on"}}  # so that each member has its own
+    with EtcdHerd(build, servers=1, size=2, dynamic=DYNAMIC | {"postgresql": postgresql, "ttl": 6, "loop_wait": 1, "retry_timeout": 2}, scope="spaces", bare=True) as pair:
         pair.start()
         old, [standby] = pair.wait_healthy(), pair.replicas()
-        psql(old, "SET allow_in_place_tablespaces = on", "CREATE TABLESPACE cold LOCATION ''", "CREATE TABLE archive TABLESPACE cold AS SELECT 1 AS id", "CHECKPOINT")
+        psql(old, "CREATE TABLESPACE cold LOCATION ''", "CREATE TABLE archive TABLESPACE cold AS SELECT 1 AS id", "CHECKPOINT")
         table = psql(old, "SELECT pg_relation_filepath('archive')")
         system.wait_until(lambda: psql(standby, "SELECT count(*) FROM pg_class WHERE relname = 'archive'") == 1, 20, "the standby has it")
         psql(standby, "CHECKPOINT")
         place, away = (standby.data / table).parent.parent, pair.work / "unmounted"
         place.rename(away)
         system.wait_until(lambda: "is missing, or closed" in pair.ctl("status").stdout, 20, "status names it")
+        os.kill(psql(old, "SELECT pid FROM pg_stat_replication"), signal.SIGSTOP)
+        psql(old, "SET synchronous_commit = local", "CREATE TABLE diverged ()")
         old.kill_everything()
         system.wait_until(lambda: pair.leader() is standby and standby.postmaster_is_primary(), 90, "the only standby leads")
         psql(standby, "CREATE TABLE later ()")
         old.start()
-        system.wait_until(lambda: "would be deleted here" in old.log(), 60, old.log)
+        system.wait_until(lambda: "would be deleted here" in old.log.read_text(), 60, old.log.read_text)
         assert (old.data / table).exists() and "possible on" not in pair.ctl("status", node=standby).stdout
         away.rename(place)
         pair.wait_healthy(120)
