@@ -115,6 +115,14 @@ unsigned health_code(const NodeStatus& status, const model::Tags& tags, const Ta
   return code(judged.good && (!judged.tags_apply || tags_match(tags, target)));
 }
 
+unsigned draining_code(const NodeStatus& status, const model::Tags& tags, const Target& target) {
+  const unsigned usual = health_code(status, tags, target);
+  if (usual == kGood || target.parameter("lagging") != "404") return usual;
+  Target at_any_lag = target;
+  std::erase_if(at_any_lag.query, [](const auto& parameter) { return parameter.first == "lag"; });
+  return health_code(status, tags, at_any_lag) == kGood ? 404 : usual;
+}
+
 bool needs_the_server(const Target& target) {
   constexpr std::array<std::string_view, 4> kByLock{"leader", "master", "primary", "read-write"};
   const bool is_by_lock = std::any_of(kByLock.begin(), kByLock.end(), [&](std::string_view part) { return target.path.find(part) != std::string::npos; });

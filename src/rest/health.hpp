@@ -8,6 +8,8 @@ namespace matriarch::rest {
 
 // Code of a health check for any path, known or not.
 unsigned health_code(const NodeStatus& status, const model::Tags& tags, const Target& target);
+// The same; but with `lagging=404`, that code where only the lag fails. HAProxy then lets open sessions go on.
+unsigned draining_code(const NodeStatus& status, const model::Tags& tags, const Target& target);
 
 // Whether the answer depends on the server, which must be asked then; that of a leader's check depends on the lock alone.
 bool needs_the_server(const Target& target);

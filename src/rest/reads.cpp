@@ -39,7 +39,7 @@ Answer get_failsafe(const Reading& reading) {
 
 Answer get_health(const Reading& reading, const Target& target, bool with_body) {
   const auto status = status_of(reading);
-  const unsigned code = health_code(status, reading.settings->tags, target);
+  const unsigned code = draining_code(status, reading.settings->tags, target);
   return with_body ? document(code, node_document(reading, status)) : status_only(code);
 }
 

@@ -153,6 +153,24 @@ TEST(Health, APrimaryAnswerEndsWithItsLeaseNotWithItsSnapshot) {
   EXPECT_EQ(status_of(primary.reading()).role, "demoted");
 }
 
+TEST(Health, OnlyLagDrains) {
+  const auto code = [](const char* state, const char* target) {
+    const NodeStatus status = [&] {
+      NodeStatus made;
+      made.state = state;
+      made.role = "replica";
+      made.replayed = {1000};
+      made.leader_lsn = {5000};
+      return made;
+    }();
+    return draining_code(status, {}, parse_target(target));
+  };
+  EXPECT_EQ(code("running", "/replica?lag=1kB"), 503u);
+  EXPECT_EQ(code("running", "/replica?lag=1kB&lagging=404"), 404u);
+  EXPECT_EQ(code("running", "/replica?lag=1MB&lagging=404"), 200u);
+  EXPECT_EQ(code("stopped", "/replica?lag=1kB&lagging=404"), 503u);
+}
+
 TEST(Health, BeforeTheFirstDecisionNothingIsPromised) {
   Reading reading{.settings = std::make_shared<model::Settings>(), .postgres = node_of(nullptr)};
   for (const char* path : {"/", "/leader", "/replica", "/health", "/async"}) {
