@@ -303,6 +303,12 @@ tl::expected<StatementAnswer, StatementFailure> Context::run_statement(std::map<
   return world_.run_statement(conninfo, sql, in_recovery);
 }
 
+std::unique_ptr<SqlSession> Context::open_session(std::map<std::string, std::string> conninfo) const {
+  if (!world_.open_session) throw Failure{"this program was built without a database client"};
+  conninfo["fallback_application_name"] = "Matriarch ctl";
+  return world_.open_session(std::move(conninfo));
+}
+
 void Context::sleep_for(model::Milliseconds duration) {
   asio::steady_timer timer(io_, duration);
   bool over = false;

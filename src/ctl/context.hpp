@@ -103,6 +103,7 @@ class Context {
   // With what every connection of this tool has.
   tl::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
                                                                 std::optional<bool> in_recovery);
+  std::unique_ptr<SqlSession> open_session(std::map<std::string, std::string> conninfo) const;
 
   // Runs a coroutine to its end.
   template <typename T>

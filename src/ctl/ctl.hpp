@@ -42,6 +42,7 @@ struct World {
   RunStatement run_statement = {};
   LocalServers local_servers = {};
   AreListening are_listening = {};
+  OpenSession open_session = {};
 };
 
 // `arguments` without the program's name; `program` decides the exit codes: under the names "patronictl" and "patroni" they

@@ -11,6 +11,7 @@
 #include "node/host/configuration.hpp"
 #include "node/host/examination.hpp"
 #include "node/host/local_servers.hpp"
+#include "node/host/sql_session.hpp"
 #include "node/stores/open_store.hpp"
 #include "main/store_operator.hpp"
 #include "net/probe.hpp"
@@ -84,7 +85,7 @@ int run_operator(int argc, char** argv) {
   ctl::World world{.open_store = open_records, .environment = process_environment(), .wall_now = [] {
                      return model::WallTime(std::chrono::duration_cast<std::chrono::microseconds>(system::realtime()));
                    }, .open_embedded = store_operations, .run_statement = run_statement, .local_servers = local_servers(),
-                   .are_listening = are_listening};
+                   .are_listening = are_listening, .open_session = open_sql_session};
   world.local_servers.examine = examine_before_start;
   std::vector<std::string> arguments(argv + 1, argv + argc);
   hide_token(argc, argv);

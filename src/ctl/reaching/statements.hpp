@@ -1,9 +1,13 @@
 // How `query` reaches a server: main/ brings the database client.
 #pragma once
 
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
 #include <boost/json.hpp>
+#include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <tl/expected.hpp>
@@ -28,5 +32,14 @@ struct StatementFailure {
 // timeout and as long as the statement takes.
 using RunStatement = std::function<tl::expected<StatementAnswer, StatementFailure>(const std::map<std::string, std::string>& conninfo,
                                                                                    const std::string& sql, std::optional<bool> in_recovery)>;
+
+// For who asks again and again. It connects when it has to, and blocks nothing. One question at a time.
+class SqlSession {
+ public:
+  using Answer = tl::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
+  virtual ~SqlSession() = default;
+  virtual boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) = 0;
+};
+using OpenSession = std::function<std::unique_ptr<SqlSession>(std::map<std::string, std::string> conninfo)>;
 
 }  // namespace matriarch::ctl

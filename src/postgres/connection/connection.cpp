@@ -164,6 +164,8 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
     const auto status = PQresultStatus(result.get());
     if (status == PGRES_TUPLES_OK) {
       outcome = read_rows(result.get());
+      columns_.clear();
+      for (int i = 0; i < PQnfields(result.get()); ++i) columns_.emplace_back(PQfname(result.get(), i));
     } else if (status == PGRES_FATAL_ERROR || status == PGRES_BAD_RESPONSE || status == PGRES_NONFATAL_ERROR) {
       // libpq adds that the connection is closed, which would hide that the statement may be repeated.
       if (outcome || !is_conflict(outcome.error())) outcome = tl::unexpected(read_error(result.get()));
@@ -181,6 +183,17 @@ asio::awaitable<QueryResult<Rows>> Connection::query(std::string sql, std::vecto
   }
   usable_ = true;
   co_return outcome;
+}
+
+asio::awaitable<QueryResult<std::vector<NamedRow>>> Connection::query_by_name(std::string sql, Deadline deadline) {
+  const auto rows = co_await query(std::move(sql), deadline);
+  if (!rows) co_return tl::unexpected(rows.error());
+  std::vector<NamedRow> named;
+  for (const Row& row : *rows) {
+    NamedRow& cells = named.emplace_back();
+    for (std::size_t i = 0; i < row.size(); ++i) cells[columns_.at(i)] = row[i].value_or("");
+  }
+  co_return named;
 }
 
 asio::awaitable<QueryResult<void>> Connection::await_first_wal(std::string command, Deadline deadline) {

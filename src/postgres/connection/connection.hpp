@@ -1,6 +1,7 @@
 // A connection to a PostgreSQL server, by libpq, without ever blocking the loop.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,6 +28,7 @@ inline bool is_conflict(const QueryError& error) { return error.sqlstate == "400
 
 using Row = std::vector<std::optional<std::string>>;
 using Rows = std::vector<Row>;
+using NamedRow = std::map<std::string, std::string>;  // by column; NULL is an empty text
 template <typename T>
 using QueryResult = model::Result<T, QueryError>;
 
@@ -42,6 +44,8 @@ class Connection {
   // coroutine was cancelled meanwhile, the connection can only be dropped. One query at a time.
   asio::awaitable<QueryResult<Rows>> query(std::string sql, std::vector<std::string> parameters, Deadline deadline);
   asio::awaitable<QueryResult<Rows>> query(std::string sql, Deadline deadline);
+  // For PgBouncer's console, whose columns differ from version to version.
+  asio::awaitable<QueryResult<std::vector<NamedRow>>> query_by_name(std::string sql, Deadline deadline);
 
   // For START_REPLICATION: succeeds when the first WAL has come. Afterwards the connection can only be dropped.
   asio::awaitable<QueryResult<void>> await_first_wal(std::string command, Deadline deadline);
@@ -68,6 +72,7 @@ class Connection {
   asio::any_io_executor executor_;
   std::unique_ptr<pg_conn, void (*)(pg_conn*)> connection_;
   std::optional<asio::posix::stream_descriptor> socket_;  // a duplicate of libpq's, which closes its own
+  std::vector<std::string> columns_;                      // of the last rows
   bool usable_ = false;
 };
 

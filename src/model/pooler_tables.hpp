@@ -1,0 +1,31 @@
+// The tables of PgBouncer's console, read by the names of their columns. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace matriarch::model {
+
+using ConsoleRow = std::map<std::string, std::string>;
+using ConsoleTable = std::vector<ConsoleRow>;
+
+// Empty, or 0, where this version has no such column.
+std::string cell_of(const ConsoleRow& row, const std::string& column);
+std::int64_t number_of(const ConsoleRow& row, const std::string& column);
+// SHOW CONFIG and SHOW STATE as one row.
+ConsoleRow by_key(const ConsoleTable& table);
+
+// A row of SHOW POOLS.
+struct Pool {
+  std::string database, user;
+  std::int64_t clients = 0, waiting = 0;       // those that wait are among the clients
+  std::int64_t servers = 0, busy_servers = 0;  // that have logged in
+  std::int64_t longest_wait_s = 0;
+  bool waits_for_login() const { return waiting > 0 && servers == 0; }
+};
+// Without the console's own.
+std::vector<Pool> pools_in(const ConsoleTable& table);
+
+}  // namespace matriarch::model
