@@ -171,8 +171,10 @@ HbaMatch match_database(const HbaWord& word, const HbaLogin& login) {
 }
 
 HbaMatch match_user(const HbaWord& word, const HbaLogin& login) {
-  return has_sign(word, '+') ? std::max(surely(word.text.substr(1) == login.user), HbaMatch::kMaybe)
-                             : match_name(word, login.user);
+  if (!has_sign(word, '+')) return match_name(word, login.user);
+  const std::string group = word.text.substr(1);
+  if (group == login.user) return HbaMatch::kYes;
+  return login.groups ? surely(std::ranges::count(*login.groups, group) > 0) : HbaMatch::kMaybe;
 }
 
 HbaMatch match_origin(const HbaRule& rule, const HbaLogin& login, bool with_tls) {
@@ -196,24 +198,27 @@ HbaMatch match_rule(const HbaRule& rule, const HbaLogin& login, bool with_tls) {
   return std::min({database, user, match_origin(rule, login, with_tls)});
 }
 
+bool wants_certificate(const HbaRule& rule) {
+  return rule.method == "cert" || std::ranges::any_of(rule.options, [](const auto& option) {
+           return option.starts_with("clientcert=verify") || option == "clientcert=1";
+         });
+}
+
 HbaVerdict authenticate(const HbaRule& rule, const HbaLogin& login) {
   const auto refuses = [&](const std::string& how) {
     return HbaVerdict{HbaVerdict::kRefused, fmt::format("'{}' {}", rule.text, how)};
   };
-  const bool wants_certificate = rule.method == "cert" || std::ranges::any_of(rule.options, [](const auto& option) {
-                                   return option.starts_with("clientcert=verify") || option == "clientcert=1";
-                                 });
   const bool wants_password = is_one_of_words(rule.method, "scram-sha-256 md5 password");
   const bool asks_kernel = rule.type == "local" && is_one_of_words(rule.method, "peer ident") && rule.options.empty();
   if (rule.method == "reject") return refuses("rejects it");
-  if (wants_certificate && !login.has_certificate)
+  if (wants_certificate(rule) && !login.has_certificate)
     return refuses("asks for a certificate, and no sslcert is configured");
   if (wants_password && !login.has_password) return refuses("asks for a password, and none is configured");
   if (rule.method == "scram-sha-256" && login.has_md5_verifier)
     return refuses("cannot use its password, which is stored as MD5");
   if (asks_kernel && login.system_user != login.user)
     return refuses("goes by the system's user, which is " + login.system_user);
-  if (!wants_certificate && (wants_password || asks_kernel || rule.method == "trust")) return {};
+  if (!wants_certificate(rule) && (wants_password || asks_kernel || rule.method == "trust")) return {};
   return {.kind = HbaVerdict::kUnsure};
 }
 
@@ -241,6 +246,20 @@ bool has_all_words(const HbaField& wide, const HbaField& narrow) {
   return std::ranges::all_of(narrow, [&](const HbaWord& word) {
     return has(word) || (has({.text = "all"}) && !is_keyword(word, "replication") && !has_sign(word, '@'));
   });
+}
+
+// A server's own networks are not known, and usually hold its routers.
+HbaMatch trusts(const std::vector<HbaRule>& rules, const HbaRule& rule, const HbaLogin& origin, bool with_tls) {
+  if (!rule.mistake.empty() || !is_one_of_words(rule.method, "trust ident") || wants_certificate(rule) ||
+      (is_keyword(rule.host, "samehost") && !origin.is_from_same_host))
+    return HbaMatch::kNo;
+  for (const HbaRule* earlier = rules.data(); earlier != &rule; ++earlier) {
+    if (earlier->mistake.empty() && match_origin(*earlier, origin, with_tls) == HbaMatch::kYes &&
+        has_all_words(earlier->databases, rule.databases) && has_all_words(earlier->users, rule.users))
+      return HbaMatch::kNo;
+  }
+  const HbaMatch match = match_origin(rule, origin, with_tls);
+  return match == HbaMatch::kMaybe && is_keyword(rule.host, "samenet") ? HbaMatch::kYes : match;
 }
 
 }  // namespace
@@ -288,6 +307,25 @@ bool shadows(const HbaRule& earlier, const HbaRule& later) {
 HbaVerdict judge_login(const std::vector<HbaRule>& rules, const HbaLogin& login) {
   HbaVerdict plain = judge_attempt(rules, login, false), encrypted = judge_attempt(rules, login, true);
   return !login.may_use_tls || (login.may_be_plain && plain.kind < encrypted.kind) ? plain : encrypted;
+}
+
+std::vector<TrustingLine> lines_that_trust(const std::vector<HbaRule>& rules, const HbaLogin& origin) {
+  std::vector<TrustingLine> lines;
+  for (const HbaRule& rule : rules) {
+    const HbaMatch match = std::max(origin.may_use_tls ? trusts(rules, rule, origin, true) : HbaMatch::kNo,
+                                    origin.may_be_plain ? trusts(rules, rule, origin, false) : HbaMatch::kNo);
+    if (match != HbaMatch::kNo) lines.push_back({rule, match == HbaMatch::kYes});
+  }
+  return lines;
+}
+
+bool say_the_same(const HbaRule& one, const HbaRule& other) {
+  const auto are_equal = [](const HbaField& a, const HbaField& b) {
+    return std::ranges::equal(a, b, {}, &HbaWord::text, &HbaWord::text);
+  };
+  return one.type == other.type && one.method == other.method && are_equal(one.databases, other.databases) &&
+         are_equal(one.users, other.users) &&
+         one.network.value_or(one.host.text) == other.network.value_or(other.host.text);
 }
 
 }  // namespace matriarch::model

@@ -42,6 +42,7 @@ struct HbaLogin {
   std::string system_user;
   bool may_use_tls = false, may_be_plain = true;
   bool has_password = true, has_md5_verifier = false, has_certificate = false, is_from_same_host = false;
+  std::optional<std::vector<std::string>> groups = {};  // all that the user is a member of; nothing: not known
 };
 
 struct HbaVerdict {
@@ -51,5 +52,15 @@ struct HbaVerdict {
   bool operator==(const HbaVerdict&) const = default;
 };
 HbaVerdict judge_login(const std::vector<HbaRule>& rules, const HbaLogin& login);
+
+struct TrustingLine {
+  HbaRule rule;
+  bool is_certain = true;  // else it names a host, which may be another
+};
+// The lines that let somebody in without a secret who comes as `origin` does. Its user and database do not count.
+std::vector<TrustingLine> lines_that_trust(const std::vector<HbaRule>& rules, const HbaLogin& origin);
+
+// However they are written.
+bool say_the_same(const HbaRule& one, const HbaRule& other);
 
 }  // namespace matriarch::model
