@@ -1,10 +1,54 @@
 #include "model/routers.hpp"
 
+#include <fmt/format.h>
+
+#include <boost/json/value_from.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::model {
+namespace {
+
+// What is missing, or something else, leaves `field` as it is.
+template <typename T>
+void read_router_field(const boost::json::object& entry, std::string_view key, T& field) {
+  const auto* value = entry.if_contains(key);
+  if (value == nullptr) return;
+  if (auto read = boost::json::try_value_to<T>(*value)) field = std::move(*read);
+}
+
+}  // namespace
+
+std::string_view to_text(RouterKind kind) {
+  switch (kind) {
+    case RouterKind::kPgbouncer:
+      return "pgbouncer";
+    case RouterKind::kHaproxy:
+      return "haproxy";
+    case RouterKind::kDirect:
+      break;
+  }
+  return "direct";
+}
+
+std::optional<RouterKind> parse_router_kind(std::string_view text) {
+  for (const RouterKind kind : {RouterKind::kPgbouncer, RouterKind::kHaproxy, RouterKind::kDirect}) {
+    if (to_text(kind) == text) return kind;
+  }
+  return std::nullopt;
+}
+
+// Names are cut at 63 bytes.
+std::string role_of_pooler(const std::string& host) {
+  return fmt::format("{}_{}", kPoolers, host).substr(0, 63);
+}
+
+std::string Router::title() const {
+  if (kind == RouterKind::kDirect) return "the follower on " + host_name();
+  return fmt::format("{} at {}:{}", is_pooler() ? "PgBouncer" : "HAProxy", address.host, address.port);
+}
 
 std::vector<Router> routers_in(const boost::json::object& dynamic) {
   const auto* own = dynamic.if_contains("matriarch");
@@ -13,20 +57,41 @@ std::vector<Router> routers_in(const boost::json::object& dynamic) {
   if (listed == nullptr || !listed->is_object()) return routers;
   for (const auto& [name, value] : listed->get_object()) {
     const auto* entry = value.if_object();
-    if (entry == nullptr || !entry->contains("port") || text_at(*entry, "host").empty()) continue;
-    if (const auto port = boost::json::try_value_to<std::uint16_t>(entry->at("port")))
-      routers.push_back({name, text_at(*entry, "program") == "pgbouncer", {text_at(*entry, "host"), *port}});
+    if (entry == nullptr) continue;
+    Router router{.name = name, .kind = parse_router_kind(text_at(*entry, "program")).value_or(RouterKind::kHaproxy)};
+    read_router_field(*entry, "host", router.address.host);
+    read_router_field(*entry, "port", router.address.port);
+    read_router_field(*entry, "edition", router.edition);
+    read_router_field(*entry, "sources", router.sources);
+    read_router_field(*entry, "beside", router.beside);
+    read_router_field(*entry, "trusted_lines", router.trusted_lines);
+    read_router_field(*entry, "lag", router.lag);
+    read_router_field(*entry, "tls", router.has_tls);
+    if (!router.address.host.empty() && (router.address.port != 0 || router.kind == RouterKind::kDirect))
+      routers.push_back(std::move(router));
   }
   return routers;
 }
 
-boost::json::object listing(const Router& router) {
+void enter_router(boost::json::object& dynamic, const std::string& name, boost::json::value entry) {
   boost::json::object patch;
-  patch["matriarch"].emplace_object()["routers"].emplace_object()[router.name] = {
-      {"program", router.is_pooler ? "pgbouncer" : "haproxy"},
-      {"host", router.address.host},
-      {"port", router.address.port}};
-  return patch;
+  boost::json::value& place = patch["matriarch"].emplace_object()["routers"].emplace_object()[name];
+  merge_patch(dynamic, patch);
+  place = std::move(entry);
+  merge_patch(dynamic, patch);
+}
+
+// Version 0.3.0 passes over an entry without a port.
+boost::json::object entry_of(const Router& router) {
+  boost::json::object entry{{"program", to_text(router.kind)}, {"host", router.address.host}};
+  if (router.kind != RouterKind::kDirect) entry["port"] = router.address.port;
+  entry["edition"] = router.edition;
+  if (!router.sources.empty()) entry["sources"] = boost::json::value_from(router.sources);
+  if (!router.beside.empty()) entry["beside"] = router.beside;
+  if (!router.trusted_lines.empty()) entry["trusted_lines"] = boost::json::value_from(router.trusted_lines);
+  if (!router.lag.empty()) entry["lag"] = router.lag;
+  if (router.has_tls) entry["tls"] = true;
+  return entry;
 }
 
 }  // namespace matriarch::model

@@ -2,22 +2,51 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "model/settings.hpp"
 
 namespace matriarch::model {
 
+// kDirect has no port. It is only a follower, on an application's host.
+enum class RouterKind { kPgbouncer, kHaproxy, kDirect };
+std::string_view to_text(RouterKind kind);  // as `route` takes it
+std::optional<RouterKind> parse_router_kind(std::string_view text);
+
+// Of a router's files and units. Version 0.3.0 wrote the first.
+inline constexpr int kRouterEdition = 2;
+// The role that each PgBouncer's own is a member of, and the database in which they read the users.
+inline constexpr const char* kPoolers = "matriarch_pgbouncer";
+std::string role_of_pooler(const std::string& host);
+
+// PostgreSQL's GSSENCRequest. It answers with one byte before any login, and logs nothing when the client then leaves.
+inline constexpr std::string_view kHarmlessRequest{"\0\0\0\x08\x04\xd2\x16\x30", 8};
+
 struct Router {
-  std::string name;
-  bool is_pooler = false;  // PgBouncer; else HAProxy
-  HostPort address;
+  std::string name;  // HOST-KIND
+  RouterKind kind = RouterKind::kHaproxy;
+  HostPort address = {};
+  int edition = 1;
+  std::map<std::string, std::string> sources = {};  // by member: the address from which its server sees the router come
+  std::string beside = {};                          // the member on whose host it runs
+  std::vector<std::string> trusted_lines = {};      // of pg_hba, that an operator has accepted
+  std::string lag = {};                             // of HAProxy's reading port; empty: the default
+  bool has_tls = false;                             // PgBouncer demands it of clients
+
+  bool is_pooler() const { return kind == RouterKind::kPgbouncer; }
+  bool is_outdated() const { return edition < kRouterEdition; }
+  std::string host_name() const { return name.substr(0, name.rfind('-')); }
+  std::string title() const;  // "HAProxy at 10.0.0.4:5000"
+  bool operator==(const Router&) const = default;
 };
 
 // Without entries that cannot be read.
 std::vector<Router> routers_in(const boost::json::object& dynamic);
-// A patch for that document.
-boost::json::object listing(const Router& router);
+// Puts `entry` in place of that of this name; null takes it out.
+void enter_router(boost::json::object& dynamic, const std::string& name, boost::json::value entry);
+boost::json::object entry_of(const Router& router);
 
 }  // namespace matriarch::model

@@ -7,24 +7,30 @@
 namespace matriarch::rest {
 
 void Followers::follow_list(const model::DynamicSettings& dynamic, model::Instant now) {
-  auto before = std::exchange(silent_since_, {});
+  auto before = std::exchange(last_words_, {});
   for (const model::Router& router : model::routers_in(dynamic.document))
-    silent_since_[router.name] = before.try_emplace(router.name, now).first->second;
+    last_words_[router.name] = before.try_emplace(router.name, LastWord{now}).first->second;
 }
 
-void Followers::heard(std::string_view router, const model::DynamicSettings& dynamic, model::Instant now) {
+void Followers::heard(std::string_view router, bool lacks_users, const model::DynamicSettings& dynamic,
+                      model::Instant now) {
   follow_list(dynamic, now);
-  if (const auto listed = silent_since_.find(router); listed != silent_since_.end()) listed->second = now;
+  if (const auto listed = last_words_.find(router); listed != last_words_.end()) listed->second = {now, lacks_users};
 }
 
 boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model::Instant now) {
   constexpr std::chrono::seconds kLongestSilence{15};
   follow_list(dynamic, now);
   boost::json::array findings;
-  for (const auto& [router, since] : silent_since_) {
-    if (now < since + kLongestSilence) continue;
-    findings.push_back(boost::json::object{
-        {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
+  for (const auto& [router, word] : last_words_) {
+    if (now >= word.at + kLongestSilence) {
+      findings.push_back(boost::json::object{
+          {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
+    } else if (word.lacks_users) {
+      findings.push_back(boost::json::object{
+          {"says", fmt::format("hears that {} cannot read the users: it learns of no new user or password", router)},
+          {"next", "on the router's host, once more: {matriarch} route pgbouncer"}});
+    }
   }
   return findings;
 }

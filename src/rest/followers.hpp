@@ -1,4 +1,5 @@
 // Whether the listed routers are still followed. Their followers ask every member for /cluster?router=NAME.
+// That of a PgBouncer adds `users=stale` while it cannot read the users.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -13,14 +14,18 @@ namespace matriarch::rest {
 class Followers {
  public:
   // Anybody may say so: only listed names are kept.
-  void heard(std::string_view router, const model::DynamicSettings& dynamic, model::Instant now);
+  void heard(std::string_view router, bool lacks_users, const model::DynamicSettings& dynamic, model::Instant now);
   // The findings of the probe `router_not_followed`.
   boost::json::array probe(const model::DynamicSettings& dynamic, model::Instant now);
 
  private:
   void follow_list(const model::DynamicSettings& dynamic, model::Instant now);
 
-  std::map<std::string, model::Instant, std::less<>> silent_since_;
+  struct LastWord {
+    model::Instant at;
+    bool lacks_users = false;
+  };
+  std::map<std::string, LastWord, std::less<>> last_words_;
 };
 
 }  // namespace matriarch::rest

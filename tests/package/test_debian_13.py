@@ -81,5 +81,5 @@ def test_logins_that_ask_a_lost_host_are_freed(cluster, gate):
 
 def test_status_names_a_pause_without_waiting_clients(cluster, gate):
     cluster.heal()
-    gate.type(f"runuser -u matriarch-router -- psql -h /run/{POOLER} -p 6432 -U pgbouncer pgbouncer -c PAUSE")
+    gate.type("matriarch route console PAUSE")
     until(lambda: "it is paused" in cluster.type("matriarch status", may_fail=True), 40, "status names it")

@@ -198,6 +198,12 @@ def test_doctor_offers_what_the_site_can_have_now(cluster):
     host.type(refusal[refusal.index("matriarch edit-config"):] + " --force")
 
 
+def test_a_pooler_on_a_moved_host_is_stopped_after_its_node(cluster):
+    host = cluster.hosts[0]
+    host.type("matriarch route pgbouncer")
+    assert UNITS[host.name] in host.type("systemctl show --property=Before matriarch-15-main-pgbouncer")
+
+
 def test_back_all_at_once(cluster, writer, record_property):
     timeline, began = cluster.timeline(), time.time()
     cluster.all_at_once(BACK)
@@ -205,6 +211,12 @@ def test_back_all_at_once(cluster, writer, record_property):
     assert not any(host.type("ls /etc/systemd/system/*/zz-*", may_fail=True) for host in cluster.hosts)
     cluster.reinit(cluster.standbys()[0])
     record_property("going back, longest time between two commits", f"{writer.longest_stop_since(began):.1f} s")
+
+
+def test_that_pooler_can_be_removed_under_patroni(cluster):
+    host = cluster.hosts[0]
+    assert "DROP ROLE" in host.type("matriarch route pgbouncer --remove 2>&1")
+    assert "matriarch-" not in host.type("ls /etc/systemd/system")
 
 
 def test_in_a_pause_no_server_is_restarted(cluster, writer):

@@ -1,14 +1,13 @@
 """`matriarch route` sets up each way in, `status` watches it, and `--remove` takes it away. In this order."""
 import json
+import uuid
 
 import pytest
 from cluster import AUTHORITY
 from manual import join_lines, streams, until
-from ways_in import VIP, add_virtual_ip, route
+from ways_in import POOLED, POOLER, VIP, add_virtual_ip, answer, causes, route, wait_for
 
 VERIFIED = "dbname=postgres sslmode=verify-full sslrootcert=/root/authority.crt"
-POOLER = "matriarch-main-pgbouncer"
-POOLED = "host=app port=6432 user=app password=secret connect_timeout=10"
 
 
 @pytest.fixture(scope="module")
@@ -19,20 +18,21 @@ def gate(cluster):
     return host
 
 
-def answer(host, dsn, statement="SELECT pg_is_in_recovery()"):
-    return host.type(f"psql -Atc '{statement}' '{dsn}' 2>&1", may_fail=True).strip()
-
-
-def causes(cluster, command="status"):
-    return {cause["code"]: cause["text"] for cause in json.loads(cluster.type(f"matriarch {command} --json", may_fail=True, quiet=True))["because"]}
-
-
-def wait_for(cluster, *checks):
-    until(lambda: set(causes(cluster)) == set(checks), 40, lambda: f"{checks}, not {causes(cluster)}")
-
-
 def files(host):
     return host.type("find /etc/matriarch* /etc/systemd/system -type f -printf '%p %T@\\n' | sort", quiet=True)
+
+
+def admits_a_new_user(primary, gate):
+    user = "new_" + uuid.uuid4().hex
+    primary.ask(f"CREATE USER {user} PASSWORD 'secret'")
+    until(lambda: answer(gate, f"{POOLED} user={user} dbname=postgres") == "f", 10, "a new user gets in")
+    primary.ask(f"DROP USER {user}")
+
+
+def refuses(primary, gate, user):
+    """Although it knows a user that was made later."""
+    admits_a_new_user(primary, gate)
+    assert "authentication failed" in answer(gate, f"host=app.example.org port=6432 user={user} password=secret {VERIFIED}")
 
 
 def test_a_dry_run_changes_nothing(cluster, gate):
@@ -53,43 +53,45 @@ def test_pgbouncer_lets_the_users_of_the_database_in_by_tls(cluster, gate):
                                     "IN ROLE pg_read_server_files", "IN ROLE pg_execute_server_program"])
 def test_it_lets_nobody_in_who_could_reach_the_files(cluster, gate, rights):
     user = "boss_" + "".join(filter(str.isalpha, rights.lower()))
-    cluster.settle().ask(f"CREATE USER {user} PASSWORD 'secret' {rights}")
-    assert "no such user" in answer(gate, f"host=app.example.org port=6432 user={user} password=secret {VERIFIED}")
-
-
-def test_the_function_tells_only_poolers_whatever_was_granted(cluster, gate):
-    cluster.settle().ask("GRANT USAGE ON SCHEMA matriarch_pgbouncer TO app; GRANT EXECUTE ON FUNCTION matriarch_pgbouncer.login TO app")
-    assert answer(gate, f"{POOLED} dbname=postgres", "SELECT count(*) FROM matriarch_pgbouncer.login($$app$$)") == "0"
-
-
-def test_it_runs_no_function_of_a_databases_owner(cluster, gate):
     primary = cluster.settle()
-    primary.ask("CREATE DATABASE own OWNER app TEMPLATE template0")
-    direct = f"host={primary.address} user=app password=secret dbname=own"
-    gate.type(f"psql -v ON_ERROR_STOP=1 '{direct}'", """CREATE SCHEMA matriarch_pgbouncer; GRANT USAGE ON SCHEMA matriarch_pgbouncer TO PUBLIC;
-        CREATE SEQUENCE matriarch_pgbouncer.calls; GRANT ALL ON matriarch_pgbouncer.calls TO PUBLIC;
-        CREATE FUNCTION matriarch_pgbouncer.login(name, OUT usename name, OUT passwd text) IMMUTABLE LANGUAGE sql
-          AS $$ SELECT $1, nextval('matriarch_pgbouncer.calls')::text $$;""")
-    assert "failed" in answer(gate, f"{POOLED} dbname=own")
-    assert answer(gate, direct, "SELECT is_called FROM matriarch_pgbouncer.calls") == "f"
-    primary.ask("DROP DATABASE own (FORCE)")
+    primary.ask(f"CREATE USER {user} PASSWORD 'secret' {rights}")
+    refuses(primary, gate, user)
 
 
-@pytest.mark.parametrize("slip", ["REVOKE CONNECT ON DATABASE {0} FROM PUBLIC", "REVOKE ALL ON SCHEMA matriarch_pgbouncer FROM matriarch_pgbouncer",
+@pytest.mark.parametrize("function", ["pg_read_file(text)", "lo_export(oid, text)"])
+def test_nor_anybody_who_may_do_so_in_one_database(cluster, gate, function):
+    primary, user = cluster.settle(), function[:2] + "_user"
+    primary.ask(f"CREATE DATABASE {user}")
+    primary.type(f"runuser -u postgres -- psql {user}", f"CREATE USER {user} PASSWORD 'secret' \\; GRANT EXECUTE ON FUNCTION {function} TO {user};")
+    refuses(primary, gate, user)
+
+
+def test_the_function_tells_only_poolers(cluster, gate):
+    assert "only the PgBouncers" in answer(gate, f"{POOLED} dbname=matriarch_pgbouncer", "SELECT matriarch.users($$$$)")
+
+
+def test_no_role_takes_the_place_of_the_console(cluster, gate):
+    primary = cluster.settle()
+    primary.ask("CREATE USER matriarch_console PASSWORD 'secret'")
+    refuses(primary, gate, "matriarch_console")
+    assert "authentication failed" in answer(gate, f"{POOLED} user=matriarch_console dbname=pgbouncer", "SHOW POOLS")
+
+
+@pytest.mark.parametrize("slip", ["REVOKE CONNECT ON DATABASE matriarch_pgbouncer FROM PUBLIC, matriarch_pgbouncer", "REVOKE ALL ON SCHEMA matriarch FROM PUBLIC",
                                   "ALTER ROLE matriarch_pgbouncer_app PASSWORD $$other$$"])
 def test_another_run_mends_what_keeps_it_out(cluster, gate, slip):
-    primary, database = cluster.settle(), f"shop{len(slip)}"
-    primary.ask(f"CREATE DATABASE {database} OWNER app")
-    primary.type(f"runuser -u postgres -- psql {database} -c '{slip.format(database)}'")
-    route(gate, cluster, "pgbouncer")
-    assert answer(gate, f"{POOLED} dbname={database}") == "f"
+    primary = cluster.settle()
+    primary.type(f"runuser -u postgres -- psql matriarch_pgbouncer -c '{slip}'")
+    assert "give the role" in route(gate, cluster, "pgbouncer")
+    admits_a_new_user(primary, gate)
 
 
 def test_status_names_a_pooler_that_has_lost_its_login(cluster, gate):
     """As after a restore to a time before `route`."""
     cluster.settle().ask("DROP ROLE matriarch_pgbouncer_app")
-    gate.type(f"systemctl restart {POOLER}")
-    until(lambda: "logins through" in causes(cluster).get("router_astray", ""), 30, lambda: causes(cluster))
+    gate.type(f"systemctl restart {POOLER} {POOLER}-follower")
+    until(lambda: "cannot read the users" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
+    assert answer(gate, f"{POOLED} dbname=postgres") == "f", "it knows the last users"
     route(gate, cluster, "pgbouncer")
     wait_for(cluster)
 
@@ -98,6 +100,7 @@ def test_the_idle_pools_of_many_users_lock_nobody_out(cluster, gate):
     primary = cluster.settle()
     for user in (f"clerk{number}" for number in range(6)):
         primary.ask(f"CREATE USER {user} PASSWORD 'secret'")
+        until(lambda: answer(gate, f"{POOLED} user={user} dbname=postgres") == "f", 10, "it gets in")
         gate.type(f"pgbench -n -c 20 -t 1 -f <(echo 'SELECT pg_sleep(1.5)') '{POOLED} user={user} dbname=postgres'", quiet=True)
     assert answer(gate, f"host={primary.address} user=app password=secret dbname=postgres") == "f"
 
@@ -120,7 +123,7 @@ def test_haproxy_that_reaches_no_primary_is_no_success(cluster, gate):
 
 
 def test_haproxy_leads_to_the_primary_and_to_a_standby(cluster, gate):
-    route(gate, cluster, "haproxy")
+    assert "port=5001" in route(gate, cluster, "haproxy")
     for port, in_recovery in ((5000, "f"), (5001, "t")):
         until(lambda: answer(gate, f"host=app port={port} user=app password=secret dbname=postgres") == in_recovery, 10, f"port {port}")
     wait_for(cluster)
@@ -136,10 +139,10 @@ def test_a_second_run_changes_nothing(cluster, gate, program):
 
 def test_a_dry_run_sees_what_is_missing(cluster, gate):
     primary = cluster.settle()
-    primary.ask("DROP SCHEMA matriarch_pgbouncer CASCADE")
+    primary.ask("DROP DATABASE matriarch_pgbouncer (FORCE)")
     gate.type(f"rm /etc/{POOLER}/pgbouncer.ini")
     planned, made = (json.loads(route(gate, cluster, f"pgbouncer --json {options}"))["changes"] for options in ("--dry-run", ""))
-    assert planned == made and "matriarch_pgbouncer.login" in made[0] and made[1].endswith("pgbouncer.ini")
+    assert planned == made and "matriarch.users" in made[0] and made[1].endswith("pgbouncer.ini")
 
 
 def test_a_node_takes_a_second_pgbouncer(cluster, gate):
@@ -153,7 +156,7 @@ def test_a_node_takes_a_second_pgbouncer(cluster, gate):
 
 
 def test_status_names_a_pause_and_doctor_prepared_statements(cluster, gate):
-    console = f"runuser -u matriarch-router -- psql -h /run/{POOLER} -p 6432 -U pgbouncer pgbouncer -c"
+    console = "matriarch route console"
     assert "prepared_statements" in causes(cluster, "doctor"), "Debian 12 has PgBouncer 1.18"
     gate.type(f"{console} PAUSE")
     gate.serve("waiting", "psql -c SELECT 'host=app port=6432 user=app password=secret dbname=postgres'")
@@ -240,6 +243,7 @@ def test_remove_leaves_nothing_to_watch(cluster, gate):
     assert "matriarch-" not in gate.type("systemctl list-units --plain --no-legend --state=running")
     assert not any("pgbouncer" in host.read("/etc/matriarch/main.yml") for host in cluster.hosts)
     assert cluster.settle().ask("SELECT count(*) FROM pg_roles WHERE rolname ~ 'pgbouncer' AND rolcanlogin") == "0"
+    assert cluster.settle().ask("SELECT count(*) FROM pg_database WHERE datname ~ 'pgbouncer'") == "0"
     wait_for(cluster)
 
 

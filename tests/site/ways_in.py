@@ -1,9 +1,13 @@
 """The ways in of `matriarch route`, set up by the commands of docs/routing.md."""
+import json
+
 import yaml
 from cluster import AUTHORITY
-from manual import blocks
+from manual import blocks, until
 
 VIP = "10.0.0.100"
+POOLER = "matriarch-main-pgbouncer"
+POOLED = "host=app port=6432 user=app password=secret connect_timeout=10"
 
 
 def route(host, cluster, words, **options):
@@ -20,3 +24,15 @@ def add_virtual_ip(cluster):
     for host in sorted(cluster.hosts, key=lambda host: host is primary):
         host.type(f"matriarch route vip {VIP}")
         cluster.settle()
+
+
+def answer(host, dsn, statement="SELECT pg_is_in_recovery()"):
+    return host.type(f"psql -Atc '{statement}' '{dsn}' 2>&1", may_fail=True).strip()
+
+
+def causes(cluster, command="status"):
+    return {cause["code"]: cause["text"] for cause in json.loads(cluster.type(f"matriarch {command} --json", may_fail=True, quiet=True))["because"]}
+
+
+def wait_for(cluster, *checks):
+    until(lambda: set(causes(cluster)) == set(checks), 40, lambda: f"{checks}, not {causes(cluster)}")

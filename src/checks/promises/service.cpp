@@ -167,13 +167,17 @@ Promise failover_promise() {
 Promise ways_in_promise() {
   return {.name = "ways_in",
           .label = "ways in",
-          .title = "Each way in leads to the primary",
+          .title = "Each way in works, and lets in only whom `pg_hba` means",
           .asked_by =
               "It covers the routers of `matriarch route`, the poolers in `matriarch.pgbouncer`, and the virtual IP.",
           .declined = has_no_way_in,
-          .conditions = {{"Each router leads to the primary, and holds no client back.",
+          .conditions = {{"Each router says that it leads to the primary, gets through to it, and is not paused.",
                           {"router_astray", "router_paused"}},
-                         {"Each would follow a change of primary.", {"router_not_followed"}},
+                         {"No member trusts the address of a router of `route`, or shuts its own login out.",
+                          {"router_trusted", "router_shut_out"},
+                          Whose::kAnybody},
+                         {"Those addresses are known.", {"router_outdated"}, Whose::kAnybody, true},
+                         {"Each would follow a change of primary, and of the users.", {"router_not_followed"}},
                          {"The virtual IP is on the primary alone.", {"virtual_ip"}, Whose::kAnybody}},
           .evidence = {{"The primary knows them.", "the primary's configuration", ways_in_are_not_seen}},
           .sentence = where_ways_in_lead};

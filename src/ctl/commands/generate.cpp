@@ -10,10 +10,10 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/input.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/routing/lookout.hpp"
+#include "ctl/routing/addresses.hpp"
+#include "ctl/routing/follower.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/routing/run_tool.hpp"
-#include "ctl/routing/stuck_clients.hpp"
 #include "ctl/routing/written_file.hpp"
 #include "ctl/showing/output.hpp"
 #include "model/quantity.hpp"
@@ -25,7 +25,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-enum class Program { kHaproxy, kPgbouncer, kPgpool, kVipManager, kAlerts, kGrafana };
+enum class Program { kHaproxy, kPgbouncer, kDirect, kPgpool, kVipManager, kAlerts, kGrafana };
 
 struct ProgramRow {
   std::string_view name;
@@ -39,7 +39,8 @@ constexpr std::array kPrograms{
                "--from --follow --forget-after --remember --router --port --lag --ca-file --cert-file --unprivileged"},
     ProgramRow{"pgbouncer", Program::kPgbouncer, 6432,
                "--from --follow --forget-after --remember --router --port --lag --database --auth-database --ca-file "
-               "--console"},
+               "--console --users --own-users"},
+    ProgramRow{"direct", Program::kDirect, 0, "--from --follow --forget-after --remember --router"},
     ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy --ca-file"},
     ProgramRow{"vip-manager", Program::kVipManager, 0, "--address --interface"},
     ProgramRow{"prometheus-alerts", Program::kAlerts, 0, "--from --follow --forget-after"},
@@ -48,13 +49,12 @@ constexpr std::array kPrograms{
 
 constexpr std::string_view kSummary =
     "Print a ready configuration for that program (/usr/share/doc/matriarch/routing.md)";
-constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
 
 // As it was written on the command line.
 struct Wishes {
   Words names, from, databases;
   std::optional<std::string> output, reload, forget_after, port, lag, ca_file, cert_file, haproxy, address, interface;
-  std::optional<std::string> remember, router, console, auth_database;
+  std::optional<std::string> remember, router, console, auth_database, users, own_users;
   bool follow = false, is_unprivileged = false;
 };
 
@@ -68,6 +68,9 @@ void declare(Arguments& arguments, Wishes& wishes) {
       .option("--router", wishes.router, "With --follow: its name in matriarch.routers", "NAME")
       .option("--console", wishes.console,
               "pgbouncer, with --follow: reload it and free its clients by the socket in this directory", "DIRECTORY")
+      .option("--users", wishes.users, "pgbouncer, with --console: keep the users of the database in this auth_file",
+              "FILE")
+      .option("--own-users", wishes.own_users, "With --users: the lines of its own role and its console", "FILE")
       .flag("--unprivileged", wishes.is_unprivileged, "haproxy: it is not started by root, and keeps its user")
       .option("--from", wishes.from, "Members of this file: an answer of GET /cluster, or a node's configuration",
               "FILE")
@@ -104,6 +107,8 @@ void check_options(const Arguments& arguments, const Wishes& wishes, const Progr
       {"--remember", wishes.remember.has_value()},
       {"--router", wishes.router.has_value()},
       {"--console", wishes.console.has_value()},
+      {"--users", wishes.users.has_value()},
+      {"--own-users", wishes.own_users.has_value()},
       {"--unprivileged", wishes.is_unprivileged},
       {"--from", !wishes.from.empty()},
       {"--port", wishes.port.has_value()},
@@ -125,6 +130,8 @@ void check_options(const Arguments& arguments, const Wishes& wishes, const Progr
   if (wishes.reload && !wishes.output) arguments.fail("Option '--reload' needs '--output FILE'.");
   if (!wishes.follow && (wishes.remember || wishes.router || wishes.console))
     arguments.fail("Options '--remember', '--router' and '--console' need '--follow'.");
+  if (wishes.users.has_value() != wishes.own_users.has_value() || (wishes.users && !wishes.console))
+    arguments.fail("Options '--users' and '--own-users' go together, and need '--console'.");
   if (wishes.console && wishes.reload) arguments.fail("Option '--console' reloads by itself: leave '--reload' out.");
   if (wishes.router && !setup::is_plain_name(wishes.router->substr(0, 63)))
     arguments.fail("Invalid value for '--router': letters, digits, '.', '-' and '_'.");
@@ -140,11 +147,9 @@ std::uint16_t port_of(const Arguments& arguments, const char* option, const std:
   return static_cast<std::uint16_t>(*number);
 }
 
-// It becomes a part of a URL: "10MB" can, "10 MB" cannot.
 std::string lag_of(const Arguments& arguments, const std::optional<std::string>& text) {
   if (!text) return "10MB";
-  const bool is_one_word = text->find_first_not_of("0123456789.kMGTB") == std::string::npos;
-  if (!is_one_word || !model::parse_integer(*text, "B")) {
+  if (!is_lag(*text)) {
     arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size as in 10MB.", *text));
   }
   return *text;
@@ -229,19 +234,25 @@ std::string authority_file(const model::Settings& settings) {
 // The text of a program's file at this moment.
 using Render = std::function<std::string(Lookout& lookout)>;
 
-Render render_for(const Context& context, const Arguments& arguments, const Wishes& wishes, const ProgramRow& row) {
+Render render_for(Context& context, const Arguments& arguments, const Wishes& wishes, const ProgramRow& row) {
   const auto port = wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port;
   const auto lag = lag_of(arguments, wishes.lag);
   if (row.program == Program::kAlerts) return [](Lookout& lookout) { return alert_rules(lookout.cluster()); };
+  if (row.program == Program::kDirect) return [](Lookout& lookout) { return members_document(lookout.cluster()); };
   if (row.program == Program::kHaproxy) {
+    const std::string before = wishes.follow ? WrittenFile(wishes.output.value_or(""), {}, 0644).text() : "";
+    const auto addresses = std::make_shared<Addresses>(context, addresses_in_haproxy_file(before));
     return [=, &context](Lookout& lookout) {
       const auto& settings = context.settings();
-      return haproxy_file(lookout.cluster(), {.port = port,
-                                              .lag = lag,
-                                              .ca_file = wishes.ca_file.value_or(authority_file(settings)),
-                                              .cert_file = wishes.cert_file.value_or(""),
-                                              .verifies_certificate = wishes.ca_file || !settings.ctl.insecure,
-                                              .is_started_by_root = !wishes.is_unprivileged});
+      return haproxy_file(lookout.cluster(),
+                          {.port = port,
+                           .lag = lag,
+                           .ca_file = wishes.ca_file.value_or(authority_file(settings)),
+                           .cert_file = wishes.cert_file.value_or(""),
+                           .verifies_certificate = wishes.ca_file || !settings.ctl.insecure,
+                           .is_started_by_root = !wishes.is_unprivileged,
+                           .tells_state = wishes.router.has_value(),
+                           .addresses = wishes.follow ? addresses->of(lookout.cluster()) : Addresses::ByName()});
     };
   }
   return [=](Lookout& lookout) {
@@ -251,7 +262,8 @@ Render render_for(const Context& context, const Arguments& arguments, const Wish
                           {.port = port,
                            .databases = wishes.databases,
                            .ca_file = wishes.ca_file.value_or(""),
-                           .auth_database = wishes.auth_database.value_or("")});
+                           .auth_database = wishes.auth_database.value_or(""),
+                           .reads_users = wishes.users.has_value()});
   };
 }
 
@@ -301,44 +313,6 @@ void deliver(Context& context, const Wishes& wishes, const std::string& text, mo
   context.print_json(document);
 }
 
-// Until somebody ends it. What is wrong is said once; the last good file stays.
-[[noreturn]] void follow(Context& context, const Wishes& wishes, Program program, std::uint16_t port, Lookout& lookout,
-                         const Render& render) {
-  const PgbouncerConsole console{context, wishes.console.value_or(""), port};
-  // One that does not run reads the file when it starts.
-  const auto has_console = [&] {
-    return system::exists(fmt::format("{}/.s.PGSQL.{}", console.socket_directory, port));
-  };
-  const std::function<void()> reload_by_console = [&] {
-    if (has_console()) console.ask("RELOAD");
-  };
-  WrittenFile file(*wishes.output, wishes.console ? reload_by_console : reload_by_shell(wishes.reload), 0644);
-  std::optional<WrittenFile> memory;
-  if (wishes.remember) memory.emplace(*wishes.remember, nullptr, 0644);
-  Words readers;
-  for (const auto& database : wishes.databases) readers.push_back(database + "_ro");
-  std::string trouble;
-  while (true) {
-    std::string wrong;
-    try {
-      lookout.refresh();
-      if (file.update(render(lookout))) fmt::print(context.out(), "{} is written\n", *wishes.output);
-      // The processes from before a reload keep their clients, and make no more checks.
-      if (program == Program::kHaproxy && may_end_connections()) lookout.targets(std::nullopt);
-      const auto former = lookout.take_former_primary();
-      if (former && !wishes.console) end_connections_to(context, *former);
-      if (former && wishes.console && has_console()) console.free_stuck_clients(readers);
-      if (memory) memory->update(members_document(lookout.cluster()));
-    } catch (const Failure& failure) {
-      wrong = failure.text;
-    }
-    if (wrong != trouble && !wrong.empty()) fmt::print(context.streams().err, "Error: {}\n", wrong);
-    trouble = wrong;
-    context.out().flush();
-    context.sleep_for(lookout.successor_is_due() ? kWhileSuccessorIsDue : kBetweenLooks);
-  }
-}
-
 void check_texts(const Arguments& arguments, const Wishes& wishes) {
   if (wishes.auth_database && !is_pgbouncer_name(*wishes.auth_database))
     arguments.fail("Invalid value for '--auth-database': letters, digits and _.- only.");
@@ -359,9 +333,9 @@ void check_texts(const Arguments& arguments, const Wishes& wishes) {
 
 int run_generate(Context& context, Words words) {
   Wishes wishes;
-  Arguments arguments(context,
-                      "haproxy | pgbouncer | pgpool | vip-manager | prometheus-alerts | grafana [CLUSTER_NAME]",
-                      std::string(kSummary));
+  Arguments arguments(
+      context, "haproxy | pgbouncer | direct | pgpool | vip-manager | prometheus-alerts | grafana [CLUSTER_NAME]",
+      std::string(kSummary));
   declare(arguments, wishes);
   arguments.parse(std::move(words));
   const auto& row = program_of(arguments, wishes);
@@ -381,9 +355,22 @@ int run_generate(Context& context, Words words) {
   const auto render = render_for(context, arguments, wishes, row);
   if (wishes.remember && system::exists(*wishes.remember)) wishes.from = {*wishes.remember};
   Lookout lookout(context, members_for(context, wishes, row.program), forget_after, wishes.router.value_or(""));
-  if (wishes.follow && !context.is_dry_run())
-    follow(context, wishes, row.program, wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port, lookout,
-           render);
+  if (wishes.follow && !context.is_dry_run()) {
+    Words readers;
+    for (const auto& database : wishes.databases) readers.push_back(database + "_ro");
+    follow(context,
+           {.router = model::parse_router_kind(row.name),
+            .render = [&] { return render(lookout); },
+            .output = wishes.output.value_or(""),
+            .reload = reload_by_shell(wishes.reload),
+            .remember = wishes.remember,
+            .console = wishes.console,
+            .users = wishes.users,
+            .own_users = wishes.own_users,
+            .port = wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port,
+            .readers = readers},
+           lookout);
+  }
   deliver(context, wishes, render(lookout), 0644);
   return 0;
 }

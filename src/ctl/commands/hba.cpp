@@ -302,7 +302,8 @@ int run_hba(Context& context, Words words) {
                       "shop 10.0.0.0/24 scram-sha-256");
   arguments.option("--before", order.before, "Add it before this line, not at the end", "LINE|NUMBER")
       .flag("--first", order.first, "Add it before all others")
-      .flag("--allow-lock-out", order.allow_lock_out, "Go on although it locks out the agent, replication or rewind")
+      .flag("--allow-lock-out", order.allow_lock_out,
+            "Go on although it locks out the agent, replication, rewind or a router")
       .option("--cluster", cluster, "Another cluster than that of the configuration")
       .flag("--force", order.force, "Do not ask for confirmation at any point")
       .rest(rest);

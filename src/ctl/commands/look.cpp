@@ -163,23 +163,26 @@ int run_history(Context& context, Words words) {
 }
 
 int run_dsn(Context& context, Words words) {
-  std::optional<std::string> role, member, use_name;
+  std::optional<std::string> role, member, use_name, via;
   bool multi_host = false;
   Words names;
   Arguments arguments(context, "[CLUSTER_NAME]", "Generate a dsn for the provided member, defaults to a dsn of the leader");
   arguments.option("-r,--role", role, "Give a dsn of any member with this role").option("-m,--member", member, "Generate a dsn for this member")
       .option("--for", use_name, "With the timeouts for that use, and every member or the virtual IP", "[app|bulk|subscription|jdbc]")
+      .option("--via", via, "Through that way in: pgbouncer, haproxy, direct, or the name of one router", "WAY")
       .flag("--all", multi_host, "One string with every member; libpq finds the one it needs").rest(names);
   arguments.parse(std::move(words));
   if (role && member) throw Failure{"--role and --member are mutually exclusive options"};
   const auto filter = parse_role(role.value_or("leader"));
   if (!filter) arguments.fail_choice("'--role' / '-r'", *role, kRoleChoices);
+  if (via && member) throw Failure{"--via and --member are mutually exclusive options"};
+  if (via && !use_name) use_name = "app";
   const auto use = use_name ? parse_use(*use_name) : std::nullopt;
   if (use_name && !use) arguments.fail_choice("'--for'", *use_name, kUseChoices);
   const auto cluster_name = context.cluster_name(names.empty() ? std::nullopt : std::optional(names[0]));
   const Wanted wanted = member || *filter == RoleFilter::kAny ? Wanted::kAny : *filter == RoleFilter::kReplica ? Wanted::kStandby : Wanted::kPrimary;
   const std::string& vip = context.settings().vip.address;
-  const bool takes_vip = use && !multi_host && wanted == Wanted::kPrimary && !vip.empty() && cluster_name == context.settings().scope;
+  const bool takes_vip = use && !via && !multi_host && wanted == Wanted::kPrimary && !vip.empty() && cluster_name == context.settings().scope;
   if (use) multi_host = true;
   const auto cluster = context.read(cluster_name);
   const auto views = model::describe_members(*cluster);
@@ -208,7 +211,8 @@ int run_dsn(Context& context, Words words) {
   }
   if (takes_vip) servers = {{vip.substr(0, vip.find('/')), context.settings().postgresql.connect_address.port}};
   if (use) dsn = connection_string(*use, servers, wanted);
-  if (use == Use::kJdbc) fmt::print(context.streams().err, "Note: socketTimeout=10 also ends a query that takes longer than 10 s. Set more than your longest (/usr/share/doc/matriarch/connecting.md)\n");
+  if (use && via) dsn = string_through(*via, model::routers_in(cluster->config.value_or(model::ConfigKey()).document), *use, servers, wanted);
+  if (use == Use::kJdbc && !via) fmt::print(context.streams().err, "Note: socketTimeout=10 also ends a query that takes longer than 10 s. Set more than your longest, or see `route direct` (/usr/share/doc/matriarch/connecting.md)\n");
   if (!context.answers_in_json()) {
     fmt::print(context.out(), "{}\n", dsn);
     return 0;

@@ -2,23 +2,20 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <linux/capability.h>
-#include <poll.h>
 
 #include <algorithm>
-#include <boost/asio/ip/tcp.hpp>
 #include <sstream>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_write.hpp"
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/reaching/facts.hpp"
-#include "ctl/routing/members.hpp"
-#include "ctl/routing/pooler_setup.hpp"
-#include "ctl/routing/quoting.hpp"
-#include "model/json_merge.hpp"
+#include "ctl/routing/files.hpp"
+#include "ctl/routing/router_setup.hpp"
+#include "ctl/showing/ways_in.hpp"
+#include "model/json_text.hpp"
 #include "model/member_view.hpp"
+#include "model/routers.hpp"
 #include "settings/reader.hpp"
-#include "settings/values.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/virtual_ip.hpp"
@@ -28,49 +25,64 @@
 namespace matriarch::ctl {
 namespace {
 
-struct RouteOptions {
-  Words words;
-  std::optional<std::string> port, address, name, interface;
-  Words tls_names;
-  bool removes = false;
-
-  const std::string& way() const { return words.front(); }
-};
-
 RouteOptions read_route_options(Context& context, Words words) {
   RouteOptions options;
-  Arguments arguments(context, "pgbouncer | haproxy | vip ADDRESS",
-                      "Set up a way in that follows the primary, on this host (/usr/share/doc/matriarch/routing.md)");
+  Arguments arguments(
+      context, "[pgbouncer | haproxy | direct | vip ADDRESS | console [COMMAND]]",
+      "Set up a way in that follows the primary, on this host. Without one, list the ways in. `console` "
+      "opens that of this host's PgBouncer (/usr/share/doc/matriarch/routing.md)");
   arguments.rest(options.words)
       .option("--port", options.port, "Where clients connect [default: 6432; for HAProxy 5000, and 5001 for reading]",
               "INTEGER")
       .option("--address", options.address,
               "Where the nodes reach this host [default: of the interface that leads out]")
+      .option("--lag", options.lag, "haproxy: a standby that is further behind gets no new sessions [default: 10MB]",
+              "SIZE")
       .option("--tls-name", options.tls_names, "pgbouncer: another name for its certificate; may be repeated")
       .option("--interface", options.interface, "vip: the interface [default: that of the address's network]", "NAME")
+      .flag("--risk-logins-without-password", options.risks_trust, "Go on although pg_hba trusts this host's address")
       .flag("--remove", options.removes, "Take it away again")
       .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST");
   arguments.parse(std::move(words));
-  constexpr std::string_view kWays = "'pgbouncer', 'haproxy', 'vip'";
-  if (options.words.empty()) arguments.fail(fmt::format("Missing argument: one of {}.", kWays));
-  const bool is_vip = options.way() == "vip";
-  if (!is_vip && options.way() != "pgbouncer" && options.way() != "haproxy")
-    arguments.fail_choice("'WAY'", options.way(), kWays);
-  const std::size_t expected = is_vip && !options.removes ? 2 : 1;
-  if (options.words.size() < expected) arguments.fail("Missing argument 'ADDRESS'.");
-  if (options.words.size() > expected)
-    arguments.fail(fmt::format("Got unexpected extra argument ({})", options.words[expected]));
+  const std::string way = options.way();
+  const bool is_vip = way == "vip", is_service = model::parse_router_kind(way).has_value();
+  if (!is_vip && !is_service && way != "console" && !options.words.empty())
+    arguments.fail_choice("'WAY'", way, "'pgbouncer', 'haproxy', 'direct', 'vip', 'console'");
+  if (is_vip && !options.removes && options.words.size() < 2) arguments.fail("Missing argument 'ADDRESS'.");
+  if (const std::size_t most = (is_vip && !options.removes) || way == "console" ? 2 : 1; options.words.size() > most)
+    arguments.fail(fmt::format("Got unexpected extra argument ({})", options.words[most]));
   const auto refuse = [&](const char* option, bool is_given, bool fits) {
     if (is_given && !fits) arguments.fail(fmt::format("Option '{}' has no meaning here.", option));
   };
-  refuse("--port", options.port.has_value(), !is_vip && !options.removes);
-  refuse("--address", options.address.has_value(), !is_vip && !options.removes);
-  refuse("--tls-name", !options.tls_names.empty(), options.way() == "pgbouncer" && !options.removes);
+  const bool gets_port = is_service && way != "direct" && !options.removes;
+  refuse("--port", options.port.has_value(), gets_port);
+  refuse("--address", options.address.has_value(), gets_port);
+  refuse("--risk-logins-without-password", options.risks_trust, gets_port);
+  refuse("--lag", options.lag.has_value(), gets_port && way == "haproxy");
+  refuse("--tls-name", !options.tls_names.empty(), gets_port && way == "pgbouncer");
   refuse("--interface", options.interface.has_value(), is_vip && !options.removes);
-  refuse("--name", options.name.has_value(), !is_vip);
-  if (const std::string host = options.name.value_or(setup::host_name()); !is_vip && !setup::is_plain_name(host))
+  refuse("--remove", options.removes, is_vip || is_service);
+  refuse("--name", options.name.has_value(), is_service);
+  refuse("--json", context.answers_in_json(), way != "console");
+  refuse("--dry-run", context.is_dry_run(), way != "console");
+  if (options.lag && !is_lag(*options.lag))
+    arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size as in 10MB.", *options.lag));
+  if (const std::string host = options.name.value_or(setup::host_name()); is_service && !setup::is_plain_name(host))
     arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", host));
   return options;
+}
+
+int list_ways_in(Context& context) {
+  const std::string cluster = context.cluster_name(std::nullopt);
+  const Facts facts = gather(context, cluster, kProbe);
+  if (!facts.store_answered())
+    throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
+  context.out() << ways_in_text(facts);
+  if (!context.answers_in_json()) return 0;
+  auto document = context.begin_document("route", cluster);
+  document["ways_in"] = ways_in_json(facts);
+  context.print_json(document);
+  return 0;
 }
 
 // ---- the virtual IP ------------------------------------------------------------------------------------------------
@@ -176,141 +188,29 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   return left.empty() ? host : "";
 }
 
-// ---- PgBouncer and HAProxy -----------------------------------------------------------------------------------------
-
-void patch_configuration(Context& context, const std::string& cluster, const boost::json::object& patch) {
-  const auto view = context.read(cluster);
-  boost::json::object wanted = view->config.value_or(model::ConfigKey()).document;
-  model::merge_patch(wanted, patch);
-  write_configuration(context, cluster, *view, wanted);
-}
-
-void set_up_haproxy(RouterService& service, const std::string& program, const model::Router& router) {
-  const std::string pid = service.run_directory() + "/pid";
-  service.run({.router = {program.empty() ? "haproxy" : program, "-W", "-f", service.followed_file(), "-p", pid},
-               .follower = {"--port", std::to_string(router.address.port), "--reload",
-                            fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
-               .reload_signal = "USR2",
-               .follower_ends_connections = true},
-              router.name);
-}
-
-// HAProxy takes all servers for good until it has asked them, and hangs up when it has none.
-void await_primary_behind(Context& context, const RouterService& service, std::uint16_t port) {
-  using namespace std::chrono_literals;
-  constexpr auto kHeldFor = 1s, kPatience = 10s;
-  boost::asio::io_context io;
-  for (const auto end = std::chrono::steady_clock::now() + kPatience; std::chrono::steady_clock::now() < end;) {
-    boost::asio::ip::tcp::socket socket(io);
-    boost::system::error_code refused;
-    socket.connect({boost::asio::ip::address_v4::loopback(), port}, refused);
-    pollfd hung_up{.fd = socket.native_handle(), .events = POLLIN, .revents = 0};
-    if (!refused && ::poll(&hung_up, 1, std::chrono::milliseconds(kHeldFor).count()) == 0) return;
-    context.sleep_for(100ms);
-  }
-  throw Failure{
-      fmt::format("port {} leads to no primary. This host must reach PostgreSQL and the REST API of each node. More: "
-                  "journalctl -u {}",
-                  port, service.name())};
-}
-
-// While a member that is down still has the pooler in its file, its address is kept as `leaving`, for the next run.
-void remove_router(const PoolerSetup& pooler, model::Router router, const std::optional<model::HostPort>& listed) {
-  Context& context = pooler.members.context;
-  const auto dynamic = context.read(pooler.members.cluster)->config.value_or(model::ConfigKey()).document;
-  const auto entry =
-      settings::mapping_at(settings::mapping_at(settings::mapping_at(dynamic, "matriarch"), "routers"), router.name);
-  if (entry.empty()) return;
-  const auto leaving = settings::mapping_at(entry, "leaving");
-  router.address = listed.value_or(model::HostPort{model::text_at(leaving, "host"), 0});
-  if (!listed && leaving.contains("port")) router.address.port = leaving.at("port").to_number<std::uint16_t>();
-  const bool is_forgotten = !router.is_pooler || pooler.unlist(router.address);
-  if (!is_forgotten && !listed) return;
-  boost::json::object patch = model::listing(router);
-  boost::json::value& rest = patch["matriarch"].at("routers").at(router.name);
-  rest = is_forgotten
-             ? boost::json::value()
-             : boost::json::object{
-                   {"host", nullptr},
-                   {"port", nullptr},
-                   {"leaving", boost::json::object{{"host", router.address.host}, {"port", router.address.port}}}};
-  pooler.changes.make("take it out of matriarch.routers",
-                      [&] { patch_configuration(context, pooler.members.cluster, patch); });
-}
-
-std::string route_by_service(Context& context, const RouteOptions& options, Changes& changes) {
-  const std::string cluster = context.cluster_name(std::nullopt);
-  if (!setup::is_plain_name(cluster))
-    throw Failure{
-        fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, options.way())};
-  const MemberSteps members = MemberSteps::running(context, cluster);
-  RouterService service(context, changes, cluster, options.way());
-  const std::string own_name(settings::trimmed(service.read("name")));
-  const std::string host = options.name.value_or(own_name.empty() ? setup::host_name() : own_name);
-  const PoolerSetup pooler{members, changes, host};
-  model::Router router{.name = host + "-" + options.way(), .is_pooler = options.way() == "pgbouncer"};
-  const auto routers = model::routers_in(context.read(cluster)->config.value_or(model::ConfigKey()).document);
-  const auto found = std::ranges::find(routers, router.name, &model::Router::name);
-  const auto listed = found == routers.end() ? std::nullopt : std::optional(found->address);
-
-  // Two hosts may have one short name, and would take each other's login.
-  const bool is_here = host == own_name ||
-                       (own_name.empty() && (!listed || std::ranges::count(setup::own_addresses(), listed->host) > 0));
-  if (!is_here && !(options.removes && options.name)) {
-    if (!own_name.empty())
-      throw Failure{fmt::format("the router of this host is named {}: leave --name out", own_name)};
-    throw Failure{fmt::format(
-        "{} is the router at {}. Give this host another --name; or, if that one is gone: route {} --remove --name {}",
-        router.name, host_and_port(listed.value_or(router.address)), options.way(), host)};
-  }
-
-  if (options.removes) {
-    remove_router(pooler, router, listed);
-    if (is_here) service.remove();
-    if (router.is_pooler) pooler.drop_login();
-    return {};
-  }
-  router.address = listed.value_or(model::HostPort{"", router.is_pooler ? std::uint16_t{6432} : std::uint16_t{5000}});
-  if (options.port) router.address.port = value_of(setup::read_port(*options.port));
-  if (options.address || !listed) router.address.host = address_of_this_host(options.address);
-  if (listed && *listed != router.address)
-    throw Failure{
-        fmt::format("{} is set up at {}: to move it, --remove it first", router.name, host_and_port(*listed))};
-
-  if (!listed) {
-    if (!system::exists(service.followed_file())) service.require_free(router.address.port);
-    if (!system::exists(service.followed_file()) && !router.is_pooler) service.require_free(router.address.port + 1);
-  }
-  const std::string program = service.install();
-  service.write("name", host + "\n");
-  if (router.is_pooler) {
-    const auto names = value_of(setup::parse_tls_names(options.tls_names));
-    pooler.set_up(service, program, router,
-                  setup::subject_of("", {{router.address.host}, setup::own_names(), names}).hosts);
-  } else {
-    set_up_haproxy(service, program, router);
-    if (!changes.is_dry_run()) await_primary_behind(context, service, router.address.port);
-  }
-  if (!listed)
-    changes.make("add it to matriarch.routers", [&] { patch_configuration(context, cluster, model::listing(router)); });
-  return fmt::format("{} port={}", router.address.host, router.address.port);
-}
-
 }  // namespace
 
 int run_route(Context& context, Words words) {
   const RouteOptions options = read_route_options(context, std::move(words));
-  require_root(context.command());
+  if (!options.words.empty()) require_root(context.command());
+  if (options.way() == "console") open_console(context, options.words.size() > 1 ? options.words[1] : "");
   context.load();
+  if (options.words.empty()) return list_ways_in(context);
   Changes changes(context, context.is_dry_run());
-  const std::string way = (options.way() == "vip" ? route_by_virtual_ip : route_by_service)(context, options, changes);
+  std::string way, more;
+  if (options.way() != "vip") {
+    std::tie(way, more) = route_by_service(context, options, changes);
+  } else if (const std::string host = route_by_virtual_ip(context, options, changes); !host.empty()) {
+    way = "host=" + host;
+  }
   if (changes.all().empty()) fmt::print(context.out(), "Nothing to change.\n");
-  if (!way.empty()) fmt::print(context.out(), "Clients connect to: host={}\n", way);
+  if (!way.empty()) fmt::print(context.out(), "Clients connect to: {}\n", way);
+  context.out() << more;
   if (!context.answers_in_json()) return 0;
   auto document = context.begin_document("route", context.cluster_name(std::nullopt));
   document["changed"] = !changes.all().empty() && !context.is_dry_run();
   document["changes"] = boost::json::array(changes.all().begin(), changes.all().end());
-  if (!way.empty()) document["dsn"] = "host=" + way;
+  if (!way.empty()) document["dsn"] = way;
   context.print_json(document);
   return 0;
 }

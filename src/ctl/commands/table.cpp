@@ -21,7 +21,7 @@ constexpr std::array kCommands{
     Command{"migrate check", kSetUp, kLooks, "matriarch.migration/1", "Check this host's running Patroni, and print the plan", run_migrate_check, Loads::kItself},
     Command{"migrate move", kSetUp, kChanges, kResultOfChange, "Let Patroni's unit on this host run Matriarch", run_migrate_move, Loads::kItself},
     Command{"migrate back", kSetUp, kChanges, kResultOfChange, "Let that unit run Patroni again", run_migrate_back, Loads::kItself},
-    Command{"route", kSetUp, kChanges, "matriarch.route/1", "pgbouncer, haproxy, vip: a way in that follows the primary", run_route, Loads::kItself},
+    Command{"route", kSetUp, kChanges, "matriarch.route/1", "List the ways in, or set one up: pgbouncer, haproxy, direct, vip", run_route, Loads::kItself},
     Command{"doctor", kSetUp, kLooks, "matriarch.doctor/1", "The checks of status, and slower ones of every host", run_doctor, Loads::kItself},
     Command{"tls", kSetUp, kChanges, "the certificates", "Show or renew the certificates of this node", run_tls},
     Command{"status", kLook, kLooks, "matriarch.status/1", "One screen at 3 a.m.: who leads, what is wrong, what can be lost", run_status},

@@ -6,6 +6,7 @@
 
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
+#include "model/router_access.hpp"
 #include "model/secrets.hpp"
 
 namespace matriarch::ctl {
@@ -75,6 +76,43 @@ struct HbaTrouble {
   auto operator<=>(const HbaTrouble&) const = default;
 };
 
+std::set<std::string> users_of_members(const ClusterHba& hba) {
+  std::set<std::string> users;
+  for (const auto& [member, told] : hba.members) {
+    for (const auto& needed : hba_part<std::vector<json::object>>(told, "logins"))
+      users.insert(model::text_at(needed, "user"));
+  }
+  return users;
+}
+
+// To trust a router locks nobody out, so that is only said.
+std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const model::RouterAccess& access,
+                                           const std::vector<model::HbaRule>& before,
+                                           const std::vector<model::HbaRule>& after,
+                                           const std::set<std::string>& own_users) {
+  std::vector<HbaTrouble> troubles;
+  const model::HbaVerdict was = access.own_login(before), is = access.own_login(after);
+  if (is.kind > was.kind) {
+    const bool is_unsure = is.kind == model::HbaVerdict::kUnsure;
+    troubles.push_back({is_unsure, fmt::format("{} lock out {}", is_unsure ? "may" : "would", router.title()),
+                        fmt::format("{}. It needs '{}'", is.why, access.line_for_own_login())});
+  }
+  for (const std::string& database : access.databases_lost(before, after, own_users)) {
+    troubles.push_back(
+        {.what = fmt::format("would lock the clients of {} out of {}", router.title(),
+                             database == "*" ? "each database that no line names" : "the database " + database),
+         .why = fmt::format("they come from {}", access.source())});
+  }
+  const auto known = access.trusting_lines(before);
+  for (const model::TrustingLine& line : access.trusting_lines(after)) {
+    if (std::ranges::any_of(known, [&](const auto& one) { return one.rule.text == line.rule.text; })) continue;
+    troubles.push_back({true,
+                        fmt::format("{} trust the address of {}", line.is_certain ? "would" : "may", router.title()),
+                        fmt::format("by '{}', {}", line.rule.text, access.danger())});
+  }
+  return troubles;
+}
+
 std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& after, const std::string& server,
                                     bool leads) {
   const json::object& told = after.members.at(server);
@@ -102,6 +140,12 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
            fmt::format("{} lock out {} (user {} from {})", is_unsure ? "may" : "would", purpose, login.user, from),
            is.why});
     }
+  }
+  for (const model::Router& router : model::routers_in(after.shared)) {
+    if (router.is_pooler() && !leads) continue;
+    const model::RouterAccess access(router, server, hba_part(told, "takes_tls", true));
+    std::ranges::move(troubles_of_router(router, access, old_rules, rules, users_of_members(after)),
+                      std::back_inserter(troubles));
   }
   return troubles;
 }
@@ -150,6 +194,24 @@ std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after
   for (const auto& [trouble, names] : servers)
     found.push_back({!trouble.is_unsure, fmt::format("pg_hba of {} {}: {}", fmt::join(names, ", "), trouble.what,
                                                      model::without_secrets(trouble.why))});
+  return found;
+}
+
+RouterObjections objections_to(const model::Router& router, const ClusterHba& hba) {
+  RouterObjections found;
+  for (const auto& [server, told] : hba.members) {
+    const model::RouterAccess access(router, server, hba_part(told, "takes_tls", true));
+    found.danger = access.danger();
+    for (const bool leads : {true, false}) {
+      const auto rules = model::parse_hba(list_in_force(hba, server, leads).lines, hba_part<int>(told, "version"));
+      for (const model::TrustingLine& line : access.trusting_lines(rules))
+        (line.is_certain ? found.trusting : found.perhaps_trusting)[line.rule.text].insert(server);
+      const model::HbaVerdict login = access.own_login(rules);
+      if (!leads || login.kind != model::HbaVerdict::kRefused) continue;
+      found.refusal = fmt::format("pg_hba of {} would keep it out: {}", server, model::without_secrets(login.why));
+      found.remedy = access.line_for_own_login();
+    }
+  }
   return found;
 }
 

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "ctl/failure.hpp"
 #include "ctl/routing/quoting.hpp"
 
 namespace matriarch::ctl {
@@ -23,6 +26,15 @@ std::string_view timeouts_for(Use use) {
   return {};
 }
 
+// PgBouncer lets a new client wait through a switchover.
+std::string timeouts_via(const model::Router& way, Use use) {
+  const int patience = way.is_pooler() ? 15 : 2;
+  const char* tls = !way.has_tls ? "" : use == Use::kJdbc ? "&sslmode=require" : " sslmode=require";
+  if (use == Use::kJdbc)
+    return fmt::format("connectTimeout={}&tcpKeepAlive=true&hostRecheckSeconds=0{}", patience, tls);
+  return fmt::format("connect_timeout={} keepalives_idle=10 keepalives_interval=5 keepalives_count=4{}", patience, tls);
+}
+
 }  // namespace
 
 std::optional<Use> parse_use(std::string_view name) {
@@ -32,7 +44,9 @@ std::optional<Use> parse_use(std::string_view name) {
   return name == "jdbc" ? std::optional(Use::kJdbc) : std::nullopt;
 }
 
-std::string connection_string(Use use, const std::vector<model::HostPort>& servers, Wanted wanted) {
+std::string connection_string(Use use, const std::vector<model::HostPort>& servers, Wanted wanted,
+                              const model::Router* via) {
+  const std::string timeouts = via != nullptr ? timeouts_via(*via, use) : std::string(timeouts_for(use));
   const auto each = [&](const auto& text_of) {
     std::string list;
     for (const auto& server : servers) list += (list.empty() ? "" : ",") + text_of(server);
@@ -43,11 +57,28 @@ std::string connection_string(Use use, const std::vector<model::HostPort>& serve
   };
   if (use == Use::kJdbc) {
     return fmt::format("jdbc:postgresql://{}/?targetServerType={}&{}", each(host_and_port),
-                       by_wish("primary", "preferSecondary", "any"), timeouts_for(use));
+                       by_wish("primary", "preferSecondary", "any"), timeouts);
   }
   return fmt::format("host={} port={} target_session_attrs={} {}", each([](const auto& one) { return one.host; }),
                      each([](const auto& one) { return std::to_string(one.port); }),
-                     by_wish("read-write", "prefer-standby", "any"), timeouts_for(use));
+                     by_wish("read-write", "prefer-standby", "any"), timeouts);
+}
+
+std::string string_through(std::string_view way, const std::vector<model::Router>& routers, Use use,
+                           const std::vector<model::HostPort>& members, Wanted wanted) {
+  const auto is_meant = [&](const model::Router& one) { return one.name == way || to_text(one.kind) == way; };
+  const auto first = std::ranges::find_if(routers, is_meant);
+  if (first == routers.end()) throw Failure{fmt::format("'{}' is no way in of this cluster: `route` lists them", way)};
+  if (first->kind == model::RouterKind::kDirect) return connection_string(use, members, wanted, &*first);
+  if (first->is_pooler() && (wanted == Wanted::kStandby || use == Use::kSubscription))
+    throw Failure{"PgBouncer leads only to the primary, and carries no replication: take HAProxy"};
+  std::vector<model::HostPort> addresses;
+  for (const model::Router& router : routers) {
+    if (!is_meant(router)) continue;
+    addresses.push_back(router.address);
+    if (wanted == Wanted::kStandby) ++addresses.back().port;
+  }
+  return connection_string(use, addresses, wanted == Wanted::kStandby ? Wanted::kAny : wanted, &*first);
 }
 
 }  // namespace matriarch::ctl

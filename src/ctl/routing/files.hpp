@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,14 @@ struct HaproxyWishes {
   std::string ca_file, cert_file;  // for the checks, where the API has TLS; no ca_file: the system's authorities
   bool verifies_certificate = true;
   bool is_started_by_root = true;
+  bool tells_state = false;                           // its first port answers an HTTP request, for `status`
+  std::map<std::string, std::string> addresses = {};  // that stand in the place of these names
 };
 std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wishes);
+// The `addresses` that such a file was made with.
+std::map<std::string, std::string> addresses_in_haproxy_file(const std::string& text);
+// It becomes a part of a URL: "10MB" can, "10 MB" cannot.
+bool is_lag(const std::string& text);
 
 // Where PgBouncer and Pgpool-II find the servers of a role.
 struct PgbouncerTargets {
@@ -30,6 +37,7 @@ struct PgbouncerWishes {
   std::vector<std::string> databases;
   std::string ca_file;             // of the servers' certificates; none: TLS where it is offered, not verified
   std::string auth_database = {};  // where auth_query runs, by the name kLoginsDatabase
+  bool reads_users = false;        // then the database for that is always among them
 };
 inline constexpr std::string_view kLoginsDatabase = "matriarch_logins";
 // PgBouncer takes letters, digits and _.- in the name of a database; the quotes that its manual allows are an error.

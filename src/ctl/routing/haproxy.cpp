@@ -2,12 +2,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 #include <set>
+#include <sstream>
 
 #include "ctl/routing/files.hpp"
 #include "ctl/routing/quoting.hpp"
+#include "model/json_text.hpp"
+#include "model/quantity.hpp"
 #include "model/visible_text.hpp"
+#include "setup/slips.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -65,12 +70,15 @@ std::string tls_of_checks(const HaproxyWishes& wishes) {
 }
 
 std::string server_lines(const RoutedCluster& cluster, const HaproxyWishes& wishes) {
+  const auto address_of = [&](const std::string& host) {
+    return wishes.addresses.contains(host) ? wishes.addresses.at(host) : host;
+  };
   std::string lines;
   std::set<std::string> names;
   for (const auto& member : cluster.members) {
     lines += fmt::format("  server {} {} check port {}", server_name(member.name, names),
-                         host_and_port(member.postgres), member.api.port);
-    if (member.api.host != member.postgres.host) lines += " addr " + bracketed(member.api.host);
+                         host_and_port({address_of(member.postgres.host), member.postgres.port}), member.api.port);
+    if (member.api.host != member.postgres.host) lines += " addr " + bracketed(address_of(member.api.host));
     if (member.api_has_tls) lines += tls_of_checks(wishes);
     if (member.api_has_tls && !wishes.cert_file.empty()) lines += " crt " + haproxy_word(wishes.cert_file);
     lines += '\n';
@@ -90,6 +98,36 @@ std::string check_of(std::string_view path) {
   return fmt::format("  option httpchk\n  http-check send meth HEAD uri {}\n  http-check expect status 200\n", path);
 }
 
+// PostgreSQL's clients speak first, and never begin so. Who says nothing gets a server after the delay.
+constexpr std::string_view kWayToState = R"(  tcp-request inspect-delay 50ms
+  tcp-request content accept if { req.len ge 4 }
+  use_backend state if { req.payload(0,4) -m str 'GET ' }
+)";
+
+// For postgres/rehearsal/look_at_proxy.cpp. In a format of HAProxy, '%' and blanks have a meaning.
+std::string state_page(const RoutedCluster& cluster) {
+  std::vector<std::string> backends;
+  for (const char* backend : {"primary", "standbys"}) {
+    std::vector<std::string> up;
+    std::set<std::string> names;
+    for (const auto& member : cluster.members) {
+      std::string key = model::write_json(boost::json::value(member.name));
+      boost::replace_all(key, "%", "\\u0025");
+      boost::replace_all(key, " ", "\\u0020");
+      up.push_back(fmt::format("{}:%[srv_is_up({}/{})]", key, backend, server_name(member.name, names)));
+    }
+    backends.push_back(
+        fmt::format(R"("{0}":{{"clients":{{"all":%[be_conn({0})],"waiting":%[queue({0})]}},"up":{{{1}}}}})", backend,
+                    fmt::join(up, ",")));
+  }
+  return fmt::format(
+      "\nbackend state\n  mode http\n  timeout http-request 5s\n"
+      "  http-request return status 200 content-type application/json lf-string {}\n",
+      haproxy_word(fmt::format("{{{}}}", fmt::join(backends, ","))));
+}
+
+constexpr std::string_view kAddressOf = "# The address of ";
+
 // Where a silent primary is replaced so soon, it is left as soon, and not before. `inter` also bounds the connection of
 // a check, so that a silent host fails one each 250 ms.
 std::string pace_of_primary(const RoutedCluster& cluster) {
@@ -106,6 +144,8 @@ std::string pace_of_primary(const RoutedCluster& cluster) {
 
 std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wishes) {
   const std::string servers = server_lines(cluster, wishes);
+  std::string end = wishes.tells_state ? state_page(cluster) : "";
+  for (const auto& [name, address] : wishes.addresses) end += fmt::format("{}{} is {}\n", kAddressOf, name, address);
   return fmt::format(
       "# PostgreSQL cluster {0}, by `matriarch generate haproxy`.\n"
       "# Port {1}: the primary. Port {2}: standbys that are at most {3} behind; while there is none, the "
@@ -115,11 +155,29 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
       "{5}{6}\n"
       "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
       "  default_backend standbys\n\n"
-      "backend standbys\n  balance leastconn\n{7}{6}",
+      "backend standbys\n  balance leastconn\n{7}"
+      "  # One that is only behind gets no new sessions, and keeps those that it has.\n  http-check "
+      "disable-on-404\n{6}{11}",
       model::on_one_line(cluster.scope), wishes.port, wishes.port + 1, wishes.lag, kCommonPart,
-      pace_of_primary(cluster) + check_of("/primary"), servers, check_of("/replica?lag=" + wishes.lag),
-      bind_address(cluster, wishes.port), bind_address(cluster, wishes.port + 1),
-      wishes.is_started_by_root ? "  user haproxy\n  group haproxy\n" : "");
+      std::string(wishes.tells_state ? kWayToState : "") + pace_of_primary(cluster) + check_of("/primary"), servers,
+      check_of("/replica?lag=" + wishes.lag + "&lagging=404"), bind_address(cluster, wishes.port),
+      bind_address(cluster, wishes.port + 1), wishes.is_started_by_root ? "  user haproxy\n  group haproxy\n" : "",
+      end);
+}
+
+std::map<std::string, std::string> addresses_in_haproxy_file(const std::string& text) {
+  std::map<std::string, std::string> addresses;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    std::string name, is, address;
+    if (line.starts_with(kAddressOf)) std::istringstream(line.substr(kAddressOf.size())) >> name >> is >> address;
+    if (setup::is_ip_address(address)) addresses[name] = address;
+  }
+  return addresses;
+}
+
+bool is_lag(const std::string& text) {
+  return text.find_first_not_of("0123456789.kMGTB") == std::string::npos && model::parse_integer(text, "B");
 }
 
 }  // namespace matriarch::ctl

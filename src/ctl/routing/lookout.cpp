@@ -42,7 +42,22 @@ std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
                      .endpoint = endpoint,
                      .timeout = is_given_up ? kLimitOfSilentPrimary : kAnswerLimit});
   }
-  return context_.call_all(std::move(calls));
+  auto answers = context_.call_all(std::move(calls));
+  silent_.clear();
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const auto failure = answers[i] ? net::NetFailure::kClosed : answers[i].error().failure;
+    if (failure == net::NetFailure::kTimedOut || failure == net::NetFailure::kUnreachable)
+      silent_.insert(known_.members[i].name);
+  }
+  return answers;
+}
+
+std::vector<model::HostPort> Lookout::silent_servers() const {
+  std::vector<model::HostPort> servers;
+  for (const auto& member : known_.members) {
+    if (primary_ && member.postgres != primary_ && silent_.contains(member.name)) servers.push_back(member.postgres);
+  }
+  return servers;
 }
 
 bool Lookout::primary_stays() {
@@ -54,11 +69,12 @@ bool Lookout::primary_stays() {
   return false;
 }
 
-void Lookout::refresh() {
+void Lookout::refresh(bool lacks_users) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
-  const auto answers = ask_everybody(router_.empty() ? "cluster" : "cluster?router=" + router_);
+  const auto answers =
+      ask_everybody(router_.empty() ? "cluster" : "cluster?router=" + router_ + (lacks_users ? "&users=stale" : ""));
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!says_yes(answers[i])) continue;
     auto found = read_members(answers[i]->body, "GET /cluster");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -18,7 +19,8 @@ class Lookout {
 
   const RoutedCluster& cluster() const { return known_; }
   // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
-  void refresh();
+  // `lacks_users`: they are told that the router's users are not kept true.
+  void refresh(bool lacks_users = false);
   // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
   // primary, or more than one does.
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
@@ -26,6 +28,8 @@ class Lookout {
   std::optional<model::HostPort> take_former_primary() { return std::exchange(former_primary_, std::nullopt); }
   // The primary has just ceased to say that it is.
   bool successor_is_due() const;
+  // The servers, other than the primary, whose hosts gave no answer when they were last asked.
+  std::vector<model::HostPort> silent_servers() const;
 
  private:
   // Each member's answers, in the order of the members.
@@ -39,6 +43,7 @@ class Lookout {
   model::Milliseconds forget_after_;
   std::string router_;
   std::map<std::string, Moment> last_seen_;
+  std::set<std::string> silent_;
   Moment next_refresh_;
   std::optional<model::HostPort> primary_, former_primary_;
   std::optional<Moment> missed_since_;  // the primary

@@ -14,7 +14,8 @@ MemberSteps MemberSteps::running(Context& context, const std::string& cluster) {
   if (primary == nullptr) throw Failure{"this needs a running primary: see `status`"};
   MemberSteps members{context, cluster, primary->name.text};
   for (const auto& [name, member] : view->members) {
-    if (member.is_running() && !view->sync.has_deposed(name)) members.api_urls[name.text] = member.api_url;
+    if (member.is_running() && !view->sync.has_deposed(name) && member.data.contains("matriarch_version"))
+      members.api_urls[name.text] = member.api_url;
   }
   return members;
 }
@@ -22,6 +23,7 @@ MemberSteps MemberSteps::running(Context& context, const std::string& cluster) {
 boost::json::object MemberSteps::run_on(const std::string& name, const std::string& step,
                                         const boost::json::object& arguments) const {
   using Outcome = operations::Report::Outcome;
+  if (!api_urls.contains(name)) throw Failure{name + " runs Patroni, and this needs Matriarch there"};
   const auto world = std::make_shared<CommandWorld>(context, cluster);
   const auto errand = std::make_shared<operations::Errand>(operations::Errand{.api_url = api_urls.at(name)});
   boost::asio::co_spawn(context.io(), operations::ask_for_step(world, errand, {{name}, step, arguments}, random_id()),

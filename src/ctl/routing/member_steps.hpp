@@ -11,7 +11,7 @@ struct MemberSteps {
   std::string cluster, primary;
   std::map<std::string, std::string> api_urls = {};  // by name
 
-  // Those whose servers run now. There must be a primary.
+  // Those of Matriarch whose servers run now. There must be a primary.
   static MemberSteps running(Context& context, const std::string& cluster);
   boost::json::object run_on(const std::string& name, const std::string& step,
                              const boost::json::object& arguments) const;

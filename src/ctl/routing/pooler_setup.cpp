@@ -4,13 +4,14 @@
 #include <fmt/ostream.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <sstream>
 
 #include "ctl/nodes/new_node.hpp"
+#include "ctl/routing/pooler_users.hpp"
 #include "net/renewed_tls.hpp"
 #include "setup/machine.hpp"
 #include "setup/node_file.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -19,7 +20,8 @@ namespace json = boost::json;
 using model::text_at;
 
 // md5 means SCRAM for a user who has such a password. JDBC sends extra_float_digits. Each pair of user and
-// database has a pool, and without a bound their idle connections would take all that the server has.
+// database has a pool, and without a bound their idle connections would take all that the server has. Before 1.24
+// each reload, as for a new user, replaces the connections to the server: no session is to end with that.
 constexpr std::string_view kPoolerFile =
     R"(; By `matriarch route pgbouncer`, which writes it anew. Settings of your own: {site}
 [pgbouncer]
@@ -28,6 +30,7 @@ pool_mode = transaction
 max_client_conn = 2000
 max_db_connections = {share}
 server_idle_timeout = 30
+server_fast_close = 0
 ignore_startup_parameters = extra_float_digits
 logfile =
 pidfile =
@@ -36,19 +39,13 @@ log_disconnections = 0
 unix_socket_dir = {run}
 auth_type = md5
 auth_file = {users}
-auth_user = {role}
-auth_query = {query}
 admin_users = {admin}
 {more}%include {site}
 )";
 
-constexpr std::string_view kAuthQuery = "SELECT * FROM matriarch_pgbouncer.login($1)";
-// Without auth_dbname it runs in the client's database, whose owner may have made a function of that name. Planning
-// can run a function, so the call is only text until the schema is known to be a superuser's.
-constexpr std::string_view kAuthQueryOfAnyDatabase =
-    "SELECT * FROM xmltable('/table/row' PASSING query_to_xml((SELECT format('SELECT * FROM "
-    "matriarch_pgbouncer.login(%L)', $1::name) FROM pg_namespace JOIN pg_roles r ON r.oid = nspowner WHERE nspname = "
-    "'matriarch_pgbouncer' AND rolsuper), false, false, '') COLUMNS usename text, passwd text)";
+// After SIGINT it takes no new client, and waits for the open transactions. From 1.23 on, SIGTERM waits for every
+// client.
+constexpr const char* kOfPoolerUnit = "ExecReload=/bin/kill -HUP $MAINPID\nKillSignal=SIGINT\nTimeoutStopSec=1\n";
 
 // "PgBouncer 1.18.0" is 118.
 int pooler_version(const std::string& program) {
@@ -60,25 +57,9 @@ int pooler_version(const std::string& program) {
   return 100 * major + minor;
 }
 
-std::string line_of_users(const std::string& name, const std::string& password) {
-  return fmt::format("\"{}\" \"{}\"\n", boost::replace_all_copy(name, "\"", "\"\""),
-                     boost::replace_all_copy(password, "\"", "\"\""));
-}
-
-// As line_of_users wrote it; empty if there is none.
-std::string password_in(const std::string& users, std::string_view name_begins) {
-  std::istringstream lines(users);
-  for (std::string line; std::getline(lines, line);) {
-    const std::size_t from = line.find("\" \"");
-    if (line.starts_with(fmt::format("\"{}", name_begins)) && from != std::string::npos && line.size() > from + 3)
-      return line.substr(from + 3, line.size() - from - 4);
-  }
-  return {};
-}
-
 // One that this host has already stays, for other poolers and members may have it too.
 std::string kept_or_new_password(const RouterService& service, std::string_view name_begins) {
-  const std::string kept = password_in(service.read("users"), name_begins);
+  const std::string kept = login_among(service.read("users"), name_begins).password;
   return kept.empty() ? value_of(setup::make_password()) : kept;
 }
 
@@ -107,41 +88,64 @@ bool change_lists(const PoolerSetup& setup, json::object arguments, const char* 
   bool are_all_told = true;
   for (const auto& [name, entry] : view->roster.entries) {
     if (entry.is_removed() || entry.conn_url.empty() || members.api_urls.contains(name.text)) continue;
-    fmt::print(members.context.streams().err, "Warning: {} does not run: repeat this command when it is back\n",
-               name.text);
+    const bool runs_patroni = view->find(name) != nullptr && !view->find(name)->data.contains("matriarch_version");
+    fmt::print(members.context.streams().err, "Warning: {} does not run{}: repeat this command when it {}\n", name.text,
+               runs_patroni ? " Matriarch" : "", runs_patroni ? "does" : "is back");
     are_all_told = false;
   }
   return are_all_told;
 }
 
+// The login on which all others depend works, and the follower has written what it gives.
+void await_users(Context& context, const RouterService& service, std::uint16_t port, const PoolerLogin& role) {
+  const auto session = session_for_users(context, service.run_directory(), port, role);
+  std::string failure;
+  for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(8);
+       std::chrono::steady_clock::now() < end;) {
+    context.sleep_for(model::Milliseconds(100));
+    const auto users = read_users_once(context, *session);
+    const auto written = system::read_file(service.followed_file("users"), 64 << 20);
+    if (users && written && users_of_database_in(*written) == *users) return;
+    failure = users ? "its follower does not write the users" : users.error();
+  }
+  throw Failure{
+      fmt::format("PgBouncer does not get into the primary: {}\nMore: journalctl -u '{}*'", failure, service.name())};
+}
+
 }  // namespace
 
-void PoolerSetup::set_up(RouterService& service, const std::string& program, const model::Router& router,
+void PoolerSetup::set_up(RouterService& service, const std::string& program, model::Router& router,
                          const setup::TlsNames& names) const {
   const int version = program.empty() ? 0 : pooler_version(program);
-  const bool has_auth_dbname = version >= 120;
   const std::string password = kept_or_new_password(service, "matriarch_pgbouncer_"), key = value_of(setup::make_key());
   auto all_names = setup::hosts_in(service.read("server.crt"));  // those of earlier commands stay
   all_names.insert(all_names.end(), names.begin(), names.end());
-  const json::object given = members.run_on(members.primary, "admit-pooler",
-                                            {{"host", host},
-                                             {"password", password},
-                                             {"only_looks", changes.is_dry_run()},
-                                             {"in_each_database", !has_auth_dbname},
-                                             {"request", value_of(setup::make_request(key))},
-                                             {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}});
-  if (given.at("changed") == true)
-    changes.note(fmt::format("give the role {} the function matriarch_pgbouncer.login", text_at(given, "role")));
+  json::object asked{{"host", host},
+                     {"password", password},
+                     {"only_looks", true},
+                     {"request", value_of(setup::make_request(key))},
+                     {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}};
+  json::object given = members.run_on(members.primary, "admit-pooler", asked);
+  if (!given.contains("edition"))
+    throw Failure{fmt::format("{} runs an earlier version of Matriarch: upgrade the nodes first", members.primary)};
+  const std::string role = text_at(given, "role");
+  if (given.at("changed") == true) {
+    asked["only_looks"] = false;
+    changes.make(
+        fmt::format("give the role {} the function matriarch.users, in the database {}", role, model::kPoolers),
+        [&] { given = members.run_on(members.primary, "admit-pooler", asked); });
+  }
 
   const bool has_console = given.contains("console_user");
   const std::string admin = has_console ? text_at(given, "console_user") : "matriarch_console";
   const std::string admin_password =
       has_console ? text_at(given, "console_password") : kept_or_new_password(service, admin);
   if (admin_password.empty()) throw Failure{"matriarch.pgbouncer has no password: give it one on every member"};
-  service.write("users", line_of_users(text_at(given, "role"), password) + line_of_users(admin, admin_password));
+  service.write("users", line_of_users(role, password) + line_of_users(admin, admin_password));
   std::string more;
   if (version >= 121) more += "max_prepared_statements = 200\n";
-  if (given.contains("certificate")) {
+  router.has_tls = given.contains("certificate");
+  if (router.has_tls) {
     if (!has_fitting_certificate(service, names, members.context.wall_now())) {
       service.write("server.key", key);
       service.write("server.crt", text_at(given, "certificate"));
@@ -162,17 +166,16 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
   service.write("pgbouncer.ini",
                 fmt::format(kPoolerFile, fmt::arg("site", service.file("site.ini")),
                             fmt::arg("followed", service.followed_file()), fmt::arg("run", service.run_directory()),
-                            fmt::arg("users", service.file("users")), fmt::arg("role", text_at(given, "role")),
-                            fmt::arg("query", has_auth_dbname ? kAuthQuery : kAuthQueryOfAnyDatabase),
+                            fmt::arg("users", service.followed_file("users")),
                             fmt::arg("share", given.at("max_connections").to_number<int>() / 2),
                             fmt::arg("admin", admin), fmt::arg("more", more)));
 
   RouterService::Units units{
       .router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
-      .follower = {"--port", std::to_string(router.address.port), "--console", service.run_directory()},
-      .reload_signal = "HUP",
+      .follower = {"--port", std::to_string(router.address.port), "--console", service.run_directory(), "--users",
+                   service.followed_file("users"), "--own-users", service.file("users")},
+      .of_router = kOfPoolerUnit,
       .follower_ends_connections = version < 124};
-  if (has_auth_dbname) units.follower.insert(units.follower.end(), {"--auth-database", text_at(given, "database")});
   if (given.contains("authority_of_servers")) {
     service.write("authority.crt", text_at(given, "authority_of_servers"));
     units.follower.insert(units.follower.end(), {"--ca-file", service.file("authority.crt")});
@@ -185,32 +188,27 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, con
                 {"password", admin_password}},
                "add it to");
 
-  if (changes.is_dry_run()) return;
-  // The login on which all others depend.
-  std::string failure;
-  for (int attempt = 0; attempt < 25; ++attempt) {
-    const auto answer = members.context.run_statement({{"host", service.run_directory()},
-                                                       {"port", std::to_string(router.address.port)},
-                                                       {"user", text_at(given, "role")},
-                                                       {"password", password},
-                                                       {"dbname", text_at(given, "database")}},
-                                                      "SELECT FROM matriarch_pgbouncer.login('')", false);
-    if (answer) return;
-    failure = answer.error().what;
-    if (failure.find("No such file") == std::string::npos) break;
-    members.context.sleep_for(model::Milliseconds(200));
-  }
-  throw Failure{
-      fmt::format("PgBouncer does not get into the primary: {}\nIf pg_hba refuses it: {} hba add 'hostssl "
-                  "all all {} scram-sha-256'. More: journalctl -u {}",
-                  failure, members.context.invocation(), "ADDRESS/32", service.name())};
+  if (!changes.is_dry_run()) await_users(members.context, service, router.address.port, {role, password});
 }
 
 bool PoolerSetup::unlist(const model::HostPort& address) const {
   return change_lists(*this, {{"address", address.host}, {"port", address.port}, {"remove", true}}, "take it out of");
 }
 
+void PoolerSetup::drop_old_functions() const {
+  const json::object tidied =
+      members.run_on(members.primary, "tidy-after-poolers", {{"only_looks", changes.is_dry_run()}});
+  const auto databases = json::value_to<Words>(tidied.at("databases"));
+  if (!databases.empty())
+    changes.note(fmt::format("drop the schema {} in {}", model::kPoolers, fmt::join(databases, ", ")));
+}
+
 void PoolerSetup::drop_login() const {
+  if (!members.api_urls.contains(members.primary)) {
+    return fmt::print(members.context.streams().err,
+                      "Warning: the primary runs Patroni, so its role stays: DROP ROLE \"{}\"\n",
+                      model::role_of_pooler(host));
+  }
   const json::object arguments{{"host", host}, {"only_looks", changes.is_dry_run()}};
   if (members.run_on(members.primary, "dismiss-pooler", arguments).at("changed") == true) changes.note("drop its role");
 }

@@ -14,12 +14,15 @@ struct PoolerSetup {
   Changes& changes;
   std::string host;  // by which the cluster knows it
 
-  void set_up(RouterService& service, const std::string& program, const model::Router& router,
+  // Notes in `router` whether it has TLS.
+  void set_up(RouterService& service, const std::string& program, model::Router& router,
               const setup::TlsNames& names) const;
   // The members no longer pause it.
   // False: a member is down, and still has it.
   bool unlist(const model::HostPort& address) const;
   void drop_login() const;
+  // What poolers of the first edition needed in the users' databases. REQUIRES: none is left.
+  void drop_old_functions() const;
 };
 
 }  // namespace matriarch::ctl

@@ -6,6 +6,7 @@
 
 #include "ctl/routing/files.hpp"
 #include "ctl/routing/quoting.hpp"
+#include "model/routers.hpp"
 #include "model/visible_text.hpp"
 
 namespace matriarch::ctl {
@@ -97,6 +98,7 @@ std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& tar
     databases += fmt::format("{} = {} dbname={}\n", name, primary, name);
     databases += fmt::format("{}_ro = {} dbname={}\n", name, reading, name);
   }
+  if (wishes.reads_users) databases += fmt::format("{} = {}\n", model::kPoolers, primary);
   std::string settings = pgbouncer_tls(wishes.ca_file);
   if (!wishes.auth_database.empty()) {
     databases += fmt::format("{} = {} dbname={}\n", kLoginsDatabase, primary, wishes.auth_database);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <set>
 
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/routing/members.hpp"
@@ -19,17 +20,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Not postgres, as in Debian's package: on a node, whoever broke into the router would have the data.
-constexpr const char* kRouterUser = "matriarch-router";
 constexpr std::size_t kLongestRouterFile = 1 << 20;
 
 // Before= stops the node first, which pauses the pooler.
 constexpr std::string_view kRouterUnit = R"(# By `matriarch route {program}`. Changes of your own: systemctl edit
 [Unit]
 Description={description}
+Documentation=file:/usr/share/doc/matriarch/routing.md
 After=network-online.target
 Wants=network-online.target
-Before=matriarch@{cluster}.service
+Before={nodes}
 StartLimitIntervalSec=0
 
 [Service]
@@ -48,6 +48,16 @@ WantedBy=multi-user.target
 
 std::string unit_file(const std::string& unit) {
   return "/etc/systemd/system/" + unit + ".service";
+}
+
+// Whichever of them runs a node here. `migrate move` leaves Patroni's unit its name.
+std::string units_of_nodes(const std::string& cluster) {
+  std::set<std::string> units{fmt::format("matriarch@{}.service", cluster), "matriarch.service", "patroni.service"};
+  std::error_code none;
+  for (const auto& entry : fs::directory_iterator("/etc/systemd/system", none)) {
+    if (system::exists(entry.path() / "zz-matriarch.conf")) units.insert(entry.path().stem());
+  }
+  return fmt::format("{}", fmt::join(units, " "));
 }
 
 bool unit_is(const char* what, const std::string& unit) {
@@ -89,8 +99,8 @@ std::string RouterService::name() const {
 std::string RouterService::file(std::string_view name) const {
   return fmt::format("/etc/{}/{}", this->name(), name);
 }
-std::string RouterService::followed_file() const {
-  return fmt::format("/var/lib/{}/followed", name());
+std::string RouterService::followed_file(std::string_view name) const {
+  return fmt::format("/var/lib/{}/{}", this->name(), name);
 }
 std::string RouterService::run_directory() const {
   return "/run/" + name();
@@ -104,15 +114,17 @@ std::string RouterService::read(std::string_view name) const {
 
 std::string RouterService::install() {
   const bool is_debian = system::exists("/usr/bin/apt-get");
-  if (router_program(program_).empty()) {
-    changes_.make("install the package " + program_, [&] {
-      std::vector<std::string> command{"dnf", "install", "-q", "-y", program_, "iproute"};
-      if (is_debian)
-        command = {"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-qq", program_, "iproute2"};
-      if (const auto said = setup::output_of(command); !said && router_program(program_).empty())
-        throw Failure{fmt::format("{}. Install {}, and run this again", said.error(), program_)};
+  const std::string of_ss = is_debian ? "iproute2" : "iproute";
+  const std::string program = program_ == "direct" ? "ss" : program_, package = program == "ss" ? of_ss : program_;
+  if (router_program(program).empty()) {
+    changes_.make("install the package " + package, [&] {
+      std::vector<std::string> command{"dnf", "install", "-q", "-y", package, of_ss};
+      if (is_debian) command = {"env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "-qq", package, of_ss};
+      if (const auto said = setup::output_of(command); !said && router_program(program).empty())
+        throw Failure{fmt::format("{}. Install {}, and run this again", said.error(), package)};
       // Debian has started it with its sample.
-      if (is_debian) value_of(setup::output_of({"systemctl", "--quiet", "disable", "--now", program_}));
+      if (is_debian && package != of_ss)
+        value_of(setup::output_of({"systemctl", "--quiet", "disable", "--now", package}));
     });
   }
   if (::getgrnam(kRouterUser) == nullptr) {
@@ -121,7 +133,7 @@ std::string RouterService::install() {
                                  "--shell", "/usr/sbin/nologin", kRouterUser}));
     });
   }
-  return router_program(program_);
+  return router_program(program);
 }
 
 void RouterService::require_free(std::uint16_t port) const {
@@ -168,7 +180,7 @@ std::vector<std::string> RouterService::follower_line(const Units& units, const 
   if (settings.ctl.insecure) line.emplace_back("-k");
   line.insert(line.end(), {"-d", (first.empty() ? cluster.members : first).front().api_url(), "generate", program_,
                            "--follow", "--output", followed_file(), "--from", file("members.json"), "--remember",
-                           fmt::format("/var/lib/{}/members.json", name()), "--router", listed_as});
+                           followed_file("members.json"), "--router", listed_as});
   line.insert(line.end(), units.follower.begin(), units.follower.end());
   return line;
 }
@@ -187,7 +199,7 @@ void RouterService::run(const Units& units, const std::string& listed_as) {
                             const std::vector<std::string>& command, const std::string& more) {
     return put(unit_file(unit),
                fmt::format(kRouterUnit, fmt::arg("program", program_), fmt::arg("description", description),
-                           fmt::arg("cluster", cluster_), fmt::arg("user", kRouterUser),
+                           fmt::arg("nodes", units_of_nodes(cluster_)), fmt::arg("user", kRouterUser),
                            fmt::arg("command", unit_line(command)), fmt::arg("more", more)),
                0644);
   };
@@ -196,10 +208,12 @@ void RouterService::run(const Units& units, const std::string& listed_as) {
       follower, fmt::format("Keeps {} true to cluster {}", program_, cluster_), follower_line(units, listed_as),
       fmt::format("StateDirectory={}\n{}", name(),
                   units.follower_ends_connections ? "AmbientCapabilities=CAP_NET_ADMIN\n" : ""));
-  const bool has_new_router =
-      put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
-               fmt::format("ExecReload=/bin/kill -{} $MAINPID\nRuntimeDirectory={}\nKillMode=mixed\n",
-                           units.reload_signal, name()));
+  const bool has_new_router = !units.router.empty() &&
+                              put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
+                                       fmt::format("{}RuntimeDirectory={}\nKillMode=mixed\n", units.of_router, name()));
+  // The router is not to start on what the follower before has written.
+  if (has_new_follower && has_new_router && !changes_.is_dry_run())
+    value_of(system::remove_tree(followed_file()).map_error(&system::SystemError::message));
   bring_up(follower, has_new_follower || has_new_files_);
   const auto patience = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   while (!changes_.is_dry_run() && !system::exists(followed_file())) {
@@ -207,6 +221,7 @@ void RouterService::run(const Units& units, const std::string& listed_as) {
       throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", follower)};
     context_.sleep_for(model::Milliseconds(100));
   }
+  if (units.router.empty()) return;
   if (has_new_files_ && !has_new_router && unit_is("is-active", name()))
     changes_.make("reload " + name(), [&] { value_of(setup::output_of({"systemctl", "reload", name()})); });
   bring_up(name(), has_new_router);

@@ -8,6 +8,9 @@
 
 namespace matriarch::ctl {
 
+// Not postgres, as in Debian's package: on a node, whoever broke into the router would have the data.
+inline constexpr const char* kRouterUser = "matriarch-router";
+
 // What a command that can be repeated has changed, or would. Each is said when it is done.
 class Changes {
  public:
@@ -26,14 +29,14 @@ class Changes {
 
 class RouterService {
  public:
-  // `program` is also the name of its package, and of the unit that comes with that.
+  // `program` is also the name of its package, and of the unit that comes with that. "direct" has only a follower.
   RouterService(Context& context, Changes& changes, std::string cluster, std::string program);
 
   std::string name() const;  // matriarch-main-pgbouncer
   // Written by root, and read by the service.
   std::string file(std::string_view name) const;
   // Written by the follower.
-  std::string followed_file() const;
+  std::string followed_file(std::string_view name = "followed") const;
   std::string run_directory() const;
   // Empty: there is none.
   std::string read(std::string_view name) const;
@@ -46,7 +49,7 @@ class RouterService {
 
   struct Units {
     std::vector<std::string> router, follower;  // command lines; the follower's are options of `generate`
-    std::string reload_signal;
+    std::string of_router = {};                 // more lines of its section [Service]
     bool follower_ends_connections = false;
   };
   // Both run afterwards, with the files as they are now. A router is reloaded; it restarts only for another unit.

@@ -2,95 +2,144 @@
 
 #include <fmt/format.h>
 #include <fmt/ostream.h>
-#include <linux/capability.h>
-#include <sys/prctl.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <set>
+#include <boost/algorithm/string/replace.hpp>
 
 #include "ctl/failure.hpp"
+#include "ctl/routing/connections.hpp"
 #include "ctl/routing/files.hpp"
 #include "ctl/routing/quoting.hpp"
-#include "ctl/routing/run_tool.hpp"
-#include "model/quantity.hpp"
-#include "setup/machine.hpp"
+#include "model/visible_text.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
-// Empty: this version has no such column.
-std::string cell(const StatementAnswer& answer, const std::vector<boost::json::value>& row, std::string_view column) {
-  const auto found = std::ranges::find(answer.columns, column);
-  if (found == answer.columns.end()) return {};
-  const auto& value = row.at(static_cast<std::size_t>(found - answer.columns.begin()));
-  return value.is_string() ? std::string(value.get_string()) : value.is_null() ? "" : boost::json::serialize(value);
+model::HostPort peer_in(const model::ConsoleRow& row) {
+  return {model::cell_of(row, "addr"), static_cast<std::uint16_t>(model::number_of(row, "port"))};
+}
+
+// Others of its database or user have all the servers that it may have.
+bool waits_its_turn(const model::Pool& pool, const std::vector<model::Pool>& pools, const model::ConsoleRow& config) {
+  const auto is_used_up = [&](const char* setting, std::string model::Pool::*shared) {
+    std::int64_t taken = 0;
+    for (const model::Pool& other : pools) taken += other.*shared == pool.*shared ? other.servers : 0;
+    const std::int64_t limit = model::number_of(config, setting);
+    return limit > 0 && 2 * taken >= limit;  // servers come and go while it looks
+  };
+  return is_used_up("max_db_connections", &model::Pool::database) ||
+         is_used_up("max_user_connections", &model::Pool::user);
 }
 
 }  // namespace
 
-StatementAnswer PgbouncerConsole::ask(const std::string& command) const {
-  auto answer = context.run_statement(
-      {{"host", socket_directory}, {"port", std::to_string(port)}, {"user", "pgbouncer"}, {"dbname", "pgbouncer"}},
-      command, std::nullopt);
-  if (!answer) throw Failure{fmt::format("{} in PgBouncer's console: {}", command, answer.error().what)};
+PgbouncerConsole::PgbouncerConsole(Context& context, const std::string& socket_directory, std::uint16_t port)
+    : context_(context),
+      socket_(fmt::format("{}/.s.PGSQL.{}", socket_directory, port)),
+      port_(port),
+      session_(context.open_session({{"host", socket_directory},
+                                     {"port", std::to_string(port)},
+                                     {"user", "pgbouncer"},
+                                     {"dbname", "pgbouncer"}})) {}
+
+bool PgbouncerConsole::runs() const {
+  return system::exists(socket_);
+}
+
+model::ConsoleTable PgbouncerConsole::ask(const std::string& command) {
+  auto answer = context_.wait(session_->ask(command, std::chrono::seconds(5)));
+  if (!answer) throw Failure{fmt::format("{} in PgBouncer's console: {}", command, answer.error())};
   return std::move(*answer);
 }
 
-void PgbouncerConsole::free_stuck_clients(const std::vector<std::string>& readers) const {
-  const StatementAnswer servers = ask("SHOW SERVERS");
+void PgbouncerConsole::end_database(const std::string& name) {
+  const std::string quoted = '"' + boost::replace_all_copy(name, "\"", "\"\"") + '"';
+  ask("KILL " + quoted);
+  ask("RESUME " + quoted);
+}
+
+void PgbouncerConsole::free_stuck_clients(const std::vector<std::string>& readers) {
   std::set<std::string> stuck;
-  std::set<std::pair<std::string, std::string>> addresses;
+  std::vector<model::HostPort> addresses;
   bool has_stuck_logins = false;
-  for (const auto& row : servers.rows) {
-    const auto of = [&](std::string_view column) { return cell(servers, row, column); };
+  for (const model::ConsoleRow& server : ask("SHOW SERVERS")) {
+    const auto of = [&](const char* column) { return model::cell_of(server, column); };
     if (of("close_needed") != "1" || of("link").empty() || std::ranges::count(readers, of("database")) > 0) continue;
     has_stuck_logins = has_stuck_logins || of("database") == kLoginsDatabase;
     stuck.insert(of("link"));
-    addresses.emplace(of("addr"), of("port"));
+    if (std::ranges::count(addresses, peer_in(server)) == 0) addresses.push_back(peer_in(server));
   }
   if (stuck.empty()) return;
-  const StatementAnswer clients = ask("SHOW CLIENTS");
-  if (std::ranges::count(clients.columns, "id") == 0) {  // it came with KILL_CLIENT, in 1.24
-    for (const auto& [host, its_port] : addresses)
-      end_connections_to(context, {host, static_cast<std::uint16_t>(model::parse_integer(its_port).value_or(0))});
+  const model::ConsoleTable clients = ask("SHOW CLIENTS");
+  if (clients.empty() || !clients.front().contains("id")) {  // it came with KILL_CLIENT, in 1.24
+    for (const model::HostPort& address : addresses) end_connections_to(context_, address);
     return;
   }
-  if (has_stuck_logins) {  // KILL_CLIENT finds no client that is logging in
-    ask(fmt::format("KILL {}", kLoginsDatabase));
-    ask(fmt::format("RESUME {}", kLoginsDatabase));
-  }
+  if (has_stuck_logins) end_database(std::string(kLoginsDatabase));  // KILL_CLIENT finds no client that is logging in
   std::string failure;
-  for (const auto& row : clients.rows) {
+  for (const model::ConsoleRow& client : clients) {
     try {
-      if (stuck.contains(cell(clients, row, "ptr"))) ask("KILL_CLIENT " + cell(clients, row, "id"));
+      if (stuck.contains(model::cell_of(client, "ptr"))) ask("KILL_CLIENT " + model::cell_of(client, "id"));
     } catch (const Failure& one) {
       if (one.text.find("client not found") == std::string::npos) failure = one.text;
     }
   }
   if (!failure.empty()) throw Failure{failure};
-  fmt::print(context.out(), "ended {} clients that were at the former primary\n", stuck.size());
+  fmt::print(context_.out(), "ended {} clients that were at the former primary\n", stuck.size());
 }
 
-bool may_end_connections() {
-  return ::geteuid() == 0 || ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_NET_ADMIN, 0, 0) == 1;
-}
-
-void end_connections_to(Context& context, const model::HostPort& server) {
-  const std::string address = host_and_port(server);
-  // A server that has stopped in order has left none.
-  const auto open =
-      setup::output_of({"ss", "--tcp", "--numeric", "--no-header", "state", "established", "dst", address});
-  if (open && open->empty()) return;
-  // Without it ss complains, and exits with 0.
-  if (!may_end_connections()) {
-    throw Failure{fmt::format(
-        "clients may stay stuck at {}: freeing them needs CAP_NET_ADMIN, or --console and PgBouncer 1.24", address)};
+// PgBouncer keeps the slot of a client that is cut off until its query_wait_timeout, and that client comes again. So
+// they are cut off only while few such slots are taken.
+void PgbouncerConsole::end_waiting_clients(const model::Pool& pool) {
+  constexpr std::size_t kMostSlots = 200;
+  std::set<std::string> still_there;
+  std::vector<model::ConsoleRow> due;
+  for (const model::ConsoleRow& client : ask("SHOW CLIENTS")) {
+    const auto of = [&](const char* column) { return model::cell_of(client, column); };
+    if (cut_off_.contains(host_and_port(peer_in(client)))) {
+      still_there.insert(host_and_port(peer_in(client)));
+    } else if (of("database") == pool.database && of("user") == pool.user && of("state") == "waiting" &&
+               of("addr") != "unix") {
+      due.push_back(client);
+    }
   }
-  fmt::print(context.out(), "ending this host's connections to the former primary, {}\n", address);
-  context.out().flush();
-  if (const auto wrong = run_tool({"ss", "--kill", "--tcp", "--numeric", "--no-header", "dst", address}))
-    throw Failure{fmt::format("connections to {} stay open: {}; install iproute2", address, *wrong)};
+  cut_off_ = std::move(still_there);
+  if (due.empty() || cut_off_.size() >= kMostSlots) return;
+  for (const model::ConsoleRow& client : due) {
+    if (client.contains("id")) {
+      ask("KILL_CLIENT " + model::cell_of(client, "id"));
+    } else {
+      end_connection_from(peer_in(client), port_);
+      cut_off_.insert(host_and_port(peer_in(client)));
+    }
+  }
+  fmt::print(context_.out(), "ended {} clients of the user {}, for whom PgBouncer cannot log in: its log says why\n",
+             due.size(), model::on_one_line(pool.user));
+}
+
+void PgbouncerConsole::free_refused_clients() {
+  const std::vector<model::Pool> pools = model::pools_in(ask("SHOW POOLS"));
+  for (const model::Pool& pool : pools) {
+    if (!pool.waits_for_login() || pool.longest_wait_s < kLongestRefusal.count()) continue;
+    const auto holds_it = [&](const model::ConsoleRow& row) {
+      return model::cell_of(row, "name") == pool.database && model::cell_of(row, "paused") == "1";
+    };
+    if (std::ranges::any_of(ask("SHOW DATABASES"), holds_it) ||
+        waits_its_turn(pool, pools, model::by_key(ask("SHOW CONFIG"))))
+      continue;
+    const auto serves_another = [&](const model::Pool& other) {
+      return other.database == pool.database && other.clients > 0 && &other != &pool;
+    };
+    if (std::ranges::any_of(pools, serves_another)) {
+      end_waiting_clients(pool);
+      continue;
+    }
+    end_database(pool.database);
+    fmt::print(context_.out(),
+               "ended the clients of the database {}, for whom PgBouncer cannot log in: its log says why\n",
+               model::on_one_line(pool.database));
+  }
 }
 
 }  // namespace matriarch::ctl

@@ -1,27 +1,40 @@
-// PgBouncer has no health checks. A statement that was on its way to a lost host keeps its client and its place in the
-// pool until TCP gives up, and one at a replaced primary until that stops. Everything throws Failure.
+// PgBouncer has no health checks, and before 1.24 it tells no waiting client that its server refuses it. So clients
+// would wait for minutes. Everything throws Failure.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "ctl/context.hpp"
+#include "model/pooler_tables.hpp"
 
 namespace matriarch::ctl {
 
 // Over its Unix socket, PgBouncer lets its own user in without a password.
-struct PgbouncerConsole {
-  Context& context;
-  std::string socket_directory;
-  std::uint16_t port;
+class PgbouncerConsole {
+ public:
+  PgbouncerConsole(Context& context, const std::string& socket_directory, std::uint16_t port);
 
-  StatementAnswer ask(const std::string& command) const;
-  // After a RELOAD that has named another primary. `readers`: databases that did not lead to the old one.
-  void free_stuck_clients(const std::vector<std::string>& readers) const;
+  bool runs() const;
+  model::ConsoleTable ask(const std::string& command);
+
+  // Those whose statement is at the old primary, after a RELOAD that has named another. `readers`: databases that did
+  // not lead to the old one.
+  void free_stuck_clients(const std::vector<std::string>& readers);
+  // Those for whom it cannot log in any more, as after a change of their password. REQUIRES: it has served others for
+  // kLongestRefusal, so that they wait for no pause and no new primary.
+  void free_refused_clients();
+  static constexpr std::chrono::seconds kLongestRefusal{5};
+
+ private:
+  void end_database(const std::string& name);
+  void end_waiting_clients(const model::Pool& pool);
+
+  Context& context_;
+  std::string socket_;
+  std::uint16_t port_;
+  std::unique_ptr<SqlSession> session_;
+  std::set<std::string> cut_off_;  // clients that PgBouncer has not missed yet, by address
 };
-
-// This process is root, or has CAP_NET_ADMIN.
-bool may_end_connections();
-// All of this host's, whoever has made them.
-void end_connections_to(Context& context, const model::HostPort& server);
 
 }  // namespace matriarch::ctl

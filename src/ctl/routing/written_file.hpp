@@ -21,6 +21,7 @@ class WrittenFile {
   // is tried again by a later call, not more often than every five seconds.
   bool update(const std::string& text);
   bool has(const std::string& text) const { return content_ == text; }
+  std::string text() const { return content_.value_or(""); }
 
  private:
   void tell();

@@ -11,6 +11,7 @@
 #include "checks/times.hpp"
 #include "checks/words.hpp"
 #include "ctl/showing/output.hpp"
+#include "ctl/showing/ways_in.hpp"
 #include "ctl/showing/text_width.hpp"
 #include "model/harms.hpp"
 #include "model/json_text.hpp"
@@ -388,6 +389,7 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   const std::string to_consumers = checks::consumers_of(facts).empty() ? "" : judgement.promise("consumers").text;
   document["consumer_guarantee"] = or_null(to_consumers.starts_with("consumers ") ? to_consumers.substr(to_consumers.find(' ') + 1) : to_consumers);
   document["consumers"] = consumers_json(facts);
+  document["ways_in"] = ways_in_json(facts);
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};
   if (facts.store_members) {
     const auto& silent = facts.store_members->silent_voters;

@@ -1,12 +1,13 @@
-// The cluster's part in `matriarch route pgbouncer`: a login for its auth_query, a certificate, and its place in each
-// member's file. Each step says whether it has changed anything, or with `only_looks` whether it would.
+// The cluster's part in `matriarch route pgbouncer`: a login by which it reads the users, a certificate, and its place
+// in each member's file. Each step says whether it has changed anything, or with `only_looks` whether it would.
 #include <algorithm>
 
+#include "model/routers.hpp"
+#include "operations/steps/pooler_logins.hpp"
 #include "operations/steps/session.hpp"
 #include "operations/steps/steps.hpp"
 #include "settings/reader.hpp"
 #include "setup/own_files.hpp"
-#include "setup/passwords.hpp"
 #include "setup/tls_names.hpp"
 #include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
@@ -14,88 +15,9 @@
 namespace matriarch::operations {
 namespace {
 
-// A pooler hides where a client comes from, and so gets past pg_hba: who could reach the server's files, also by SET
-// ROLE or before 16 by CREATEROLE, stays outside. It checks its caller too, for default privileges and restores grant
-// it to others.
-constexpr std::string_view kLoginQuery = R"(
-  SELECT rolname, rolpassword FROM pg_authid asked
-  WHERE rolname = $1 AND rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
-    AND pg_has_role(session_user, 'matriarch_pgbouncer', 'member')
-    AND NOT EXISTS (
-      SELECT FROM pg_authid other WHERE pg_has_role(asked.oid, other.oid, 'member') AND (
-        other.rolsuper OR other.rolreplication OR other.rolcreaterole AND current_setting('server_version_num')::int < 160000
-        OR has_function_privilege(other.oid, 'pg_read_binary_file(text)', 'execute')
-        OR other.rolname IN ('matriarch_pgbouncer', 'pg_read_server_files', 'pg_write_server_files', 'pg_execute_server_program')))
-)";
-constexpr std::string_view kLoginFunction = R"(
-CREATE SCHEMA IF NOT EXISTS matriarch_pgbouncer;
-DROP FUNCTION IF EXISTS matriarch_pgbouncer.login(name);
-CREATE FUNCTION matriarch_pgbouncer.login(name) RETURNS TABLE (usename name, passwd text)
-  LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS {query};
-REVOKE ALL ON FUNCTION matriarch_pgbouncer.login(name) FROM PUBLIC;
-GRANT CONNECT ON DATABASE {database} TO matriarch_pgbouncer;
-GRANT USAGE ON SCHEMA matriarch_pgbouncer TO matriarch_pgbouncer;
-GRANT EXECUTE ON FUNCTION matriarch_pgbouncer.login(name) TO matriarch_pgbouncer)";
-// Whether the schema is a superuser's, and whether the poolers can use the function as it is meant.
-constexpr std::string_view kStateOfFunction = R"(
-SELECT owner.rolsuper, prosrc = {query} AND prosecdef AND (SELECT rolsuper FROM pg_roles WHERE oid = proowner)
-  AND has_database_privilege(poolers.oid, current_database(), 'connect')
-  AND has_schema_privilege(poolers.oid, n.oid, 'usage') AND has_function_privilege(poolers.oid, f.oid, 'execute')
-FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner
-  LEFT JOIN pg_proc f ON f.oid = to_regprocedure('matriarch_pgbouncer.login(name)')
-  LEFT JOIN pg_roles poolers ON poolers.rolname = 'matriarch_pgbouncer'
-WHERE nspname = 'matriarch_pgbouncer')";
-
 bool is_asked(const json::object& arguments, std::string_view flag) {
   const auto* value = arguments.if_contains(flag);
   return value != nullptr && *value == true;
-}
-
-// Names are cut at 63 bytes.
-std::string role_of_pooler(const json::object& arguments) {
-  return ("matriarch_pgbouncer_" + text_at(arguments, "host")).substr(0, 63);
-}
-
-bool has_role(Session& session, const std::string& name) {
-  return !session.ask("SELECT FROM pg_catalog.pg_roles WHERE rolname = " + sql_literal(name)).empty();
-}
-
-// Its search_path wins over that which the owner of a database may set.
-bool make_pooler_role(const Node& node, const json::object& arguments) {
-  Session session(node.login());
-  const std::string name = role_of_pooler(arguments), role = session.connection().identifier(name);
-  const std::string password = text_at(arguments, "password");
-  const bool has_group = has_role(session, "matriarch_pgbouncer"), is_there = has_role(session, name);
-  if (has_group && is_there) {
-    const std::string stored = session.ask_one(
-        "SELECT CASE WHEN rolcanlogin AND pg_catalog.pg_has_role(oid, 'matriarch_pgbouncer', 'usage') THEN rolpassword "
-        "END "
-        "FROM pg_catalog.pg_authid WHERE rolname = " +
-        sql_literal(name));
-    if (setup::verifies(stored, name, password)) return false;
-  }
-  if (is_asked(arguments, "only_looks")) return true;
-  if (!has_group) session.ask("CREATE ROLE matriarch_pgbouncer");
-  const auto verifier = session.connection().encrypt_password(name, password, "scram-sha-256");
-  if (!verifier) throw Failed("the password of " + name + " could not be encrypted");
-  session.ask(fmt::format(
-      "{0} ROLE {1} LOGIN PASSWORD {2}; GRANT matriarch_pgbouncer TO {1}; ALTER ROLE {1} SET search_path = pg_catalog",
-      is_there ? "ALTER" : "CREATE", role, sql_literal(*verifier)));
-  return true;
-}
-
-bool make_login_function(const Node& node, const std::string& database, bool only_looks) {
-  Session session(node.login(database));
-  session.ask("SET search_path = pg_catalog");
-  const std::string query = sql_literal(std::string(kLoginQuery));
-  const auto found = session.ask(fmt::format(kStateOfFunction, fmt::arg("query", query)));
-  if (!found.empty() && found[0][0] != "t")
-    throw Failed(fmt::format("the schema matriarch_pgbouncer in {} belongs to no superuser: drop it", database));
-  if (!found.empty() && found[0][1] == "t") return false;
-  if (only_looks) return true;
-  session.ask(fmt::format(kLoginFunction, fmt::arg("query", query),
-                          fmt::arg("database", session.connection().identifier(database))));
-  return true;
 }
 
 setup::Authority authority_of(const model::Settings& settings) {
@@ -104,14 +26,19 @@ setup::Authority authority_of(const model::Settings& settings) {
           must(system::read_file(settings.authority_keyfile, kLongestPem))};
 }
 
-// On the primary.
+// On the primary. The command of version 0.3.0 says `in_each_database`, and gets what its files need.
 json::object admit_pooler(const Node& node, const json::object& arguments) {
   const model::Settings& settings = node.settings;
-  bool has_changed = make_pooler_role(node, arguments);
-  const std::string home = settings.postgresql.database;
-  for (const std::string& database : is_asked(arguments, "in_each_database") ? node.databases() : Words{home})
-    has_changed = make_login_function(node, database, is_asked(arguments, "only_looks")) || has_changed;
-  json::object answer{{"changed", has_changed}, {"role", role_of_pooler(arguments)}, {"database", home}};
+  const PoolerLogins logins{node, is_asked(arguments, "only_looks")};
+  const std::string role = model::role_of_pooler(text_at(arguments, "host")), home = settings.postgresql.database;
+  bool has_changed = logins.make_role(role, text_at(arguments, "password"));
+  if (arguments.contains("in_each_database")) {
+    for (const std::string& database : is_asked(arguments, "in_each_database") ? node.databases() : Words{home})
+      has_changed = logins.make_old_function(database) || has_changed;
+  } else {
+    has_changed = logins.make_database() || has_changed;
+  }
+  json::object answer{{"changed", has_changed}, {"role", role}, {"database", home}, {"edition", model::kRouterEdition}};
   answer["max_connections"] = std::stoi(Session(node.login()).ask_one("SHOW max_connections"));
   if (!settings.pgbouncer.hosts.empty()) {
     answer["console_user"] = settings.pgbouncer.username;
@@ -129,13 +56,21 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
   return answer;
 }
 
-// On the primary. The function stays, for other poolers.
+// On the primary.
 json::object dismiss_pooler(const Node& node, const json::object& arguments) {
-  Session session(node.login());
-  const std::string name = role_of_pooler(arguments);
-  const bool is_there = has_role(session, name);
-  if (is_there && !is_asked(arguments, "only_looks")) session.ask("DROP ROLE " + session.connection().identifier(name));
-  return {{"changed", is_there}};
+  const PoolerLogins logins{node, is_asked(arguments, "only_looks")};
+  const bool had_role = logins.drop_role(model::role_of_pooler(text_at(arguments, "host")));
+  return {{"changed", logins.drop_unused_database() || had_role}};
+}
+
+// On the primary, when no pooler of the first edition is left.
+json::object tidy_after_poolers(const Node& node, const json::object& arguments) {
+  const PoolerLogins logins{node, is_asked(arguments, "only_looks")};
+  json::array tidied;
+  for (const std::string& database : node.databases()) {
+    if (logins.drop_old_function(database)) tidied.emplace_back(database);
+  }
+  return {{"databases", std::move(tidied)}};
 }
 
 json::object list_pooler(const Node& node, const json::object& arguments) {
@@ -175,6 +110,7 @@ std::vector<StepWork> router_steps() {
   using RouterStep = Step<Options, Options>;
   return {{RouterStep{"admit-pooler", Guard::kOnFiles}, admit_pooler},
           {RouterStep{"dismiss-pooler", Guard::kOnFiles}, dismiss_pooler},
+          {RouterStep{"tidy-after-poolers", Guard::kOnFiles}, tidy_after_poolers},
           {RouterStep{"list-pooler", Guard::kOnFiles}, list_pooler}};
 }
 

@@ -117,12 +117,16 @@ void judge_senders(const CensusInputs& in, Probed& probed) {
   }
 }
 
+// In the words that `route` takes.
 void name_ways_in(const model::Settings& settings, Probed& probed) {
   for (const model::HostPort& pooler : settings.pgbouncer.hosts)
-    name_in_census(probed, "ways_in", fmt::format("PgBouncer at {}:{}", pooler.host, pooler.port));
+    name_in_census(probed, "ways_in", fmt::format("pgbouncer at {}:{}", pooler.host, pooler.port));
   for (const model::Router& router : model::routers_in(settings.dynamic.document)) {
-    if (!router.is_pooler)
-      name_in_census(probed, "ways_in", fmt::format("HAProxy at {}:{}", router.address.host, router.address.port));
+    const model::HostPort& at = router.address;
+    if (router.kind == model::RouterKind::kHaproxy)
+      name_in_census(probed, "ways_in", fmt::format("haproxy at {}:{}", at.host, at.port));
+    if (router.kind == model::RouterKind::kDirect)
+      name_in_census(probed, "ways_in", "direct from " + router.host_name());
   }
   if (!settings.vip.address.empty()) name_in_census(probed, "ways_in", "the virtual IP " + settings.vip.address);
 }

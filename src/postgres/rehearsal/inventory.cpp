@@ -25,7 +25,7 @@ FROM pg_file_settings f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name)
 constexpr const char* kReadOnlyDefaults = R"(
 WITH defaults AS (SELECT setdatabase, split_part(entry, '=', 2) AS value FROM pg_db_role_setting, unnest(setconfig) entry
     WHERE setrole = 0 AND entry LIKE 'default_transaction_read_only=%'),
-  usable AS (SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate)
+  usable AS (SELECT oid, datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname <> 'matriarch_pgbouncer')
 SELECT quote_ident(datname), (SELECT value FROM defaults WHERE setdatabase = usable.oid),
   (SELECT value FROM defaults WHERE setdatabase = 0),
   (SELECT setting FROM pg_settings WHERE name = 'default_transaction_read_only'

@@ -168,7 +168,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     const auto second = std::chrono::floor<std::chrono::seconds>(glanced_at_.time_since_epoch()).count();
     if (looks_at_routers() && trials.routers.is_due(own + std::to_string(second), steady_now()))
       begin({trials_, &trials.routers}, own + std::to_string(second),
-            look_at_routers(site_->settings, cluster_, trials.is_primary));
+            look_at_routers(*site_, cluster_, trials.is_primary));
     auto before = std::exchange(trials.logins, {});
     for (const LoginTarget& target : targets()) {
       const auto& known = before[target.source.name];

@@ -1,22 +1,22 @@
-// Whether the routers lead to this server: the PgBouncers of `matriarch.pgbouncer`, and the listed HAProxies.
+// Whether the routers work, and let in only whom they should: the PgBouncers of `matriarch.pgbouncer`, and all that
+// `matriarch.routers` lists.
 #pragma once
 
 #include <array>
 #include <memory>
 
-#include "model/cluster.hpp"
-#include "model/settings.hpp"
 #include "postgres/formats/probe.hpp"
-#include "postgres/process/waiting.hpp"
+#include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
-inline constexpr std::array kChecksOfRouters{"router_astray", "router_paused", "prepared_statements"};
+inline constexpr std::array kChecksOfRouters{"router_astray",   "router_paused",       "router_trusted",
+                                             "router_shut_out", "prepared_statements", "pools_exceed_server"};
 
 bool has_routers(const model::Settings& settings);
 
-// The primary asks them, all at once: a silent one holds up no other. A standby only needs to know each PgBouncer.
-asio::awaitable<Probed> look_at_routers(std::shared_ptr<const model::Settings> settings,
-                                        std::shared_ptr<const model::Cluster> cluster, bool is_primary);
+// Each member judges its own pg_hba, for it may lead next. The primary also asks the routers, all at once: a silent one
+// holds up no other. It tells their ports as `ways_in` of its inventory.
+asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model::Cluster> cluster, bool is_primary);
 
 }  // namespace matriarch::postgres

@@ -152,3 +152,5 @@ def address_added_by_a_reload(scene):
 
 for check in ("router_astray", "router_paused", "router_not_followed", "prepared_statements"):
     NOT_AT_A_SITE[check] = "it needs a router's host: test_route.py"
+for check in ("router_trusted", "router_shut_out", "router_outdated", "pools_exceed_server"):
+    NOT_AT_A_SITE[check] = "it needs a router's host: test_route_neighbours.py"

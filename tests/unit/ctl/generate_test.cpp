@@ -7,7 +7,10 @@
 #include <regex>
 #include <set>
 
+#include "ctl/failure.hpp"
+#include "ctl/routing/connection_strings.hpp"
 #include "ctl/routing/files.hpp"
+#include "ctl/routing/pooler_users.hpp"
 #include "rest/metrics.hpp"
 #include "settings/yaml.hpp"
 #include "unit/ctl/desk.hpp"
@@ -66,10 +69,10 @@ TEST_F(Generate, HaproxyAsksEachMember) {
   const auto text = made({"haproxy"});
   EXPECT_THAT(text, HasSubstr("  server pg-a 192.0.2.11:5432 check port 8008\n"));
   EXPECT_THAT(text, HasSubstr("bind *:5000\n"));
-  EXPECT_THAT(text, HasSubstr("uri /replica?lag=10MB\n"));
+  EXPECT_THAT(text, HasSubstr("uri /replica?lag=10MB&lagging=404\n"));
   EXPECT_THAT(text, HasSubstr("on-marked-down shutdown-sessions"));
   EXPECT_THAT(made({"haproxy", "--port", "6000", "--lag", "1GB"}),
-              AllOf(HasSubstr("bind *:6001\n"), HasSubstr("lag=1GB\n")));
+              AllOf(HasSubstr("bind *:6001\n"), HasSubstr("lag=1GB&")));
 }
 
 TEST_F(Generate, HaproxyVerifiesAnApiWithTls) {
@@ -82,6 +85,39 @@ TEST_F(Generate, HaproxyVerifiesAnApiWithTls) {
                               "'/a b/it'\\''s.crt' crt '/me.pem'\n"));
   EXPECT_THAT(text, HasSubstr("server db_1_2 h2:5432 check port 8009\n"));
   EXPECT_THAT(made({"haproxy"}), HasSubstr("ca-file @system-ca\n"));
+}
+
+TEST(HaproxyFile, HasAddressesInPlaceOfNamesAndGivesThemBack) {
+  const RoutedCluster cluster{.scope = "s", .members = {{"50% a", {"db1", 5432}, {"api1", 8008}}}};
+  const HaproxyWishes wishes{.tells_state = true, .addresses = {{"db1", "fd00::1"}, {"api1", "10.0.0.1"}}};
+  const std::string text = haproxy_file(cluster, wishes);
+  EXPECT_THAT(text, HasSubstr("server 50__a [fd00::1]:5432 check port 8008 addr 10.0.0.1\n"));
+  EXPECT_THAT(text, HasSubstr(R"("50\u0025\u0020a":%[srv_is_up(primary/50__a)])"));
+  EXPECT_EQ(addresses_in_haproxy_file(text), wishes.addresses);
+}
+
+TEST(PoolerUsers, NoNameMakesALineOfItsOwn) {
+  EXPECT_EQ(line_of_users("a\" \"b", "c"), "\"a\"\" \"\"b\" \"c\"\n");
+  EXPECT_EQ(line_of_users("a\n\"matriarch_console", "c"), "");
+}
+
+TEST(Dsn, ThroughAWayInLimitsNoQuery) {
+  using model::RouterKind;
+  const std::vector<model::Router> routers{
+      {"a-haproxy", RouterKind::kHaproxy, {"a", 5000}},
+      {"b-haproxy", RouterKind::kHaproxy, {"b", 6000}},
+      {.name = "a-pgbouncer", .kind = RouterKind::kPgbouncer, .address = {"a", 6432}, .has_tls = true},
+      {"a-direct", RouterKind::kDirect, {"a", 0}}};
+  const auto through = [&](const char* way, Use use, Wanted wanted = Wanted::kPrimary) {
+    return string_through(way, routers, use, {{"db1", 5432}, {"db2", 5432}}, wanted);
+  };
+  EXPECT_THAT(through("haproxy", Use::kApp), AllOf(StartsWith("host=a,b port=5000,6000 "), Not(HasSubstr("tcp_user"))));
+  EXPECT_THAT(through("b-haproxy", Use::kApp, Wanted::kStandby),
+              StartsWith("host=b port=6001 target_session_attrs=any"));
+  EXPECT_THAT(through("pgbouncer", Use::kApp), HasSubstr("sslmode=require"));
+  EXPECT_THAT(through("direct", Use::kJdbc), AllOf(HasSubstr("//db1:5432,db2:5432/"), Not(HasSubstr("socketTimeout"))));
+  EXPECT_THROW(through("pgbouncer", Use::kApp, Wanted::kStandby), Failure);
+  EXPECT_THROW(through("vip", Use::kApp), Failure);
 }
 
 TEST_F(Generate, AnAddressThatIsNoneIsLeftOut) {

@@ -1,0 +1,60 @@
+#include "ctl/routing/addresses.hpp"
+
+#include <algorithm>
+#include <boost/asio/ip/udp.hpp>
+
+#include "setup/slips.hpp"
+
+namespace matriarch::ctl {
+
+Addresses::Addresses(Context& context, ByName known) : context_(context), resolver_(context.io()) {
+  for (auto& [host, address] : known)
+    names_[host] = std::make_shared<Name>(Name{.address = std::move(address), .was_answered = true});
+}
+
+// Of several addresses, the present one stays: each change reloads HAProxy.
+void Addresses::look_up(const std::string& host, const std::shared_ptr<Name>& name) {
+  using Results = boost::asio::ip::tcp::resolver::results_type;
+  name->is_asked = true;
+  resolver_.async_resolve(host, "", [name](boost::system::error_code failed, const Results& found) {
+    const auto is_present = [&](const auto& one) { return one.endpoint().address().to_string() == name->address; };
+    if (!failed && !found.empty() && std::none_of(found.begin(), found.end(), is_present))
+      name->address = found.begin()->endpoint().address().to_string();
+    name->is_asked = false;
+    name->was_answered = true;
+    name->due = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  });
+}
+
+Addresses::ByName Addresses::of(const RoutedCluster& cluster) {
+  const auto now = std::chrono::steady_clock::now();
+  ByName found;
+  for (const RoutedMember& member : cluster.members) {
+    for (const std::string& host : {member.postgres.host, member.api.host}) {
+      if (setup::is_ip_address(host)) continue;
+      const auto name = names_.try_emplace(host, std::make_shared<Name>()).first->second;
+      const bool is_first = !name->was_answered && !name->is_asked;
+      if (!name->is_asked && now >= name->due) look_up(host, name);
+      while (is_first && name->is_asked && std::chrono::steady_clock::now() < now + std::chrono::seconds(2))
+        context_.sleep_for(model::Milliseconds(5));
+      if (!name->address.empty()) found[host] = name->address;
+    }
+  }
+  return found;
+}
+
+// To connect a UDP socket sends nothing.
+std::optional<Source> source_towards(Context& context, const model::HostPort& server) {
+  using boost::asio::ip::udp;
+  boost::system::error_code failed;
+  const auto found = udp::resolver(context.io()).resolve(server.host, std::to_string(server.port), failed);
+  if (failed || found.empty()) return std::nullopt;
+  const udp::endpoint target = found.begin()->endpoint();
+  udp::socket socket(context.io());
+  socket.connect(target, failed);
+  const auto source = failed ? boost::asio::ip::address() : socket.local_endpoint(failed).address();
+  if (failed) return std::nullopt;
+  return Source{source.to_string(), source.is_loopback() || source == target.address()};
+}
+
+}  // namespace matriarch::ctl

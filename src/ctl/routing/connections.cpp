@@ -1,0 +1,57 @@
+#include "ctl/routing/connections.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+#include <linux/capability.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "ctl/failure.hpp"
+#include "ctl/routing/quoting.hpp"
+#include "setup/machine.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+setup::Result<std::string> run_ss(const Words& words) {
+  Words line{"ss", "--tcp", "--numeric", "--no-header"};
+  line.insert(line.end(), words.begin(), words.end());
+  return setup::output_of(std::move(line));
+}
+
+void kill_sockets(const std::string& address, Words filter) {
+  // Without it ss complains, and exits with 0.
+  if (!may_end_connections()) {
+    throw Failure{fmt::format(
+        "clients may stay stuck at {}: freeing them needs CAP_NET_ADMIN, or --console and PgBouncer 1.24", address)};
+  }
+  filter.insert(filter.begin(), "--kill");
+  filter.insert(filter.end(), {"dst", address});
+  if (const auto said = run_ss(filter); !said)
+    throw Failure{fmt::format("connections to {} stay open: {}; install iproute2", address, said.error())};
+}
+
+}  // namespace
+
+bool may_end_connections() {
+  return ::geteuid() == 0 || ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_NET_ADMIN, 0, 0) == 1;
+}
+
+void end_connections_to(Context& context, const model::HostPort& former_primary) {
+  const std::string address = host_and_port(former_primary);
+  // A server that has stopped in order has left none.
+  const auto open = run_ss({"state", "established", "state", "syn-sent", "dst", address});
+  if (open && open->empty()) return;
+  kill_sockets(address, {});
+  fmt::print(context.out(), "ending this host's connections to the former primary, {}\n", address);
+}
+
+void end_attempts_at(const model::HostPort& server) {
+  kill_sockets(host_and_port(server), {"state", "syn-sent"});
+}
+
+void end_connection_from(const model::HostPort& client, std::uint16_t port) {
+  kill_sockets(host_and_port(client), {"sport", fmt::format(":{}", port), "and"});
+}
+
+}  // namespace matriarch::ctl

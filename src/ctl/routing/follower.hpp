@@ -1,0 +1,26 @@
+// `generate --follow`: keeps a router's files true, and frees the clients that a change has left stuck.
+#pragma once
+
+#include <functional>
+
+#include "ctl/routing/lookout.hpp"
+#include "model/routers.hpp"
+
+namespace matriarch::ctl {
+
+struct Following {
+  std::optional<model::RouterKind> router;  // nothing: the file is no router's
+  std::function<std::string()> render;      // its text at this moment; throws Failure
+  std::string output;
+  std::function<void()> reload;
+  std::optional<std::string> remember;
+  // Of PgBouncer.
+  std::optional<std::string> console, users, own_users;
+  std::uint16_t port = 0;
+  Words readers;  // databases that lead to standbys
+};
+
+// Until somebody ends it. What is wrong is said once; the last good file stays.
+[[noreturn]] void follow(Context& context, const Following& what, Lookout& lookout);
+
+}  // namespace matriarch::ctl

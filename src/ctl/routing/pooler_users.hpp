@@ -1,0 +1,51 @@
+// PgBouncer's auth_file: the users of the database, then its own. With that file a login that fails never reaches the
+// server, and no database needs a function of ours.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "ctl/context.hpp"
+#include "ctl/routing/written_file.hpp"
+
+namespace matriarch::ctl {
+
+// Empty for what cannot stand in that file.
+std::string line_of_users(const std::string& name, const std::string& password);
+struct PoolerLogin {
+  std::string name, password;
+};
+// The first whose name begins so, as line_of_users wrote it; empty if there is none.
+PoolerLogin login_among(const std::string& lines, std::string_view name_begins);
+
+// Asks through PgBouncer, as its own role. That login also shows `status` that it works.
+std::unique_ptr<SqlSession> session_for_users(const Context& context, const std::string& socket_directory,
+                                              std::uint16_t port, const PoolerLogin& role);
+// The users of the database now, as lines.
+tl::expected<std::string, std::string> read_users_once(Context& context, SqlSession& session);
+// Those in the text of such a file.
+std::string users_of_database_in(const std::string& file);
+
+// Keeps the file true. While the server cannot be asked, the last users stay.
+class PoolerUsers {
+ public:
+  // It asks whenever `context` waits.
+  PoolerUsers(Context& context, std::unique_ptr<SqlSession> session, std::string own_lines, WrittenFile file);
+
+  // Throws Failure if the file cannot be written, or the server has lastingly not answered.
+  void write();
+  bool are_stale() const;
+  // For how long every question has been answered at once.
+  std::chrono::steady_clock::duration served_for() const;
+
+  struct Known;
+
+ private:
+  Context& context_;
+  std::string own_lines_;
+  WrittenFile file_;
+  std::shared_ptr<Known> known_;
+};
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,79 @@
+#include "ctl/showing/ways_in.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "ctl/routing/quoting.hpp"
+#include "ctl/showing/output.hpp"
+#include "model/json_text.hpp"
+#include "model/routers.hpp"
+#include "settings/reader.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+boost::json::object untold_way(const std::string& name, std::string_view program, const model::HostPort& address) {
+  return {
+      {"name", or_null(name)}, {"program", program},
+      {"host", address.host},  {"port", address.port == 0 ? boost::json::value() : boost::json::value(address.port)},
+      {"leads_to", nullptr},   {"clients", nullptr},
+      {"waiting", nullptr}};
+}
+
+std::string way_cell(const boost::json::value& value) {
+  if (!value.is_array()) return value.is_null() ? "?" : cell_text(value);
+  std::string names;
+  for (const auto& name : value.get_array()) names += (names.empty() ? "" : ", ") + cell_text(name);
+  return names.empty() ? "nobody" : names;
+}
+
+}  // namespace
+
+boost::json::array ways_in_json(const checks::Facts& facts) {
+  const checks::MemberFacts* primary = facts.leader();
+  boost::json::object inventory;
+  if (primary != nullptr) inventory = settings::mapping_at(primary->live.own, "inventory");
+  boost::json::array ways;
+  for (const auto& told : inventory["ways_in"].is_array() ? inventory["ways_in"].get_array() : boost::json::array()) {
+    if (!told.is_object()) continue;
+    boost::json::object way = untold_way("", "", {});
+    for (const auto& [key, value] : told.get_object()) {
+      if (value != "") way[key] = value;
+    }
+    ways.emplace_back(std::move(way));
+  }
+  for (const model::Router& router : model::routers_in(facts.configuration())) {
+    const auto is_it = [&](const auto& way) { return model::text_at(way.get_object(), "name") == router.name; };
+    if (std::ranges::none_of(ways, is_it))
+      ways.emplace_back(untold_way(router.name, to_text(router.kind), router.address));
+  }
+  if (const std::string vip = model::text_at(inventory, "virtual_ip"); primary != nullptr && !vip.empty()) {
+    boost::json::object way =
+        untold_way("", "vip", {vip.substr(0, vip.find('/')), primary->view.address.value_or(model::HostPort()).port});
+    const auto* findings = primary->live.probes.if_contains("virtual_ip");
+    if (findings != nullptr && *findings == boost::json::array()) way["leads_to"] = boost::json::array{primary->name};
+    ways.emplace_back(std::move(way));
+  }
+  return ways;
+}
+
+std::string ways_in_text(const checks::Facts& facts) {
+  Records records{
+      .columns = {{"Way"}, {"Name"}, {"Address"}, {"Leads to"}, {"Clients", "", true}, {"Waiting", "", true}}};
+  for (const auto& value : ways_in_json(facts)) {
+    const boost::json::object& way = value.get_object();
+    const std::string program = cell_at(way, "program"), port = cell_at(way, "port");
+    const auto told = [&](const char* key) {
+      const bool cannot_tell = program == "direct" || (program == "vip" && std::string_view(key) != "leads_to");
+      return boost::json::value(cannot_tell ? "" : way_cell(way.at(key)));
+    };
+    records.rows.push_back({boost::json::value(program), boost::json::value(cell_at(way, "name")),
+                            boost::json::value(bracketed(cell_at(way, "host")) + (port.empty() ? "" : ":" + port)),
+                            told("leads_to"), told("clients"), told("waiting")});
+  }
+  if (records.rows.empty()) return "No way in is set up. To choose one: /usr/share/doc/matriarch/connecting.md\n";
+  return render(records, Format::kPretty, {.title = " Ways in: " + facts.cluster_name + " "});
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,131 @@
+#include "model/router_access.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace matriarch::model {
+namespace {
+
+constexpr const char* kAnyOtherName = "*";
+
+// A member that has joined later sees it as those on other hosts do.
+std::string source_at(const Router& router, const std::string& member) {
+  if (const auto known = router.sources.find(member); known != router.sources.end()) return known->second;
+  for (const auto& [name, source] : router.sources) {
+    if (name != router.beside) return source;
+  }
+  return router.address.host;
+}
+
+bool is_only_for_replication(const HbaRule& rule) {
+  return rule.databases == HbaField{{.text = "replication"}};
+}
+
+// A group stands for a user of its name, whom its lines match.
+std::set<std::string> names_in_field(const std::vector<HbaRule>& rules, HbaField HbaRule::*field) {
+  const std::set<std::string_view> keywords{"all", "replication", "sameuser", "samerole", "samegroup"};
+  std::set<std::string> names{kAnyOtherName};
+  for (const HbaRule& rule : rules) {
+    for (const HbaWord& word : rule.*field) {
+      if (word.is_quoted || !keywords.contains(word.text))
+        names.insert(!word.is_quoted && word.text.starts_with('+') ? word.text.substr(1) : word.text);
+    }
+  }
+  return names;
+}
+
+HbaVerdict::Kind best_login(const std::vector<HbaRule>& rules, HbaLogin login, const std::set<std::string>& users) {
+  HbaVerdict::Kind best = HbaVerdict::kRefused;
+  for (auto user = users.begin(); user != users.end() && best != HbaVerdict::kAdmitted; ++user) {
+    login.user = *user;
+    best = std::min(best, judge_login(rules, login).kind);
+  }
+  return best;
+}
+
+// The lines that let in from other hosts, as if they were for every address.
+std::vector<HbaRule> for_any_address(std::vector<HbaRule> rules) {
+  std::erase_if(rules, [](const HbaRule& rule) {
+    const std::string& host = rule.host.text;
+    return rule.method == "reject" || host.starts_with("127.") || host.starts_with("::1") || host == "localhost" ||
+           host == "samehost";
+  });
+  for (HbaRule& rule : rules) rule.host = {.text = "all"};
+  return rules;
+}
+
+}  // namespace
+
+// PgBouncer takes TLS where it is offered, and does not try again without.
+RouterAccess::RouterAccess(Router router, const std::string& member, bool takes_tls)
+    : router_(std::move(router)),
+      origin_{.address = source_at(router_, member),
+              .may_use_tls = takes_tls,
+              .may_be_plain = !takes_tls || !router_.is_pooler(),
+              .has_certificate = !router_.is_pooler(),
+              .is_from_same_host = router_.beside == member,
+              .groups = std::vector<std::string>()} {}
+
+std::vector<TrustingLine> RouterAccess::trusting_lines(const std::vector<HbaRule>& rules) const {
+  if (router_.kind == RouterKind::kDirect) return {};
+  const auto accepted = parse_hba(router_.trusted_lines);
+  auto lines = lines_that_trust(rules, origin_);
+  std::erase_if(lines, [&](const TrustingLine& line) {
+    return (router_.is_pooler() && is_only_for_replication(line.rule)) ||
+           std::ranges::any_of(accepted, [&](const HbaRule& one) { return say_the_same(one, line.rule); });
+  });
+  return lines;
+}
+
+std::string_view RouterAccess::danger() const {
+  return router_.is_pooler() ? "only PgBouncer checks passwords, and whoever breaks into it needs none"
+                             : "whoever reaches that port gets in without a password";
+}
+
+// The first edition asks for each user in the database that this user wants.
+HbaVerdict RouterAccess::own_login(const std::vector<HbaRule>& rules) const {
+  if (!router_.is_pooler()) return {};
+  std::set<std::string> databases{kPoolers};
+  if (router_.is_outdated()) databases = names_in_field(rules, &HbaRule::databases);
+  HbaLogin login = origin_;
+  login.user = role_of_pooler(router_.host_name());
+  login.groups = std::vector<std::string>{kPoolers};
+  HbaVerdict worst;
+  for (const std::string& database : databases) {
+    login.database = database == kAnyOtherName ? "postgres" : database;
+    if (HbaVerdict verdict = judge_login(rules, login); verdict.kind > worst.kind) worst = std::move(verdict);
+  }
+  return worst;
+}
+
+std::string RouterAccess::line_for_own_login() const {
+  const bool is_six = source().find(':') != std::string::npos;
+  const bool is_four = source().find_first_not_of("0123456789.") == std::string::npos;
+  return fmt::format("{} {} +{} {}{} scram-sha-256", origin_.may_use_tls ? "hostssl" : "host",
+                     router_.is_outdated() ? "all" : kPoolers, kPoolers, source(),
+                     is_six    ? "/128"
+                     : is_four ? "/32"
+                               : "");
+}
+
+std::set<std::string> RouterAccess::databases_lost(const std::vector<HbaRule>& before,
+                                                   const std::vector<HbaRule>& after,
+                                                   const std::set<std::string>& own_users) const {
+  if (router_.kind == RouterKind::kDirect) return {};
+  std::set<std::string> users = names_in_field(after, &HbaRule::users);
+  std::erase_if(users, [&](const auto& user) { return own_users.contains(user) || user.starts_with(kPoolers); });
+  const auto from_elsewhere = for_any_address(after);
+  std::set<std::string> lost;
+  HbaLogin login = origin_;
+  for (const std::string& database : names_in_field(after, &HbaRule::databases)) {
+    login.database = database;
+    if (best_login(after, login, users) == HbaVerdict::kRefused &&
+        best_login(before, login, users) == HbaVerdict::kAdmitted &&
+        best_login(from_elsewhere, login, users) != HbaVerdict::kRefused)
+      lost.insert(database);
+  }
+  return lost;
+}
+
+}  // namespace matriarch::model

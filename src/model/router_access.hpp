@@ -1,0 +1,38 @@
+// Who gets in through a router. Behind it pg_hba sees only the router's address, whoever the client is. `route`, each
+// change of pg_hba and `status` all ask here. Pure.
+#pragma once
+
+#include <set>
+
+#include "model/hba_rules.hpp"
+#include "model/routers.hpp"
+
+namespace matriarch::model {
+
+class RouterAccess {
+ public:
+  // At the server of `member`.
+  RouterAccess(Router router, const std::string& member, bool takes_tls);
+
+  // Without those that an operator has accepted.
+  std::vector<TrustingLine> trusting_lines(const std::vector<HbaRule>& rules) const;
+  // What follows from such a line, for a message.
+  std::string_view danger() const;
+
+  // Of PgBouncer's own role, the worst; HAProxy has none.
+  HbaVerdict own_login(const std::vector<HbaRule>& rules) const;
+  std::string line_for_own_login() const;
+
+  // Those that its clients could enter, and that are left only to clients from elsewhere. "*": those that no line
+  // names. `own_users`, such as the one for replication, come by no router.
+  std::set<std::string> databases_lost(const std::vector<HbaRule>& before, const std::vector<HbaRule>& after,
+                                       const std::set<std::string>& own_users) const;
+
+  const std::string& source() const { return origin_.address; }
+
+ private:
+  Router router_;
+  HbaLogin origin_;
+};
+
+}  // namespace matriarch::model

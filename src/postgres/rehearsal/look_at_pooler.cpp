@@ -1,0 +1,117 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/member_view.hpp"
+#include "model/pooler_tables.hpp"
+#include "postgres/connection/connection.hpp"
+#include "postgres/pgbouncers.hpp"
+#include "postgres/rehearsal/router_looks.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::cell_of;
+
+// This member, if any database leads here. Of a pooler that `route` has set up, every database is ours. Empty: it does
+// not tell, as before its first client.
+std::string server_behind(const model::ConsoleTable& databases, const model::Settings& settings,
+                          const model::Cluster& cluster, bool is_listed) {
+  const std::string vip = settings.vip.address.substr(0, settings.vip.address.find('/'));
+  std::string other;
+  for (const model::ConsoleRow& row : databases) {
+    const std::string host = cell_of(row, "host");
+    if (host.empty()) continue;  // the console
+    const auto is_at = [&](const model::HostPort& server) {
+      return host == server.host && model::number_of(row, "port") == server.port;
+    };
+    if (is_at(settings.postgresql.connect_address) || host == vip) return settings.name.text;
+    if (is_listed) other = host;
+    for (const auto& view : model::describe_members(cluster)) {
+      if (view.address && is_at(*view.address)) other = view.member->name.text;
+    }
+  }
+  return other;
+}
+
+// SHOW STATE came with `peer_id`, in 1.19. Before, the refusal to pause the console's own database tells whether all
+// are paused. That is an error in its log, so it is tried only when clients get no server.
+asio::awaitable<bool> is_paused(Connection& console, bool tells_its_state, bool holds_somebody, Deadline deadline) {
+  if (!tells_its_state && !holds_somebody) co_return false;
+  std::string command = tells_its_state ? "SHOW STATE" : "PAUSE pgbouncer";
+  const auto said = co_await console.query_by_name(std::move(command), deadline);
+  if (!said) co_return said.error().what.find("already suspended/paused") != std::string::npos;
+  co_return cell_of(model::by_key(*said), "paused") == "yes";
+}
+
+// The follower reads the users through the pooler, several times a second. That is the login which shows that it works.
+void judge_own_pool(const std::vector<model::Pool>& pools, const model::Router& router, RouterLook& look) {
+  const auto own = std::ranges::find(pools, model::role_of_pooler(router.host_name()), &model::Pool::user);
+  if (own != pools.end() && own->waits_for_login() && own->longest_wait_s >= 3) {
+    look.probed.findings["router_astray"].push_back(
+        {.says = fmt::format("is the primary, but logins through {} fail", router.title()),
+         .next = "on the router's host, once more: {matriarch} route pgbouncer"});
+  } else if (own == pools.end() || own->clients == 0 || own->servers == 0) {
+    look.probed.findings["router_astray"].push_back(
+        {.says = "sees no login through " + router.title(), .kind = ProbeFinding::Kind::kExcused});
+  }
+}
+
+boost::json::object port_of_pooler(const model::Router& router, const std::string& server,
+                                   const std::vector<model::Pool>& pools) {
+  std::int64_t clients = 0, waiting = 0;
+  for (const model::Pool& pool : pools) {
+    if (pool.database == model::kPoolers) continue;
+    clients += pool.clients;
+    waiting += pool.waiting;
+  }
+  boost::json::array servers;
+  if (!server.empty()) servers.emplace_back(server);
+  return {{"port", router.address.port}, {"leads_to", std::move(servers)}, {"clients", clients}, {"waiting", waiting}};
+}
+
+}  // namespace
+
+asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings> settings,
+                                           std::shared_ptr<const model::Cluster> cluster, model::Router router) {
+  RouterLook look;
+  const std::string title = router.title();
+  const Deadline deadline = deadline_in(kRouterPatience);
+  const auto console = co_await Connection::open(console_conninfo(settings->pgbouncer, router.address), deadline);
+  std::string failure = console ? "" : console.error().what;
+  std::map<std::string, model::ConsoleTable> tables;
+  for (const char* table : {"DATABASES", "CONFIG", "POOLS"}) {
+    if (!failure.empty()) break;
+    auto shown = co_await (*console)->query_by_name(fmt::format("SHOW {}", table), deadline);
+    if (!shown) failure = shown.error().what;
+    if (shown) tables[table] = std::move(*shown);
+  }
+  if (!failure.empty()) {
+    look.fails("router_astray", fmt::format("cannot ask {}: {}", title, failure));
+    co_return look;
+  }
+  const model::ConsoleRow config = model::by_key(tables["CONFIG"]);
+  const std::vector<model::Pool> pools = model::pools_in(tables["POOLS"]);
+  look.most_for_database = model::number_of(config, "max_db_connections");
+  look.most_for_pool = model::number_of(config, "default_pool_size");
+
+  const std::string server = server_behind(tables["DATABASES"], *settings, *cluster, !router.name.empty());
+  look.ports.emplace_back(port_of_pooler(router, server, pools));
+  if (!server.empty() && server != settings->name.text)
+    look.fails("router_astray", fmt::format("is the primary, but {} leads to {}", title, server));
+  if (cell_of(config, "pool_mode") != "session" && model::number_of(config, "max_prepared_statements") == 0)
+    look.fails("prepared_statements",
+               fmt::format("is behind {}, where the prepared statements of drivers fail", title));
+
+  const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::waits_for_login);
+  const bool is_held = co_await is_paused(**console, config.contains("peer_id"), holds_somebody, deadline);
+  std::string paused = is_held ? "it" : "";
+  for (const model::ConsoleRow& database : tables["DATABASES"]) {
+    if (cell_of(database, "paused") == "1") paused = "its database " + cell_of(database, "name");
+  }
+  if (!paused.empty()) look.fails("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused));
+  if (paused.empty() && !router.is_outdated()) judge_own_pool(pools, router, look);
+  co_return look;
+}
+
+}  // namespace matriarch::postgres

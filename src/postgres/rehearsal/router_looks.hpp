@@ -1,0 +1,29 @@
+// What the primary learns by asking one router.
+#pragma once
+
+#include <memory>
+
+#include "model/cluster.hpp"
+#include "model/routers.hpp"
+#include "postgres/formats/probe.hpp"
+#include "postgres/process/waiting.hpp"
+
+namespace matriarch::postgres {
+
+inline constexpr model::Milliseconds kRouterPatience{3'000};
+
+struct RouterLook {
+  Probed probed;
+  boost::json::array ports;  // for each: port, leads_to, clients, waiting
+  // Of a PgBouncer's connections to the server; 0: no limit.
+  std::int64_t most_for_database = 0, most_for_pool = 0;
+
+  void fails(const char* check, std::string says) { probed.findings[check].push_back({.says = std::move(says)}); }
+};
+
+// A router without a name is the site's own, and may serve other clusters too.
+asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings> settings,
+                                           std::shared_ptr<const model::Cluster> cluster, model::Router router);
+asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router router);
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,210 @@
+"""The routers of `matriarch route` beside a site's pg_hba, monitors, dumps and changing passwords. In this order."""
+import json
+import time
+
+import pytest
+from manual import until
+from ways_in import POOLED, POOLER, answer, causes, route, wait_for
+
+PROXIED = "host=app port=5000 user=app password=secret connect_timeout=10"
+EVERYBODY = "hostssl all all all scram-sha-256"
+
+
+@pytest.fixture(scope="module")
+def gate(cluster):
+    cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")
+    [host] = cluster.site.begin("app")
+    for program in ("pgbouncer", "haproxy"):
+        route(host, cluster, program)
+    return host
+
+
+def hba(cluster, words, **options):
+    return cluster.type(f"matriarch hba --force {words} 2>&1", **options)
+
+
+def ways(cluster):
+    return {way["port"]: way for way in json.loads(cluster.type("matriarch route --json"))["ways_in"]}
+
+
+def follow_advice(cluster, check, command="status"):
+    """Its first step, without the host and the remark."""
+    [cause, *_] = (one for one in json.loads(cluster.type(f"matriarch {command} --json", may_fail=True, quiet=True))["because"] if one["code"] == check)
+    return cause["next"][0].split("        ")[0]
+
+
+def open_session(gate, name, dsn):
+    """It has answered once. What is appended to /root/NAME.sql it runs, and /root/NAME has the answers."""
+    gate.write(f"/root/{name}.sql", "SELECT 'first';\n")
+    gate.write(f"/root/{name}", "")
+    gate.type(f"(tail -f /root/{name}.sql | psql -At '{dsn}' > /root/{name} 2>&1) > /dev/null 2>&1 &")
+    until(lambda: "first" in gate.read(f"/root/{name}"), 10, lambda: gate.read(f"/root/{name}"))
+
+
+def test_the_ways_in_are_listed_as_the_routers_tell(cluster, gate):
+    primary = cluster.settle()
+    for name, dsn in (("pooled", POOLED), ("proxied", PROXIED)):
+        open_session(gate, name, f"{dsn} dbname=postgres")
+    expected = {6432: ([primary.name], 1, 0), 5000: ([primary.name], 1, 0), 5001: ([host.name for host in cluster.hosts if host is not primary], 0, 0)}
+    until(lambda: {port: (way["leads_to"], way["clients"], way["waiting"]) for port, way in ways(cluster).items()} == expected, 10, lambda: ways(cluster))
+    assert f"{gate.address}:6432 | {primary.name}" in cluster.type("matriarch route")
+    promises = json.loads(cluster.type("matriarch status --json", quiet=True))["promises"]
+    assert [one["state"] for one in promises if one["name"] == "ways_in"] == ["kept"]
+    assert "matriarch_pgbouncer" in gate.type("matriarch route console 'SHOW POOLS'")
+    assert "pooler error" not in gate.journal(), "the looks of status leave no trace"
+    assert "startup packet" not in primary.journal() and "GSS" not in primary.journal()
+
+
+@pytest.mark.parametrize("way, in_recovery", [("pgbouncer", "f"), ("haproxy", "f"), ("app-haproxy --role replica", "t")])
+def test_dsn_prints_a_string_through_each(cluster, gate, way, in_recovery):
+    assert answer(gate, cluster.type(f"matriarch dsn --via {way}").strip() + " user=app password=secret dbname=postgres") == in_recovery
+
+
+def test_a_node_whose_loopback_is_trusted_gets_no_router_unasked(cluster, gate):
+    """Its own name leads to 127.0.1.1, as Debian's installer has it."""
+    node, line = cluster.settle(), "host all postgres 127.0.0.1/32 trust"
+    node.write("/etc/hosts", f"127.0.1.1 {node.name}.own\n" + node.read("/etc/hosts"))
+    node.change("/etc/matriarch/main.yml", (r"connect_address: '?[^'\n]*:5432'?", f"connect_address: {node.name}.own:5432"))
+    for other in (*cluster.hosts, gate):
+        other.write("/etc/hosts", other.read("/etc/hosts") + f"{node.address} {node.name}.own\n")
+    node.type("systemctl reload matriarch@main")
+    until(lambda: f"{node.name}.own" in node.type("matriarch list"), 20, "it has its name")
+    hba(cluster, f"add --first '{line}'")
+    said = node.type("matriarch route haproxy 2>&1", may_fail=True)
+    assert line in said and "Nothing was changed" in said and "refused" in answer(gate, f"host={node.address} port=5000 user=postgres")
+    node.type("matriarch route haproxy --risk-logins-without-password")
+    assert answer(gate, f"host={node.address} port=5000 user=postgres") == "f", "the danger is real"
+    wait_for(cluster)
+    node.type("matriarch route haproxy --remove")
+    hba(cluster, f"remove '{line}'")
+
+
+def test_a_line_that_trusts_a_router_later_is_a_risk(cluster, gate):
+    line = f"host all all {gate.address}/32 ident"
+    assert "would trust the address of HAProxy" in hba(cluster, f"add '{line}'")
+    wait_for(cluster, "router_trusted")
+    hba(cluster, f"remove '{line}'")
+    wait_for(cluster)
+
+
+def test_narrowing_pg_hba_shuts_no_router_out(cluster, gate):
+    for line in ("hostssl all rewinder all", "hostssl postgres app 10.9.0.0/16", "hostssl all matriarch_pgbouncer all"):
+        hba(cluster, f"add '{line} scram-sha-256'")
+    said = hba(cluster, f"remove '{EVERYBODY}'", may_fail=True)
+    assert "nothing was changed" in said and "would lock out PgBouncer" in said and "the clients of HAProxy" in said
+    hba(cluster, f"add 'hostssl postgres app {gate.address}/32 scram-sha-256'")
+    hba(cluster, f"remove --allow-lock-out '{EVERYBODY}'")
+    until(lambda: "router_shut_out" in causes(cluster), 20, lambda: causes(cluster))
+    cluster.type(follow_advice(cluster, "router_shut_out") + " --force")
+    gate.type(f"systemctl restart {POOLER}")
+    until(lambda: [answer(gate, f"{dsn} dbname=postgres") for dsn in (POOLED, PROXIED)] == ["f", "f"], 10, "both let the application in")
+    wait_for(cluster)
+    hba(cluster, f"add '{EVERYBODY}'")
+
+
+def test_a_new_database_works_at_once_and_no_dump_has_anything_of_ours(cluster, gate):
+    primary = cluster.settle()
+    primary.ask("CREATE DATABASE fresh OWNER app TEMPLATE template0")
+    primary.ask("REVOKE CONNECT ON DATABASE fresh FROM PUBLIC")
+    assert answer(gate, f"{POOLED} dbname=fresh") == "f"
+    for database in ("postgres", "template1", "fresh"):
+        assert "matriarch" not in primary.type(f"cd / && runuser -u postgres -- pg_dump --create {database}", quiet=True)
+    assert 'database "frehs" does not exist' in answer(gate, f"{POOLED} dbname=frehs")
+
+
+def test_failed_logins_hold_no_slot(cluster, gate):
+    before = ways(cluster)[6432]["clients"]
+    for login in ("user=monitor dbname=pgbouncer", "dbname=pgbouncer", "password=wrong dbname=postgres", "dbname=nowhere"):
+        gate.type(f"for _ in $(seq 5); do timeout 5 psql -c 'SHOW POOLS' '{POOLED} {login}'; [ $? = 2 ] || exit 1; done", quiet=True)
+    assert ways(cluster)[6432]["clients"] <= before
+    wait_for(cluster)
+
+
+def test_a_long_pause_ends_nobody(cluster, gate):
+    """Before any switchover: a new primary ends a pause."""
+    open_session(gate, "patient", f"{POOLED} dbname=postgres")
+    for held in ("", " postgres"):
+        gate.type(f"matriarch route console 'PAUSE{held}'; echo 'SELECT 2;' >> /root/patient.sql; sleep 8; matriarch route console 'RESUME{held}'")
+    until(lambda: gate.read("/root/patient") == "first\n2\n2\n", 10, lambda: gate.read("/root/patient"))
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_a_changed_password_hangs_no_session_and_ends_no_other(cluster, gate, is_shared):
+    primary, user = cluster.settle(), f"clerk_{is_shared}".lower()
+    primary.ask(f"CREATE USER {user} PASSWORD 'secret'")
+    primary.ask(f"CREATE DATABASE {user}")
+    until(lambda: answer(gate, f"{POOLED} user={user} dbname={user}") == "f", 10, "it gets in")
+    open_session(gate, user, f"{POOLED} user={user} dbname={user}")
+    open_session(gate, f"beside_{user}", f"{POOLED} dbname={user if is_shared else 'postgres'}")
+    primary.ask(f"ALTER USER {user} PASSWORD 'other'")
+    cluster.type("matriarch switchover --force")
+    gate.type(f"echo 'SELECT 2;' >> /root/{user}.sql")
+    until(lambda: gate.read(f"/root/{user}") != "first\n", 30, "an answer or an error")
+    gate.type(f"echo 'SELECT 2;' >> /root/beside_{user}.sql")
+    until(lambda: gate.read(f"/root/beside_{user}") == "first\n2\n", 10, lambda: gate.read(f"/root/beside_{user}"))
+    assert "authentication failed" in answer(gate, f"{POOLED} user={user} dbname={user}")
+    assert answer(gate, f"{POOLED} user={user} password=other dbname={user}") == "f"
+
+
+def test_pools_that_can_fill_the_server_are_named(cluster, gate):
+    assert "pools may open" in route(gate, cluster, "pgbouncer 2>&1")
+    setting = follow_advice(cluster, "pools_exceed_server", "doctor").partition(": ")[2]
+    gate.type(f"echo '{setting}' >> /etc/{POOLER}/site.ini && systemctl reload {POOLER}")
+    until(lambda: "pools_exceed_server" not in causes(cluster, "doctor"), 30, "doctor is content")
+
+
+def test_lag_stops_only_new_sessions(cluster, gate):
+    primary = cluster.settle()
+    route(gate, cluster, "haproxy --lag 1MB")
+    assert json.loads(route(gate, cluster, "haproxy --json"))["changes"] == [], "the lag stays"
+    reading, standbys = f"{PROXIED} port=5001 dbname=postgres", [host for host in cluster.hosts if host is not primary]
+    until(lambda: answer(gate, reading) == "t", 10, "a standby")
+    open_session(gate, "report", reading)
+    for standby in standbys:
+        standby.ask("SELECT pg_wal_replay_pause()")
+    primary.ask("CREATE TABLE bulk AS SELECT repeat('x', 200) FROM generate_series(1, 10000)")
+    until(lambda: answer(gate, reading) == "f", 20, "new sessions go to the primary")
+    time.sleep(2)
+    gate.type("echo 'SELECT pg_is_in_recovery();' >> /root/report.sql")
+    until(lambda: gate.read("/root/report") == "first\nt\n", 10, lambda: gate.read("/root/report"))
+    for standby in standbys:
+        standby.ask("SELECT pg_wal_replay_resume()")
+    until(lambda: answer(gate, reading) == "t", 20, "a standby again")
+
+
+def test_a_restart_waits_for_no_client(cluster, gate):
+    gate.serve("long", f"psql -c 'SELECT pg_sleep(100)' '{POOLED} dbname=postgres'")
+    until(lambda: cluster.settle().ask("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == "1", 10, "it runs")
+    gate.type(f"timeout 20 systemctl restart {POOLER} matriarch-main-haproxy")
+    until(lambda: [answer(gate, f"{dsn} dbname=postgres") for dsn in (POOLED, PROXIED)] == ["f", "f"], 10, "both let the application in")
+    wait_for(cluster)
+
+
+def test_status_names_the_command_that_renews_a_router_of_the_first_edition(cluster, gate):
+    """What 0.3.0 has left in the list and in each database."""
+    primary = cluster.settle()
+    cluster.type("matriarch edit-config --force -s matriarch.routers.app-pgbouncer.edition=null")
+    primary.type("runuser -u postgres -- psql fresh", """CREATE SCHEMA matriarch_pgbouncer; GRANT CONNECT ON DATABASE fresh TO matriarch_pgbouncer;
+        CREATE FUNCTION matriarch_pgbouncer.login(name) RETURNS name LANGUAGE sql AS 'SELECT $1';""")
+    wait_for(cluster, "router_outdated")
+    assert follow_advice(cluster, "router_outdated") == "on app: matriarch route pgbouncer"
+    route(gate, cluster, "pgbouncer")
+    assert "matriarch" not in primary.type("cd / && runuser -u postgres -- pg_dump --create fresh", quiet=True)
+    wait_for(cluster)
+
+
+def test_the_follower_alone_frees_a_client_that_names_all_hosts(cluster, gate):
+    for program in ("pgbouncer", "haproxy"):
+        route(gate, cluster, f"{program} --remove")
+    dsn = json.loads(route(gate, cluster, "direct --json"))["dsn"] + " user=app password=secret dbname=postgres"
+    assert "tcp_user_timeout" not in dsn and "Nothing to change" in route(gate, cluster, "direct")
+    wait_for(cluster)
+    open_session(gate, "direct", dsn)
+    primary = cluster.settle()
+    primary.cut_power()
+    gate.type("echo 'SELECT 2;' >> /root/direct.sql")
+    until(lambda: "lost" in gate.read("/root/direct"), 20, "its statement ends")
+    assert gate.type(f"timeout 1.9 psql -Atc 'SELECT pg_is_in_recovery()' '{dsn} host={primary.address},{cluster.settle().address} port=5432 connect_timeout=30'") == "f\n"
+    cluster.heal()
+    route(gate, cluster, "direct --remove")
+    assert "direct" not in cluster.type("matriarch show-config") + gate.type("ls /etc/systemd/system")
