@@ -4,7 +4,7 @@ import {clusterActions, memberActions, openAction, openWhatIf} from "./actions.j
 import {showEvents} from "./events.js";
 import {showPlots, takeSeries} from "./plots.js";
 import {moveOn, onEvent, read} from "./source.js";
-import {memberDetails, showConnectionString, showConsumers, showHead, showHistory, showMembers, showOperation, showPromises, showTrouble} from "./views.js";
+import {memberDetails, showConnectionString, showConsumers, showHead, showHistory, showMembers, showOperation, showPromises, showTrouble, showWaysIn} from "./views.js";
 
 const kBeat = 3000, kPlotBeat = 5000, kFailuresBeforeMoving = 2;
 let members = [], timelines = [], clockOffset = 0, plottedAt = -Infinity, report = null, failures = 0, isLooking = false, wantsAnother = false, timer = 0;
@@ -33,6 +33,7 @@ function show() {
   showTrouble(report);
   showMembers(report, opened(), open);
   showPromises(report);
+  showWaysIn(report);
   showConsumers(report);
   showDetails();
   showEvents(report);

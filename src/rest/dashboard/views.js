@@ -63,6 +63,14 @@ export function showTrouble(report) {
   draw("next", report.next, (steps) => steps.map(nextStep));
 }
 
+export function showWaysIn({ways_in}) {
+  const leads = ({program, leads_to}) => program === "direct" ? "frees the clients of this host" :
+    leads_to === null ? "has not told where it leads" : `leads to ${leads_to.join(", ") || "nobody"}`;
+  byId("ways-in").hidden = ways_in.length === 0;
+  draw("way-list", ways_in, (all) => all.map((way) => el("li", {}, el("code", {}, [way.host, way.port].filter(Boolean).join(":")),
+    ` (${way.name ?? way.program}) ${leads(way)}`, way.clients !== null && `. Clients: ${way.clients}, waiting: ${way.waiting}`)));
+}
+
 export function showConsumers(report) {
   byId("consumers").hidden = report.consumers.length === 0;
   draw("consumer-list", report.consumers, (all) => all.map(({slot, database, member, connected, lag_bytes, on_standby}) => el("li", {},
