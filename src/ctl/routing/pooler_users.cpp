@@ -61,7 +61,11 @@ boost::asio::awaitable<void> keep_asking(std::unique_ptr<SqlSession> session,
 }  // namespace
 
 std::string line_of_users(const std::string& name, const std::string& password) {
-  if (name.empty() || std::ranges::any_of(name + password, [](unsigned char c) { return c < 0x20; })) return {};
+  // Any user can store a longer hash, and PgBouncer stops reading at a line that is too long for it.
+  constexpr std::size_t kLongestSecret = 450;
+  if (name.empty() || password.size() > kLongestSecret ||
+      std::ranges::any_of(name + password, [](unsigned char c) { return c < 0x20; }))
+    return {};
   return fmt::format("\"{}\" \"{}\"\n", boost::replace_all_copy(name, "\"", "\"\""),
                      boost::replace_all_copy(password, "\"", "\"\""));
 }

@@ -96,9 +96,10 @@ TEST(HaproxyFile, HasAddressesInPlaceOfNamesAndGivesThemBack) {
   EXPECT_EQ(addresses_in_haproxy_file(text), wishes.addresses);
 }
 
-TEST(PoolerUsers, NoNameMakesALineOfItsOwn) {
+TEST(PoolerUsers, NoUserSpoilsTheFileForOthers) {
   EXPECT_EQ(line_of_users("a\" \"b", "c"), "\"a\"\" \"\"b\" \"c\"\n");
   EXPECT_EQ(line_of_users("a\n\"matriarch_console", "c"), "");
+  EXPECT_EQ(line_of_users("a", "SCRAM-SHA-256$4096:" + std::string(3200, 'A')), "");
 }
 
 TEST(Dsn, ThroughAWayInLimitsNoQuery) {
