@@ -26,7 +26,7 @@ bool waits_its_turn(const model::Pool& pool, const std::vector<model::Pool>& poo
     std::int64_t taken = 0;
     for (const model::Pool& other : pools) taken += other.*shared == pool.*shared ? other.servers : 0;
     const std::int64_t limit = model::number_of(config, setting);
-    return limit > 0 && 2 * taken >= limit;  // servers come and go while it looks
+    return limit > 0 && taken >= limit - limit / 10;  // servers come and go while it looks
   };
   return is_used_up("max_db_connections", &model::Pool::database) ||
          is_used_up("max_user_connections", &model::Pool::user);
