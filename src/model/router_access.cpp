@@ -114,18 +114,27 @@ std::set<std::string> RouterAccess::databases_lost(const std::vector<HbaRule>& b
                                                    const std::set<std::string>& own_users) const {
   if (router_.kind == RouterKind::kDirect) return {};
   std::set<std::string> users = names_in_field(after, &HbaRule::users);
+  users.merge(names_in_field(before, &HbaRule::users));
   std::erase_if(users, [&](const auto& user) { return own_users.contains(user) || user.starts_with(kPoolers); });
+  std::set<std::string> databases = names_in_field(after, &HbaRule::databases);
+  databases.merge(names_in_field(before, &HbaRule::databases));
   const auto from_elsewhere = for_any_address(after);
-  std::set<std::string> lost;
+  auto by_name = before;
+  std::erase_if(by_name, [](const HbaRule& rule) { return rule.databases == HbaField{{.text = "all"}}; });
+  std::set<std::string> closed, lost;
+  bool has_one_left = false;
   HbaLogin login = origin_;
-  for (const std::string& database : names_in_field(after, &HbaRule::databases)) {
+  for (const std::string& database : databases) {
     login.database = database;
-    if (best_login(after, login, users) == HbaVerdict::kRefused &&
-        best_login(before, login, users) == HbaVerdict::kAdmitted &&
-        best_login(from_elsewhere, login, users) != HbaVerdict::kRefused)
-      lost.insert(database);
+    const auto best = [&](const std::vector<HbaRule>& rules) { return best_login(rules, login, users); };
+    if (best(after) != HbaVerdict::kRefused) {
+      has_one_left = true;
+    } else if (best(before) == HbaVerdict::kAdmitted) {
+      closed.insert(database);
+      if (best(by_name) == HbaVerdict::kAdmitted || best(from_elsewhere) != HbaVerdict::kRefused) lost.insert(database);
+    }
   }
-  return lost;
+  return has_one_left || !lost.empty() ? lost : closed;
 }
 
 }  // namespace matriarch::model

@@ -23,8 +23,9 @@ class RouterAccess {
   HbaVerdict own_login(const std::vector<HbaRule>& rules) const;
   std::string line_for_own_login() const;
 
-  // Those that its clients could enter, and that are left only to clients from elsewhere. "*": those that no line
-  // names. `own_users`, such as the one for replication, come by no router.
+  // Those that its clients can enter no more, if a line had named them, clients from elsewhere still can, or none is
+  // left. To narrow a line for all databases loses none. "*": those that no line names. `own_users`, such as the one
+  // for replication, come by no router.
   std::set<std::string> databases_lost(const std::vector<HbaRule>& before, const std::vector<HbaRule>& after,
                                        const std::set<std::string>& own_users) const;
 

@@ -82,6 +82,13 @@ TEST(RouterAccess, MissesADatabaseThatIsLeftToOtherAddresses) {
   EXPECT_THAT(lost("hostssl shop shop all md5\nhost logs all 127.0.0.1/32 md5"), testing::IsEmpty());
 }
 
+TEST(RouterAccess, MissesItsLastLine) {
+  const RouterAccess access(router_beside_db1(RouterKind::kHaproxy), "db2", true);
+  const std::string shop = "hostssl shop app 10.0.0.1/32 md5", logs = "hostssl logs app all md5";
+  EXPECT_THAT(access.databases_lost(parse_hba({shop, logs}), parse_hba({logs}), {}), testing::ElementsAre("shop"));
+  EXPECT_THAT(access.databases_lost(parse_hba({"host all all all md5"}), {}, {}), testing::ElementsAre("*"));
+}
+
 TEST(Routers, AnEntryOfTheFirstEditionOpensAndIsReplacedWhole) {
   auto dynamic = boost::json::parse(R"({"matriarch":{"routers":{"db1-haproxy":
       {"program":"haproxy","host":"10.0.0.1","port":5000,"leaving":{"port":1}}}}})")
