@@ -75,6 +75,9 @@ def test_a_node_whose_loopback_is_trusted_gets_no_router_unasked(cluster, gate):
     node.type("matriarch route haproxy --risk-logins-without-password")
     assert answer(gate, f"host={node.address} port=5000 user=postgres") == "f", "the danger is real"
     wait_for(cluster)
+    hba(cluster, f"remove '{line}'")
+    assert "would trust" in hba(cluster, f"add --first '{line}'")
+    wait_for(cluster, "router_trusted")
     node.type("matriarch route haproxy --remove")
     hba(cluster, f"remove '{line}'")
 

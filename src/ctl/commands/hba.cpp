@@ -149,6 +149,15 @@ void warn_if_shadowed(Context& context, const HbaChange& change, const std::stri
   }
 }
 
+// Were the line added again, it would be a new danger.
+void withdraw_trust(ClusterHba& hba, const std::string& removed) {
+  for (model::Router router : model::routers_in(hba.shared)) {
+    const auto is_it = [&](const std::string& line) { return fields_of(line, false) == fields_of(removed, false); };
+    if (std::erase_if(router.trusted_lines, is_it) > 0)
+      model::enter_router(hba.shared, router.name, model::entry_of(router));
+  }
+}
+
 // Says what changes, and changes `hba`.
 std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaOrder order) {
   const auto lists = hba_lists(hba);
@@ -183,6 +192,7 @@ std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaOr
     replace_list(hba, list);
     changes.push_back(change);
   }
+  if (!order.adds() && !changes.empty()) withdraw_trust(hba, order.line);
   return changes;
 }
 

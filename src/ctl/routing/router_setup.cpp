@@ -52,9 +52,10 @@ void note_sources(Context& context, const std::string& cluster, Router& router) 
   }
 }
 
-// With `risks_trust`, the lines that trust it today are noted as accepted.
+// With `risks_trust`, the lines that trust it today are noted as accepted. One that is gone is accepted no more.
 void require_fitting_hba(Context& context, const std::string& cluster, bool risks_trust, Router& router) {
   std::map<std::string, std::string> silent;
+  const model::HbaLines accepted = std::exchange(router.trusted_lines, {});
   const RouterObjections against = objections_to(router, gather_hba(context, *context.read(cluster), silent));
   for (const auto& [line, members] : against.perhaps_trusting) {
     fmt::print(context.streams().err, "Warning: pg_hba of {} has '{}'. If that is this host, {}\n",
@@ -62,11 +63,13 @@ void require_fitting_hba(Context& context, const std::string& cluster, bool risk
   }
   std::string lines;
   for (const auto& [line, members] : against.trusting) {
-    lines += fmt::format("\n  {}    (on {})", line, fmt::join(members, ", "));
-    if (risks_trust) router.trusted_lines.push_back(line);
+    if (std::ranges::count(accepted, line) == 0)
+      lines += fmt::format("\n  {}    (on {})", line, fmt::join(members, ", "));
+    router.trusted_lines.push_back(line);
   }
-  const std::string danger = fmt::format("pg_hba trusts this host's address, and behind {} every client has that: {}{}",
-                                         router.title(), against.danger, lines);
+  const std::string danger =
+      fmt::format("pg_hba trusts this host's address, and every client of {} would come from there. So {}:{}",
+                  router.title(), against.danger, lines);
   if (!lines.empty() && !risks_trust) {
     throw Failure{fmt::format(
         "{}\nNothing was changed. Take that out with `{} hba remove`, or insist with --risk-logins-without-password",
