@@ -15,6 +15,7 @@ constexpr std::chrono::milliseconds kAnswerLimit{400};
 // While its successor is due, a primary that has just missed that limit is hardly waited for.
 constexpr std::chrono::milliseconds kLimitOfSilentPrimary{20};
 constexpr auto kSuccessorIsDue = 2s;  // after the time of a take-over
+constexpr int kMissesOfSilence = 2;
 
 bool says_yes(const CallResult& answer) {
   return answer && answer->status == 200;
@@ -43,11 +44,11 @@ std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
                      .timeout = is_given_up ? kLimitOfSilentPrimary : kAnswerLimit});
   }
   auto answers = context_.call_all(std::move(calls));
-  silent_.clear();
+  auto before = std::exchange(misses_, {});
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const auto failure = answers[i] ? net::NetFailure::kClosed : answers[i].error().failure;
     if (failure == net::NetFailure::kTimedOut || failure == net::NetFailure::kUnreachable)
-      silent_.insert(known_.members[i].name);
+      misses_[known_.members[i].name] = std::min(before[known_.members[i].name] + 1, kMissesOfSilence);
   }
   return answers;
 }
@@ -55,7 +56,8 @@ std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
 std::vector<model::HostPort> Lookout::silent_servers() const {
   std::vector<model::HostPort> servers;
   for (const auto& member : known_.members) {
-    if (primary_ && member.postgres != primary_ && silent_.contains(member.name)) servers.push_back(member.postgres);
+    const bool is_silent = misses_.contains(member.name) && misses_.at(member.name) == kMissesOfSilence;
+    if (primary_ && member.postgres != primary_ && is_silent) servers.push_back(member.postgres);
   }
   return servers;
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -28,7 +27,7 @@ class Lookout {
   std::optional<model::HostPort> take_former_primary() { return std::exchange(former_primary_, std::nullopt); }
   // The primary has just ceased to say that it is.
   bool successor_is_due() const;
-  // The servers, other than the primary, whose hosts gave no answer when they were last asked.
+  // The servers, other than the primary, whose hosts gave no answer the last two times.
   std::vector<model::HostPort> silent_servers() const;
 
  private:
@@ -43,7 +42,7 @@ class Lookout {
   model::Milliseconds forget_after_;
   std::string router_;
   std::map<std::string, Moment> last_seen_;
-  std::set<std::string> silent_;
+  std::map<std::string, int> misses_;  // in a row, by member
   Moment next_refresh_;
   std::optional<model::HostPort> primary_, former_primary_;
   std::optional<Moment> missed_since_;  // the primary
