@@ -210,7 +210,8 @@ void PoolerSetup::drop_login() const {
                       model::role_of_pooler(host));
   }
   const json::object arguments{{"host", host}, {"only_looks", changes.is_dry_run()}};
-  if (members.run_on(members.primary, "dismiss-pooler", arguments).at("changed") == true) changes.note("drop its role");
+  if (members.run_on(members.primary, "dismiss-pooler", arguments).at("changed") == true)
+    changes.note("drop its role, and with the last one the database matriarch_pgbouncer");
 }
 
 }  // namespace matriarch::ctl

@@ -65,8 +65,8 @@ boost::json::object port_of_pooler(const model::Router& router, const std::strin
     clients += pool.clients;
     waiting += pool.waiting;
   }
-  boost::json::array servers;
-  if (!server.empty()) servers.emplace_back(server);
+  boost::json::value servers;
+  if (!server.empty()) servers.emplace_array().emplace_back(server);
   return {{"port", router.address.port}, {"leads_to", std::move(servers)}, {"clients", clients}, {"waiting", waiting}};
 }
 

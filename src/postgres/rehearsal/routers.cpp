@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
 
 #include "model/router_access.hpp"
@@ -39,7 +40,13 @@ ServerAccess read_access(const Rows& rows, int version) {
   };
   model::HbaLines lines;
   for (const Row& row : rows) lines.push_back(row[4].value_or(""));
-  return {rows[0][0] == "on", number(1), number(2), number(3), model::parse_hba(lines, version)};
+  auto rules = model::parse_hba(lines, version);
+  for (model::HbaRule& rule : rules) {  // the view has a mask, where people write its length
+    if (rule.network && rule.fields.size() > 5)
+      boost::replace_first(rule.text, fmt::format("{} {}", rule.host.text, rule.fields[4].front().text),
+                           fmt::format("{}/{}", rule.host.text, rule.network->size() - 1));
+  }
+  return {rows[0][0] == "on", number(1), number(2), number(3), std::move(rules)};
 }
 
 void judge_access(const ServerAccess& server, const model::Router& router, const std::string& member, Probed& probed) {
