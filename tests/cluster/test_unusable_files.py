@@ -82,6 +82,9 @@ def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(bu
         table = psql(old, "SELECT pg_relation_filepath('archive')")
         system.wait_until(lambda: psql(standby, "SELECT count(*) FROM pg_class WHERE relname = 'archive'") == 1, 20, "the standby has it")
         psql(standby, "CHECKPOINT")
+        for node in pair.nodes:  # pg_rewind takes only a link
+            [link] = (node.data / "pg_tblspc").iterdir()
+            link.symlink_to(link.rename(node.directory / "mount"))
         place, away = (standby.data / table).parent.parent, pair.work / "unmounted"
         place.rename(away)
         system.wait_until(lambda: "is missing, or closed" in pair.ctl("status").stdout, 20, "status names it")
