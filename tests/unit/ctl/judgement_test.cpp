@@ -10,38 +10,13 @@
 #include "ctl/showing/status_report.hpp"
 #include "model/harms.hpp"
 #include "model/timestamp.hpp"
-#include "unit/ctl/desk.hpp"
+#include "unit/ctl/healthy_facts.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
-using namespace checks;
+using namespace sample;
 using testing::HasSubstr;
-
-Facts healthy() {
-  Facts facts{.cluster_name = "orders", .at = *model::parse_timestamp("2030-03-04T10:52:27Z"), .store_kind = "embedded", .store_milliseconds = 1};
-  facts.cluster = sample_cluster();
-  facts.cluster.members.erase(model::MemberName("pg-d"));
-  facts.cluster.claimed_timeline = {8};
-  facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 3};
-  for (const auto& view : model::describe_members(facts.cluster)) {
-    const bool leads = view.holds_leader_key;
-    const auto patroni = object(leads ? R"({"state":"running","role":"primary","server_version":150004,"xlog":{"location":7012876328},"timeline":8,"database_system_identifier":"7405219873312204410","patroni":{"version":"4.1.4"},"matriarch":{}})"
-                                      : R"({"state":"running","role":"replica","server_version":150004,"xlog":{"received_location":7012876328,"replayed_location":7012876328,"paused":false},"timeline":8,"replication_state":"streaming","database_system_identifier":"7405219873312204410","patroni":{"version":"4.1.4"},"matriarch":{}})");
-    facts.members.push_back({view.member->name.text, *view.member, view, read_answer(patroni, object(leads ? R"({"lease":{"margin_seconds":1.6}})" : "{}"))});
-    facts.members.back().live.own["inventory"] = object(R"({"census":{"subscriptions":[]}})");
-    if (leads) facts.members.back().live.logical_slots.emplace();
-    for (const Check& check : all_checks()) facts.members.back().live.probes[check.name] = boost::json::array();
-  }
-  return facts;
-}
-
-MemberFacts& member(Facts& facts, const char* name) { return const_cast<MemberFacts&>(*facts.find(name)); }
-
-std::string verdict(const Facts& facts) {
-  const auto judgement = judge(facts, "matriarch");
-  return std::string(to_text(judgement.verdict)) + (judgement.causes.empty() ? "" : " " + judgement.causes.front().code);
-}
 
 TEST(UnkeptSlots, AreThoseThatNobodyCopies) {
   model::PhysicalOrLogicalSlot slot{.name = "feed", .logical = true, .database = "shop", .plugin = "pgoutput", .active = true};
@@ -279,92 +254,6 @@ TEST(Judgement, PromisesNothingWhereNoCommitWaits) {
   EXPECT_THAT(judge(facts, "matriarch").promise("commits").text, HasSubstr("synchronous_commit is local: commits wait for no standby"));
   member(facts, "pg-a").live.synchronous_commit = "off";
   EXPECT_THAT(judge(facts, "matriarch").promise("commits").text, HasSubstr("synchronous_commit is off"));
-}
-
-// With a consumer, a subscription, a router and backups.
-Facts promising_everything() {
-  Facts facts = healthy();
-  facts.cluster.config->document = object(R"({"synchronous_mode":true,"slots":{"feed":{"database":"a","plugin":"b"}},
-                                              "matriarch":{"protect_commits":true,"backup":{"stanza":"orders"}}})");
-  facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
-  facts.cluster.backups.document = object(R"({"restorable_from":"2030-03-01T00:00:00Z","last_at":"2030-03-04T10:00:00Z",
-                                              "verified_at":"2030-03-04T10:00:00Z","looked_at":"2030-03-04T10:50:00Z"})");
-  for (MemberFacts& one : facts.members) one.live.protects_commits = true;
-  Answered& primary = member(facts, "pg-a").live;
-  primary.document["replication"] = boost::json::array{object(R"({"application_name":"pg-b","sync_state":"sync"})")};
-  primary.own["inventory"] = object(R"({"census":{"subscriptions":["prices"],"ways_in":["HAProxy at h:5000"]}})");
-  primary.logical_slots = {{{.name = "feed", .logical = true, .database = "a", .plugin = "b", .confirmed_flush_lsn = {9}}}};
-  return facts;
-}
-
-// Those that are not kept.
-std::string reservations(const Facts& facts) {
-  std::string text;
-  for (const Statement& one : judge(facts, "matriarch").promises) {
-    if (!one.is_kept()) text += fmt::format("{}{} {}", text.empty() ? "" : ", ", one.promise->name, to_text(one.state));
-  }
-  return text;
-}
-
-void probe_finds(Facts& facts, const char* name, const char* check) {
-  member(facts, name).live.probes[check] = boost::json::array{object(R"({"says":"has trouble"})")};
-}
-
-TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
-  struct {
-    const char* expected;
-    std::function<void(Facts&)> break_it;
-  } const rows[] = {
-      {"", [](Facts&) {}},
-      {"consumers unknown, ways_in unknown", [](Facts& f) { member(f, "pg-c").live = {.error = "timed out"}; }},
-      {"", [](Facts& f) { member(f, "pg-c").live.disk_trouble = "it is full"; }},
-      {"writes not kept", [](Facts& f) { member(f, "pg-a").live.disk_trouble = "PostgreSQL cannot use base"; }},
-      {"writes unknown", [](Facts& f) { probe_finds(f, "pg-a", "agent_login"); }},
-      {"commits not kept, consumers not kept, subscriptions not kept", [](Facts& f) { probe_finds(f, "pg-a", "stranger_confirms"); }},
-      {"commits unknown, consumers unknown, subscriptions unknown", [](Facts& f) { member(f, "pg-a").live.document.erase("replication"); }},
-      {"commits unknown, consumers unknown, subscriptions unknown", [](Facts& f) { member(f, "pg-b").live.own.erase("inventory"); }},
-      {"commits not asked for, consumers not asked for, subscriptions not asked for",
-       [](Facts& f) { member(f, "pg-b").live.own["inventory"] = object(R"({"census":{"unsafe_settings":["fsync"]}})"); }},
-      {"commits not asked for",
-       [](Facts& f) { member(f, "pg-a").live.own.at("inventory").at("census").as_object()["weak_commits"] = boost::json::array{"every role"}; }},
-      {"failover not kept", [](Facts& f) { member(f, "pg-b").stored.tags.custom["nofailover"] = true; }},
-      {"failover not kept", [](Facts& f) { probe_finds(f, "pg-b", "script_missing"); }},
-      {"consumers not kept", [](Facts& f) { member(f, "pg-c").stored.data["lacks_slots"] = "feed"; }},
-      {"consumers not kept", [](Facts& f) { f.cluster.harms.document = object(R"({"slot_dropped:other":{}})"); }},
-      {"subscriptions not kept", [](Facts& f) { probe_finds(f, "pg-a", "subscription_stopped"); }},
-      {"ways_in not kept", [](Facts& f) { probe_finds(f, "pg-a", "router_astray"); }},
-      {"restore not kept", [](Facts& f) { f.cluster.backups.document["gap"] = "a file"; }},
-      {"restore unknown", [](Facts& f) { f.cluster.backups.document.erase("looked_at"); }},
-  };
-  for (const auto& row : rows) {
-    auto facts = promising_everything();
-    row.break_it(facts);
-    EXPECT_EQ(reservations(facts), row.expected);
-    EXPECT_FALSE(std::string_view(row.expected).ends_with("not kept") && verdict(facts) == "OK") << row.expected;
-  }
-}
-
-TEST(Promises, DoNotCountOnALibraryThatIsNotLoadedYet) {
-  auto facts = promising_everything();
-  member(facts, "pg-a").live.protects_commits = false;
-  member(facts, "pg-a").live.pending_restart = true;
-  EXPECT_EQ(reservations(facts), "commits unknown, consumers unknown");
-}
-
-TEST(Promises, CallNobodyDispensableWhileNobodyCouldTakeOver) {
-  auto facts = promising_everything();
-  EXPECT_EQ(judge(facts, "matriarch").promise("commits").text, "every commit is on the primary and on pg-b: either may be lost without losing a commit");
-  facts.store_members->voters = 2;
-  EXPECT_EQ(judge(facts, "matriarch").promise("commits").text, "every commit is on the primary and on pg-b");
-}
-
-TEST(Promises, NameWhatTheSiteHasLeftOutWithoutAWarning) {
-  auto facts = promising_everything();
-  member(facts, "pg-a").live.own.at("inventory").at("census").as_object()["weak_commits"] = boost::json::array{"the role loader"};
-  EXPECT_EQ(verdict(facts), "OK");
-  const std::string text = status_text(facts, judge(facts, "matriarch"), {});
-  EXPECT_THAT(text, HasSubstr("except for the role loader"));
-  EXPECT_LE(std::ranges::count(text, '\n'), 19) << "with five events it fits 24 lines";
 }
 
 TEST(StatusReport, OfAHealthyClusterIsShort) {
