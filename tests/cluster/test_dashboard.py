@@ -211,8 +211,17 @@ def test_a_consumer_is_shown_with_its_lag(build, browser):
         browser.wait_for(lambda: "orders" in browser.text("#consumers"), "the consumer")
         herd.nodes[0].query("SELECT pg_logical_emit_message(true, '', repeat('x', 3000000))")
         browser.wait_for(lambda: "MB behind" in browser.text("#consumers"), "its lag")
-        assert "wait for no standby" in browser.text("#consumers")
+        assert "consumers may keep changes" in browser.text("#promises")
         browser.picture("with-a-consumer")
+
+
+def test_a_router_that_tells_nothing_is_shown_as_such(build, browser):
+    routers = {"gate-haproxy": {"program": "haproxy", "host": "127.0.0.1", "port": 9, "edition": 2}}
+    with Herd(build, size=1, scope="routed", dynamic={"matriarch": {"routers": routers}}) as herd:
+        herd.start(90)
+        browser.open(herd.nodes[0])
+        browser.wait_for(lambda: "127.0.0.1:9 (gate-haproxy) has not told where it leads" in browser.text("#ways-in"), "the router")
+        browser.wait_for(lambda: "cannot reach HAProxy" in browser.text("#promises"), "the promise")
 
 
 def test_a_restore_is_shown_with_its_steps_by_a_member_that_is_held(build, browser):
