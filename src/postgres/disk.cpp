@@ -225,14 +225,18 @@ std::shared_ptr<void> watch_disk_without_server(const std::shared_ptr<Site>& sit
   return wanted;
 }
 
-asio::awaitable<void> make_room_to_start(Site& site) {
-  auto work = [wal = site.data_directory() + "/pg_wal", size = site.settings->dynamic.ballast] {
+asio::awaitable<Outcome> prepare_disks(Site& site) {
+  auto work = [data = site.data_directory(), size = site.settings->dynamic.ballast] {
+    const std::string wal = data + "/pg_wal";
     Look look;
     if (system::free_space(wal).value_or(kLeastFreeBytes) < kLeastFreeBytes) look_at_ballast(wal, size, look);
+    look.trouble = missing_tablespace(data);
     return look;
   };
   const Look look = co_await on_file_thread(site.files, std::move(work));
   if (!look.ballast_error.empty()) site.warn(look.ballast_error);
+  if (!look.trouble.empty()) co_return failure(look.trouble);
+  co_return Outcome();
 }
 
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {

@@ -8,8 +8,9 @@
 
 namespace matriarch::postgres {
 
-// Releases the ballast if the disk is full: a server may have filled it, and died, between two looks.
-asio::awaitable<void> make_room_to_start(Site& site);
+// Before WAL is replayed. Releases the ballast if the disk is full: a server may have filled it, and died, between two
+// looks. Fails while a tablespace with tables is missing.
+asio::awaitable<Outcome> prepare_disks(Site& site);
 
 // As long as that postmaster runs.
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process);

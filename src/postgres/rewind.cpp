@@ -127,7 +127,7 @@ asio::awaitable<std::string> tablespace_only_here(Site& site, const ports::Sourc
   if (lacking.empty()) co_return std::string();
   auto look = [path = site.data_directory()] { return look_at_tablespaces(path); };
   auto here = co_await on_file_thread(site.files, std::move(look));
-  const auto kept = std::ranges::find_if(lacking, [&](const std::string& link) { return here[link] != 0; });
+  const auto kept = std::ranges::find_if(lacking, [&](const std::string& link) { return here[link].has_tables; });
   co_return kept == lacking.end() ? "" : *kept;
 }
 
@@ -192,7 +192,8 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
-  co_await make_room_to_start(*site);
+  const auto has_disks = co_await prepare_disks(*site);
+  if (!has_disks) co_return has_disks;
   const auto reopened = co_await reopen_archive(site);
   if (!reopened) co_return reopened;
   co_await archive_leftovers(*site, *leader, source.archives_from);

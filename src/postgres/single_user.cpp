@@ -51,7 +51,8 @@ asio::awaitable<Outcome> recover_single_user(std::shared_ptr<Site> site) {
   const Found found = co_await look_for_postmaster(*site);
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
-  co_await make_room_to_start(*site);
+  const auto has_disks = co_await prepare_disks(*site);
+  if (!has_disks) co_return has_disks;
   auto prepare = [path = site->data_directory(), version = site->major_version()] {
     return prepare_single_user(path, version);
   };

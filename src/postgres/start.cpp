@@ -186,7 +186,8 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   if (site->major_version() == 0) co_return failure(fmt::format("{} holds no database: PG_VERSION is missing or cannot be read", site->data_directory()));
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
-  co_await make_room_to_start(*site);
+  const auto has_disks = co_await prepare_disks(*site);
+  if (!has_disks) co_return has_disks;
   const auto known = co_await learn_version(*site);
   if (!known) co_return failure(known.error());
 

@@ -1,8 +1,10 @@
 """A primary that runs on, but cannot use its data directory."""
+import contextlib
 import os
 import shutil
 import signal
 import time
+from pathlib import Path
 
 import pytest
 from herd import system
@@ -73,7 +75,9 @@ def test_a_standby_takes_over(herd, spoil):
     herd.wait_healthy(90)
 
 
-def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(build):
+@contextlib.contextmanager
+def pair_with_a_tablespace(build):
+    """Yields it, its primary, its standby, and the directory of that one in the tablespace."""
     postgresql = {"use_pg_rewind": True, "parameters": {"allow_in_place_tablespaces": "on"}}  # so that each member has its own
     with EtcdHerd(build, servers=1, size=2, dynamic=DYNAMIC | {"postgresql": postgresql, "ttl": 6, "loop_wait": 1, "retry_timeout": 2}, scope="spaces", bare=True) as pair:
         pair.start()
@@ -85,7 +89,13 @@ def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(bu
         for node in pair.nodes:  # pg_rewind takes only a link
             [link] = (node.data / "pg_tblspc").iterdir()
             link.symlink_to(link.rename(node.directory / "mount"))
-        place, away = (standby.data / table).parent.parent, pair.work / "unmounted"
+        system.wait_until(lambda: all("tables" in "".join(map(Path.read_text, node.data.glob("*.tablespaces"))) for node in pair.nodes), 20, "both have noted it")
+        yield pair, old, standby, (standby.data / table).parent.parent
+
+
+def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(build):
+    with pair_with_a_tablespace(build) as (pair, old, standby, place):
+        table, away = psql(old, "SELECT pg_relation_filepath('archive')"), pair.work / "unmounted"
         place.rename(away)
         system.wait_until(lambda: "is missing, or closed" in pair.ctl("status").stdout, 20, "status names it")
         os.kill(psql(old, "SELECT pid FROM pg_stat_replication"), signal.SIGSTOP)
@@ -99,3 +109,25 @@ def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(bu
         away.rename(place)
         pair.wait_healthy(120)
         assert old.query("SELECT * FROM archive") == standby.query("SELECT * FROM archive") == [(1,)]
+
+
+def test_no_wal_is_replayed_into_an_empty_mount_point(build):
+    with pair_with_a_tablespace(build) as (pair, primary, standby, place):
+        standby.stop()
+        place.rename(away := pair.work / "unmounted")
+        psql(primary, "INSERT INTO archive VALUES (2)")
+        standby.start()
+        system.wait_until(lambda: "mount its disk" in standby.log.read_text(), 30, standby.log.read_text)
+        assert not place.exists()
+        away.rename(place)
+        pair.wait_healthy(120)
+        system.wait_until(lambda: standby.query("SELECT count(*) FROM archive") == [(2,)], 20, "it has both rows")
+
+        place.rename(away)
+        psql(primary, "INSERT INTO archive VALUES (3)", "CREATE TABLE anew TABLESPACE cold AS SELECT 1")
+        system.wait_until(lambda: "may lack files" in pair.ctl("status").stdout, 30, lambda: pair.ctl("status").stdout)
+        standby.stop()
+        standby.start()
+        pair.wait_healthy(120)
+        said = system.wait_until(lambda: "may lack files" in (text := pair.ctl("status").stdout) and text, 30, "a restart does not cure it")
+        assert "may be lost without" not in said

@@ -11,54 +11,108 @@
 #include <optional>
 #include <thread>
 
+#include "system/file.hpp"
+
 namespace matriarch::postgres {
+namespace {
+
+// By link: "tables", "empty" or "incomplete". One that is empty may be for temporary files, and wiped at each boot.
+using TablespaceRecord = std::map<std::string, std::string>;
+
+std::string tablespace_record_in(const std::string& data_directory) {
+  return data_directory + "/pgsql_tmp.matriarch.tablespaces";
+}
+
+TablespaceRecord read_tablespace_record(const std::string& data_directory) {
+  TablespaceRecord record;
+  std::ifstream file(tablespace_record_in(data_directory));
+  for (std::string link, state; file >> link >> state;) record[link] = state;
+  return record;
+}
+
+bool is_all_digits(const std::filesystem::path& path) {
+  return path.filename().string().find_first_not_of("0123456789") == std::string::npos;
+}
+
+// Temporary tables have other names.
+bool has_tables(const std::filesystem::path& directory) {
+  std::error_code failed;
+  for (std::filesystem::directory_iterator one(directory, failed); one != end(one); one.increment(failed)) {
+    if (is_all_digits(one->path()) && (!one->is_directory(failed) || has_tables(one->path()))) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 struct TablespaceWatch::Shared {
-  struct Known {
-    ino_t inode = 0;  // while it was sound
-    int misses = 0;   // in a row
-  };
   std::mutex mutex;
   std::optional<std::chrono::steady_clock::time_point> began_at;  // the look under way
-  std::map<std::string, Known> known;
   std::string trouble;
 
-  // One miss may be DROP TABLESPACE at work. A standby's replay makes a missing directory anew, without its files.
-  void note(const std::map<std::string, ino_t>& found, const std::string& data_directory, bool is_standby) {
-    std::erase_if(known, [&](const auto& one) { return !found.contains(one.first); });
-    trouble.clear();
-    for (const auto& [link, inode] : found) {
-      Known& its = known[link];
-      const bool is_another = is_standby && its.misses > 0 && inode != its.inode;
-      its = inode == 0 || is_another ? Known{its.inode, std::min(its.misses + 1, 2)} : Known{inode, 0};
-      if (its.misses < 2) continue;
-      trouble = fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
-                            inode == 0 ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files");
+  // Of the thread that looks.
+  struct Known {
+    ino_t inode = 0;  // while it was there
+    int misses = 0;   // in a row; one may be DROP TABLESPACE at work
+  };
+  std::map<std::string, Known> known;
+
+  std::string look(const std::string& data_directory, bool is_standby) {
+    const TablespaceRecord before = read_tablespace_record(data_directory);
+    TablespaceRecord record;
+    std::string found, text;
+    auto earlier = std::exchange(known, {});
+    for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
+      std::string& state = record[link] = before.contains(link) ? before.at(link) : "tables";
+      const Known was = earlier[link];
+      const bool is_another = is_standby && was.inode != 0 && seen.inode != 0 && seen.inode != was.inode;
+      if (is_another && state == "tables") state = "incomplete";
+      if (seen.inode != 0 && state != "incomplete") state = seen.has_tables ? "tables" : "empty";
+      known[link] = seen.inode != 0 ? Known{seen.inode, 0} : Known{was.inode, std::min(was.misses + 1, 2)};
+      text += fmt::format("{} {}\n", link, state);
+      if (state == "empty" || (state == "tables" && known[link].misses < 2)) continue;
+      found =
+          fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
+                      state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files");
     }
+    if (record == before) return found;
+    const auto written = system::write_atomically(tablespace_record_in(data_directory), text);
+    return written || !found.empty() ? found : "the tablespaces cannot be noted: " + written.error().message();
   }
 };
 
-std::map<std::string, ino_t> look_at_tablespaces(const std::string& data_directory) {
+std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& data_directory) {
   namespace fs = std::filesystem;
   std::string version;
   std::ifstream(data_directory + "/PG_VERSION") >> version;
-  std::map<std::string, ino_t> found;
+  std::map<std::string, SeenTablespace> found;
   if (version.empty()) return found;
   std::error_code failed;
   for (fs::directory_iterator link(data_directory + "/pg_tblspc", failed); link != end(link); link.increment(failed)) {
-    const std::string name = link->path().filename();
-    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
-    found[name] = 0;
+    if (!is_all_digits(link->path())) continue;
+    SeenTablespace& seen = found[link->path().filename()];
     for (fs::directory_iterator one(link->path(), failed); one != end(one); one.increment(failed)) {
       struct stat status {};
       if (one->path().filename().string().starts_with("PG_" + version + "_") && !one->path().has_extension() &&
           ::access(one->path().c_str(), R_OK | W_OK | X_OK) == 0 && ::stat(one->path().c_str(), &status) == 0)
-        found[name] = status.st_ino;
+        seen = {status.st_ino, has_tables(one->path())};
     }
-    // A lack of descriptors or memory says nothing.
-    if (failed.value() == EMFILE || failed.value() == ENFILE || failed.value() == ENOMEM) found.erase(name);
   }
   return found;
+}
+
+std::string missing_tablespace(const std::string& data_directory) {
+  TablespaceRecord record = read_tablespace_record(data_directory);
+  if (record.empty()) return {};
+  for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
+    if (seen.inode != 0 || record[link] != "tables") continue;
+    return fmt::format(
+        "the tablespace {}/pg_tblspc/{} is missing, or closed to PostgreSQL: mount its disk. If that is lost, reinit "
+        "this "
+        "member; or, to start without those tables, remove {}",
+        data_directory, link, tablespace_record_in(data_directory));
+  }
+  return {};
 }
 
 TablespaceWatch::TablespaceWatch() : shared_(std::make_shared<Shared>()) {}
@@ -73,9 +127,9 @@ std::string TablespaceWatch::trouble(const std::string& data_directory, bool is_
   if (shared_->known.empty() && std::filesystem::is_empty(data_directory + "/pg_tblspc", none)) return {};
   try {
     std::thread([shared = shared_, data_directory, is_standby] {
-      const auto found = look_at_tablespaces(data_directory);
+      std::string found = shared->look(data_directory, is_standby);
       const std::lock_guard telling(shared->mutex);
-      shared->note(found, data_directory, is_standby);
+      shared->trouble = std::move(found);
       shared->began_at.reset();
     }).detach();
     shared_->began_at = now;

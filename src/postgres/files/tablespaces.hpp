@@ -1,4 +1,6 @@
-// Whether the tablespaces of a data directory are there. A server runs on without one, as when its disk is not mounted.
+// Whether the tablespaces of a data directory are there. A server runs on without one, as when its disk is not mounted,
+// and its replay makes the directory anew, without the files. So what each held is kept in a file of the data
+// directory, which no copy takes along.
 #pragma once
 
 #include <sys/types.h>
@@ -9,8 +11,15 @@
 
 namespace matriarch::postgres {
 
-// By the name of the link in pg_tblspc: the inode of the server's directory there, or 0 if it cannot use one.
-std::map<std::string, ino_t> look_at_tablespaces(const std::string& data_directory);
+struct SeenTablespace {
+  ino_t inode = 0;  // of the server's directory there; 0: it cannot use one
+  bool has_tables = false;
+};
+// By the name of the link in pg_tblspc.
+std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& data_directory);
+
+// Why no WAL may be replayed there now. Empty: it may.
+std::string missing_tablespace(const std::string& data_directory);
 
 // For one run of a server. It looks on a thread of its own: a mount that hangs must not pass for a disk that stalls.
 // Copies share what is known.
