@@ -84,10 +84,19 @@ std::string settings_are_not_seen(const Look& look) {
   return {};
 }
 
+std::string tablespaces_are_not_seen(const Look& look) {
+  for (const MemberFacts* member : those_that_confirm(look.facts)) {
+    if (member->live.disk_trouble.starts_with("the tablespace ")) return member->name + " lacks a tablespace";
+  }
+  return {};
+}
+
 const Condition kMembersConfirm{"Commits wait for synchronous standbys, and only members can confirm them.",
                                 {"two_primaries", "no_sync_standby", "sync_overridden", "stranger_confirms"}};
 const Evidence kStandbysConfirm{"Those standbys stream, and the primary waits for them.",
                                 "the primary's WAL senders, and each standby's own word", standbys_are_not_seen};
+const Evidence kTablespacesAreThere{"They and the primary have their tablespaces.", "each agent's look at its disks",
+                                    tablespaces_are_not_seen};
 const Evidence kSettingsAreKnown{"They and the primary run with `fsync`.", "their settings", settings_are_not_seen};
 
 // ---- commits -------------------------------------------------------------------------------------------------------
@@ -256,6 +265,7 @@ Promise commits_promise() {
                          {"With `matriarch.protect_commits`, the primary has the library.", {"commits_unprotected"}}},
           .evidence = {kStandbysConfirm,
                        kSettingsAreKnown,
+                       kTablespacesAreThere,
                        {"That library does not wait for a restart.", "the primary's settings", library_is_not_seen}},
           .sentence = where_commits_are,
           .otherwise = who_had_the_commits,

@@ -48,6 +48,7 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
       {"consumers unknown, ways_in unknown", [](Facts& f) { member(f, "pg-c").live = {.error = "timed out"}; }},
       {"", [](Facts& f) { member(f, "pg-c").live.disk_trouble = "it is full"; }},
       {"writes not kept", [](Facts& f) { member(f, "pg-a").live.disk_trouble = "PostgreSQL cannot use base"; }},
+      {"commits unknown", [](Facts& f) { member(f, "pg-b").live.disk_trouble = "the tablespace x is missing"; }},
       {"writes unknown", [](Facts& f) { probe_finds(f, "pg-a", "agent_login"); }},
       {"commits not kept, consumers not kept, subscriptions not kept",
        [](Facts& f) { probe_finds(f, "pg-a", "stranger_confirms"); }},
