@@ -77,7 +77,7 @@ No promise about data covers:
 - `matriarch failover --candidate`, which promotes that standby even if it lacks commits;
 - [a host from a snapshot](failover.md#hosts-from-a-snapshot), when the members that know better are away;
 - a store that was edited by hand, restored, [recovered from one node](stores.md#the-majority-is-lost-for-good) or emptied;
-- single files of a table that are missing or damaged on a member;
+- files on a member that are damaged, or [missing unnoticed](reference/faults.md#the-server-cannot-use-its-files);
 - a server that streams with a copy of a member's own `primary_conninfo` and slot;
 - a consumer that reads from a standby, or is itself named in `synchronous_standby_names`;
 - replication into the cluster by an extension such as pglogical.

@@ -235,8 +235,9 @@ asio::awaitable<Outcome> prepare_disks(Site& site) {
   };
   const Look look = co_await on_file_thread(site.files, std::move(work));
   if (!look.ballast_error.empty()) site.warn(look.ballast_error);
-  if (!look.trouble.empty()) co_return failure(look.trouble);
-  co_return Outcome();
+  if (look.trouble.empty()) co_return Outcome();
+  tell(site, look, false);
+  co_return failure(look.trouble);
 }
 
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {

@@ -79,7 +79,8 @@ def test_a_standby_takes_over(herd, spoil):
 def pair_with_a_tablespace(build):
     """Yields it, its primary, its standby, and the directory of that one in the tablespace."""
     postgresql = {"use_pg_rewind": True, "parameters": {"allow_in_place_tablespaces": "on"}}  # so that each member has its own
-    with EtcdHerd(build, servers=1, size=2, dynamic=DYNAMIC | {"postgresql": postgresql, "ttl": 6, "loop_wait": 1, "retry_timeout": 2}, scope="spaces", bare=True) as pair:
+    dynamic = DYNAMIC | {"postgresql": postgresql, "ttl": 6, "loop_wait": 1, "retry_timeout": 2}
+    with EtcdHerd(build, servers=1, size=2, dynamic=dynamic, scope="spaces", bare=True) as pair:
         pair.start()
         old, [standby] = pair.wait_healthy(), pair.replicas()
         psql(old, "CREATE TABLESPACE cold LOCATION ''", "CREATE TABLE archive TABLESPACE cold AS SELECT 1 AS id", "CHECKPOINT")
@@ -116,9 +117,10 @@ def test_no_wal_is_replayed_into_an_empty_mount_point(build):
         standby.stop()
         place.rename(away := pair.work / "unmounted")
         psql(primary, "INSERT INTO archive VALUES (2)")
+        system.owned_directory(place)  # as when somebody has made it by hand
         standby.start()
-        system.wait_until(lambda: "mount its disk" in standby.log.read_text(), 30, standby.log.read_text)
-        assert not place.exists()
+        system.wait_until(lambda: "mount its disk" in pair.ctl("status").stdout, 30, standby.log.read_text)
+        assert not any(place.iterdir())
         away.rename(place)
         pair.wait_healthy(120)
         system.wait_until(lambda: standby.query("SELECT count(*) FROM archive") == [(2,)], 20, "it has both rows")

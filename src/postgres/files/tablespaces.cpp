@@ -16,8 +16,13 @@
 namespace matriarch::postgres {
 namespace {
 
-// By link: "tables", "empty" or "incomplete". One that is empty may be for temporary files, and wiped at each boot.
-using TablespaceRecord = std::map<std::string, std::string>;
+// Its state is "tables", "empty" or "incomplete". One that is empty may be for temporary files, and wiped at each boot.
+struct NotedTablespace {
+  std::string state;
+  ino_t inode = 0;
+  bool operator==(const NotedTablespace&) const = default;
+};
+using TablespaceRecord = std::map<std::string, NotedTablespace>;
 
 std::string tablespace_record_in(const std::string& data_directory) {
   return data_directory + "/pgsql_tmp.matriarch.tablespaces";
@@ -26,7 +31,8 @@ std::string tablespace_record_in(const std::string& data_directory) {
 TablespaceRecord read_tablespace_record(const std::string& data_directory) {
   TablespaceRecord record;
   std::ifstream file(tablespace_record_in(data_directory));
-  for (std::string link, state; file >> link >> state;) record[link] = state;
+  NotedTablespace noted;
+  for (std::string link; file >> link >> noted.state >> noted.inode;) record[link] = noted;
   return record;
 }
 
@@ -63,13 +69,15 @@ struct TablespaceWatch::Shared {
     std::string found, text;
     auto earlier = std::exchange(known, {});
     for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
-      std::string& state = record[link] = before.contains(link) ? before.at(link) : "tables";
+      NotedTablespace& noted = record[link] = before.contains(link) ? before.at(link) : NotedTablespace{"tables"};
+      std::string& state = noted.state;
+      if (seen.inode != 0) noted.inode = seen.inode;
       const Known was = earlier[link];
       const bool is_another = is_standby && was.inode != 0 && seen.inode != 0 && seen.inode != was.inode;
       if (is_another && state == "tables") state = "incomplete";
       if (seen.inode != 0 && state != "incomplete") state = seen.has_tables ? "tables" : "empty";
       known[link] = seen.inode != 0 ? Known{seen.inode, 0} : Known{was.inode, std::min(was.misses + 1, 2)};
-      text += fmt::format("{} {}\n", link, state);
+      text += fmt::format("{} {} {}\n", link, state, noted.inode);
       if (state == "empty" || (state == "tables" && known[link].misses < 2)) continue;
       found =
           fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
@@ -105,7 +113,9 @@ std::string missing_tablespace(const std::string& data_directory) {
   TablespaceRecord record = read_tablespace_record(data_directory);
   if (record.empty()) return {};
   for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
-    if (seen.inode != 0 || record[link] != "tables") continue;
+    // Another directory with tables has been moved there.
+    const bool is_there = seen.inode != 0 && (seen.has_tables || seen.inode == record[link].inode);
+    if (is_there || record[link].state != "tables") continue;
     return fmt::format(
         "the tablespace {}/pg_tblspc/{} is missing, or closed to PostgreSQL: mount its disk. If that is lost, reinit "
         "this "
