@@ -62,7 +62,9 @@ std::vector<Router> routers_in(const boost::json::object& dynamic) {
     read_router_field(*entry, "host", router.address.host);
     read_router_field(*entry, "port", router.address.port);
     read_router_field(*entry, "edition", router.edition);
-    read_router_field(*entry, "sources", router.sources);
+    boost::json::object sources;
+    read_router_field(*entry, "sources", sources);
+    for (const auto& source : sources) router.sources[source.key()] = text_at(sources, source.key());
     read_router_field(*entry, "beside", router.beside);
     read_router_field(*entry, "trusted_lines", router.trusted_lines);
     read_router_field(*entry, "lag", router.lag);

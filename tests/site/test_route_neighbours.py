@@ -167,6 +167,7 @@ def test_lag_stops_only_new_sessions(cluster, gate):
         standby.ask("SELECT pg_wal_replay_pause()")
     primary.ask("CREATE TABLE bulk AS SELECT repeat('x', 200) FROM generate_series(1, 10000)")
     until(lambda: answer(gate, reading) == "f", 20, "new sessions go to the primary")
+    until(lambda: ways(cluster)[5001]["leads_to"] == [primary.name], 10, lambda: ways(cluster))
     time.sleep(2)
     gate.type("echo 'SELECT pg_is_in_recovery();' >> /root/report.sql")
     until(lambda: gate.read("/root/report") == "first\nt\n", 10, lambda: gate.read("/root/report"))
@@ -207,7 +208,8 @@ def test_the_follower_alone_frees_a_client_that_names_all_hosts(cluster, gate):
     primary.cut_power()
     gate.type("echo 'SELECT 2;' >> /root/direct.sql")
     until(lambda: "lost" in gate.read("/root/direct"), 20, "its statement ends")
-    assert gate.type(f"timeout 1.9 psql -Atc 'SELECT pg_is_in_recovery()' '{dsn} host={primary.address},{cluster.settle().address} port=5432 connect_timeout=30'") == "f\n"
+    lost_first = f"{dsn} host={primary.address},{cluster.settle().address} port=5432 connect_timeout=30"
+    assert gate.type(f"timeout 1.9 psql -Atc 'SELECT pg_is_in_recovery()' '{lost_first}'") == "f\n"
     cluster.heal()
     route(gate, cluster, "direct --remove")
     assert "direct" not in cluster.type("matriarch show-config") + gate.type("ls /etc/systemd/system")

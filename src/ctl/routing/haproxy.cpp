@@ -116,9 +116,9 @@ std::string state_page(const RoutedCluster& cluster) {
       boost::replace_all(key, " ", "\\u0020");
       up.push_back(fmt::format("{}:%[srv_is_up({}/{})]", key, backend, server_name(member.name, names)));
     }
-    backends.push_back(
-        fmt::format(R"("{0}":{{"clients":{{"all":%[be_conn({0})],"waiting":%[queue({0})]}},"up":{{{1}}}}})", backend,
-                    fmt::join(up, ",")));
+    backends.push_back(fmt::format(
+        R"("{0}":{{"clients":%[be_conn({0})],"waiting":%[queue({0})],"usable":%[nbsrv({0})],"up":{{{1}}}}})", backend,
+        fmt::join(up, ",")));
   }
   return fmt::format(
       "\nbackend state\n  mode http\n  timeout http-request 5s\n"

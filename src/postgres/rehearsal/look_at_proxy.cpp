@@ -6,7 +6,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/write.hpp>
-#include <boost/json/value_to.hpp>
 
 #include "model/json_text.hpp"
 #include "postgres/rehearsal/router_looks.hpp"
@@ -38,22 +37,23 @@ asio::awaitable<model::Result<std::string, std::string>> ask_port(model::HostPor
   co_return answer.substr(0, size);
 }
 
-// The page of ctl/routing/haproxy.cpp: for "primary" and "standbys" the clients, those that wait, and who is up.
+// The page of ctl/routing/haproxy.cpp. For "primary" and "standbys": the clients, those that wait, who is up, and how
+// many of these take new sessions.
 std::optional<boost::json::object> port_of_proxy(const std::string& page, const char* backend, int port) {
   const auto document = model::read_json(page.substr(std::min(page.find('{'), page.size())));
   const auto* told = document && document->is_object() ? document->get_object().if_contains(backend) : nullptr;
-  const auto numbers =
-      boost::json::try_value_to<std::map<std::string, std::map<std::string, int>>>(told != nullptr ? *told : nullptr);
-  if (!numbers) return std::nullopt;
-  auto parts = *numbers;
+  if (told == nullptr || !told->is_object()) return std::nullopt;
+  boost::json::object parts = told->get_object();
+  if (!parts["up"].is_object() || !parts["clients"].is_int64() || !parts["waiting"].is_int64()) return std::nullopt;
+  const bool takes_sessions = parts["usable"] != 0;
   boost::json::array servers;
-  for (const auto& [member, is_up] : parts["up"]) {
-    if (is_up != 0) servers.emplace_back(member);
+  for (const auto& member : parts.at("up").get_object()) {
+    if (member.value() != 0 && takes_sessions) servers.emplace_back(member.key());
   }
   return boost::json::object{{"port", port},
                              {"leads_to", std::move(servers)},
-                             {"clients", parts["clients"]["all"]},
-                             {"waiting", parts["clients"]["waiting"]}};
+                             {"clients", parts.at("clients")},
+                             {"waiting", parts.at("waiting")}};
 }
 
 }  // namespace
