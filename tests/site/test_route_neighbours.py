@@ -123,6 +123,18 @@ def test_failed_logins_hold_no_slot(cluster, gate):
     wait_for(cluster)
 
 
+@pytest.mark.parametrize("by_hba", [True, False])
+def test_a_warm_pool_lets_nobody_in_whom_the_server_now_refuses(cluster, gate, by_hba):
+    primary, name = cluster.settle(), f"closed_{by_hba}".lower()
+    primary.ask(f"CREATE DATABASE {name}")
+    until(lambda: answer(gate, f"{POOLED} dbname={name}") == "f", 10, "it gets in")
+    if by_hba:
+        hba(cluster, f"add --first --allow-lock-out 'hostssl {name} app all reject'")
+    else:
+        primary.ask(f"REVOKE CONNECT ON DATABASE {name} FROM PUBLIC")
+    until(lambda: answer(gate, f"{POOLED} dbname={name}") != "f", 15, "it is refused")
+
+
 def test_a_long_pause_ends_nobody(cluster, gate):
     """Before any switchover: a new primary ends a pause."""
     open_session(gate, "patient", f"{POOLED} dbname=postgres")

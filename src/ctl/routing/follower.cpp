@@ -57,7 +57,9 @@ class Follower {
     troubles_[name] = wrong;
   }
 
+  // The server judges only a new connection, and PgBouncer gives its old ones to new clients.
   void follow_users() {
+    if (users_ && console_ && users_->take_new_rules()) console_->ask("RECONNECT");
     if (users_) users_->write();
   }
 

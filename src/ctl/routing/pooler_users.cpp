@@ -18,6 +18,8 @@ namespace matriarch::ctl {
 struct PoolerUsers::Known {
   using Moment = std::chrono::steady_clock::time_point;
   std::string lines, stamp = {}, failure = {};
+  std::string access = {};
+  bool has_new_rules = false;
   Moment answered_at = std::chrono::steady_clock::now();
   Moment served_since = answered_at;
 };
@@ -41,7 +43,14 @@ boost::asio::awaitable<bool> ask_for_users(SqlSession& session, PoolerUsers::Kno
   known.stamp = rows->front()["stamp"];
   std::erase(known.stamp, '\'');
   known.lines.clear();
-  for (auto& row : *rows) known.lines += line_of_users(row["usename"], row["passwd"]);
+  for (auto& row : *rows) {
+    known.lines += line_of_users(row["usename"], row["passwd"]);
+    if (!row["usename"].empty()) continue;
+    // At another server, all connections are new anyway.
+    const std::string before = std::exchange(known.access, row["passwd"]);
+    if (before != known.access && known.access.starts_with(before.substr(0, before.find(' '))))
+      known.has_new_rules = true;
+  }
   co_return true;
 }
 
@@ -113,6 +122,10 @@ void PoolerUsers::write() {
     fmt::print(context_.out(), "PgBouncer knows {} users of the database\n", std::ranges::count(known_->lines, '\n'));
   if (are_stale())
     throw Failure{"the users cannot be read: " + (known_->failure.empty() ? "no answer" : known_->failure)};
+}
+
+bool PoolerUsers::take_new_rules() {
+  return std::exchange(known_->has_new_rules, false);
 }
 
 bool PoolerUsers::are_stale() const {

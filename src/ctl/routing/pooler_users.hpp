@@ -36,6 +36,8 @@ class PoolerUsers {
   // Throws Failure if the file cannot be written, or the server has lastingly not answered.
   void write();
   bool are_stale() const;
+  // Once: pg_hba, or the right to enter a database, may have changed.
+  bool take_new_rules();
   // For how long every question has been answered at once.
   std::chrono::steady_clock::duration served_for() const;
 
