@@ -200,6 +200,7 @@ def test_doctor_offers_what_the_site_can_have_now(cluster):
 
 def test_a_pooler_on_a_moved_host_is_stopped_after_its_node(cluster):
     host = cluster.hosts[0]
+    cluster.hosts[2].type("chown postgres /etc/patroni/own.yml")  # the pooler is entered there
     host.type("matriarch route pgbouncer")
     assert UNITS[host.name] in host.type("systemctl show --property=Before matriarch-15-main-pgbouncer")
 
