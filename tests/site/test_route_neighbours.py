@@ -133,6 +133,8 @@ def test_a_warm_pool_lets_nobody_in_whom_the_server_now_refuses(cluster, gate, b
     else:
         primary.ask(f"REVOKE CONNECT ON DATABASE {name} FROM PUBLIC")
     until(lambda: answer(gate, f"{POOLED} dbname={name}") != "f", 15, "it is refused")
+    assert answer(gate, f"{POOLED} dbname=postgres") == "f", "only there"
+    assert answer(gate, f"{POOLED} dbname={name}") != "f", "and not just once"
 
 
 def test_a_long_pause_ends_nobody(cluster, gate):
