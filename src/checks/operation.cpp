@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/json_field.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "settings/reader.hpp"
@@ -10,23 +11,11 @@ namespace matriarch::checks {
 namespace {
 
 namespace json = boost::json;
+using model::field_at;
 using model::text_at;
 using OperationState = OperationNote::State;
 
 constexpr std::array kStatesOfOperation{"", "running", "waits", "stopped", "ended"};
-
-std::vector<std::string> words_in_record(const json::object& record, std::string_view key) {
-  const json::value* found = record.if_contains(key);
-  const auto words = json::try_value_to<std::vector<std::string>>(found != nullptr ? *found : json::value());
-  return words ? *words : std::vector<std::string>();
-}
-
-std::int64_t number_in_record(const json::object& record, std::string_view key) {
-  const json::value* found = record.if_contains(key);
-  boost::system::error_code is_none;
-  const auto number = found != nullptr ? found->to_number<std::uint32_t>(is_none) : 0;
-  return is_none ? 0 : number;
-}
 
 // Commands drove those of format 1.
 OperationState state_of_record(const json::object& record) {
@@ -59,12 +48,12 @@ OperationNote read_operation(const json::object& record) {
                      .kind = text_at(record, "kind"),
                      .says = text_at(record, "says"),
                      .driver = text_at(record, "host"),
-                     .steps = words_in_record(record, "steps"),
-                     .number = static_cast<std::size_t>(number_in_record(record, "number")),
-                     .seconds_left = number_in_record(record, "seconds_left"),
+                     .steps = field_at<std::vector<std::string>>(record, "steps"),
+                     .number = field_at<std::uint32_t>(record, "number"),
+                     .seconds_left = field_at<std::uint32_t>(record, "seconds_left"),
                      .beat_at = model::parse_timestamp(text_at(record, "beat_at")),
                      .stopped = text_at(record, "stopped"),
-                     .missing = words_in_record(record, "missing"),
+                     .missing = field_at<std::vector<std::string>>(record, "missing"),
                      .primary = text_at(record, "primary"),
                      .kept_back = text_at(record, "keep_back"),
                      .command = text_at(record, "command"),
@@ -73,7 +62,8 @@ OperationNote read_operation(const json::object& record) {
                      .needs_command = record.contains("needs_command") || !record.contains("format"),
                      .was_seen = record.contains("was_seen"),
                      .is_dry_run = record.contains("is_dry_run")};
-  if (record.contains("began")) note.began = model::WallTime(std::chrono::seconds(number_in_record(record, "began")));
+  if (record.contains("began"))
+    note.began = model::WallTime(std::chrono::seconds(field_at<std::uint32_t>(record, "began")));
   const json::object& progress = settings::mapping_at(record, "progress");
   for (const auto& entry : progress)
     note.progress.push_back(fmt::format("{}: {}", std::string(entry.key()), text_at(progress, entry.key())));

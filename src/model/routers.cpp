@@ -3,23 +3,12 @@
 #include <fmt/format.h>
 
 #include <boost/json/value_from.hpp>
-#include <boost/json/value_to.hpp>
 
+#include "model/json_field.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::model {
-namespace {
-
-// What is missing, or something else, leaves `field` as it is.
-template <typename T>
-void read_router_field(const boost::json::object& entry, std::string_view key, T& field) {
-  const auto* value = entry.if_contains(key);
-  if (value == nullptr) return;
-  if (auto read = boost::json::try_value_to<T>(*value)) field = std::move(*read);
-}
-
-}  // namespace
 
 std::string_view to_text(RouterKind kind) {
   switch (kind) {
@@ -58,17 +47,16 @@ std::vector<Router> routers_in(const boost::json::object& dynamic) {
   for (const auto& [name, value] : listed->get_object()) {
     const auto* entry = value.if_object();
     if (entry == nullptr) continue;
-    Router router{.name = name, .kind = parse_router_kind(text_at(*entry, "program")).value_or(RouterKind::kHaproxy)};
-    read_router_field(*entry, "host", router.address.host);
-    read_router_field(*entry, "port", router.address.port);
-    read_router_field(*entry, "edition", router.edition);
-    boost::json::object sources;
-    read_router_field(*entry, "sources", sources);
+    Router router{.name = name,
+                  .kind = parse_router_kind(text_at(*entry, "program")).value_or(RouterKind::kHaproxy),
+                  .address = {text_at(*entry, "host"), field_at<std::uint16_t>(*entry, "port")},
+                  .edition = field_at(*entry, "edition", 1),
+                  .beside = text_at(*entry, "beside"),
+                  .trusted_lines = field_at<std::vector<std::string>>(*entry, "trusted_lines"),
+                  .lag = text_at(*entry, "lag"),
+                  .has_tls = field_at<bool>(*entry, "tls")};
+    const auto sources = field_at<boost::json::object>(*entry, "sources");
     for (const auto& source : sources) router.sources[source.key()] = text_at(sources, source.key());
-    read_router_field(*entry, "beside", router.beside);
-    read_router_field(*entry, "trusted_lines", router.trusted_lines);
-    read_router_field(*entry, "lag", router.lag);
-    read_router_field(*entry, "tls", router.has_tls);
     if (!router.address.host.empty() && (router.address.port != 0 || router.kind == RouterKind::kDirect))
       routers.push_back(std::move(router));
   }

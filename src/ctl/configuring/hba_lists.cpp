@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "model/json_field.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/router_access.hpp"
@@ -13,33 +14,25 @@ namespace matriarch::ctl {
 namespace {
 
 namespace json = boost::json;
-
-// `otherwise` for what is missing, or something else.
-template <typename T>
-T hba_part(const json::object& object, std::string_view key, T otherwise = {}) {
-  const auto* value = object.if_contains(key);
-  if (value == nullptr) return otherwise;
-  auto read = json::try_value_to<T>(*value);
-  return read ? std::move(*read) : otherwise;
-}
+using model::field_at;
 
 std::optional<HbaList> shared_hba_list(const ClusterHba& hba, const std::string& key) {
-  const auto section = hba_part<json::object>(hba.shared, "postgresql");
+  const auto section = field_at<json::object>(hba.shared, "postgresql");
   if (!section.contains(key)) return std::nullopt;
-  return HbaList{.key = key, .lines = hba_part<model::HbaLines>(section, key)};
+  return HbaList{.key = key, .lines = field_at<model::HbaLines>(section, key)};
 }
 
 std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& member, const std::string& key) {
   const json::object& told = hba.members.at(member);
-  const auto own = hba_part<json::object>(hba_part<json::object>(told, "lists"), key);
+  const auto own = field_at<json::object>(field_at<json::object>(told, "lists"), key);
   if (own.empty()) return shared_hba_list(hba, key);
   const std::string closed = model::text_at(told, "obstacle");
   HbaList list{.owner = member,
                .key = key,
                .file = model::text_at(own, "file"),
                .obstacle = closed.empty() ? model::text_at(own, "obstacle") : closed,
-               .lines = hba_part<model::HbaLines>(own, "lines")};
-  const auto places = hba_part<std::vector<std::vector<std::size_t>>>(own, "found");
+               .lines = field_at<model::HbaLines>(own, "lines")};
+  const auto places = field_at<std::vector<std::vector<std::size_t>>>(own, "found");
   for (std::size_t i = 0; i < std::min(places.size(), hba.sought.size()); ++i) list.found[hba.sought[i]] = places[i];
   return list;
 }
@@ -49,7 +42,7 @@ HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool lea
   const char* of_leader = model::modes_of(hba.shared).standby_cluster ? "pg_hba_standby_leader" : "pg_hba_primary";
   auto list = hba_list_of(hba, member, leads ? of_leader : "pg_hba_replica");
   if (!list) list = hba_list_of(hba, member, "pg_hba");
-  if (!list || list->lines.empty() || hba_part<bool>(hba.members.at(member), "has_hba_file"))
+  if (!list || list->lines.empty() || field_at<bool>(hba.members.at(member), "has_hba_file"))
     list = hba_list_of(hba, member, kHbaFile);
   return list.value_or(HbaList{.owner = member, .key = kHbaFile});
 }
@@ -61,11 +54,11 @@ model::HbaLogin hba_login(const json::object& needed, const json::object& server
           .database = model::text_at(needed, "database"),
           .address = model::text_at(needed, "address"),
           .system_user = system_user,
-          .may_use_tls = sslmode != "disable" && hba_part(server, "takes_tls", true),
+          .may_use_tls = sslmode != "disable" && field_at(server, "takes_tls", true),
           .may_be_plain = sslmode != "require" && !sslmode.starts_with("verify"),
-          .has_password = hba_part<bool>(needed, "has_password"),
-          .has_md5_verifier = std::ranges::count(hba_part<std::vector<std::string>>(server, "md5_users"), user) > 0,
-          .has_certificate = hba_part<bool>(needed, "has_certificate"),
+          .has_password = field_at<bool>(needed, "has_password"),
+          .has_md5_verifier = std::ranges::count(field_at<std::vector<std::string>>(server, "md5_users"), user) > 0,
+          .has_certificate = field_at<bool>(needed, "has_certificate"),
           .is_from_same_host = is_its_own};
 }
 
@@ -79,7 +72,7 @@ struct HbaTrouble {
 std::set<std::string> users_of_members(const ClusterHba& hba) {
   std::set<std::string> users;
   for (const auto& [member, told] : hba.members) {
-    for (const auto& needed : hba_part<std::vector<json::object>>(told, "logins"))
+    for (const auto& needed : field_at<std::vector<json::object>>(told, "logins"))
       users.insert(model::text_at(needed, "user"));
   }
   return users;
@@ -116,8 +109,8 @@ std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const mo
 std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& after, const std::string& server,
                                     bool leads) {
   const json::object& told = after.members.at(server);
-  const auto old_rules = model::parse_hba(list_in_force(before, server, leads).lines, hba_part<int>(told, "version"));
-  const auto rules = model::parse_hba(list_in_force(after, server, leads).lines, hba_part<int>(told, "version"));
+  const auto old_rules = model::parse_hba(list_in_force(before, server, leads).lines, field_at<int>(told, "version"));
+  const auto rules = model::parse_hba(list_in_force(after, server, leads).lines, field_at<int>(told, "version"));
   std::vector<HbaTrouble> troubles;
   for (const auto& rule : rules) {
     if (!rule.mistake.empty() && std::ranges::count(old_rules, rule.text, &model::HbaRule::text) == 0)
@@ -125,7 +118,7 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
                           .why = fmt::format("{}, in '{}'", rule.mistake, rule.text)});
   }
   for (const auto& [client, of_client] : after.members) {
-    for (const auto& needed : hba_part<std::vector<json::object>>(of_client, "logins")) {
+    for (const auto& needed : field_at<std::vector<json::object>>(of_client, "logins")) {
       const std::string purpose = model::text_at(needed, "purpose");
       if (model::text_at(needed, "to") != server || (purpose == "rewind" && !leads)) continue;
       const model::HbaLogin login = hba_login(needed, told, client == server);
@@ -143,7 +136,7 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
   }
   for (const model::Router& router : model::routers_in(after.shared)) {
     if (router.is_pooler() && !leads) continue;
-    const model::RouterAccess access(router, server, hba_part(told, "takes_tls", true));
+    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true));
     std::ranges::move(troubles_of_router(router, access, old_rules, rules, users_of_members(after)),
                       std::back_inserter(troubles));
   }
@@ -200,10 +193,10 @@ std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after
 RouterObjections objections_to(const model::Router& router, const ClusterHba& hba) {
   RouterObjections found;
   for (const auto& [server, told] : hba.members) {
-    const model::RouterAccess access(router, server, hba_part(told, "takes_tls", true));
+    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true));
     found.danger = access.danger();
     for (const bool leads : {true, false}) {
-      const auto rules = model::parse_hba(list_in_force(hba, server, leads).lines, hba_part<int>(told, "version"));
+      const auto rules = model::parse_hba(list_in_force(hba, server, leads).lines, field_at<int>(told, "version"));
       for (const model::TrustingLine& line : access.trusting_lines(rules))
         (line.is_certain ? found.trusting : found.perhaps_trusting)[line.rule.text].insert(server);
       const model::HbaVerdict login = access.own_login(rules);
