@@ -1,26 +1,18 @@
 #include "postgres/needed_logins.hpp"
 
-#include <boost/asio/ip/udp.hpp>
-
 #include "postgres/connection/host_names.hpp"
 #include "postgres/formats/local_address.hpp"
+#include "system/source_address.hpp"
 
 namespace matriarch::postgres {
 namespace {
 
-// To connect a datagram socket makes the kernel choose the route, and sends nothing.
 asio::awaitable<std::string> own_address_towards(Conninfo conninfo, Deadline deadline) {
   if (conninfo["host"].empty() || conninfo["host"].starts_with('/')) co_return "local";
   auto resolved = co_await with_addresses(std::move(conninfo), deadline);
   if (!resolved) co_return std::string();
   const std::string addresses = (*resolved)[resolved->contains("hostaddr") ? "hostaddr" : "host"];
-  const auto executor = co_await asio::this_coro::executor;
-  asio::ip::udp::socket socket(executor);
-  boost::system::error_code failed;
-  asio::ip::udp::endpoint end(asio::ip::make_address(addresses.substr(0, addresses.find(',')), failed), 5432);
-  if (!failed) socket.connect(end, failed);
-  if (!failed) end = socket.local_endpoint(failed);
-  co_return failed ? std::string() : end.address().to_string();
+  co_return system::source_address_towards(addresses.substr(0, addresses.find(',')));
 }
 
 boost::json::object needed_login(const char* purpose, const model::MemberName& to, model::Credentials user,

@@ -1,9 +1,9 @@
 #include "ctl/routing/addresses.hpp"
 
 #include <algorithm>
-#include <boost/asio/ip/udp.hpp>
 
 #include "setup/slips.hpp"
+#include "system/source_address.hpp"
 
 namespace matriarch::ctl {
 
@@ -43,18 +43,15 @@ Addresses::ByName Addresses::of(const RoutedCluster& cluster) {
   return found;
 }
 
-// To connect a UDP socket sends nothing.
 std::optional<Source> source_towards(Context& context, const model::HostPort& server) {
-  using boost::asio::ip::udp;
   boost::system::error_code failed;
-  const auto found = udp::resolver(context.io()).resolve(server.host, std::to_string(server.port), failed);
+  const auto found =
+      boost::asio::ip::tcp::resolver(context.io()).resolve(server.host, std::to_string(server.port), failed);
   if (failed || found.empty()) return std::nullopt;
-  const udp::endpoint target = found.begin()->endpoint();
-  udp::socket socket(context.io());
-  socket.connect(target, failed);
-  const auto source = failed ? boost::asio::ip::address() : socket.local_endpoint(failed).address();
-  if (failed) return std::nullopt;
-  return Source{source.to_string(), source.is_loopback() || source == target.address()};
+  const auto target = found.begin()->endpoint().address();
+  const std::string source = system::source_address_towards(target.to_string());
+  if (source.empty()) return std::nullopt;
+  return Source{source, target.is_loopback() || source == target.to_string()};
 }
 
 }  // namespace matriarch::ctl
