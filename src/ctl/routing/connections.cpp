@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 #include <linux/capability.h>
+#include <poll.h>
 #include <sys/prctl.h>
 #include <unistd.h>
+
+#include <boost/asio/ip/tcp.hpp>
 
 #include "ctl/failure.hpp"
 #include "ctl/routing/quoting.hpp"
@@ -35,6 +38,20 @@ void kill_sockets(const std::string& address, Words filter) {
 
 bool may_end_connections() {
   return ::geteuid() == 0 || ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET, CAP_NET_ADMIN, 0, 0) == 1;
+}
+
+std::string why_connections_cannot_be_ended(Context& context) {
+  using boost::asio::ip::tcp;
+  if (!may_end_connections()) return "to end this host's connections needs root, or CAP_NET_ADMIN";
+  const tcp::acceptor server(context.io(), {boost::asio::ip::address_v4::loopback(), 0});
+  tcp::socket client(context.io());
+  client.connect(server.local_endpoint());
+  std::string failure =
+      failure_in([&] { kill_sockets(fmt::format("127.0.0.1:{}", server.local_endpoint().port()), {}); });
+  pollfd ended{.fd = client.native_handle(), .events = POLLIN, .revents = 0};
+  if (!failure.empty() || ::poll(&ended, 1, 1'000) == 1) return failure;
+  return "`ss --kill` has not ended a trial connection. That needs a kernel with CONFIG_INET_DIAG_DESTROY, and in a "
+         "container CAP_NET_ADMIN";
 }
 
 void end_connections_to(Context& context, const model::HostPort& former_primary) {

@@ -7,6 +7,8 @@ namespace matriarch::ctl {
 
 // This process is root, or has CAP_NET_ADMIN.
 bool may_end_connections();
+// Tries it on one of its own. Empty: that has worked.
+std::string why_connections_cannot_be_ended(Context& context);
 void end_connections_to(Context& context, const model::HostPort& former_primary);
 // Those that still wait for its first answer, so that their clients try the next host.
 void end_attempts_at(const model::HostPort& server);

@@ -99,8 +99,9 @@ class Follower {
 }  // namespace
 
 void follow(Context& context, const Following& what, Lookout& lookout) {
-  if (what.router == RouterKind::kDirect && !may_end_connections())
-    throw Failure{"to end this host's connections needs root, or CAP_NET_ADMIN"};
+  if (what.router == RouterKind::kDirect) {
+    if (const std::string why = why_connections_cannot_be_ended(context); !why.empty()) throw Failure{why};
+  }
   Follower follower(context, what, lookout);
   while (true) {
     follower.look_once();

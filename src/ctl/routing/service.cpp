@@ -9,6 +9,7 @@
 #include <set>
 
 #include "ctl/nodes/new_node.hpp"
+#include "ctl/routing/connections.hpp"
 #include "ctl/routing/members.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "setup/machine.hpp"
@@ -194,7 +195,17 @@ void RouterService::bring_up(const std::string& unit, bool is_outdated) {
   });
 }
 
+// The follower alone does nothing else.
+void RouterService::try_ending_connections(const Units& units) const {
+  if (changes_.is_dry_run() && router_program("ss").empty()) return;
+  const std::string why = why_connections_cannot_be_ended(context_);
+  if (why.empty()) return;
+  if (units.router.empty()) throw Failure{why + ". On this host, use `route haproxy` instead"};
+  fmt::print(context_.streams().err, "Warning: some clients may wait minutes for a lost primary: {}\n", why);
+}
+
 void RouterService::run(const Units& units, const std::string& listed_as) {
+  if (units.follower_ends_connections) try_ending_connections(units);
   const auto put_unit = [&](const std::string& unit, const std::string& description,
                             const std::vector<std::string>& command, const std::string& more) {
     return put(unit_file(unit),

@@ -59,6 +59,7 @@ class RouterService {
  private:
   bool put(const std::string& path, const std::string& text, mode_t mode);
   std::vector<std::string> follower_line(const Units& units, const std::string& listed_as);
+  void try_ending_connections(const Units& units) const;
   void bring_up(const std::string& unit, bool is_outdated);
 
   Context& context_;
