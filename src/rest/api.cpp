@@ -282,7 +282,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (asks_agent && world_.rehearsed) rehearsed = co_await world_.rehearsed();
     if (routed.route == Route::kStatus) rehearsed.emplace("probes", boost::json::object()).first->value().as_object()["history_not_kept"] = history_probe(world_.history);
     if (routed.route == Route::kStatus) rehearsed.at("probes").as_object()["router_not_followed"] = unfollowed_routers();
-    if (const auto router = target.parameter("router")) followers_of_routers_.heard(*router, target.parameter("users") == "stale", settings_->dynamic, world_.clocks.now());
+    if (const auto router = target.parameter("router")) followers_of_routers_.heard(*router, target.parameter("users").value_or(""), settings_->dynamic, world_.clocks.now());
     std::string store_ended = routed.route == Route::kStatus && world_.store_ended ? world_.store_ended() : "";
     co_return co_await reads_.answer(routed.route, std::move(target), counters_, store, std::move(write_refusal), std::move(store_ended), std::move(rehearsed));
   }

@@ -12,20 +12,28 @@ void Followers::follow_list(const model::DynamicSettings& dynamic, model::Instan
     last_words_[router.name] = before.try_emplace(router.name, LastWord{now}).first->second;
 }
 
-void Followers::heard(std::string_view router, bool lacks_users, const model::DynamicSettings& dynamic,
+void Followers::heard(std::string_view router, std::string_view users, const model::DynamicSettings& dynamic,
                       model::Instant now) {
   follow_list(dynamic, now);
-  if (const auto listed = last_words_.find(router); listed != last_words_.end()) listed->second = {now, lacks_users};
+  if (const auto listed = last_words_.find(router); listed != last_words_.end())
+    listed->second = {now, !users.empty(), users == "stale"};
 }
 
 boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model::Instant now) {
   constexpr std::chrono::seconds kLongestSilence{15};
   follow_list(dynamic, now);
   boost::json::array findings;
-  for (const auto& [router, word] : last_words_) {
+  for (const model::Router& listed : model::routers_in(dynamic.document)) {
+    const std::string& router = listed.name;
+    const LastWord& word = last_words_.at(router);
     if (now >= word.at + kLongestSilence) {
       findings.push_back(boost::json::object{
           {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
+    } else if (listed.is_pooler() && !listed.is_outdated() && !word.reads_users) {
+      // `route` of 0.3.0 leaves an entry of the list as it is.
+      findings.push_back(boost::json::object{
+          {"says", fmt::format("hears that an earlier version has set {} up again", router)},
+          {"next", "on the router's host, with this version's package: {matriarch} route pgbouncer"}});
     } else if (word.lacks_users) {
       findings.push_back(boost::json::object{
           {"says", fmt::format("hears that {} cannot read the users: it learns of no new user or password", router)},

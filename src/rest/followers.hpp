@@ -1,5 +1,5 @@
 // Whether the listed routers are still followed. Their followers ask every member for /cluster?router=NAME.
-// That of a PgBouncer adds `users=stale` while it cannot read the users.
+// That of a PgBouncer adds `users=fresh`, or `users=stale` while it cannot read them.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -14,7 +14,8 @@ namespace matriarch::rest {
 class Followers {
  public:
   // Anybody may say so: only listed names are kept.
-  void heard(std::string_view router, bool lacks_users, const model::DynamicSettings& dynamic, model::Instant now);
+  void heard(std::string_view router, std::string_view users, const model::DynamicSettings& dynamic,
+             model::Instant now);
   // The findings of the probe `router_not_followed`.
   boost::json::array probe(const model::DynamicSettings& dynamic, model::Instant now);
 
@@ -23,7 +24,7 @@ class Followers {
 
   struct LastWord {
     model::Instant at;
-    bool lacks_users = false;
+    bool reads_users = true, lacks_users = false;
   };
   std::map<std::string, LastWord, std::less<>> last_words_;
 };

@@ -64,7 +64,7 @@ class Follower {
   }
 
   void follow_members() {
-    lookout_.refresh(users_ && users_->are_stale());
+    lookout_.refresh(!users_ ? "" : users_->are_stale() ? "stale" : "fresh");
     if (file_.update(what_.render())) fmt::print(context_.out(), "{} is written\n", what_.output);
     // HAProxy's processes from before a reload keep their clients, and make no more checks.
     if (what_.router == RouterKind::kDirect || (what_.router == RouterKind::kHaproxy && may_end_connections()))

@@ -71,12 +71,12 @@ bool Lookout::primary_stays() {
   return false;
 }
 
-void Lookout::refresh(bool lacks_users) {
+void Lookout::refresh(const std::string& users) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
-  const auto answers =
-      ask_everybody(router_.empty() ? "cluster" : "cluster?router=" + router_ + (lacks_users ? "&users=stale" : ""));
+  const auto answers = ask_everybody(
+      router_.empty() ? "cluster" : "cluster?router=" + router_ + (users.empty() ? "" : "&users=" + users));
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!says_yes(answers[i])) continue;
     auto found = read_members(answers[i]->body, "GET /cluster");

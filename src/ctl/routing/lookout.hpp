@@ -18,8 +18,8 @@ class Lookout {
 
   const RoutedCluster& cluster() const { return known_; }
   // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
-  // `lacks_users`: they are told that the router's users are not kept true.
-  void refresh(bool lacks_users = false);
+  // `users`: they are told whether those of a PgBouncer are "fresh" or "stale".
+  void refresh(const std::string& users = {});
   // Who takes writes; with a limit of the lag, also who is fit to be read from. Nothing: nobody says that it is the
   // primary, or more than one does.
   std::optional<PgbouncerTargets> targets(const std::optional<std::string>& lag);
