@@ -82,7 +82,7 @@ class Follower {
     const auto now = std::chrono::steady_clock::now();
     if (!users_ || !console_ || users_->served_for() < PgbouncerConsole::kLongestRefusal || now < pools_due_) return;
     pools_due_ = now + 1s;
-    console_->free_refused_clients();
+    console_->free_refused_clients(users_->with_new_password());
   }
 
   Context& context_;

@@ -4,7 +4,7 @@
 #include <fmt/ostream.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
+#include <boost/algorithm/string.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -20,6 +20,7 @@ struct PoolerUsers::Known {
   std::string lines, stamp = {}, failure = {};
   std::string access = {};
   bool has_new_rules = false;
+  std::set<std::string> with_new_password = {};
   Moment answered_at = std::chrono::steady_clock::now();
   Moment served_since = answered_at;
 };
@@ -35,6 +36,13 @@ constexpr auto kLongestQuestion = 60s;  // it waits through a pause: each that i
 // Of two lines for one name the later counts, so no role of the database can take the place of these.
 constexpr std::string_view kOwnFollow = "; PgBouncer's own\n";
 
+// For the same user. `lines` lack their line ends.
+bool has_another_line(const std::set<std::string>& lines, const std::string& line) {
+  const std::string user = line.substr(0, line.rfind(" \"") + 2);
+  const auto found = lines.lower_bound(user);
+  return !line.empty() && found != lines.end() && found->starts_with(user) && *found + '\n' != line;
+}
+
 // No answer changes nothing, and so does one without rows (operations/steps/pooler_logins.cpp).
 boost::asio::awaitable<bool> ask_for_users(SqlSession& session, PoolerUsers::Known& known, model::Milliseconds limit) {
   auto rows = co_await session.ask(fmt::format("SELECT * FROM matriarch.users('{}')", known.stamp), limit);
@@ -42,9 +50,14 @@ boost::asio::awaitable<bool> ask_for_users(SqlSession& session, PoolerUsers::Kno
   if (!rows || rows->empty()) co_return rows.has_value();
   known.stamp = rows->front()["stamp"];
   std::erase(known.stamp, '\'');
-  known.lines.clear();
+  std::set<std::string> former_lines;
+  boost::split(former_lines, std::exchange(known.lines, {}), boost::is_any_of("\n"));
+  const auto noted = std::exchange(known.with_new_password, {});
   for (auto& row : *rows) {
-    known.lines += line_of_users(row["usename"], row["passwd"]);
+    const std::string line = line_of_users(row["usename"], row["passwd"]);
+    known.lines += line;
+    if (noted.contains(row["usename"]) || has_another_line(former_lines, line))
+      known.with_new_password.insert(row["usename"]);
     if (!row["usename"].empty()) continue;
     // At another server, all connections are new anyway.
     const std::string before = std::exchange(known.access, row["passwd"]);
@@ -126,6 +139,10 @@ void PoolerUsers::write() {
 
 bool PoolerUsers::take_new_rules() {
   return std::exchange(known_->has_new_rules, false);
+}
+
+const std::set<std::string>& PoolerUsers::with_new_password() const {
+  return known_->with_new_password;
 }
 
 bool PoolerUsers::are_stale() const {

@@ -118,20 +118,36 @@ void PgbouncerConsole::end_waiting_clients(const model::Pool& pool) {
              due.size(), model::on_one_line(pool.user));
 }
 
-void PgbouncerConsole::free_refused_clients() {
+// Neither a pause nor a limit keeps it from opening another connection to the server.
+bool PgbouncerConsole::could_grow(const model::Pool& pool, const std::vector<model::Pool>& pools) {
+  for (const auto& [table, name] : {std::pair("SHOW DATABASES", pool.database), {"SHOW USERS", pool.user}}) {
+    for (const model::ConsoleRow& row : ask(table)) {
+      if (model::cell_of(row, "name") != name) continue;
+      const auto reaches = [&](std::int64_t count, const char* limit) {
+        return model::number_of(row, limit) > 0 && count >= model::number_of(row, limit);
+      };
+      const std::int64_t open = model::number_of(row, "current_connections");
+      if (model::cell_of(row, "paused") == "1" || reaches(pool.servers, "pool_size") ||
+          reaches(open, "max_connections") || reaches(open, "max_user_connections"))
+        return false;
+    }
+  }
+  return !waits_its_turn(pool, pools, model::by_key(ask("SHOW CONFIG")));
+}
+
+// A pool that still has servers may only be growing or replacing one. So it must stand still between two looks.
+void PgbouncerConsole::free_refused_clients(const std::set<std::string>& with_new_password) {
   const std::vector<model::Pool> pools = model::pools_in(ask("SHOW POOLS"));
+  auto before = std::exchange(starved_, {});
   for (const model::Pool& pool : pools) {
-    if (!pool.waits_for_login() || pool.longest_wait_s < kLongestRefusal.count()) continue;
-    const auto holds_it = [&](const model::ConsoleRow& row) {
-      return model::cell_of(row, "name") == pool.database && model::cell_of(row, "paused") == "1";
-    };
-    if (std::ranges::any_of(ask("SHOW DATABASES"), holds_it) ||
-        waits_its_turn(pool, pools, model::by_key(ask("SHOW CONFIG"))))
-      continue;
+    const bool may_be_refused = pool.waits_for_login() || with_new_password.contains(pool.user);
+    if (!may_be_refused || pool.longest_wait_s < kLongestRefusal.count() || !could_grow(pool, pools)) continue;
+    starved_[{pool.database, pool.user}] = pool.servers;
+    if (pool.servers > 0 && before[{pool.database, pool.user}] != pool.servers) continue;
     const auto serves_another = [&](const model::Pool& other) {
       return other.database == pool.database && other.clients > 0 && &other != &pool;
     };
-    if (std::ranges::any_of(pools, serves_another)) {
+    if (pool.servers > 0 || std::ranges::any_of(pools, serves_another)) {
       end_waiting_clients(pool);
       continue;
     }

@@ -23,10 +23,11 @@ class PgbouncerConsole {
   void free_stuck_clients(const std::vector<std::string>& readers);
   // Those for whom it cannot log in any more, as after a change of their password. REQUIRES: it has served others for
   // kLongestRefusal, so that they wait for no pause and no new primary.
-  void free_refused_clients();
+  void free_refused_clients(const std::set<std::string>& with_new_password);
   static constexpr std::chrono::seconds kLongestRefusal{5};
 
  private:
+  bool could_grow(const model::Pool& pool, const std::vector<model::Pool>& pools);
   void end_database(const std::string& name);
   void end_waiting_clients(const model::Pool& pool);
 
@@ -34,6 +35,8 @@ class PgbouncerConsole {
   std::string socket_;
   std::uint16_t port_;
   std::unique_ptr<SqlSession> session_;
+  std::map<std::pair<std::string, std::string>, std::int64_t>
+      starved_;                    // at the last look: their servers, by database and user
   std::set<std::string> cut_off_;  // clients that PgBouncer has not missed yet, by address
 };
 
