@@ -21,13 +21,15 @@ using model::text_at;
 
 // md5 means SCRAM for a user who has such a password. JDBC sends extra_float_digits. Each pair of user and
 // database has a pool, and without a bound their idle connections would take all that the server has. Before 1.24
-// each reload, as for a new user, replaces the connections to the server: no session is to end with that.
+// each reload, as for a new user, replaces the connections to the server: no session is to end with that. After a
+// restart all clients come at once, and those beyond the backlog would wait for TCP to try again.
 constexpr std::string_view kPoolerFile =
     R"(; By `matriarch route pgbouncer`, which writes it anew. Settings of your own: {site}
 [pgbouncer]
 %include {followed}
 pool_mode = transaction
 max_client_conn = 2000
+listen_backlog = 2000
 max_db_connections = {share}
 server_idle_timeout = 30
 server_fast_close = 0
