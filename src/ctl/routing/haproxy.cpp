@@ -98,11 +98,23 @@ std::string check_of(std::string_view path) {
   return fmt::format("  option httpchk\n  http-check send meth HEAD uri {}\n  http-check expect status 200\n", path);
 }
 
+// After a start or reload all servers count as up until their first check, which then ends the sessions with a wrong
+// one. HAProxy looks at these rules again only when the delay is over, or more data comes.
+std::string wait_for_first_checks(const RoutedCluster& cluster, std::string_view more) {
+  return fmt::format(R"(  # Clients wait a moment for the first checks.
+  tcp-request inspect-delay 300ms
+  tcp-request content set-var(proc.checked) int(1) if {{ nbsrv(primary) le 1 }} {{ nbsrv(standbys) lt {} }}
+  tcp-request content accept if {{ var(proc.checked) -m found }}{}
+  tcp-request content accept if WAIT_END
+)",
+                     cluster.members.size(), more);
+}
+
 // PostgreSQL's clients speak first, and never begin so. Who says nothing gets a server after the delay.
-constexpr std::string_view kWayToState = R"(  tcp-request inspect-delay 50ms
-  tcp-request content accept if { req.len ge 4 }
-  use_backend state if { req.payload(0,4) -m str 'GET ' }
-)";
+std::string way_to_state(const RoutedCluster& cluster) {
+  return wait_for_first_checks(cluster, " { req.len ge 4 }") +
+         "  use_backend state if { req.payload(0,4) -m str 'GET ' }\n";
+}
 
 // For postgres/rehearsal/look_at_proxy.cpp. In a format of HAProxy, '%' and blanks have a meaning.
 std::string state_page(const RoutedCluster& cluster) {
@@ -153,16 +165,17 @@ std::string haproxy_file(const RoutedCluster& cluster, const HaproxyWishes& wish
       "  # Until its first check every server counts as up.\n  max-spread-checks 5ms\n{10}{4}\n"
       "listen primary\n  bind {8}\n"
       "{5}{6}\n"
-      "frontend reading\n  bind {9}\n  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
+      "frontend reading\n  bind {9}\n{12}  use_backend primary if {{ nbsrv(standbys) eq 0 }}\n"
       "  default_backend standbys\n\n"
       "backend standbys\n  balance leastconn\n{7}"
       "  # One that is only behind gets no new sessions, and keeps those that it has.\n  http-check "
       "disable-on-404\n{6}{11}",
       model::on_one_line(cluster.scope), wishes.port, wishes.port + 1, wishes.lag, kCommonPart,
-      std::string(wishes.tells_state ? kWayToState : "") + pace_of_primary(cluster) + check_of("/primary"), servers,
-      check_of("/replica?lag=" + wishes.lag + "&lagging=404"), bind_address(cluster, wishes.port),
-      bind_address(cluster, wishes.port + 1), wishes.is_started_by_root ? "  user haproxy\n  group haproxy\n" : "",
-      end);
+      (wishes.tells_state ? way_to_state(cluster) : wait_for_first_checks(cluster, "")) + pace_of_primary(cluster) +
+          check_of("/primary"),
+      servers, check_of("/replica?lag=" + wishes.lag + "&lagging=404"), bind_address(cluster, wishes.port),
+      bind_address(cluster, wishes.port + 1), wishes.is_started_by_root ? "  user haproxy\n  group haproxy\n" : "", end,
+      wait_for_first_checks(cluster, ""));
 }
 
 std::map<std::string, std::string> addresses_in_haproxy_file(const std::string& text) {
