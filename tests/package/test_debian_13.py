@@ -6,7 +6,7 @@ from base_system import download, run
 from cluster import Cluster
 from hosts import Site
 from manual import until
-from ways_in import route
+from ways_in import answer, logins_failed_by_reloads, route, wait_for
 
 POOLER = "matriarch-main-pgbouncer"
 POOLED = "host=app port=6432 user=app password=secret dbname=postgres"
@@ -83,3 +83,15 @@ def test_status_names_a_pause_without_waiting_clients(cluster, gate):
     cluster.heal()
     gate.type("matriarch route console PAUSE")
     until(lambda: "it is paused" in cluster.type("matriarch status", may_fail=True), 40, "status names it")
+    gate.type("matriarch route console RESUME")
+
+
+def test_haproxy_leads_through_a_reload_and_a_switchover(cluster, gate):
+    route(gate, cluster, "haproxy")
+    assert gate.type("haproxy -v").startswith("HAProxy version 3.")
+    assert gate.type("haproxy -c -dW -f /var/lib/matriarch-main-haproxy/followed 2>&1") == "", "no line is deprecated"
+    assert logins_failed_by_reloads(gate) == ""
+    cluster.type("matriarch switchover --force")
+    cluster.settle()
+    until(lambda: [answer(gate, f"{POOLED} port={port}") for port in (5000, 5001)] == ["f", "t"], 10, gate.journal)
+    wait_for(cluster)

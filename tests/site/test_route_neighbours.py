@@ -4,7 +4,7 @@ import time
 
 import pytest
 from manual import until
-from ways_in import POOLED, POOLER, answer, causes, route, wait_for
+from ways_in import POOLED, POOLER, answer, causes, logins_failed_by_reloads, route, wait_for
 
 PROXIED = "host=app port=5000 user=app password=secret connect_timeout=10"
 EVERYBODY = "hostssl all all all scram-sha-256"
@@ -163,6 +163,31 @@ def test_a_changed_password_hangs_no_session_and_ends_no_other(cluster, gate, is
     assert answer(gate, f"{POOLED} user={user} password=other dbname={user}") == "f"
 
 
+def test_a_changed_password_makes_nobody_wait_for_an_open_transaction(cluster, gate):
+    primary, dsn = cluster.settle(), f"{POOLED} user=teller dbname=postgres"
+    primary.ask("CREATE USER teller PASSWORD 'secret'")
+    until(lambda: answer(gate, dsn) == "f", 10, "it gets in")
+    for name in ("open", "other"):
+        open_session(gate, name, dsn)
+    gate.type("echo 'BEGIN;' >> /root/open.sql")
+    primary.ask("ALTER USER teller PASSWORD 'other'")
+    until(lambda: primary.ask("SELECT rolpassword FROM pg_authid WHERE rolname = 'teller'") in gate.read(f"/var/lib/{POOLER}/users"), 10, "it is known")
+    gate.type("sleep 1; echo 'SELECT 2;' >> /root/other.sql")
+    until(lambda: gate.read("/root/other") != "first\n", 24, "an answer or an error")
+    gate.type("echo 'COMMIT;' >> /root/open.sql")
+    until(lambda: gate.read("/root/open") == "first\nBEGIN\nCOMMIT\n", 10, lambda: gate.read("/root/open"))
+
+
+def test_a_full_pool_ends_nobody_after_a_changed_password(cluster, gate):
+    dsn = f"{POOLED} user=teller password=other dbname=postgres"
+    assert gate.type(f"for _ in $(seq 22); do psql -Atc 'SELECT 1 FROM pg_sleep(9)' '{dsn}' 2>&1 & done; wait") == "1\n" * 22
+
+
+def test_a_reload_of_haproxy_fails_no_login(cluster, gate):
+    cluster.settle()
+    assert logins_failed_by_reloads(gate) == ""
+
+
 def test_pools_that_can_fill_the_server_are_named(cluster, gate):
     assert "pools may open" in route(gate, cluster, "pgbouncer 2>&1")
     setting = follow_advice(cluster, "pools_exceed_server", "doctor").partition(": ")[2]
@@ -209,6 +234,24 @@ def test_status_names_the_command_that_renews_a_router_of_the_first_edition(clus
     route(gate, cluster, "pgbouncer")
     assert "matriarch" not in primary.type("cd / && runuser -u postgres -- pg_dump --create fresh", quiet=True)
     wait_for(cluster)
+
+
+def test_status_names_a_router_that_an_earlier_version_has_set_up_again(cluster, gate):
+    """That leaves the entry in the list as it is, and gives the follower no users to read."""
+    assert f"{POOLER}-follower.service does not start" in gate.type("/var/lib/dpkg/info/matriarch.prerm upgrade 0.3.0 2>&1")
+    gate.change(f"/etc/systemd/system/{POOLER}-follower.service", (r' "?--users.*', ""))
+    gate.type(f"systemctl daemon-reload && systemctl restart {POOLER}-follower")
+    until(lambda: "earlier version" in causes(cluster).get("router_not_followed", ""), 20, lambda: causes(cluster))
+    route(gate, cluster, "pgbouncer")
+    wait_for(cluster)
+
+
+def test_the_follower_alone_is_refused_where_it_could_end_nothing(cluster, gate):
+    """Without the kernel's support, ss ends nothing and exits with 0."""
+    gate.type("mount --bind /bin/true $(command -v ss)")
+    said = route(gate, cluster, "direct 2>&1", may_fail=True)
+    gate.type("umount $(command -v ss)")
+    assert "CONFIG_INET_DIAG_DESTROY" in said and "direct" not in cluster.type("matriarch show-config")
 
 
 def test_the_follower_alone_frees_a_client_that_names_all_hosts(cluster, gate):

@@ -36,3 +36,11 @@ def causes(cluster, command="status"):
 
 def wait_for(cluster, *checks):
     until(lambda: set(causes(cluster)) == set(checks), 40, lambda: f"{checks}, not {causes(cluster)}")
+
+
+def logins_failed_by_reloads(host):
+    """What pgbench complains of, with a login for each transaction. A server of the wrong role divides by zero."""
+    for port, role in ((5000, "NOT"), (5001, "")):
+        host.write(f"/root/{port}.sql", f"SELECT 1 / ({role} pg_is_in_recovery())::int")
+    return host.type(f"""for port in 5000 5001; do pgbench -n -C -c 4 -j 4 -T 12 -f /root/$port.sql "{POOLED} dbname=postgres port=$port" 2>&1 > /dev/null & done
+        for _ in $(seq 10); do sleep 1; systemctl reload matriarch-main-haproxy; done; wait""")
