@@ -170,6 +170,7 @@ def test_a_changed_password_makes_nobody_wait_for_an_open_transaction(cluster, g
     for name in ("open", "other"):
         open_session(gate, name, dsn)
     gate.type("echo 'BEGIN;' >> /root/open.sql")
+    until(lambda: "BEGIN" in gate.read("/root/open"), 10, "its transaction is open")
     primary.ask("ALTER USER teller PASSWORD 'other'")
     until(lambda: primary.ask("SELECT rolpassword FROM pg_authid WHERE rolname = 'teller'") in gate.read(f"/var/lib/{POOLER}/users"), 10, "it is known")
     gate.type("sleep 1; echo 'SELECT 2;' >> /root/other.sql")
