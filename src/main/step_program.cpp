@@ -79,6 +79,7 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
     };
     const operations::StepWork* step = operations::find_step(model::text_at(request, "step"));
     if (step == nullptr) throw operations::Failed("there is no such step");
+    if (request.contains("was_ended")) return step->stop_daemons(node, request.at("arguments").as_object());
     news.emplace("result", operations::run_step(*step, node, request.at("arguments").as_object()));
     news["is_held"] = operations::is_held(node.settings);
   });

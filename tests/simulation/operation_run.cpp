@@ -89,6 +89,8 @@ class OperationRun {
     for (std::uint64_t count = dice_.between(1, 3); count > 0; --count)
       faults_at_.insert(static_cast<std::int64_t>(dice_.between(3, rows)));
     if (dice_.chance(0.35)) word_at_ = static_cast<std::int64_t>(dice_.between(3, rows));
+    if (dice_.chance(0.6)) world_.hangs_from = static_cast<std::int64_t>(dice_.between(1, rows));
+    insists_on_rollback_ = dice_.chance(0.6);
   }
 
   // ---- faults, and the operator ----
@@ -117,10 +119,21 @@ class OperationRun {
 
   void roll_back() { ask("operation/rollback", {{"accept_loss", dice_.chance(0.8)}}); }
 
+  // Who has chosen the rollback says nothing else, so that this alone must end the step.
+  void end_hanging_step() {
+    if (!std::exchange(has_seen_hang_, true)) {
+      insists_on_rollback_ = insists_on_rollback_ && !note_.way_back.empty();
+      ++scene_.report
+            .modes[fmt::format("{} hangs until {}", world_.hung, insists_on_rollback_ ? "--rollback" : "stop --now")];
+    }
+    insists_on_rollback_ ? roll_back() : ask("operation/stop", {{"now", true}});
+  }
+
   // The operator does only what `status` names.
   void glance() {
     scene_.after(kGlanceAtOperation, [this] { glance(); });
     if (scene_.world.now() < rests_until_) return;
+    if (!world_.hanging.expired()) return end_hanging_step();
     // Where no standby may lead, it stops each time, and says why.
     const bool is_given_up =
         note_.kind == "rolling-restart" && note_.state == OperationNote::State::kStopped && stops_ > 3;
@@ -259,7 +272,7 @@ class OperationRun {
   Instant rests_until_{};
   std::size_t commits_seen_ = 0;
   int strikes_ = 0, stops_ = 0, glances_without_health_ = 0;
-  bool has_ended_ = false, is_over_ = false;
+  bool has_ended_ = false, is_over_ = false, has_seen_hang_ = false, insists_on_rollback_ = false;
 };
 
 }  // namespace

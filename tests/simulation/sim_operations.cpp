@@ -207,10 +207,43 @@ void SimMember::check_order_of(const json::object& request) const {
     stage.violation(node, fmt::format("O2 it runs {} for a driver of before", model::text_at(request, "step")));
 }
 
-asio::awaitable<json::object> SimMember::run(json::object request, OnProgress /*on_progress*/) {
+void SimMember::plan_hang(const json::object& request) {
+  OperationsWorld& world = *stage.operations;
+  const std::string step = model::text_at(request, "step");
+  if (!world.hangs_from || work().last_step.second < *world.hangs_from ||
+      !operations::duration_of_unending(step).empty())
+    return;
+  world.hung = step;
+  passes_until_hang_ = stage.world.random().chance(0.7) ? 1 : 2;
+}
+
+// Beside a step of a backup, it is not known which of the two passes here.
+asio::awaitable<void> SimMember::pass(Milliseconds time) {
+  co_await process.clock.sleep_until(process.clock.now() + time);
+  if (!step_goes_on_ || steps_under_way_ > 1) co_return;
+  if (passes_until_hang_ > 0 && --passes_until_hang_ == 0 &&
+      std::exchange(stage.operations->hangs_from, std::nullopt)) {
+    const auto alive = std::make_shared<bool>();
+    stage.operations->hanging = alive;
+    stage.trace(node, "its step hangs");
+    while (step_goes_on_()) co_await process.clock.sleep_until(process.clock.now() + Milliseconds(1'000));
+  } else if (step_goes_on_() || stage.world.random().chance(0.5)) {  // a short one may get to its end
+    co_return;
+  }
+  throw operations::Failed("it was ended halfway");
+}
+
+asio::awaitable<json::object> SimMember::run(json::object request, Watch watch) {
   const SimStep& step = *find_sim_step(model::text_at(request, "step"));
   check_order_of(request);
   stage.trace(node, fmt::format("step {}", step.name));
+  const bool has_turn = !model::text_at(request, "runner").empty();
+  if (has_turn) {
+    step_goes_on_ = watch.goes_on;
+    passes_until_hang_ = 0;
+    plan_hang(request);
+  }
+  ++steps_under_way_;
   json::object news;
   try {
     json::object result = co_await step.run(*this, std::move(request));
@@ -218,6 +251,8 @@ asio::awaitable<json::object> SimMember::run(json::object request, OnProgress /*
   } catch (const operations::Failed& failure) {
     news["failure"] = failure.what();
   }
+  --steps_under_way_;
+  if (has_turn) step_goes_on_ = nullptr;
   if (work().is_held == is_held_) co_return news;
   stage.world.at(stage.world.now(), process.owner,
                  [&machine = *stage.nodes[static_cast<std::size_t>(node)]] { machine.end_agent(); });

@@ -35,6 +35,9 @@ struct OperationsWorld {
   std::optional<Position> before;         // where the primary has stopped, until the cluster serves again
   int result = -1;                        // the branch that every leader has from now on; -1: nothing is given up
   bool clients_are_paused = false;
+  std::optional<std::int64_t> hangs_from;  // the first step at this sequence or later hangs, unless it cannot be ended
+  std::weak_ptr<void> hanging;             // lives while that step does
+  std::string hung;                        // its name
 };
 
 // Whether the new server has run on that member's data, so that what it shares with the old is spoiled.
@@ -54,6 +57,8 @@ class SimMember final : public operations::Host {
   AgentProcess& process;
   SimInstance& instance() const;
   WorkDirectory& work() const;
+  // Between the changes of a step. Throws operations::Failed if that is ended here.
+  boost::asio::awaitable<void> pass(model::Milliseconds time);
 
  private:
   boost::asio::awaitable<operations::Answer> answer_to(operations::Call call);
@@ -61,10 +66,14 @@ class SimMember final : public operations::Host {
   boost::asio::awaitable<operations::Answer> switch_over();
   std::optional<operations::Guard> guard_of(std::string_view step) const override;
   std::string why_files_are_closed() const override { return {}; }
-  boost::asio::awaitable<boost::json::object> run(boost::json::object request, OnProgress on_progress) override;
+  boost::asio::awaitable<boost::json::object> run(boost::json::object request, Watch watch) override;
+  void plan_hang(const boost::json::object& request);
   void check_order_of(const boost::json::object& request) const;
 
   bool is_held_;
+  std::function<bool()> step_goes_on_;  // of the one whose turn it is
+  int passes_until_hang_ = 0;           // 0: never
+  int steps_under_way_ = 0;
   std::shared_ptr<operations::WorldWithStore> world_;
   operations::StepGate gate_;
   operations::Dispatcher of_cluster_, of_backups_;

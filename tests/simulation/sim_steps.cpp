@@ -17,9 +17,7 @@ using Disk = SimInstance::Disk;
 constexpr std::uint64_t kRecordBytes = 120;
 
 boost::asio::awaitable<void> takes(SimMember& member, int longest_ms) {
-  SimClock& clock = member.process.clock;
-  co_await clock.sleep_until(
-      clock.now() + member.stage.world.random().between(Milliseconds(longest_ms / 10), Milliseconds(longest_ms)));
+  return member.pass(member.stage.world.random().between(Milliseconds(longest_ms / 10), Milliseconds(longest_ms)));
 }
 
 template <typename Request>

@@ -2,6 +2,7 @@
 #include "checks/operation.hpp"
 #include "checks/judgement.hpp"
 #include "ctl/operations/console.hpp"
+#include "model/json_text.hpp"
 #include "operations/driver/desk.hpp"
 #include "operations/tables/manual.hpp"
 
@@ -39,22 +40,52 @@ void show_operation(Context& context, const std::string& cluster, const std::opt
   context.out() << fmt::format("{}\n", fmt::join(lines, "\n"));
 }
 
+// Why it is not known to run no step any more; empty: it runs none.
+std::string await_end_of_step(Context& context, Console& console, const std::string& name, const std::string& api_url) {
+  using namespace std::chrono_literals;
+  const auto deadline = std::chrono::steady_clock::now() + 30s;
+  for (std::string told;; context.sleep_for(200ms)) {
+    const auto answer = context.call({.api_url = api_url,
+                                      .method = "POST",
+                                      .endpoint = "matriarch/steps/progress",
+                                      .body = fmt::format(R"({{"id":"{}"}})", operations::kStepUnderWay)});
+    if (answer && (answer->status == 404 || answer->status == 501)) return "only this version of Matriarch ends a step";
+    const auto news = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
+    std::string doing = news && news->is_object() ? model::text_at(news->get_object(), "progress") : describe(answer);
+    if (doing.empty() || std::chrono::steady_clock::now() > deadline) return doing;
+    if (std::exchange(told, doing) != doing) console.say(fmt::format("    {}: {}", name, doing));
+  }
+}
+
+void await_end_of_steps(Context& context, Console& console, const Operation& operation) {
+  std::string doubts;
+  for (const auto& [name, api_url] : operation.members) {
+    if (const std::string doubt = await_end_of_step(context, console, name, api_url); !doubt.empty())
+      doubts += fmt::format("\n  {}: {}", name, doubt);
+  }
+  if (!doubts.empty()) throw Failure{"the operation is stopped, but a step may still run:" + doubts};
+}
+
 }  // namespace
 
 int run_operation(Context& context, Words words) {
   Words actions;
+  bool now = false;
   Arguments arguments(
       context, "[show|follow|stop|resume|tables]",
       "The restore, upgrade, rolling restart, rotation, move of the store or backup that is under way\n\nCommands:\n"
       "  show    Its steps, and how far it is (the default)\n"
       "  follow  Print what it does until it ends; the exit code is that of its own command\n"
-      "  stop    Ask the members for nothing more. What they are doing, they finish\n"
+      "  stop    Ask the members for nothing more. What they are doing, they finish, unless --now\n"
       "  resume  Let one that has stopped go on, and follow it\n"
       "  tables  Print what each kind does, as Markdown");
-  arguments.rest(actions).parse(std::move(words));
+  arguments.rest(actions)
+      .flag("--now", now, "With stop: also end the step under way, with all its processes")
+      .parse(std::move(words));
   const std::string action = actions.empty() ? "show" : actions.front();
   if (actions.size() > 1 || !operations::has({"show", "follow", "stop", "resume", "tables"}, action))
     arguments.fail("expected one of show, follow, stop, resume, tables");
+  if (now && action != "stop") arguments.fail("--now only goes with stop");
   if (action == "tables") {
     context.out() << operations::tables_in_markdown();
     if (context.answers_in_json()) context.print_json(boost::json::object{{"text", operations::tables_in_markdown()}});
@@ -73,7 +104,8 @@ int run_operation(Context& context, Words words) {
     if (action != "follow" && lane == Lane::kBackups) throw Failure{"a backup runs to its end"};
     if (context.is_dry_run()) return console.say(fmt::format("Would {} {}", action, found->name())), 0;
     if (action != "stop") return console.exit_code(action == "follow" ? console.follow(true) : console.pass_on({}));
-    const Operation stopped = console.pass_on({.what = operations::Word::What::kStop});
+    const Operation stopped = console.pass_on({.what = operations::Word::What::kStop, .ends_steps = now});
+    if (now) await_end_of_steps(context, console, stopped);
     console.details()["operation"] = operations::operation_document(stopped, stopped.said);
     if (!context.answers_in_json()) show_operation(context, cluster, stopped);
     return 0;

@@ -31,6 +31,10 @@ rest::Answer for_api(operations::Answer answer) {
   return made;
 }
 
+asio::awaitable<bool> at_once(bool answer) {
+  co_return answer;
+}
+
 }  // namespace
 
 Steps::Steps(StepsPlace place)
@@ -83,7 +87,7 @@ std::string Steps::why_files_are_closed() const {
   return node::why_files_are_closed(*place_.configuration.settings());
 }
 
-asio::awaitable<json::object> Steps::run(json::object request, OnProgress on_progress) {
+asio::awaitable<std::optional<json::object>> Steps::run_process(json::object request, Watch watch) {
   request["data_dir"] = place_.configuration.settings()->postgresql.data_dir;
   auto write = [text = json::serialize(request)] { return postgres::TemporaryFile::create(text); };
   const auto file = co_await postgres::on_file_thread(files(), std::move(write));
@@ -94,15 +98,28 @@ asio::awaitable<json::object> Steps::run(json::object request, OnProgress on_pro
     postgres::ChildRequest child{.argv = {"/proc/self/exe", "step", source, place_.run_directory, (*file)->path()}};
     for (const auto& [name, value] : place_.configuration.source().environment)
       child.environment.push_back(fmt::format("{}={}", name, value));
-    child.on_error_line = [on_progress](std::string_view line) { on_progress(std::string(line)); };
+    child.on_error_line = [watch](std::string_view line) { watch.on_progress(std::string(line)); };
+    if (watch.goes_on) child.may_go_on = [watch](pid_t) { return at_once(watch.goes_on()); };
     outcome = co_await postgres::run_child(files(), std::move(child), postgres::deadline_in(operations::kLongestStep));
   }
+  if (outcome && outcome->timed_out) co_return std::nullopt;
   const auto told = outcome ? model::read_json(outcome->output) : std::nullopt;
+  if (told && told->is_object()) co_return told->get_object();
   json::object news;
-  if (told && told->is_object())
-    news = told->get_object();
-  else
-    news["failure"] = outcome ? "the step " + outcome->describe() : outcome.error();
+  news["failure"] = outcome ? "the step " + outcome->describe() : outcome.error();
+  co_return news;
+}
+
+asio::awaitable<json::object> Steps::run(json::object request, Watch watch) {
+  const auto told = co_await run_process(request, watch);
+  json::object news = told.value_or(json::object());
+  if (!told) {
+    request["was_ended"] = true;
+    watch.goes_on = nullptr;
+    const auto tidied = co_await run_process(request, watch);
+    const std::string left = text_at(tidied.value_or(json::object()), "failure");
+    news["failure"] = "it was ended halfway" + (left.empty() ? "" : ", but " + left);
+  }
   if (json::object how = settings::mapping_at(settings::mapping_at(news, "result"), "agent_starts"); !how.empty()) {
     auto start = operations::decode<operations::ServerStart>(how);
     const std::string failure = co_await start_primary(std::move(start), request.at("dynamic").as_object());

@@ -43,7 +43,9 @@ class Steps final : public operations::Host {
  private:
   std::optional<operations::Guard> guard_of(std::string_view step) const override;
   std::string why_files_are_closed() const override;
-  boost::asio::awaitable<boost::json::object> run(boost::json::object request, OnProgress on_progress) override;
+  boost::asio::awaitable<boost::json::object> run(boost::json::object request, Watch watch) override;
+  // Nothing: it was ended.
+  boost::asio::awaitable<std::optional<boost::json::object>> run_process(boost::json::object request, Watch watch);
   // Returns why it has failed.
   boost::asio::awaitable<std::string> start_primary(operations::ServerStart how, boost::json::object dynamic);
   boost::asio::awaitable<rest::Answer> read_catalogs(std::int64_t offset);

@@ -19,12 +19,12 @@ struct DeskBody {
   std::string kind, to, to_name, since, bin_dir, keep_back, member, type, backup;
   std::uint32_t timeline = 0;
   Words users, without;
-  bool finish = false, dry_run = false, allow_plain_http = false, accept_loss = false;
+  bool finish = false, dry_run = false, allow_plain_http = false, accept_loss = false, now = false;
   std::int64_t from_line = 0;
 };
 BOOST_DESCRIBE_STRUCT(DeskBody, (),
                       (kind, to, to_name, since, bin_dir, keep_back, member, type, backup, timeline, users, without,
-                       finish, dry_run, allow_plain_http, accept_loss, from_line))
+                       finish, dry_run, allow_plain_http, accept_loss, now, from_line))
 
 namespace {
 
@@ -49,7 +49,7 @@ Words keys_of(const std::string& request) {
       {"/finish", {"without"}},
       {"/resume", {"without"}},
       {"/rollback", {"without", "accept_loss"}},
-      {"/stop", {}}};
+      {"/stop", {"now"}}};
   const auto found = keys.find(request);
   require(found != keys.end(),
           R"("kind" is rolling-restart, upgrade-minor, upgrade-major, restore, backup or rotate-password)");
@@ -68,8 +68,8 @@ DeskBody read_body(const DeskRequest& request) {
   const Words keys = keys_of(name);
   for (const auto& entry : request.body) {
     const std::string key(entry.key());
-    require(key == "kind" || has(keys, key), fmt::format(R"("{}" is no key of {}, which takes: {})", key, name,
-                                                         fmt::join(keys.empty() ? Words{"nothing"} : keys, ", ")));
+    require(key == "kind" || has(keys, key),
+            fmt::format(R"("{}" is no key of {}, which takes: {})", key, name, fmt::join(keys, ", ")));
     try {
       decode<DeskBody>({{key, entry.value()}});
     } catch (const Failed&) {
@@ -129,7 +129,7 @@ Operation::Kind kind_in(const DeskBody& body, World& world) {
 Word word_in(const std::string& action, const DeskBody& body) {
   if (action == "rollback")
     return {.what = Word::What::kRollback, .accepts_loss = body.accept_loss, .without = body.without};
-  if (action == "stop") return {.what = Word::What::kStop};
+  if (action == "stop") return {.what = Word::What::kStop, .ends_steps = body.now};
   return {.finishes = action == "finish" ? std::optional(true) : std::nullopt, .without = body.without};
 }
 

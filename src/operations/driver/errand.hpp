@@ -10,6 +10,9 @@ namespace matriarch::operations {
 // How an agent refuses a step of a driver that the record does not name.
 inline constexpr const char* kNotTheDriver = "another command has taken this operation over";
 
+// In place of a step's id: whichever step of an operation the member runs.
+inline constexpr const char* kStepUnderWay = "under-way";
+
 // Shared by the driver and the coroutine that runs it.
 struct Errand {
   std::string api_url, runner;  // the driver keeps them current

@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include "agent/unexpected.hpp"
+#include "model/json_field.hpp"
 #include "model/json_text.hpp"
 #include "operations/driver/errand.hpp"
 
@@ -24,6 +25,30 @@ StoreSeen as_steps_see(const model::Cluster& cluster) {
 }
 
 }  // namespace
+
+// Their work is the server's or the store's, and would go on without them, under the feet of the next step.
+std::string_view duration_of_unending(std::string_view step) {
+  if (step == step::kStop.name) return "as long as PostgreSQL's last checkpoint";
+  if (step == step::kStopForUpgrade.name) return "up to 12 s for logical slots, and PostgreSQL's last checkpoint";
+  if (step == step::kStartAsPrimary.name) return "as long as PostgreSQL's start";
+  if (step == step::kResetStore.name) return "until the store answers";
+  return step == step::kHold.name || step == step::kRelease.name ? "about a second" : "";
+}
+
+bool StepGate::is_called_off(const View& at_its_start) const {
+  const View view = store_.view();
+  if (!view) return false;
+  const json::object &then = at_its_start->operation.document, &now = view->operation.document;
+  return text_at(now, "id") == text_at(then, "id") &&
+         model::field_at<std::int64_t>(now, "endings") > model::field_at<std::int64_t>(then, "endings");
+}
+
+std::string StepGate::what_is_waited_for() const {
+  const std::string name = text_at(queue_.front()->request, "step");
+  const std::string_view duration = duration_of_unending(name);
+  if (duration.empty()) return fmt::format("waiting for the step {} to end", name);
+  return fmt::format("the step {} must not be cut short, and takes {}", name, duration);
+}
 
 bool StepGate::is_of_present_driver(const Run& run, const model::Cluster& cluster) {
   const std::string runner = text_at(cluster.operation.document, "runner");
@@ -56,7 +81,7 @@ asio::awaitable<Answer> StepGate::begin(json::object body) {
     if (queue_.size() == 1)
       asio::co_spawn(executor_, work_off_queue(), agent::EndsTheAgent{});
     else
-      run->news["progress"] = "waiting for an earlier step to end";
+      run->news["progress"] = what_is_waited_for();
   }
   // The audit keeps what is said in words.
   co_return Answer{202, guard == Guard::kRoutine ? "" : name};
@@ -84,12 +109,15 @@ asio::awaitable<void> StepGate::perform(std::shared_ptr<Run> run, View view) {
   request["dynamic"] = view->config.value_or(model::ConfigKey()).document;
   request["operation"] = view->operation.document;
   request["store"] = encode(as_steps_see(*view));
-  Host::OnProgress on_progress = [run](std::string text) { run->news["progress"] = text; };
+  const bool may_be_ended = !text_at(request, "runner").empty() && duration_of_unending(name).empty();
+  Host::Watch watch;
+  watch.on_progress = [run](std::string text) { run->news["progress"] = text; };
+  watch.goes_on = [this, view, may_be_ended] { return !may_be_ended || !is_called_off(view); };
   json::object news;
   if (name == step::kResetStore.name)
     news = co_await reset_store(request.at("arguments").as_object());
   else
-    news = co_await host_.run(std::move(request), std::move(on_progress));
+    news = co_await host_.run(std::move(request), std::move(watch));
   if (news.contains("failure"))
     journal_.log(ports::Level::kWarning, fmt::format("step {}: {}", name, text_at(news, "failure")));
   run->news = std::move(news);
@@ -119,6 +147,11 @@ void StepGate::end(Run& run) {
 }
 
 asio::awaitable<Answer> StepGate::tell_progress(std::string id) {
+  if (id == kStepUnderWay) {
+    json::object news;
+    if (!queue_.empty()) news["progress"] = what_is_waited_for();
+    co_return Answer{200, model::write_json(news)};
+  }
   if (const auto found = runs_.find(id); found != runs_.end() && !found->second->has_ended) {
     const auto run = found->second;
     agent::Alarm alarm(executor_, clock_);

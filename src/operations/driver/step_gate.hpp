@@ -13,7 +13,10 @@ namespace matriarch::operations {
 // The member, as the gate needs it.
 class Host {
  public:
-  using OnProgress = std::function<void(std::string)>;
+  struct Watch {
+    std::function<void(std::string)> on_progress;
+    std::function<bool()> goes_on;  // once it is false, the step is ended within a second, with all its processes
+  };
   virtual ~Host() = default;
   // Nothing: there is no such step.
   virtual std::optional<Guard> guard_of(std::string_view step) const = 0;
@@ -24,8 +27,11 @@ class Host {
   // `request`: "step" and "arguments"; and from the store "dynamic", "operation" and "store". Returns "result" or
   // "failure". After a step that holds or releases the member it does not return: the agent ends, the caller finds the
   // step unknown and asks the next agent, whose answer proves the change.
-  virtual boost::asio::awaitable<json::object> run(json::object request, OnProgress on_progress) = 0;
+  virtual boost::asio::awaitable<json::object> run(json::object request, Watch watch) = 0;
 };
+
+// How long a step takes that is never ended halfway. Empty for all others.
+std::string_view duration_of_unending(std::string_view step);
 
 class StepGate {
  public:
@@ -46,6 +52,8 @@ class StepGate {
     bool has_ended = false;
     std::vector<agent::Alarm*> waiters = {};
   };
+  bool is_called_off(const View& at_its_start) const;
+  std::string what_is_waited_for() const;
   static bool is_of_present_driver(const Run& run, const model::Cluster& cluster);
   boost::asio::awaitable<void> work_off_queue();
   boost::asio::awaitable<void> perform(std::shared_ptr<Run> run, View view);

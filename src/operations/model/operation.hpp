@@ -135,6 +135,7 @@ struct Progress {
   std::optional<Phase> phase;      // nothing: before the first of its way
   std::string row;                 // empty: before the first of its phase
   std::int64_t sequence = 0;       // counts the rows that were begun
+  std::int64_t endings = 0;        // when it grows, the members end the steps that they have begun
   std::optional<Phase> turned_at;  // where it would go forward again
 
   std::string primary;
@@ -168,7 +169,7 @@ struct Progress {
   std::map<std::string, Answered> answers;
 };
 BOOST_DESCRIBE_STRUCT(Progress, (),
-                      (id, actor, began, resumed_ms, state, way, phase, row, sequence, turned_at, primary,
+                      (id, actor, began, resumed_ms, state, way, phase, row, sequence, endings, turned_at, primary,
                        without_primary, members, late, checkpoint, starts_in_pause, finishes, accepts_loss, is_dry_run,
                        is_attached, driver, runner, beat_at, doing, stopped, missing, cause, failure, refusal,
                        stopped_before, needs_consent, exit_code, was_seen, said, lines, progress, seconds_left,

@@ -10,11 +10,19 @@ struct StepWork {
   std::string_view name;
   Guard guard;
   std::function<json::object(const Node& node, const json::object& arguments)> run;
+  // After it was ended halfway: the servers that have left its tree of processes.
+  std::function<void(const Node& node, const json::object& arguments)> stop_daemons;
 
   template <typename Request, typename Result>
-  StepWork(Step<Request, Result> step, Result (*work)(const Node&, const Request&))
-      : name(step.name), guard(step.guard), run([work](const Node& node, const json::object& arguments) {
+  StepWork(Step<Request, Result> step, Result (*work)(const Node&, const Request&),
+           std::type_identity_t<void (*)(const Node&, const Request&)> stop = nullptr)
+      : name(step.name),
+        guard(step.guard),
+        run([work](const Node& node, const json::object& arguments) {
           return encode(work(node, decode<Request>(arguments)));
+        }),
+        stop_daemons([stop](const Node& node, const json::object& arguments) {
+          if (stop != nullptr) stop(node, decode<Request>(arguments));
         }) {}
 };
 

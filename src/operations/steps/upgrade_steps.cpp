@@ -102,6 +102,13 @@ Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   return {control.system_id.text, control.checkpoint_lsn};
 }
 
+// A clean stop of the old one keeps the rows of its unlogged tables.
+void stop_servers_of_pg_upgrade(const Node& node, const UpgradeOrder& order) {
+  const Upgrade upgrade(node, order);
+  stop_server(upgrade.new_bin, upgrade.new_data(), "immediate");
+  stop_server(upgrade.old_bin, node.data());
+}
+
 void fetch_catalogs(const Node& node) {
   std::ofstream file(node.work() / "catalogs", std::ios::binary);
   for (std::string part = node.read_catalogs(0); !part.empty();
@@ -216,7 +223,7 @@ std::vector<StepWork> upgrade_steps() {
           {step::kLookAtNewData, look_at_new_data},
           {step::kPrepareUpgrade, prepare},
           {step::kStopForUpgrade, stop_for_upgrade},
-          {step::kUpgradePrimary, upgrade_primary},
+          {step::kUpgradePrimary, upgrade_primary, stop_servers_of_pg_upgrade},
           {step::kUpgradeStandby, upgrade_standby},
           {step::kExchangeData, exchange},
           {step::kUndoUpgrade, undo},

@@ -341,6 +341,7 @@ Operation after(const Word& word, Operation operation, const Reports& reports) {
   if (word.what == Word::What::kStop) {
     operation.stopped = "the operator has stopped it";
     operation.row.clear();  // what its phase has seen so far may not hold when it goes on
+    if (word.ends_steps) turn.end_steps();
   }
   if (word.what == Word::What::kRollback) operation.cause.clear();
   if (turns) turn.take(Way::kTurning);

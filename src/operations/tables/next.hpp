@@ -30,7 +30,8 @@ struct Word {
   What what = What::kGoOn;
   std::optional<bool> finishes = {};
   bool accepts_loss = false, is_attached = false;
-  Words without = {};  // members that are lost for good
+  Words without = {};       // members that are lost for good
+  bool ends_steps = false;  // with kStop
 };
 // It has no driver afterwards, unless the word changes nothing. Throws Failed.
 Operation after(const Word& word, Operation operation, const Reports& reports);

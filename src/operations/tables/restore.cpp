@@ -139,6 +139,7 @@ void look_back(Turn& turn) {
     throw Failed("the new timeline has begun: `restore --finish` completes it. The data of before is in " +
                  restore_of(turn).kept_in);
   if (!turn.operation.cause.empty()) turn.say("That has failed. Going back:");
+  turn.end_steps();
 }
 
 // Its answer comes after a stop that may still be under way.

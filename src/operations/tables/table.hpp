@@ -56,6 +56,8 @@ struct Turn {
   void look_again(model::Milliseconds after = {});
   void repeat_phase() { then = Then::kSamePhase; }
   void leave_phase() { then = Then::kNextPhase; }
+  // Those that members still run for an earlier row.
+  void end_steps() { ++operation.endings; }
   void take(Way way);
   // It goes forward again from where it has turned.
   void refuse_way_back(const std::string& why);

@@ -300,6 +300,7 @@ Rows ask_whether_new_server_has_run() {
     return upgrade_of(turn).may_have_run && !upgrade_of(turn).has_served && has_primary(turn.operation);
   };
   return {act("may-have-run", [](Turn& turn) { upgrade_of(turn).has_run = upgrade_of(turn).may_have_run; }),
+          act("end-steps", &Turn::end_steps).when(can_tell),
           ask(step::kLookAtNewData, kThePrimary, upgrade_order).when(can_tell).then([](Turn& turn) {
             upgrade_of(turn).has_run = turn.result(step::kLookAtNewData).has_run;
           })};
@@ -309,6 +310,7 @@ void choose_way_back(Turn& turn) {
   const bool was_asked_for = turn.operation.cause.empty();
   if (!upgrade_of(turn).has_run) {
     if (!was_asked_for) turn.say("That has failed. Going back:");
+    turn.end_steps();
     return turn.take(Way::kBack);
   }
   if (!was_asked_for || !has_kept_standby(turn.operation))
@@ -331,6 +333,7 @@ void require_consent(Turn& turn) {
   turn.operation.needs_consent = !turn.operation.accepts_loss && !turn.operation.is_dry_run;
   if (turn.operation.needs_consent) throw Failed(losses);
   turn.say(losses);
+  turn.end_steps();
 }
 
 Rows look_back() {
