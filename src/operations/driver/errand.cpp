@@ -29,10 +29,7 @@ bool is_passing(const Answer& answer) {
 void take_answer(Errand& errand, const Answer& answer) {
   const bool lacks_step = answer.status == 400 && answer.body.starts_with(R"(expected a known "step")");
   errand.is_refused = answer.status == 401 || answer.status == 403;
-  if (answer.status == 501 || lacks_step)
-    return errand.end(Report::Outcome::kFailed,
-                      "it runs Patroni or an earlier Matriarch: first let this version run there "
-                      "(from Patroni: matriarch migrate move)");
+  if (answer.status == 501 || lacks_step) return errand.end(Report::Outcome::kFailed, kLacksStep);
   if (answer.status == 409)
     return errand.end(Report::Outcome::kFailed, "it refuses: " + model::on_one_line(answer.body));
   if (answer.status != 200) return errand.end(Report::Outcome::kFailed, "it refuses: " + text_of(answer));

@@ -167,6 +167,7 @@ inline constexpr Step<Aim, Reached> kRestoreBeside{"restore-beside", Guard::kOnF
 inline constexpr Step<Aim, KeptData> kCheckRestore{"check-restore", Guard::kOnFiles};
 inline constexpr Step<Aim, Reached> kRestorePrimary{"restore-primary", Guard::kOnData};
 inline constexpr Step<Aim> kUndoRestore{"undo-restore", Guard::kOnData};
+inline constexpr Step<Nothing> kRemoveDiscarded{"remove-discarded", Guard::kOfOperation};
 inline constexpr Step<Aim> kMeasureEnd{"recover-with-archiver", Guard::kOnData};
 inline constexpr Step<Aim, NewTimeline> kEndRecovery{"end-recovery", Guard::kOnData};
 inline constexpr Step<Aim> kRestoreStandby{"restore-standby", Guard::kOnData};

@@ -9,6 +9,31 @@
 namespace matriarch::operations {
 namespace {
 
+// The work directory has a link to each, in "discarded".
+constexpr const char* kDiscarded = "matriarch.discarded";
+
+// By a rename into `place`, which is on its file system. Where the server would lack room to start, it goes at once.
+void discard(const fs::path& work, const fs::path& directory, const fs::path& place) {
+  constexpr std::uint64_t kRoomToStart = 1U << 30U;
+  if (!fs::exists(directory)) return;
+  if (must(system::free_space(place)) < kRoomToStart) return remove_ours(directory);
+  const fs::path links = work / "discarded";
+  must(system::make_private_directory(links));
+  remove_ours(place / kDiscarded);
+  fs::create_symlink(place / kDiscarded, links / std::to_string(std::distance(fs::directory_iterator(links), {})));
+  fs::rename(directory, place / kDiscarded);
+}
+
+std::vector<fs::path> directories_in_tablespaces(const fs::path& data, const std::string& version,
+                                                 const fs::path& spared) {
+  std::vector<fs::path> all;
+  for (const auto& [link, place] : links_of(data)) {
+    if (link == "pg_wal" || (!spared.empty() && fs::exists(spared / link))) continue;
+    std::ranges::copy(directories_of_version(place, version), std::back_inserter(all));
+  }
+  return all;
+}
+
 // The note "aside" in the work directory is written before anything moves. It has the "version" of the data, the
 // "phase" that the moves are in, and "places": for each link, the directory that it leads to and where that one's
 // content goes.
@@ -101,7 +126,13 @@ class Aside {
 
   // All of ours has left, so whatever has one of its names came afterwards.
   void remove_newcomer() const {
+    const fs::path work = file_.parent_path();
+    fs::remove(data_ / "global/pg_control");
+    // A restore that was ended may not have got as far as PG_VERSION.
+    for (const fs::path& directory : directories_in_tablespaces(data_, text_at(note_, "version"), {}))
+      discard(work, directory, directory.parent_path());
     remove_tablespaces(data_);
+    discard(work, data_ / "base", work);
     for (const Place& place : places()) {
       if (!fs::exists(place.aside)) continue;
       for (const auto& entry : fs::directory_iterator(place.aside)) remove_ours(place.home / entry.path().filename());
@@ -210,14 +241,24 @@ void move_back(const Node& node, const std::string& suffix) {
   Aside(node, suffix).move_back();
 }
 
+void remove_discarded(const Node& node) {
+  const fs::path links = node.work() / "discarded";
+  if (!fs::exists(links)) return;
+  for (const auto& link : fs::directory_iterator(links)) remove_ours(fs::read_symlink(link).parent_path() / kDiscarded);
+  remove_ours(links);
+  if (fs::is_empty(node.work())) fs::remove(node.work());
+}
+
+std::vector<fs::path> directories_of_version(const fs::path& tablespace, const std::string& version) {
+  if (!fs::exists(tablespace)) return {};
+  std::vector<fs::path> found(fs::directory_iterator(tablespace), {});
+  std::erase_if(found, [&](const fs::path& entry) { return !is_tablespace_of(version, entry.filename().native()); });
+  return found;
+}
+
 void remove_tablespaces(const fs::path& data, const fs::path& spared) {
-  const std::string version = major_version_in(data);
-  for (const auto& [link, place] : links_of(data)) {
-    if (link == "pg_wal" || !fs::exists(place) || (!spared.empty() && fs::exists(spared / link))) continue;
-    for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(place), {})) {
-      if (is_tablespace_of(version, entry.filename().native())) remove_ours(entry);
-    }
-  }
+  for (const fs::path& directory : directories_in_tablespaces(data, major_version_in(data), spared))
+    remove_ours(directory);
 }
 
 }  // namespace matriarch::operations

@@ -20,9 +20,13 @@ std::uint64_t bytes_in(const fs::path& directory);
 void move_aside(const Node& node, const std::string& suffix);
 // Where move_aside() would put things.
 std::vector<fs::path> places_aside(const Node& node, const std::string& suffix);
-// Undoes that, as far as it was done. The server's state that is in those places now is removed.
+// Undoes that, as far as it was done. The server's state that is in those places now is discarded.
 void move_back(const Node& node, const std::string& suffix);
+// To delete a large database takes minutes, so that waits until the old data serves.
+void remove_discarded(const Node& node);
 
+// What servers of that major version have made there.
+std::vector<fs::path> directories_of_version(const fs::path& tablespace, const std::string& version);
 // This server's directory in each tablespace that `data` links to, unless `spared` has the same link.
 void remove_tablespaces(const fs::path& data, const fs::path& spared = {});
 

@@ -228,6 +228,11 @@ Nothing undo_restore(const Node& node, const Aim& aim) {
   return {};
 }
 
+Nothing remove_restored_files(const Node& node, const Nothing& /*nothing*/) {
+  remove_discarded(node);
+  return {};
+}
+
 // After a kill the server may be gone, or on its way to the end again. Release 0.2.0 had no plan, and another end.
 void come_to_the_end(const Node& node, Recovery& recovery, const Aim& aim) {
   PrivateServer server = server_in_place(node);
@@ -303,11 +308,17 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
 }
 
 std::vector<StepWork> restore_steps() {
-  return {{step::kPlanRecovery, plan_step},          {step::kVerifyBackup, verify},
-          {step::kRestoreBeside, restore_beside},    {step::kCheckRestore, check_restore},
-          {step::kRestorePrimary, restore_in_place}, {step::kUndoRestore, undo_restore},
-          {step::kMeasureEnd, measure_end},          {step::kEndRecovery, end_recovery},
-          {step::kRestoreStandby, restore_standby},  {step::kArchiveKeptWal, archive_kept_wal}};
+  return {{step::kPlanRecovery, plan_step},
+          {step::kVerifyBackup, verify},
+          {step::kRestoreBeside, restore_beside},
+          {step::kCheckRestore, check_restore},
+          {step::kRestorePrimary, restore_in_place},
+          {step::kUndoRestore, undo_restore},
+          {step::kRemoveDiscarded, remove_restored_files},
+          {step::kMeasureEnd, measure_end},
+          {step::kEndRecovery, end_recovery},
+          {step::kRestoreStandby, restore_standby},
+          {step::kArchiveKeptWal, archive_kept_wal}};
 }
 
 }  // namespace matriarch::operations

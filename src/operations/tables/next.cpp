@@ -230,7 +230,7 @@ class Walk {
       if (row.is_change) operation_.answers[name] = {report.status, first_line(report.text)};
       if (row.spares_silent && report.outcome == Outcome::kUnderWay && !has(operation_.late, name))
         operation_.late.push_back(name);
-      if (report.outcome == Outcome::kFailed)
+      if (report.outcome == Outcome::kFailed && !(row.spares_earlier && report.text == kLacksStep))
         failures.push_back(name.empty() ? report.text : name + ": " + report.text);
     }
     if (!failures.empty() && !row.takes_failures) throw Failed(fmt::format("{}", fmt::join(failures, "\n")));

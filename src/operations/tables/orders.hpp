@@ -55,6 +55,9 @@ struct NothingToDo {};
 using Order = std::variant<NothingToDo, RunStep, CallMembers, WriteConfig, ReplaceInitialize, NoteBackups,
                            ReadNextStore, ReserveNextStore, MakePasswords, Delegate, Wait>;
 
+inline constexpr const char* kLacksStep =
+    "it runs Patroni or an earlier Matriarch: first let this version run there (from Patroni: matriarch migrate move)";
+
 struct Report {
   enum class Outcome { kUnderWay, kDone, kFailed };
   Outcome outcome = Outcome::kUnderWay;

@@ -154,7 +154,10 @@ Rows start_all() {
                                }};
   const auto had_primary = [](const Turn& turn) { return !turn.operation.without_primary; };
   return {ask(step::kRelease, kTheStandbys).sparing(), release_to_lead(kPrimaryOrAll).when(had_primary),
-          ask(step::kRelease, kThePrimary).when(std::not_fn(had_primary))};
+          ask(step::kRelease, kThePrimary).when(std::not_fn(had_primary)),
+          ask(step::kRemoveDiscarded, kThePrimary)
+              .where_known()
+              .or_warn("the restored files stay, and `doctor` names them: ")};
 }
 
 void on_failure(Turn& turn, const std::string& failure) {

@@ -78,8 +78,10 @@ TEST_F(Places, TheWayBackRemovesTheRestoredDataAndNothingElse) {
   write("wal/000000020000000000000001", "restored");
   write("fast/PG_15_202209061/5/20000", "restored");
   move_back(node(), kSuffix);
+  remove_discarded(node());
   EXPECT_EQ(files(), before);
   move_back(node(), kSuffix);
+  remove_discarded(node());
   EXPECT_EQ(files(), before) << "a step may be repeated";
 }
 
@@ -89,6 +91,7 @@ TEST_F(Places, AMoveThatIsRepeatedDoesNotPutTheRestoredDataOverTheCopy) {
   write_server("restored");
   move_aside(node(), kSuffix);
   move_back(node(), kSuffix);
+  remove_discarded(node());
   EXPECT_EQ(files(), before);
 }
 
