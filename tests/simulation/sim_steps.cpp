@@ -319,6 +319,7 @@ constexpr SimStep model_of(Step<Request, Result> step, Done (*run)(SimMember&, j
 }
 
 constexpr std::array kSteps{model_of(step::kAnswer, just_a_moment),
+                            model_of(step::kTryServer, just_a_moment),
                             model_of(step::kCheckpoint, just_a_moment),
                             model_of(step::kTellPoolers, tell_poolers),
                             model_of(step::kStop, stop),

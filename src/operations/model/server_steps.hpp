@@ -10,6 +10,11 @@ struct PoolerOrder {
 };
 BOOST_DESCRIBE_STRUCT(PoolerOrder, (), (tell))
 
+struct TrialOrder {
+  Texts bin_dirs;  // by member; for the others, the programs that they use
+};
+BOOST_DESCRIBE_STRUCT(TrialOrder, (), (bin_dirs))
+
 struct StopOrder {
   Words member_names;  // who is to get all the WAL
   model::Lsn after;    // a standby replays this first
@@ -62,6 +67,7 @@ namespace step {
 
 inline constexpr Step<Nothing> kAnswer{"answer", Guard::kRoutine};
 inline constexpr Step<Nothing> kCheckpoint{"checkpoint", Guard::kRoutine};
+inline constexpr Step<TrialOrder> kTryServer{"try-server", Guard::kOnFiles};
 inline constexpr Step<PoolerOrder> kTellPoolers{"tell-poolers", Guard::kOnFiles};
 inline constexpr Step<StopOrder, Stopped> kStop{"stop", Guard::kOfOperation};
 inline constexpr Step<Nothing> kHold{"hold", Guard::kOfOperation};

@@ -156,6 +156,11 @@ fs::path Node::bin_dir() const {
   return fs::canonical(*found).parent_path();
 }
 
+postgres::ConfigPaths Node::config_paths() const {
+  const model::PostgresSettings& own = settings.postgresql;
+  return {own.data_dir, own.config_dir.empty() ? own.data_dir : own.config_dir, own.config_base_name, own.custom_conf};
+}
+
 Login Node::login(const std::string& database) const {
   postgres::PostmasterFile file = postgres::find_postmaster(data(), bin_dir() / "postgres").file;
   file.major_version = postgres::look_at(data()).major_version;  // some options of a session depend on it
@@ -204,6 +209,13 @@ Login labelled_lines(const std::string& text) {
 
 Login control_lines(const fs::path& bin_dir, const fs::path& data) {
   return labelled_lines(run({bin_dir / "pg_controldata", data}));
+}
+
+std::string configured_value(const fs::path& bin_dir, const fs::path& data, const fs::path& file,
+                             const std::string& parameter) {
+  return std::string(postgres::trim(run({bin_dir / "postgres", "-C", parameter, "-D", data, "-c",
+                                         "data_directory=" + data.string(), "-c", "config_file=" + file.string()},
+                                        {.limit = std::chrono::minutes(1)})));
 }
 
 bool server_runs(const fs::path& bin_dir, const fs::path& data) {

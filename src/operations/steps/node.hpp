@@ -11,6 +11,7 @@
 #include "model/postgres.hpp"
 #include "model/settings.hpp"
 #include "operations/model/step.hpp"
+#include "postgres/files/config_files.hpp"
 #include "settings/local.hpp"
 #include "system/error.hpp"
 #include "system/fd.hpp"
@@ -92,6 +93,7 @@ struct Node {
   fs::path data() const { return real_path(settings.postgresql.data_dir); }
   fs::path work() const { return work_directory(settings); }
   fs::path bin_dir() const;
+  postgres::ConfigPaths config_paths() const;
   // At its own server, as the superuser.
   Login login(const std::string& database = {}) const;
   // The same for PostgreSQL's programs.
@@ -105,6 +107,9 @@ model::ControlData control_of(const fs::path& bin_dir, const fs::path& data);
 // All lines of pg_controldata, or of a program that prints like it, by their labels.
 Login control_lines(const fs::path& bin_dir, const fs::path& data);
 Login labelled_lines(const std::string& text);
+// As a server on `data` would read it. Throws for a file that it refuses.
+std::string configured_value(const fs::path& bin_dir, const fs::path& data, const fs::path& file,
+                             const std::string& parameter);
 bool server_runs(const fs::path& bin_dir, const fs::path& data);
 // If one runs.
 void stop_server(const fs::path& bin_dir, const fs::path& data, const std::string& mode = "fast");

@@ -102,17 +102,6 @@ model::Lsn start_of_wal_in(const fs::path& wal, std::uint64_t segment_size) {
 
 }  // namespace
 
-// Without a place for background workers none starts, whichever library asks for one. The WAL is kept for the proof.
-Login silence_of(const std::string& version) {
-  Login settings{{"max_worker_processes", "0"}, {"max_logical_replication_workers", "0"}, {"autovacuum", "off"}};
-  if (std::stoi(version) >= 13)
-    settings["wal_keep_size"] = "1GB";
-  else
-    settings["wal_keep_segments"] = "64";
-  if (std::stoi(version) >= 17) settings["event_triggers"] = "off";
-  return settings;
-}
-
 Login settings_of_quiet_server(const Upgrade& upgrade) {
   Login settings = silence_of(upgrade.to);
   // Extensions may not load, or not be created, without their own settings.

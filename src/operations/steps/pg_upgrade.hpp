@@ -9,8 +9,6 @@
 
 namespace matriarch::operations {
 
-// The settings under which a server of that version does nothing by itself.
-Login silence_of(const std::string& version);
 // What the new server needs of the running one's settings, and what keeps it quiet. They may hold secrets.
 Login settings_of_quiet_server(const Upgrade& upgrade);
 PrivateServer new_server_on(const Upgrade& upgrade, const fs::path& data);

@@ -79,14 +79,26 @@ system::Fd PrivateServer::launch(Login settings, const Words& environment) const
       .pidfd;
 }
 
-void PrivateServer::start(Login settings) const {
+void PrivateServer::start(Login settings, model::Milliseconds limit) const {
   const system::Fd process = launch(std::move(settings));
-  const auto deadline = std::chrono::steady_clock::now() + kLongestStep;
+  const auto deadline = std::chrono::steady_clock::now() + limit;
   while (!has_ended(process, std::chrono::milliseconds(10)) && std::chrono::steady_clock::now() < deadline) {
     const auto found = postgres::find_postmaster(data, bin_dir / "postgres");
     if (found.postmaster && found.file.status == postgres::PostmasterStatus::kReady) return;
   }
   throw Failed("PostgreSQL does not start: " + last_lines(end_of_log(), 6));
+}
+
+// Without a place for background workers none starts, whichever library asks for one. The WAL is kept for the
+// proof of an upgrade.
+Login silence_of(const std::string& version) {
+  Login settings{{"max_worker_processes", "0"}, {"max_logical_replication_workers", "0"}, {"autovacuum", "off"}};
+  if (std::stoi(version) >= 13)
+    settings["wal_keep_size"] = "1GB";
+  else
+    settings["wal_keep_segments"] = "64";
+  if (std::stoi(version) >= 17) settings["event_triggers"] = "off";
+  return settings;
 }
 
 Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data) {

@@ -17,11 +17,13 @@ struct PrivateServer {
   // Returns its pidfd at once. These settings win over ALTER SYSTEM.
   system::Fd launch(Login settings, const Words& environment = {}) const;
   // Returns when it takes connections.
-  void start(Login settings) const;
+  void start(Login settings, model::Milliseconds limit = kLongestStep) const;
   std::string end_of_log() const;
   void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
 };
 
+// The settings under which a server of that version does nothing by itself.
+Login silence_of(const std::string& version);
 // With large WAL files, a server does not start on its defaults. These are the settings that initdb would write.
 Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data);
 // Reaps it then.

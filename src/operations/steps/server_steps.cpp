@@ -1,6 +1,7 @@
 // Taking a member out of service, and back.
 #include <thread>
 
+#include "operations/steps/server_trial.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/stopping.hpp"
 #include "postgres/files/data_directory.hpp"
@@ -12,6 +13,13 @@ namespace matriarch::operations {
 namespace {
 
 Nothing answer(const Node& /*node*/, const Nothing& /*nothing*/) {
+  return {};
+}
+
+Nothing try_server(const Node& node, const TrialOrder& order) {
+  const auto named = order.bin_dirs.find(node.settings.name.text);
+  tell_progress("trying a server with today's files");
+  ServerTrial(node, named == order.bin_dirs.end() ? node.bin_dir() : fs::path(named->second)).start();
   return {};
 }
 
@@ -75,14 +83,12 @@ Server start_as_primary(const Node& node, const Nothing& /*nothing*/) {
       control.system_id.text != node.store.system_id || control.checkpoint_timeline.value < node.store.timeline)
     return {};
   // Commits wait for the same standbys as before, which /sync may still promise.
-  const model::PostgresSettings& own = node.settings.postgresql;
-  const fs::path file =
-      fs::path(own.config_dir.empty() ? own.data_dir : own.config_dir) / (own.config_base_name + ".conf");
+  const fs::path file = node.config_paths().conf();
   const std::string names =
       node.settings.dynamic.synchronous()
           ? postgres::written_parameter(must(system::read_file(file, 16U << 20U)), "synchronous_standby_names")
           : "";
-  return {.runs = true, .agent_starts = ServerStart{own.bin_dir, names}};
+  return {.runs = true, .agent_starts = ServerStart{node.settings.postgresql.bin_dir, names}};
 }
 
 Nothing release(const Node& node, const Nothing& /*nothing*/) {
@@ -100,6 +106,7 @@ Nothing release(const Node& node, const Nothing& /*nothing*/) {
 
 std::vector<StepWork> server_steps() {
   return {{step::kAnswer, answer},
+          {step::kTryServer, try_server},
           {step::kCheckpoint, checkpoint},
           {step::kTellPoolers, tell_poolers},
           {step::kStop, stop},

@@ -33,11 +33,6 @@ Upgrade::Upgrade(const Node& of, const UpgradeOrder& order)
   if (new_bin.empty()) new_bin = programs_after(old_bin, from, to);
 }
 
-fs::path Upgrade::config_file() const {
-  const model::PostgresSettings& own = node.settings.postgresql;
-  return fs::path(own.config_dir.empty() ? own.data_dir : own.config_dir) / (own.config_base_name + ".conf");
-}
-
 void Upgrade::initdb(const fs::path& data, const fs::path& wal) const {
   Words command{new_bin / "initdb", "-D", data, "--no-sync", "--auth=reject", "--locale=C"};
   command.insert(command.end(),

@@ -24,7 +24,7 @@ struct Upgrade {
   fs::path former_data() const { return node.work() / "former"; }
   fs::path former_wal() const { return real_path(node.data() / "pg_wal") / "matriarch.former"; }
   // The node's postgresql.conf.
-  fs::path config_file() const;
+  fs::path config_file() const { return node.config_paths().conf(); }
   std::uint64_t wal_segment_size() const { return std::stoull(old.wal_segsize) << 20U; }
 
   // `wal` empty: inside `data`.

@@ -72,10 +72,7 @@ SELECT current_setting('archive_command') NOT IN ('', '(disabled)', 'true', '/bi
 
 class UpgradeCheck {
  public:
-  UpgradeCheck(const Node& node, const UpgradeOrder& order)
-      : order_(order),
-        upgrade_(node, order),
-        trial_{upgrade_.new_bin, node.work() / "trial/data", node.run_directory / "trial", upgrade_.old.username} {}
+  UpgradeCheck(const Node& node, const UpgradeOrder& order) : order_(order), upgrade_(node, order) {}
 
   UpgradeCheckResult run() {
     if (is(order_.keep_back)) passes("the way back", [&] { check_kept_standby(node(), order_); });
@@ -84,9 +81,7 @@ class UpgradeCheck {
     const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
     const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
     if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
-      clear_trial();
       if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
-      clear_trial();
     }
     if (const std::string why = failure_of([&] { upgrade_.file_with(upgrade_.new_bin); }); !why.empty())
       afterwards_.push_back(
@@ -107,12 +102,6 @@ class UpgradeCheck {
     return failure.empty();
   }
 
-  void clear_trial() const {
-    trial_.stop("immediate");
-    remove_ours(trial_.data.parent_path());
-    if (fs::exists(node().work()) && fs::is_empty(node().work())) fs::remove(node().work());
-  }
-
   void note_checksums() {
     const std::string own = ask_one(node().login(), "SHOW data_checksums"), of_primary = upgrade_.old.checksums;
     if (own != of_primary)
@@ -121,37 +110,38 @@ class UpgradeCheck {
   }
 
   void try_new_version() {
-    must(system::make_private_directory(trial_.data.parent_path()));
+    ServerTrial trial(node(), upgrade_.new_bin, upgrade_.old.username);
+    const PrivateServer& server = trial.server();
     passes("directories", [&] {
-      try_places(upgrade_, trial_.data.parent_path());
+      try_places(upgrade_, server.data.parent_path());
       if (!order_.keep_back.empty()) check_room_aside(node());
     });
-    if (!passes("initdb", [&] { upgrade_.initdb(trial_.data, {}); })) return;
-    passes("the archive", [&] { check_archive(upgrade_, trial_); });
+    if (!passes("initdb", [&] { upgrade_.initdb(server.data, {}); })) return;
+    passes("the archive", [&] { check_archive(upgrade_, server); });
     Login settings = settings_of_quiet_server(upgrade_);
-    if (is(order_.primary)) passes("with pg_upgrade", [&] { check_with_pg_upgrade(upgrade_, trial_.data, settings); });
+    if (is(order_.primary)) passes("with pg_upgrade", [&] { check_with_pg_upgrade(upgrade_, server.data, settings); });
     settings["fsync"] = "off";
-    if (!passes("libraries", [&] { trial_.start(settings); })) return;
-    const bool knows_parameters = passes("parameters", [&] { try_parameters(upgrade_, trial_); });
-    if (passes("extensions", [&] { try_extensions(upgrade_, trial_); }) && is(order_.primary)) {
+    if (!passes("libraries", [&] { server.start(settings); })) return;
+    const bool knows_parameters = passes("parameters", [&] { try_parameters(upgrade_, server); });
+    if (passes("extensions", [&] { try_extensions(upgrade_, server); }) && is(order_.primary)) {
       passes("the schema", [&] {
-        for (const std::string& stuck : extensions_without_update(upgrade_, trial_)) losses_.emplace_back(stuck);
+        for (const std::string& stuck : extensions_without_update(upgrade_, server)) losses_.emplace_back(stuck);
         if (const std::string why = why_schema_is_not_tried(upgrade_); !why.empty()) {
           losses_.emplace_back(why);
           return;
         }
-        try_schema(upgrade_, trial_);
-        afterwards_ = changed_collations(upgrade_, trial_);
+        try_schema(upgrade_, server);
+        afterwards_ = changed_collations(upgrade_, server);
       });
     }
-    trial_.stop();
-    if (knows_parameters && passes("the site's files", [&] { try_files_of_site(upgrade_, trial_); }))
-      passes("plugins and origins", [&] { try_replication_on(node(), trial_); });
+    if (knows_parameters && passes("the site's files", [&] { trial.start(); })) {
+      passes("logins", [&] { try_libraries_of_sessions(upgrade_, trial); });
+      passes("plugins and origins", [&] { try_replication_on(node(), server); });
+    }
   }
 
   const UpgradeOrder& order_;
   Upgrade upgrade_;
-  PrivateServer trial_;
   Words obstacles_, losses_, afterwards_;
 };
 

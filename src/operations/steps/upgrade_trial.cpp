@@ -2,11 +2,8 @@
 
 #include <fstream>
 
-#include "operations/steps/data_files.hpp"
-#include "operations/steps/pg_upgrade.hpp"
 #include "operations/steps/session.hpp"
 #include "postgres/formats/text.hpp"
-#include "system/file.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -27,28 +24,6 @@ Login collation_versions(const Login& login) {
     if (!row[1].empty()) versions[row[0]] = row[1];
   }
   return versions;
-}
-
-// Relative paths in the configuration begin at the data directory. A link shows the owner and mode of its target.
-void link_files_of_site(const Node& node, const fs::path& trial_data) {
-  for (const auto& entry : fs::directory_iterator(node.data())) {
-    const fs::path name = entry.path().filename();
-    if (is_server_state(name.native())) continue;
-    fs::remove(trial_data / name);
-    fs::create_symlink(entry.path(), trial_data / name);
-  }
-}
-
-// Beside the original, because its includes are relative to it.
-fs::path configuration_without_translated_parameter(const Upgrade& upgrade) {
-  const std::string original = must(system::read_file(upgrade.config_file(), 16U << 20U));
-  std::string text;
-  for (const auto line : postgres::lines_of(original)) {
-    if (!line.starts_with(kTranslatedParameter)) text.append(line) += '\n';
-  }
-  fs::path copy = upgrade.config_file().parent_path() / "matriarch.trial.conf";
-  must(system::write_atomically(copy, text));
-  return copy;
 }
 
 // A dump creates each extension in its newest version. pg_upgrade keeps the present one, which the site's views may
@@ -73,28 +48,6 @@ FROM pg_extension)")) {
     if (here.contains(line)) line.insert(line.size() - 1, " VERSION " + sql_literal(here.at(line)));
   }
   if (!changed.flush()) throw Failed("cannot write " + to.string());
-}
-
-// The libraries that ALTER DATABASE and ALTER ROLE ask for are tried one by one.
-void log_in_as_ordinary_user(const Upgrade& upgrade, const PrivateServer& trial) {
-  ask(trial.login(), "CREATE ROLE matriarch_trial LOGIN");
-  ask(trial.login(), "CREATE DATABASE matriarch_trial TEMPLATE template0");  // the site's may be closed to that role
-  Login ordinary = trial.login("matriarch_trial");
-  ordinary["user"] = "matriarch_trial";
-  ordinary["options"] = "-c application_name=trial";
-  Words settings = column_of(ask(upgrade.node.login(), R"(
-SELECT DISTINCT format('%I = %s', split_part(setting, '=', 1), (SELECT string_agg(quote_literal(btrim(name, ' "')), ', ')
-  FROM unnest(string_to_array(substr(setting, strpos(setting, '=') + 1), ',')) name))
-FROM pg_db_role_setting, unnest(setconfig) setting WHERE setting ~ '^(session|local)_preload_libraries=(?!("")?$)')"));
-  settings.insert(settings.begin(), "application_name = 'trial'");
-  for (const std::string& setting : settings) {
-    ask(trial.login(), "ALTER ROLE matriarch_trial RESET ALL; ALTER ROLE matriarch_trial SET " + setting);
-    if (const std::string failure = failure_of([&] { ask(ordinary, "SELECT"); }); !failure.empty())
-      throw Failed(
-          fmt::format("an ordinary user could not log in to PostgreSQL {}; install what is missing, or change "
-                      "the setting that names it: {}",
-                      upgrade.to, failure));
-  }
 }
 
 }  // namespace
@@ -199,31 +152,12 @@ Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
   return changes;
 }
 
-void try_files_of_site(const Upgrade& upgrade, const PrivateServer& trial) {
-  const Login own = upgrade.node.login();
-  link_files_of_site(upgrade.node, trial.data);
-  const fs::path file =
-      upgrade.from == "12" ? configuration_without_translated_parameter(upgrade) : upgrade.config_file();
-  // Beyond what makes any server private: whatever would reach the files, or do the work, of the one that serves.
-  Login settings{{"config_file", file},
-                 {"data_directory", trial.data},
-                 {"external_pid_file", trial.home / "pid"},
-                 {"fsync", "off"},
-                 {"ssl", ask_one(own, "SHOW ssl")}};
-  settings.merge(silence_of(upgrade.to));
-  if (std::stoi(upgrade.to) < 15) settings["stats_temp_directory"] = "pg_stat_tmp";
-  Login with_access = settings;
-  for (const std::string name : {"hba_file", "ident_file"}) with_access[name] = ask_one(own, "SHOW " + name);
-  const std::string failure = failure_of([&] {
-    trial.start(with_access);
-    trial.stop();
-    trial.start(settings);  // now it trusts us
-  });
-  if (file != upgrade.config_file()) fs::remove(file);
-  if (!failure.empty())
-    throw Failed(fmt::format("PostgreSQL {} refuses this node's files; change them so that both versions take them: {}",
-                             upgrade.to, failure));
-  log_in_as_ordinary_user(upgrade, trial);
+void try_libraries_of_sessions(const Upgrade& upgrade, const ServerTrial& trial) {
+  for (const std::string& setting : column_of(ask(upgrade.node.login(), R"(
+SELECT DISTINCT format('%I = %s', split_part(setting, '=', 1), (SELECT string_agg(quote_literal(btrim(name, ' "')), ', ')
+  FROM unnest(string_to_array(substr(setting, strpos(setting, '=') + 1), ',')) name))
+FROM pg_db_role_setting, unnest(setconfig) setting WHERE setting ~ '^(session|local)_preload_libraries=(?!("")?$)')")))
+    trial.log_in(setting);
 }
 
 }  // namespace matriarch::operations

@@ -1,7 +1,7 @@
 // Trials of the new version on an empty cluster, while the old one serves. Each throws Failed with the remedy.
 #pragma once
 
-#include "operations/steps/private_server.hpp"
+#include "operations/steps/server_trial.hpp"
 #include "operations/steps/upgrade.hpp"
 
 namespace matriarch::operations {
@@ -17,8 +17,7 @@ Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& tri
 // A sentence for each collation that the new programs sort by another version of. REQUIRES: the schema is loaded.
 Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial);
 
-// Starts the stopped trial server with the node's real configuration, keys and rules of access, and logs in as an
-// ordinary user. It is left running with that configuration.
-void try_files_of_site(const Upgrade& upgrade, const PrivateServer& trial);
+// Those that ALTER DATABASE and ALTER ROLE ask for, one by one. REQUIRES: the trial was started.
+void try_libraries_of_sessions(const Upgrade& upgrade, const ServerTrial& trial);
 
 }  // namespace matriarch::operations

@@ -78,8 +78,12 @@ Rows restore_beside() {
 }
 
 Rows check() {
-  return {act("choose-host", choose_host), require_everybody().when(std::not_fn(is_beside)), find_recovery_plan(),
-          restore_beside().when(is_beside), ask(step::kCheckRestore, kEverybody, aim_of).then(tell_losses)};
+  return {act("choose-host", choose_host),
+          require_everybody().when(std::not_fn(is_beside)),
+          find_recovery_plan(),
+          restore_beside().when(is_beside),
+          try_servers(kEverybody),
+          ask(step::kCheckRestore, kEverybody, aim_of).then(tell_losses)};
 }
 
 // ---- forward ----
@@ -217,7 +221,10 @@ std::vector<Stage> stages() {
 
       {Way::kTurning, Phase::kCheck, "see that the new timeline has not begun", act("look-back", look_back)},
 
-      {kBack, Phase::kUndo, "put the data of before back", ask(step::kUndoRestore, kThePrimary, aim_of),
+      {kBack,
+       Phase::kUndo,
+       "put the data of before back",
+       {try_old_primary(), ask(step::kUndoRestore, kThePrimary, aim_of)},
        has_moved_data},
       {kBack, Phase::kStartPrimary, "start the primary", start_old_primary(), had_primary},
       {kBack, Phase::kResume, "allow a failover", allow_failover()},

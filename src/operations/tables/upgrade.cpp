@@ -32,6 +32,14 @@ UpgradeOrder upgrade_order(const Turn& turn) {
           upgrade_of(turn).source};
 }
 
+TrialOrder old_programs(const Turn& turn) {
+  TrialOrder order;
+  for (const auto& [name, programs] : upgrade_of(turn).bin_dirs) {
+    if (programs.contains("old")) order.bin_dirs[name] = programs.at("old");
+  }
+  return order;
+}
+
 Words without_kept(const Turn& turn, const Words& names) {
   return present(turn, without(names, {upgrade_of(turn).keep_back}));
 }
@@ -109,6 +117,10 @@ void note_findings(Turn& turn) {
   }
 }
 
+void note_obstacle(Turn& turn, const std::string& failure) {
+  upgrade_of(turn).obstacles += "\n" + failure;
+}
+
 void tell_findings(Turn& turn) {
   MajorUpgrade& upgrade = upgrade_of(turn);
   if (!upgrade.obstacles.empty()) throw Failed("the upgrade would fail, and nothing was changed:" + upgrade.obstacles);
@@ -133,9 +145,8 @@ Rows check() {
           require_everybody(),
           ask(step::kDescribeForUpgrade, kEverybody).then(judge_versions),
           ask(step::kCheckUpgrade, kEverybody, upgrade_order).then(note_findings),
-          ask(step::kTellPoolers, kThePrimary).otherwise([](Turn& turn, const std::string& failure) {
-            upgrade_of(turn).obstacles += "\n" + failure;
-          }),
+          try_servers(kEverybody).otherwise(note_obstacle),  // for the way back
+          ask(step::kTellPoolers, kThePrimary).otherwise(note_obstacle),
           act("judge", tell_findings)};
 }
 
@@ -339,7 +350,8 @@ void require_consent(Turn& turn) {
 Rows look_back() {
   constexpr Whom kEvenTheLate{"all members", [](const Turn& turn) { return std::optional(turn.operation.all()); }};
   return {ask_whether_new_server_has_run(), act("choose", choose_way_back),
-          ask(step::kCheckKeptStandby, kTheKept, upgrade_order).then(require_consent),
+          ask(step::kCheckKeptStandby, kTheKept, upgrade_order), try_servers(kTheKept, old_programs),
+          act("consent", require_consent), try_servers(kAllButKept, old_programs),
           // All are there, before any is stopped.
           ask(step::kCheckpoint, kEvenTheLate).then([](Turn& turn) {
             const auto& leader = turn.cluster().leader;
@@ -366,7 +378,7 @@ Rows undo() {
   };
   const auto with_primary = [](const Turn& turn) { return has_primary(turn.operation); };
   return {Rows{hold_members(), ask_whether_new_server_has_run(), act("never-ran", require_unused)}.when(is_in_doubt),
-          ask(step::kUndoUpgrade, kThePrimary, upgrade_order).then([](Turn& turn) {
+          try_old_primary(old_programs), ask(step::kUndoUpgrade, kThePrimary, upgrade_order).then([](Turn& turn) {
             upgrade_of(turn).primary_runs = turn.result(step::kUndoUpgrade).runs;
           }),
           // Without the primary, a silent one may be the only one that has all commits.
