@@ -142,6 +142,7 @@ struct Progress {
   bool without_primary = false;  // then `primary` stands in for one
   Texts members;                 // their APIs; only where the operation needs every member
   Words late;                    // they were silent, and it was safe to leave their part for later
+  Words unstarted;               // it has waited for them to start, and given that up
   model::Lsn checkpoint;         // at which the primary has stopped
   bool starts_in_pause = false;
 
@@ -170,9 +171,9 @@ struct Progress {
 };
 BOOST_DESCRIBE_STRUCT(Progress, (),
                       (id, actor, began, resumed_ms, state, way, phase, row, sequence, endings, turned_at, primary,
-                       without_primary, members, late, checkpoint, starts_in_pause, finishes, accepts_loss, is_dry_run,
-                       is_attached, driver, runner, beat_at, doing, stopped, missing, cause, failure, refusal,
-                       stopped_before, needs_consent, exit_code, was_seen, said, lines, progress, seconds_left,
+                       without_primary, members, late, unstarted, checkpoint, starts_in_pause, finishes, accepts_loss,
+                       is_dry_run, is_attached, driver, runner, beat_at, doing, stopped, missing, cause, failure,
+                       refusal, stopped_before, needs_consent, exit_code, was_seen, said, lines, progress, seconds_left,
                        answers))
 
 // What a member tells of one of its database users (POST /matriarch/logins). Passwords are told by their marks.

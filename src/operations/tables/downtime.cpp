@@ -226,7 +226,10 @@ Rows await_streaming(Whom whom) {
       return downtime::follows(turn.cluster().find(model::MemberName(name)));
     });
   };
-  return await("await-streaming", all_follow, std::chrono::minutes(1), [](Turn& turn) {
+  return await("await-streaming", all_follow, std::chrono::minutes(1), [whom](Turn& turn) {
+    for (const std::string& name : whom.pick(turn).value_or(Words())) {
+      if (!has(turn.operation.unstarted, name)) turn.operation.unstarted.push_back(name);
+    }
     turn.say("Not every standby streams yet. Their agents go on, and `status` shows how far they are.");
   });
 }

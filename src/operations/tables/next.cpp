@@ -83,10 +83,21 @@ class Walk {
       turn_.take(operation_.way == Way::kCheck ? Way::kForward : Way::kBack);
     } else {
       table_.conclude(turn_);
-      turn_.end(operation_.cause.empty()
-                    ? ""
-                    : operation_.cause + "\nEverything was taken back, and the cluster serves its data as before");
+      turn_.end(failure_at_end());
     }
+  }
+
+  std::string failure_at_end() const {
+    Words failures;
+    if (!operation_.cause.empty())
+      failures = {operation_.cause, "Everything was taken back, and the cluster serves its data as before"};
+    for (const std::string& name : operation_.unstarted) {
+      const model::Member* member = turn_.cluster().find(model::MemberName(name));
+      if (operation_.members.contains(name) && (member == nullptr || !member->is_running()))
+        failures.push_back(fmt::format(
+            "all steps are done, but the server of {0} does not run: `why {0}` tells what it waits for", name));
+    }
+    return fmt::format("{}", fmt::join(failures, "\n"));
   }
 
   void begin_phase() {

@@ -161,7 +161,8 @@ Rows start_all() {
           ask(step::kRelease, kThePrimary).when(std::not_fn(had_primary)),
           ask(step::kRemoveDiscarded, kThePrimary)
               .where_known()
-              .or_warn("the restored files stay, and `doctor` names them: ")};
+              .or_warn("the restored files stay, and `doctor` names them: "),
+          await_streaming(kTheStandbys).when(had_primary)};
 }
 
 void on_failure(Turn& turn, const std::string& failure) {
