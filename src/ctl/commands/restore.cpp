@@ -17,7 +17,6 @@ Operation new_restore(Context& context, const RestoreOptions& options, const ope
   operations::Restore restore;
   static_cast<operations::RecoveryTarget&>(restore.aim) = target;
   if (options.beside) restore.aim.directory = std::filesystem::absolute(*options.beside).string();
-  restore.asked = options.target.to.value_or("");
   restore.member = options.member.value_or(context.settings().name.text);
   Operation operation(restore);
   operation.is_dry_run = context.is_dry_run();
@@ -31,15 +30,16 @@ int restore_in_place(Context& context, Console& console, const RestoreOptions& o
   const std::string cluster = context.cluster_name(std::nullopt);
   if (const auto found = console.find("restore")) {
     const auto& begun = std::get<operations::Restore>(found->kind);
-    const bool has_its_target =
-        !options.target.names_an_end() || begun.aim.value == target.value || options.target.to == begun.asked;
+    const bool has_its_target = !options.target.names_an_end() || begun.aim.value == target.value;
     const std::string timeline = begun.aim.on_timeline == 0 ? "" : std::to_string(begun.aim.on_timeline);
     if (has_its_target && options.is_repetition_of(*found, {{"--timeline", options.target.timeline, timeline},
                                                             {"--backup", options.target.backup, begun.aim.of_backup},
                                                             {"--member", options.member, begun.member}}))
       return console.go_on(*found, options);
     if (found->state != operations::State::kEnded)
-      throw Failure{fmt::format("a restore to {} is under way: `restore --rollback` takes it back", begun.aim.value)};
+      throw Failure{
+          fmt::format("a restore to {} is under way: `{}` goes on with it, and `restore --rollback` takes it back",
+                      begun.aim.value, operations::command_of(*found))};
   }
   if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
   if (!options.target.names_an_end() || options.rollback) throw Failure{"no restore is under way"};

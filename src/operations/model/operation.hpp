@@ -43,13 +43,12 @@ BOOST_DESCRIBE_STRUCT(Recovering, (), (aim, member, beyond))
 
 // With aim.directory, beside the cluster.
 struct Restore : Recovering {
-  std::string asked;  // the target as it was typed
   std::string kept_in;
   Reached reached;
   Words warnings;
   bool has_moved_data = false, may_be_promoted = false;  // both are noted before a member is asked for it
 };
-BOOST_DESCRIBE_STRUCT(Restore, (Recovering), (asked, kept_in, reached, warnings, has_moved_data, may_be_promoted))
+BOOST_DESCRIBE_STRUCT(Restore, (Recovering), (kept_in, reached, warnings, has_moved_data, may_be_promoted))
 
 struct MajorUpgrade : UpgradeFacts {
   bool has_backups = false;
