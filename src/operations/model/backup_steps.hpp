@@ -100,10 +100,11 @@ struct WrittenPlan {
   std::string last_commit;
   std::uint32_t highest_number = 0;
   std::string says;
+  std::string spare_backup = {};
 };
 BOOST_DESCRIBE_STRUCT(WrittenPlan, (),
                       (backup, bytes, backup_start, backup_stop, timeline, history, last_record, last_commit,
-                       highest_number, says))
+                       highest_number, says, spare_backup))
 
 // Where a recovery is to lead.
 struct Aim : RecoveryTarget, PrimaryFacts {

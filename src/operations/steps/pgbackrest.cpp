@@ -156,11 +156,10 @@ class PgBackRest final : public BackupTool {
     change_repository(std::move(words));
   }
 
-  // Its error does not tell in which backup of the chain the bad file lies. A label begins with that of its full
-  // backup.
+  // Its error does not tell in which backup of the chain the bad file lies.
   void note_failed_trial(const Backup& backup) override {
-    change_repository({"--repo=1", "--set=" + backup.label.substr(0, backup.label.find('_')),
-                       fmt::format("--annotation={}=failed", kTrialAnnotation), "annotate"});
+    change_repository(
+        {"--repo=1", "--set=" + backup.full(), fmt::format("--annotation={}=failed", kTrialAnnotation), "annotate"});
   }
 
   void note_members(const Backup& backup, const Words& members) override {
@@ -173,9 +172,10 @@ class PgBackRest final : public BackupTool {
     std::map<std::string, std::string> lacking;
     std::set<std::string> failed;
     for (Backup& backup : stanza.backups) {
-      backup.lacks = lacking[backup.label] = what_lacks(backup.label);
+      compare_with_manifest(backup);
+      lacking[backup.label] = backup.lacks;
       if (backup.has_failed_trial) failed.insert(backup.label);
-      backup.has_failed_trial = failed.contains(backup.label.substr(0, backup.label.find('_')));
+      backup.has_failed_trial = failed.contains(backup.full());
       for (const std::string& base : backup.needs) {
         if (backup.lacks.empty() && (!lacking.contains(base) || !lacking.at(base).empty()))
           backup.lacks = "base, " + base;
@@ -372,17 +372,20 @@ class PgBackRest final : public BackupTool {
     return parse_listing(read(std::move(words)));
   }
 
-  // Not every file is looked at, for there may be millions: `verify` does that.
-  std::string what_lacks(const std::string& label) const {
-    const std::string directory = fmt::format("backup/{}/{}", stanza_, label);
-    Listing top = list({directory});
-    if (top["backup.manifest"].value_or(0) == 0 && top["backup.manifest.copy"].value_or(0) == 0) return "manifest";
-    if (!top.contains("bundle")) return top.contains("pg_data") ? "" : "files";
-    const Listing bundles = list({directory + "/bundle"});
-    for (const auto& [name, size] : bundles) {
-      if (size == 0U) return "bundle " + name;
+  // By names and sizes; `verify` reads the files. The listing comes last: it throws if the whole repository is away.
+  void compare_with_manifest(Backup& backup) const {
+    const std::string directory = fmt::format("backup/{}/{}", stanza_, backup.label);
+    std::optional<Manifest> manifest;
+    std::string unread;
+    for (const char* file : {"/backup.manifest", "/backup.manifest.copy"}) {
+      if (!manifest)
+        unread = failure_of([&] { manifest = parse_manifest(read({"--repo=1", "repo-get", directory + file})); });
     }
-    return bundles.size() > 1 ? "" : "bundles";  // one is "."
+    const Listing listing = list({"--recurse", directory});
+    if (!manifest && !unread.empty() && listing.contains("backup.manifest.copy") && !tells_of_bad_file(unread))
+      throw Failed(unread);
+    backup.lacks = manifest ? what_lacks(*manifest, listing) : "manifest";
+    if (manifest) backup.tablespaces = manifest->tablespaces;
   }
 
   const model::TlsFiles& member_tls() const {

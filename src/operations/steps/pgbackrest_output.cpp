@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/json_field.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
@@ -20,7 +21,9 @@ void require_decrypted(std::string_view said) {
 json::value document_in(std::string_view text) {
   while (text.starts_with("P00 ")) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
   boost::system::error_code error;
-  json::value document = json::parse(text, error);
+  json::parse_options options;
+  options.allow_invalid_utf8 = true;  // in the names of a site's files
+  json::value document = json::parse(text, error, {}, options);
   if (!error) return document;
   require_decrypted(text);  // it quotes what it has made of the bytes, and not as JSON
   throw Failed("pgBackRest has printed no JSON: " + error.message());
@@ -113,6 +116,48 @@ void add_archive(const Listing& listing, const std::string& directory, Contents&
     if (const auto timeline = postgres::timeline_of_history_file(name))
       contents.histories[*timeline] = *size > 0 ? fmt::format("{}/{}", directory, path) : "";
   }
+}
+
+// Sections, with lines like: pg_data/base/1/112={"bni":1,"bno":2048,"repo-size":90,"size":8192}
+std::optional<Manifest> parse_manifest(std::string_view text) {
+  if (text.rfind("\nbackrest-checksum=") == std::string_view::npos) return std::nullopt;
+  Manifest manifest;
+  std::string_view section;
+  for (const auto line : postgres::lines_of(text)) {
+    if (line.starts_with('[')) section = line;
+    const auto equals = line.find("={\"");
+    if (equals == std::string_view::npos || (section != "[target:file]" && section != "[backup:target]")) continue;
+    const auto read = model::read_json(line.substr(equals + 1));
+    if (!read) continue;  // a name that is not UTF-8
+    const json::object& entry = read->get_object();
+    const auto number = [&](const char* key) { return model::field_at<std::uint64_t>(entry, key); };
+    if (entry.contains("tablespace-id")) manifest.tablespaces.push_back(text_at(entry, "path"));
+    if (entry.contains("reference") || number("size") == 0) continue;
+    if (entry.contains("bni")) {
+      std::uint64_t& end = manifest.files[fmt::format("bundle/{}", number("bni"))];
+      end = std::max(end, number("bno") + model::field_at(entry, "repo-size", number("size")));
+    } else {
+      manifest.files.emplace(line.substr(0, equals), 1);
+    }
+  }
+  return manifest;
+}
+
+std::string what_lacks(const Manifest& manifest, const Listing& listing) {
+  for (const auto& file : manifest.files) {
+    const auto is_there_with = [&](const char* ending) {
+      const auto found = listing.find(file.first + ending);
+      return found != listing.end() && found->second >= file.second;
+    };
+    if (std::ranges::any_of(std::array{"", ".gz", ".lz4", ".zst", ".bz2", ".pgbi"}, is_there_with)) continue;
+    return file.first.starts_with("bundle/") ? "bundle " + file.first.substr(7) : "file " + file.first;
+  }
+  return {};
+}
+
+bool tells_of_bad_file(std::string_view failure) {
+  return std::ranges::any_of(std::array{"[026]", "[029]", "[055]", "[095]"},
+                             [&](const char* code) { return failure.find(code) != std::string_view::npos; });
 }
 
 // "current: 10", or "current:" with lines like "  repo2: 3" below it.

@@ -28,6 +28,18 @@ using Listing = std::map<std::string, std::optional<std::uint64_t>>;
 Listing parse_listing(std::string_view text);
 // Adds what that listing of an archive's directory shows.
 void add_archive(const Listing& listing, const std::string& directory, Contents& contents);
+// A backup.manifest. What the backup takes from an earlier one is in that one's.
+struct Manifest {
+  std::map<std::string, std::uint64_t>
+      files;          // that it has stored, without the ending of a compression; their least size
+  Words tablespaces;  // their paths
+};
+// Nothing: it is cut off.
+std::optional<Manifest> parse_manifest(std::string_view text);
+// By a recursive listing of the backup's directory, as in "bundle 2". Empty: nothing.
+std::string what_lacks(const Manifest& manifest, const Listing& listing);
+// Its codes for a wrong checksum, format, missing file and cipher.
+bool tells_of_bad_file(std::string_view failure);
 // Of `help COMMAND OPTION`: its configured values, by the repository's number. Older versions tell only the first.
 std::map<int, std::string> parse_configured(std::string_view help);
 

@@ -19,8 +19,11 @@ struct Backup {
   std::vector<std::string> needs = {};    // the backups that it builds on
   std::vector<std::string> members = {};  // their APIs, when it was taken
   bool has_damaged_pages = false, has_failed_trial = false;
-  std::string lacks = {};  // a part of it that the repository has lost
+  std::string lacks = {};                     // a part of it that the repository has lost
+  std::vector<std::string> tablespaces = {};  // their paths
 
+  // The label of the full backup that it builds on, or its own.
+  std::string full() const { return label.substr(0, label.find('_')); }
   // Why it is not to be relied on; empty: it is sound.
   std::string flaw() const;
 };

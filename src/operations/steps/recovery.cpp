@@ -155,6 +155,23 @@ const RecoveryPlan& Recovery::plan() {
   return *plan_;
 }
 
+void Recovery::fetch_by(const std::function<void()>& work) {
+  const std::string failure = failure_of(work), &spare = plan().spare_backup;
+  if (failure.empty()) return;
+  if (!tells_of_bad_file(failure)) throw Failed(failure);
+  throw Failed(fmt::format("{}\nA file of the backup {} is missing or damaged. {}", failure, plan().backup.label,
+                           spare.empty() ? "No older full backup leads to that target"
+                                         : "To recover from the next sound one: --backup " + spare));
+}
+
+void Recovery::fetch(const fs::path& data, const fs::path& tablespaces) {
+  fetch_by([&] { tool_->restore(plan().backup, data, tablespaces); });
+}
+
+void Recovery::fetch_in_place() {
+  fetch_by([&] { restore_own_data(node_, *tool_, plan().backup); });
+}
+
 // Libraries and commands are never taken from a request.
 Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
   const RecoveryPlan& planned = plan();

@@ -21,7 +21,9 @@ class Recovery {
   BackupTool& tool() { return *tool_; }
 
   // Into a directory of its own. With `tablespaces`, they go below that one.
-  void fetch(const fs::path& data, const fs::path& tablespaces) { tool_->restore(plan().backup, data, tablespaces); }
+  void fetch(const fs::path& data, const fs::path& tablespaces);
+  // In place of the member's own data.
+  void fetch_in_place();
   // Leaves the server paused at the end. It waits for as long as the recovery moves. With `keeps_wal`, what the server
   // writes after its promotion waits for an archiver. Data that has been promoted is only started.
   void replay(PrivateServer& server, bool keeps_wal);
@@ -32,6 +34,7 @@ class Recovery {
   std::uint64_t room_for_others = 0;  // the replay is given up when its disk has fewer bytes free
 
  private:
+  void fetch_by(const std::function<void()>& work);
   // Data of before the cluster's own superuser is opened as the first one: that changes `server.user`.
   Words ask_as_superuser(PrivateServer& server, const std::string& sql) const;
   Login settings_for(const PrivateServer& server, bool keeps_wal);

@@ -150,6 +150,13 @@ class Way {
     if (const auto commit = last_commit(backup.stop, {plan.last_record.value + 1})) plan.last_commit = commit->time;
     if (backup.has_damaged_pages)
       plan.remarks.emplace_back("That backup has damaged pages, and the data will have them too.");
+    for (const Backup& one : contents().backups) {
+      if (one.stop > backup.stop && one.stop <= plan.last_record && is_on_the_way(line_, one) && !one.flaw().empty())
+        plan.remarks.push_back(fmt::format("It passes over the newer backup {}: {}.", one.label, one.flaw()));
+      if (one.full() != backup.full() && one.stop < backup.stop && one.flaw().empty() && is_on_the_way(line_, one) &&
+          reach_from(contents(), line_, one.start) >= backup.stop)
+        plan.spare_backup = one.label;
+    }
     return plan;
   }
 
@@ -418,7 +425,8 @@ WrittenPlan written(const RecoveryPlan& plan) {
                      .last_record = plan.last_record.value,
                      .last_commit = plan.last_commit ? time_text(*plan.last_commit) : "",
                      .highest_number = plan.highest_number.value,
-                     .says = plan.says()};
+                     .says = plan.says(),
+                     .spare_backup = plan.spare_backup};
   for (const model::HistoryLine& entry : plan.line.history)
     passed.history.push_back({entry.timeline.value, entry.lsn.value});
   return passed;
@@ -431,6 +439,7 @@ RecoveryPlan plan_from(const WrittenPlan& passed) {
       {passed.last_record},
       model::parse_timestamp(passed.last_commit),
       {passed.highest_number}};
+  plan.spare_backup = passed.spare_backup;
   for (const auto& entry : passed.history)
     plan.line.history.push_back({.timeline = {static_cast<std::uint32_t>(entry.at(0))}, .lsn = {entry.at(1)}});
   return plan;

@@ -43,6 +43,7 @@ struct RecoveryPlan {
   std::optional<model::WallTime> last_commit;
   model::Timeline highest_number;  // a new timeline gets one above it
   Words remarks = {};
+  std::string spare_backup = {};  // an older, sound one that leads there too, and shares no file with it
 
   // For the operator, in whole sentences.
   std::string says() const;

@@ -107,12 +107,6 @@ Reached restore_beside(const Node& node, const Aim& aim) {
   return reached;
 }
 
-// pgBackRest's codes for a wrong checksum, format, missing file and cipher.
-bool is_of_bad_file(const std::string& failure) {
-  const auto has = [&](const char* code) { return failure.find(code) != std::string::npos; };
-  return failure.starts_with("pgbackrest") && std::ranges::any_of(std::array{"[026]", "[029]", "[055]", "[095]"}, has);
-}
-
 // Files are also missing while the repository is not mounted, or when the backup expires. So it must fail twice, and
 // be listed before and after the second time.
 void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& tablespaces) {
@@ -123,7 +117,7 @@ void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& t
       throw Failed("the repository has no backup " + label + " any more: is it mounted, or has that one expired?");
   };
   std::string failure = failure_of(fetch);
-  if (is_of_bad_file(failure)) {
+  if (tells_of_bad_file(failure)) {
     require_listed();
     failure = failure_of(fetch);
     require_listed();
@@ -134,7 +128,7 @@ void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& t
 // Not the room here, the network or the archive: the backup's own files are missing or wrong.
 bool blames_the_backup(const std::string& failure) {
   const auto has = [&](const char* words) { return failure.find(words) != std::string::npos; };
-  if (!failure.starts_with(kUnreadable)) return is_of_bad_file(failure);
+  if (!failure.starts_with(kUnreadable)) return failure.starts_with("pgbackrest") && tells_of_bad_file(failure);
   return has("invalid page") || has("could not read block") || has("could not open file");
 }
 
@@ -216,7 +210,7 @@ Reached restore_in_place(const Node& node, const Aim& aim) {
   const RecoveryPlan& planned = recovery.plan();
   server.stop();
   move_aside(node, suffix_in(aim));
-  restore_own_data(node, recovery.tool(), planned.backup);
+  recovery.fetch_in_place();
   recovery.replay(server, true);
   return where_it_stands(server, planned);
 }
@@ -238,7 +232,7 @@ void come_to_the_end(const Node& node, Recovery& recovery, const Aim& aim) {
   PrivateServer server = server_in_place(node);
   if (aim.plan && recovery.is_at_end(server)) return;
   server.stop();
-  if (!aim.plan && !has_been_promoted(server)) restore_own_data(node, recovery.tool(), recovery.plan().backup);
+  if (!aim.plan && !has_been_promoted(server)) recovery.fetch_in_place();
   recovery.replay(server, true);
 }
 
