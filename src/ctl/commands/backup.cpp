@@ -108,8 +108,12 @@ int run_backup_list(Context& context, Words words) {
                                                                  : "of a timeline that was given up"});
   }
   const std::string from = cell_at(found, "restorable_from");
-  context.out() << to_text(table)
-                << (from.empty()
+  context.out() << to_text(table);
+  for (const operations::Stretch& stretch : survey.stretches) {
+    if (!stretch.to.empty())
+      context.out() << fmt::format("Restorable: {} to {}. Then a gap: {}\n", stretch.from, stretch.to, stretch.gap);
+  }
+  context.out() << (from.empty()
                         ? "The present cannot be restored: take a backup\n"
                         : fmt::format("Any time from {} on can be restored; without the primary, up to about {}\n",
                                       from, std::max(cell_at(found, "last_at"), cell_at(found, "archived_at"))));

@@ -53,13 +53,21 @@ struct ListedBackup {
 };
 BOOST_DESCRIBE_STRUCT(ListedBackup, (), (label, type, ended, bytes, timeline, usable, flaw, gap))
 
+// Any time in it can be restored.
+struct Stretch {
+  std::string from;
+  std::string to = {}, gap = {};  // and why it ends there; empty: it goes up to the present
+};
+BOOST_DESCRIBE_STRUCT(Stretch, (), (from, to, gap))
+
 struct Survey {
   std::vector<ListedBackup> backups;
   std::vector<std::uint32_t> foreign_timelines;
   std::vector<int> idle_repositories;
   std::string archived_at;
+  std::vector<Stretch> stretches = {};  // release 0.3.0 tells none
 };
-BOOST_DESCRIBE_STRUCT(Survey, (), (backups, foreign_timelines, idle_repositories, archived_at))
+BOOST_DESCRIBE_STRUCT(Survey, (), (backups, foreign_timelines, idle_repositories, archived_at, stretches))
 
 struct Borrower {
   std::string to;

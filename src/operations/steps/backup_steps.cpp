@@ -2,8 +2,10 @@
 
 #include "model/timestamp.hpp"
 #include "operations/model/backup_steps.hpp"
+#include "operations/steps/archived_wal.hpp"
 #include "operations/steps/backup_tool.hpp"
 #include "operations/steps/steps.hpp"
+#include "operations/steps/stretches.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "settings/reader.hpp"
@@ -152,7 +154,8 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
       *first < postgres::wal_file_name(line.timeline, contents.start_of({line.history.back().lsn.value - 1}),
                                        contents.segment_size))
     foreign.insert(foreign.begin(), line.timeline.value);
-  return {backups, foreign, tool->idle_repositories(), primary.archived_at};
+  const Archive archive{contents, {line}, present, reader_of_archive(node, *tool, contents)};
+  return {backups, foreign, tool->idle_repositories(), primary.archived_at, stretches_of(archive, line, archived)};
 }
 
 // So that nobody takes the repository over from these members, although they have taken no backup yet.

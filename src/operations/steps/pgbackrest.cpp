@@ -194,7 +194,11 @@ class PgBackRest final : public BackupTool {
       if (system.id != system_id) continue;
       contents.version = system.version;
       const std::string directory = fmt::format("archive/{}/{}", stanza_, system.directory);
+      const std::set<model::Timeline> before = contents.timelines();
       add_archive(list({"--recurse", directory}), directory, contents);
+      const std::set<model::Timeline> after = contents.timelines();
+      if (const auto next = before.empty() ? after.end() : after.upper_bound(*before.rbegin()); next != after.end())
+        contents.timelines_after_other_system.insert(*next);
     }
     if (contents.version.empty())
       throw Failed(fmt::format("the repository has another cluster under the name {}", stanza_));

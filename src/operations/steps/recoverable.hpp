@@ -42,6 +42,7 @@ struct Contents {
   std::map<model::Timeline, std::string> histories;  // where their files are; empty for a number that is only taken
   std::uint64_t segment_size = 16U << 20U;
   std::vector<model::WallTime> ends_of_other_systems_backups = {};  // of before or after a major upgrade
+  std::set<model::Timeline> timelines_after_other_system = {};      // each began when an upgrade was taken back
 
   model::Lsn start_of(model::Lsn position) const { return {position.value - position.value % segment_size}; }
   model::Lsn after(model::Lsn start) const { return {start.value + segment_size}; }

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "model/timestamp.hpp"
+#include "operations/steps/archived_line.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -15,88 +16,11 @@ std::string time_text(WallTime time) {
   return model::format_timestamp(time, {}, ' ');
 }
 
-// The commits next to a time.
-struct Around {
-  std::optional<Mark> before, after;
-};
-
-// The archive, along one timeline and its history.
-class Way {
+// One line, as a way to the target.
+class Way : public ArchivedLine {
  public:
   Way(const Archive& archive, Line line, const Target& target)
-      : archive_(&archive), target_(&target), line_(std::move(line)), end_(end_of_archive(archive.contents, line_)) {}
-
-  const Line& line() const { return line_; }
-  model::Timeline timeline() const { return line_.timeline; }
-  Lsn end() const { return end_; }
-  std::string file(Lsn start) const { return file_at(contents(), line_, start); }
-  bool has_file(Lsn start) const { return contents().wal_files.contains(file(start)); }
-  // Whether the other has all that this one has.
-  bool is_part_of(const Way& other) const { return timeline_before(line_, end_) == timeline_before(other.line_, end_); }
-
-  std::vector<Mark> marks(Lsn start, Mark::Kind kind) const {
-    if (!has_file(start)) return {};
-    Words files{file(start)};
-    if (has_file(contents().after(start))) files.push_back(file(contents().after(start)));
-    return archive_->read(files, kind);
-  }
-
-  // The last that `fits`, in the files from `low` to `high`.
-  std::optional<Mark> last(Mark::Kind kind, Lsn low, Lsn high, const std::function<bool(const Mark&)>& fits) const {
-    for (Lsn at = contents().start_of({high.value + contents().segment_size - 1}); at > contents().start_of(low);) {
-      at.value -= contents().segment_size;
-      for (const std::vector<Mark> found = marks(at, kind); const Mark& mark : found | std::views::reverse) {
-        if (fits(mark)) return mark;
-      }
-    }
-    return {};
-  }
-
-  std::optional<Mark> last_commit(Lsn low, Lsn high) const {
-    return last(Mark::Kind::kCommit, low, high, [&](const Mark& mark) { return mark.lsn >= low && mark.lsn < high; });
-  }
-
-  std::optional<Mark> first_commit(Lsn from) const {
-    for (Lsn at = contents().start_of(from); at < end_; at = contents().after(at)) {
-      for (const Mark& mark : marks(at, Mark::Kind::kCommit)) {
-        if (mark.lsn >= from) return mark;
-      }
-    }
-    return {};
-  }
-
-  // By halving, over the files between the two positions. Files without a commit are passed over.
-  Around around(WallTime time, Lsn from, Lsn to) const {
-    const std::uint64_t size = contents().segment_size;
-    Around found;
-    for (std::uint64_t low = from.value / size, high = to.value / size; low < high;) {
-      const std::uint64_t middle = (low + high) / 2;
-      std::uint64_t next = middle;
-      std::vector<Mark> commits;
-      while (commits.empty() && next < high) commits = marks({size * next++}, Mark::Kind::kCommit);
-      const auto later = std::ranges::find_if(commits, [&](const Mark& mark) { return mark.time > time; });
-      if (later != commits.end()) found.after = *later;
-      if (later != commits.begin()) found.before = *std::prev(later);
-      if (later == commits.begin())
-        high = middle;
-      else if (later == commits.end())
-        low = next;
-      else
-        break;
-    }
-    return found;
-  }
-
-  // Whether a restore has begun a timeline between the two. Only such a one follows after a leap in time.
-  bool has_restore_between(Lsn from, Lsn to) const {
-    Lsn lowest{UINT64_MAX};
-    for (const model::HistoryLine& entry : line_.history | std::views::reverse) {
-      if (entry.lsn > lowest) continue;  // was given up itself
-      lowest = entry.lsn;
-      if (entry.lsn >= from && entry.lsn <= to && !entry.reason.starts_with("no recovery target")) return true;
-    }
-    return false;
-  }
+      : ArchivedLine(archive, std::move(line)), target_(&target) {}
 
   // Those that may be used, the oldest first.
   std::vector<Backup> backups() const {
@@ -168,13 +92,8 @@ class Way {
                 last(Mark::Kind::kAny, backup.stop, position, [&](const Mark& mark) { return mark.lsn < position; }));
   }
 
-  const Contents& contents() const { return archive_->contents; }
-
  private:
-  const Archive* archive_;
   const Target* target_;
-  Line line_;
-  Lsn end_;
 };
 
 // Where a time lies on one way.
@@ -341,11 +260,24 @@ class Planner {
           target_.value));
   }
 
+  // The other system may have no backup, and no record tells when the upgrade began.
+  void refuse_time_before_return(const RecoveryPlan& plan, WallTime time) const {
+    const ArchivedLine line(archive_, plan.line);
+    const Lsn end = std::max(plan.backup.stop, {plan.last_record.value + 1});
+    const auto returned = line.next_return(end);
+    if (!returned || time <= plan.last_commit.value_or(plan.backup.ended) || line.last_commit(end, *returned)) return;
+    throw Failed(
+        fmt::format("at {} the cluster may have run another major version of PostgreSQL: see `backup list`. For the "
+                    "data from before that upgrade: --to {}",
+                    target_.value, end));
+  }
+
   RecoveryPlan to_time_of_this_system(const Way& way, WallTime time) const {
     const std::vector<Backup>& own = archive_.contents.backups;
     if (own.empty() || own.front().ended > time) refuse_other_system(WallTime::min(), time);
     RecoveryPlan plan = to_time(way, time);
     refuse_other_system(plan.last_commit.value_or(plan.backup.ended), time);
+    refuse_time_before_return(plan, time);
     return plan;
   }
 

@@ -89,7 +89,10 @@ BackupRun& backup_of(const Turn& turn) {
 }
 
 Texts summary_of(const Survey& survey) {
-  return decode<Texts>(checks::summary_of_backups(encode(survey).at("backups").as_array()));
+  auto summary = decode<Texts>(checks::summary_of_backups(encode(survey).at("backups").as_array()));
+  if (!survey.stretches.empty())
+    summary["restorable_from"] = survey.stretches.back().to.empty() ? survey.stretches.back().from : "";
+  return summary;
 }
 
 Rows note_backups(std::string name, Texts (*news)(const Turn&)) {
