@@ -108,11 +108,13 @@ struct WrittenPlan {
   std::string last_commit;
   std::uint32_t highest_number = 0;
   std::string says;
-  std::string spare_backup = {};
+  std::string spare_backup = {}, version = {};
+  Words tablespaces = {},
+        new_tablespaces = {};  // the paths of those in the backup, and of those that the replay creates
 };
 BOOST_DESCRIBE_STRUCT(WrittenPlan, (),
                       (backup, bytes, backup_start, backup_stop, timeline, history, last_record, last_commit,
-                       highest_number, says, spare_backup))
+                       highest_number, says, spare_backup, version, tablespaces, new_tablespaces))
 
 // Where a recovery is to lead.
 struct Aim : RecoveryTarget, PrimaryFacts {

@@ -158,7 +158,8 @@ WalReader reader_of_archive(const Node& node, BackupTool& tool, const Contents& 
   };
 }
 
-// "COMMIT 2030-05-29 12:32:00.123456 UTC; rels: ...", "COMMIT_PREPARED 731: 2030-...", "RESTORE_POINT name".
+// "COMMIT 2030-05-29 12:32:00.123456 UTC; rels: ...", "COMMIT_PREPARED 731: 2030-...", "RESTORE_POINT name",
+// 'CREATE 16384 "/path"'.
 std::optional<Mark> parse_mark(std::string_view line, Mark::Kind kind) {
   const auto record = postgres::parse_wal_record(line);
   if (!record) return {};
@@ -169,8 +170,8 @@ std::optional<Mark> parse_mark(std::string_view line, Mark::Kind kind) {
     case Mark::Kind::kAny:
       return Mark{record->lsn};
     case Mark::Kind::kNewTablespace:
-      return record->resource_manager == "Tablespace" && said.starts_with("CREATE ") ? std::optional(Mark{record->lsn})
-                                                                                     : std::nullopt;
+      if (record->resource_manager != "Tablespace" || !said.starts_with("CREATE ")) return {};
+      return Mark{record->lsn, {}, std::string(said.substr(said.find('"') + 1, said.rfind('"') - said.find('"') - 1))};
     case Mark::Kind::kRestorePoint:
       return said.starts_with(kPoint) ? std::optional(Mark{record->lsn, {}, std::string(said.substr(kPoint.size()))})
                                       : std::nullopt;

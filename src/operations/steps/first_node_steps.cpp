@@ -13,6 +13,9 @@
 namespace matriarch::operations {
 namespace {
 
+// By that prefix, no backup has it.
+constexpr const char* kTablespacesWereFree = "pgsql_tmp.matriarch.tablespaces_were_free";
+
 void require_tool_for_version(const Node& node, BackupTool& tool) {
   const Scratch scratch;
   run({node.bin_dir() / "initdb", "-D", scratch.path() / "data", "--no-sync", "--auth=reject", "--locale=C"});
@@ -58,7 +61,25 @@ json::object plan_first(const Node& node, const json::object& arguments) {
     require_tool_for_version(node, recovery.tool());  // then that is the cause
     throw Failed(failure);
   }
+  recovery.require_free_tablespaces(false, node.data() / setup::kRecoveredData);
   return {{"plan", encode(written(recovery.plan()))}, {"ends", ends_of(recovery.archive().contents)}};
+}
+
+// What an earlier attempt has fetched is used again. What it has replayed into a newer tablespace is not.
+void fetch_once_more(Recovery& recovery, const fs::path& data) {
+  const RecoveryPlan& plan = recovery.plan();
+  for (const auto& [link, place] : links_of(data)) {
+    const auto is_it = [&place = place](const std::string& path) { return real_path(path) == place; };
+    if (std::ranges::any_of(plan.backup.tablespaces, is_it)) continue;
+    // An attempt of release 0.3.0 has not looked whose files are there.
+    for (const fs::path& directory : directories_of_version(place, plan.version)) {
+      if (fs::exists(data / kTablespacesWereFree)) remove_ours(directory);
+    }
+    fs::remove(data / link);
+  }
+  recovery.require_free_tablespaces(false, data);
+  recovery.fetch(data, {});
+  must(system::write_atomically(data / kTablespacesWereFree, ""));
 }
 
 // Returns the "settings" that the data was written with, further "parameters" that it needs, and "warnings".
@@ -70,14 +91,7 @@ json::object recover(const Node& node, const json::object& arguments) {
   Recovery recovery(node, decode<Aim>(arguments));
   server.stop("immediate");  // of a command that was interrupted
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
-  if (const std::string failure = failure_of([&] { recovery.fetch(server.data, {}); }); !failure.empty()) {
-    const bool is_occupied = failure.find("[040]") != std::string::npos;  // pgBackRest's code
-    const std::string advice = is_occupied
-                                   ? "a tablespace's directory has files, of an earlier drill or of a server "
-                                     "on this host: use another host, or move them away if no server runs on them. "
-                                   : "";
-    throw Failed(advice + failure);
-  }
+  fetch_once_more(recovery, server.data);
   const postgres::ConfigPaths paths{.data_directory = server.data};
   std::string libraries;
   for (const char* file : {"postgresql.conf", "postgresql.auto.conf"}) {
@@ -133,6 +147,7 @@ json::object adopt(const Node& node, const json::object& /*arguments*/) {
     throw Failed("nothing has been recovered here: run `create --from-backup` on a host without a node");
   if (control_of(node.bin_dir(), recovered).cluster_state != "shut down")
     throw Failed("the recovery in " + recovered.string() + " has not ended");
+  fs::remove(recovered / kTablespacesWereFree);
   fs::permissions(node.data(), fs::status(recovered).permissions());
   move_entries(recovered, node.data(), [](const fs::path&) { return true; });
   fs::remove(recovered);

@@ -1,5 +1,7 @@
 #include "operations/steps/recovery.hpp"
 
+#include <unistd.h>
+
 #include <boost/algorithm/string/replace.hpp>
 #include <fstream>
 #include <thread>
@@ -106,20 +108,6 @@ bool raise_limits(const model::ControlData& control, Login& settings) {
   return settings != before;
 }
 
-// Replay of CREATE TABLESPACE takes what it finds there for its own. Had it made the directory, the place would be
-// newer.
-void require_fresh_tablespaces(const PrivateServer& server, const std::map<std::string, fs::path>& former_links,
-                               fs::file_time_type began) {
-  for (const auto& [link, place] : links_of(server.data)) {
-    if (former_links.contains(link) || fs::last_write_time(place) >= began) continue;
-    server.stop("immediate");
-    throw Failed(fmt::format(
-        "{} had files of an earlier drill or attempt, which have mixed with the recovered ones: move PostgreSQL's "
-        "directory out of it, and begin again",
-        place.string()));
-  }
-}
-
 bool lacks_role(std::string_view refusal) {
   return refusal.find("FATAL:  role \"") != std::string_view::npos;
 }
@@ -151,8 +139,37 @@ const Archive& Recovery::archive() {
 }
 
 const RecoveryPlan& Recovery::plan() {
-  if (!plan_) plan_ = plan_recovery(archive(), {aim_.kind, aim_.value, {aim_.on_timeline}, aim_.of_backup});
-  return *plan_;
+  if (plan_) return *plan_;
+  RecoveryPlan plan = plan_recovery(archive(), {aim_.kind, aim_.value, {aim_.on_timeline}, aim_.of_backup});
+  plan.version = archive().contents.version;
+  plan.new_tablespaces = tablespaces_made_by(archive(), plan);
+  return plan_.emplace(std::move(plan));
+}
+
+// The replay takes each path as it was written, and whatever it finds there for its own files.
+void Recovery::require_free_tablespaces(bool moves_those_of_backup, const fs::path& replaced) {
+  std::set<fs::path> own;
+  if (!replaced.empty()) {
+    for (const auto& link : links_of(replaced)) own.insert(link.second);
+  }
+  const auto require_free = [&](const std::string& place, const std::string& which) {
+    const auto there = directories_of_version(place, plan().version);
+    if (there.empty() || own.contains(real_path(place))) return;
+    throw Failed(
+        fmt::format("the tablespace in {} {} the backup {}, and a recovery on this host would overwrite {}. If a "
+                    "server has these files, use `create --from-backup` on another host{}. If they are left from lost "
+                    "data, an earlier drill or attempt, move that directory away",
+                    place, which, plan().backup.label, there.front().string(),
+                    moves_those_of_backup ? ", with --drill; for later times, take a backup" : ""));
+  };
+  for (const std::string& place : moves_those_of_backup ? Words() : plan().backup.tablespaces)
+    require_free(place, "is in");
+  for (const std::string& place : plan().new_tablespaces) {
+    require_free(place, "is newer than");
+    if (::access(place.c_str(), W_OK) != 0)
+      throw Failed(
+          fmt::format("the recovery creates a tablespace in {}: make that directory, for PostgreSQL's user", place));
+  }
 }
 
 void Recovery::fetch_by(const std::function<void()>& work) {
@@ -216,8 +233,6 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
   raise_limits(control_of(server.bin_dir, server.data), settings);
   if (has_been_promoted(server)) return server.start(settings);
   must(postgres::make_standby_signal(server.data));
-  const auto former_links = links_of(server.data);
-  const auto began = fs::file_time_type::clock::now() - std::chrono::seconds(2);  // a file's time is coarser
   RecoveryLog log(server);
   const auto launch = [&] {
     system::Fd process = server.launch(settings, tool_->wal_source(server.data).environment);
@@ -229,7 +244,7 @@ void Recovery::replay(PrivateServer& server, bool keeps_wal) {
   for (const auto deadline = Clock::now() + kLongestStep; failure.empty();) {
     const bool is_gone = has_ended(process, std::chrono::milliseconds(100));
     log.read_on();
-    if (log.has_stopped && !is_gone && is_at_end(server)) return require_fresh_tablespaces(server, former_links, began);
+    if (log.has_stopped && !is_gone && is_at_end(server)) return;
     failure = Clock::now() > deadline ? "it has not ended within a week" : log.obstacle();
     if (const std::uint64_t free = must(system::free_space(server.data)); free < room_for_others)
       failure = fmt::format("it would fill the disk, which has only {} MB left: make room", free >> 20U);

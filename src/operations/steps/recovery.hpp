@@ -20,6 +20,8 @@ class Recovery {
   const RecoveryPlan& plan();
   BackupTool& tool() { return *tool_; }
 
+  // That none leads into files of another server. Those of the data directory `replaced` may be overwritten.
+  void require_free_tablespaces(bool moves_those_of_backup, const fs::path& replaced = {});
   // Into a directory of its own. With `tablespaces`, they go below that one.
   void fetch(const fs::path& data, const fs::path& tablespaces);
   // In place of the member's own data.

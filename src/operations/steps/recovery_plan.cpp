@@ -339,13 +339,17 @@ Backup backup_for_standby(const Archive& archive) {
   return backup;
 }
 
-bool makes_a_tablespace(const Archive& archive, const RecoveryPlan& plan) {
-  const Target any;
+Words tablespaces_made_by(const Archive& archive, const RecoveryPlan& plan) {
+  const ArchivedLine line(archive, plan.line);
   const Lsn end = std::max(plan.backup.stop, {plan.last_record.value + 1});
-  return Way(archive, plan.line, any)
-      .last(Mark::Kind::kNewTablespace, plan.backup.start, end,
-            [&](const Mark& mark) { return mark.lsn >= plan.backup.start && mark.lsn < end; })
-      .has_value();
+  Words paths;
+  for (Lsn at = archive.contents.start_of(plan.backup.start); at < end; at = archive.contents.after(at)) {
+    for (const Mark& mark : line.marks(at, Mark::Kind::kNewTablespace)) {
+      // One without a path lies inside pg_tblspc.
+      if (mark.lsn >= plan.backup.start && mark.lsn < end && !mark.name.empty()) paths.push_back(mark.name);
+    }
+  }
+  return paths;
 }
 
 WrittenPlan written(const RecoveryPlan& plan) {
@@ -358,7 +362,10 @@ WrittenPlan written(const RecoveryPlan& plan) {
                      .last_commit = plan.last_commit ? time_text(*plan.last_commit) : "",
                      .highest_number = plan.highest_number.value,
                      .says = plan.says(),
-                     .spare_backup = plan.spare_backup};
+                     .spare_backup = plan.spare_backup,
+                     .version = plan.version,
+                     .tablespaces = plan.backup.tablespaces,
+                     .new_tablespaces = plan.new_tablespaces};
   for (const model::HistoryLine& entry : plan.line.history)
     passed.history.push_back({entry.timeline.value, entry.lsn.value});
   return passed;
@@ -372,6 +379,9 @@ RecoveryPlan plan_from(const WrittenPlan& passed) {
       model::parse_timestamp(passed.last_commit),
       {passed.highest_number}};
   plan.spare_backup = passed.spare_backup;
+  plan.version = passed.version;
+  plan.backup.tablespaces = passed.tablespaces;
+  plan.new_tablespaces = passed.new_tablespaces;
   for (const auto& entry : passed.history)
     plan.line.history.push_back({.timeline = {static_cast<std::uint32_t>(entry.at(0))}, .lsn = {entry.at(1)}});
   return plan;

@@ -24,7 +24,7 @@ struct Mark {
   enum class Kind { kAny, kCommit, kRestorePoint, kNewTablespace };
   model::Lsn lsn;
   model::WallTime time = {};  // of a commit
-  std::string name = {};      // of a restore point
+  std::string name = {};      // of a restore point; the path of a tablespace
 };
 // The records of that kind which begin in the first file. The second, if any, is the next: the last may end there.
 using WalReader = std::function<std::vector<Mark>(const Words& files, Mark::Kind kind)>;
@@ -44,6 +44,8 @@ struct RecoveryPlan {
   model::Timeline highest_number;  // a new timeline gets one above it
   Words remarks = {};
   std::string spare_backup = {};  // an older, sound one that leads there too, and shares no file with it
+  std::string version = {};
+  Words new_tablespaces = {};
 
   // For the operator, in whole sentences.
   std::string says() const;
@@ -58,7 +60,8 @@ struct BeyondArchive : Failed {
 RecoveryPlan plan_recovery(const Archive& archive, const Target& target);
 // For a standby of `archive.present`, which goes on by streaming. Reads no WAL.
 Backup backup_for_standby(const Archive& archive);
-bool makes_a_tablespace(const Archive& archive, const RecoveryPlan& plan);
+// The paths of those that its replay creates. Reads all its WAL.
+Words tablespaces_made_by(const Archive& archive, const RecoveryPlan& plan);
 
 // As steps pass it on.
 WrittenPlan written(const RecoveryPlan& plan);

@@ -29,20 +29,6 @@ Reached where_it_stands(const PrivateServer& server, const RecoveryPlan& plan) {
 
 // ---- beside the cluster ----
 
-// Replay of CREATE TABLESPACE takes the path as it was written, and would then write into this member's own files.
-void spare_own_tablespaces(const Node& node, const fs::path& restored, Recovery& recovery) {
-  for (const auto& [link, place] : links_of(node.data())) {
-    if (fs::exists(restored / link)) continue;
-    if (!makes_a_tablespace(recovery.archive(), recovery.plan())) return;
-    const bool is_inside = place.native().starts_with((node.data() / "").native());
-    throw Failed(fmt::format(
-        "the tablespace in {} is newer than the backup {}, and a recovery on this host would overwrite it: {}take a "
-        "backup. For the time before that, use `create --from-backup --drill` on another host",
-        place.string(), recovery.plan().backup.label,
-        is_inside ? "move it out of the data directory, where pgBackRest does not bear it, and " : ""));
-  }
-}
-
 // A tablespace that the member has dropped since is made again where it was, outside of `home`.
 Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::path& home) {
   Words directories;
@@ -61,7 +47,6 @@ Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::pa
 
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
 Reached recover_beside(const Node& node, Recovery& recovery, PrivateServer& server) {
-  spare_own_tablespaces(node, server.data, recovery);
   // For whoever starts it by hand, with the cluster's configuration that it has in it.
   must(postgres::append_lines(server.data / "postgresql.auto.conf",
                               {"archive_mode = off", "max_logical_replication_workers = 0"}));
@@ -87,6 +72,7 @@ Reached restore_beside(const Node& node, const Aim& aim) {
   if ((home / "").string().starts_with((node.data() / "").string()))
     throw Failed(home.string() + " is inside the data directory");
   Recovery recovery(node, aim);
+  recovery.require_free_tablespaces(true);
   if (const auto made = system::make_private_directory(home); !made)
     throw Failed(made.error().message() + ": PostgreSQL's user must be able to write there");
   require_room(home, recovery.plan().backup.bytes);
@@ -145,6 +131,7 @@ Reached verify(const Node& node, const Aim& aim) {
   Reached reached;
   Recovery recovery(node, aim);
   const Backup backup = recovery.plan().backup;
+  recovery.require_free_tablespaces(true);
   const std::string failure = failure_of([&] {
     // Nobody watches it, and the member's own server writes to the same disk.
     recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
@@ -189,6 +176,7 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
     throw Failed("its repository lacks the backup " + backup.label + ": all members must reach the same one");
   require_no_mount_in_state(node.data());
+  recovery.require_free_tablespaces(false, node.data());
   if (!keeps_its_data(node, aim)) return {};
   require_movable(node.data());
   std::uint64_t left = backup.bytes;
