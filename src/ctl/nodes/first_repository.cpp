@@ -157,7 +157,8 @@ void FirstRepository::plan(const setup::Place& place) {
       "passwords of postgres, replicator and rewinder are new; "
       "the shared configuration of then will be in {}/{}.\n{}\n",
       place.data_dir, setup::kFormerConfiguration,
-      is_drill ? "This is a drill: it archives nothing, and runs no subscription and no job of pg_cron."
+      is_drill ? "This is a drill: it archives nothing, and runs no job of pg_cron. Its subscriptions are disabled, "
+                 "and have no slot."
                : "Its subscriptions are disabled. It takes the repository over: the old cluster must never run again.");
 }
 

@@ -1,12 +1,11 @@
 // What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
 #include "model/timestamp.hpp"
+#include "operations/steps/backup_configuration.hpp"
 #include "operations/steps/data_files.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/recovered.hpp"
 #include "operations/steps/recovery.hpp"
 #include "operations/steps/steps.hpp"
-#include "postgres/files/config_files.hpp"
-#include "postgres/formats/config_text.hpp"
 #include "setup/backup_repository.hpp"
 #include "system/file.hpp"
 
@@ -92,20 +91,6 @@ json::object recover(const Node& node, const json::object& arguments) {
   server.stop("immediate");  // of a command that was interrupted
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
   fetch_once_more(recovery, server.data);
-  const postgres::ConfigPaths paths{.data_directory = server.data};
-  std::string libraries;
-  for (const char* file : {"postgresql.conf", "postgresql.auto.conf"}) {
-    const std::string named =
-        postgres::written_parameter(postgres::read_config(server.data / file), "shared_preload_libraries");
-    if (!named.empty()) libraries = named;
-  }
-  // These name things of the lost host, and would win over the new node's own.
-  must(postgres::remove_from_auto_conf(
-      paths,
-      {"archive_mode", "archive_command", "archive_library", "ssl", "ssl_cert_file", "ssl_key_file", "ssl_ca_file",
-       "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", "ssl_passphrase_command", "hba_file", "ident_file",
-       "data_directory", "external_pid_file", "log_directory", "unix_socket_directories", "shared_preload_libraries"}));
-  if (is_drill) must(postgres::remove_from_auto_conf(paths, {"max_logical_replication_workers"}));
   model::ControlData control;
   Words warnings;
   const std::string failure = failure_of([&] {
@@ -116,13 +101,7 @@ json::object recover(const Node& node, const json::object& arguments) {
       throw Failed(
           "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
           "--drill");
-    recovery.promote(server);
-    make_own_roles(node, server, {});
-    warnings = review_former_logins(server);
-    if (is_drill)
-      deactivate_cron_jobs(server);
-    else
-      std::ranges::copy(disable_subscriptions(server), std::back_inserter(warnings));
+    warnings = recovery.finish(server, {.serves_cluster = true, .is_new_cluster = true, .original_lives = is_drill});
   });
   server.stop();
   if (!failure.empty()) throw Failed(failure);
@@ -130,12 +109,13 @@ json::object recover(const Node& node, const json::object& arguments) {
   // The agent would take it for this cluster's own.
   if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
     fs::rename(cached, server.data / setup::kFormerConfiguration);
-  // One that is missing here would keep the server from starting, and a drill's workers could reach the living cluster.
-  if (!libraries.empty())
-    warnings.push_back(
-        fmt::format("the former servers loaded {}, and the new one does not. If your tables or programs need them: "
-                    "install them, set shared_preload_libraries with `edit-config`, and restart",
-                    libraries));
+  if (const fs::path hba = server.data / "pg_hba.conf"; fs::exists(hba))
+    fs::rename(hba, server.data / kConfigurationOfBackup / hba.filename());
+  Node recovered = node;
+  recovered.settings.postgresql.data_dir = server.data;
+  const Scratch scratch;
+  recovered.work_elsewhere = scratch.path();
+  std::ranges::copy(take_over_configuration(recovered, true), std::back_inserter(warnings));
   return {{"settings", json::value_from(control.settings)},
           {"parameters", json::value_from(room_for_wal_files_of(server.bin_dir, server.data))},
           {"warnings", json::value_from(warnings)}};

@@ -89,9 +89,10 @@ struct Node {
   std::function<std::string(std::uint64_t offset)> read_catalogs;  // of the primary; empty at their end
   std::string why_files_are_closed = {};                           // to the API; empty: they are not
   StoreSeen store = {};
+  fs::path work_elsewhere = {};  // of a node that is not made yet
 
   fs::path data() const { return real_path(settings.postgresql.data_dir); }
-  fs::path work() const { return work_directory(settings); }
+  fs::path work() const { return work_elsewhere.empty() ? work_directory(settings) : work_elsewhere; }
   fs::path bin_dir() const;
   postgres::ConfigPaths config_paths() const;
   // At its own server, as the superuser.

@@ -20,11 +20,12 @@ std::string PrivateServer::end_of_log() const {
 }
 
 Login PrivateServer::login(const std::string& database) const {
+  const int version = postgres::look_at(data).major_version;
   return {{"host", home},
           {"port", "5432"},
           {"user", user},
           {"dbname", database},
-          {"options", postgres::session_options({.is_superuser = true})}};
+          {"options", postgres::session_options({.version = version, .is_superuser = true})}};
 }
 
 std::string PrivateServer::psql_command() const {

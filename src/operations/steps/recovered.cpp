@@ -11,9 +11,87 @@ Words databases_of(const PrivateServer& server) {
   return column_of(ask(server.login(), "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"));
 }
 
-// Without the triggers of the site and its extensions, which may need another search_path, or a library.
-void change(const PrivateServer& server, const std::string& database, const std::string& statement) {
-  ask(server.login(database), "SET session_replication_role = replica; " + statement);
+// In one transaction, and without the site's event triggers, which may need another search_path, or a library. Before
+// 17 no setting keeps those of ENABLE ALWAYS from firing; but ALTER EVENT TRIGGER fires none.
+void without_triggers(const PrivateServer& server, const std::string& database,
+                      const std::function<void(Session&)>& work) {
+  Session session(server.login(database));
+  session.ask("BEGIN; SET session_replication_role = replica");
+  const auto triggers = session.ask(R"(
+SELECT quote_ident(evtname), CASE evtenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END FROM pg_event_trigger WHERE evtenabled IN ('A', 'R'))");
+  for (const Words& one : triggers) session.ask(fmt::format("ALTER EVENT TRIGGER {} DISABLE", one[0]));
+  work(session);
+  for (const Words& one : triggers) session.ask(fmt::format("ALTER EVENT TRIGGER {} ENABLE {}", one[0], one[1]));
+  session.ask("COMMIT");
+}
+
+// With today's passwords: they may have been made or changed since the target.
+void make_own_roles(const Node& node, Session& session, const Texts& expiries) {
+  const model::PostgresSettings& own = node.settings.postgresql;
+  const auto deadline = postgres::deadline_in(std::chrono::minutes(1));
+  session.await(postgres::silence_logging(session.connection(), deadline));
+  if (!own.superuser.username.empty())
+    session.await(postgres::make_role(session.connection(), own.superuser, "SUPERUSER", deadline));
+  if (!own.replication.username.empty()) session.await(postgres::make_other_users(session.connection(), own, deadline));
+  for (const std::string& statement :
+       column_of(session.ask(fmt::format("SELECT format('ALTER ROLE %I VALID UNTIL %L', key, value) FROM "
+                                         "json_each_text({}) JOIN pg_roles ON rolname = key "
+                                         "WHERE coalesce(rolvaliduntil, 'infinity') <> value::timestamptz",
+                                         sql_literal(json::serialize(encode(expiries)))))))
+    session.ask(statement);
+}
+
+// A publisher does not send again what its subscriber has confirmed since the target, and nothing would show the gap.
+// The catalog is shared, so this needs no login to their databases, and fires no trigger.
+Words disable_subscriptions(const PrivateServer& server) {
+  const Words names = column_of(ask(server.login(), R"(UPDATE pg_subscription SET subenabled = false;
+SELECT format('%I in %s', subname, datname) FROM pg_subscription JOIN pg_database ON subdbid = pg_database.oid ORDER BY datname, subname)"));
+  if (names.empty()) return {};
+  return {fmt::format(
+      "these subscriptions are disabled: {}. Their publishers do not send again what had arrived after the target: "
+      "copy their tables anew, or ENABLE them if nothing had",
+      fmt::join(names, ", "))};
+}
+
+// DROP SUBSCRIPTION drops the slot of that name at the publisher, and those of tables that were still being copied.
+void cut_subscriptions_off(const PrivateServer& server) {
+  ask(server.login(), "UPDATE pg_subscription SET subslotname = NULL");
+  for (const std::string& database :
+       column_of(ask(server.login(),
+                     "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND oid IN (SELECT "
+                     "subdbid FROM pg_subscription)")))
+    ask(server.login(database),
+        "UPDATE pg_subscription SET subconninfo = 'host=/nowhere' WHERE oid IN (SELECT srsubid FROM "
+        "pg_subscription_rel WHERE srsubstate <> 'r')");
+}
+
+Words review_former_logins(const PrivateServer& server) {
+  Words warnings;
+  // Those of `create --from`. Whoever has the lost hosts has their passwords.
+  const Words former = column_of(ask(server.login(), R"(
+SELECT rolname FROM pg_roles WHERE rolname IN ('matriarch', 'matriarch_replicator', 'matriarch_rewinder')
+  AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'matriarch_replicator') ORDER BY 1)"));
+  for (const std::string& role : former) ask(server.login(), fmt::format("ALTER ROLE {} PASSWORD NULL", role));
+  if (!former.empty())
+    warnings.push_back(
+        fmt::format("the former cluster's own roles have no password any more: {}", fmt::join(former, ", ")));
+  const Words weak = column_of(ask(server.login(),
+                                   "SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' AND "
+                                   "rolname NOT IN ('postgres', 'replicator', 'rewinder') ORDER BY 1"));
+  if (!weak.empty())
+    warnings.push_back(
+        fmt::format("these roles have md5 passwords, which the new pg_hba refuses: {}. Set their passwords again, or "
+                    "let them in with `hba add --first 'hostssl all ROLE all md5'`",
+                    fmt::join(weak, ", ")));
+  return warnings;
+}
+
+// Older versions of pg_cron have no setting for that.
+void deactivate_cron_jobs(const PrivateServer& server) {
+  for (const std::string& database : databases_of(server)) {
+    if (!ask(server.login(database), "SELECT FROM pg_extension WHERE extname = 'pg_cron'").empty())
+      without_triggers(server, database, [](Session& session) { session.ask("UPDATE cron.job SET active = false"); });
+  }
 }
 
 }  // namespace
@@ -42,65 +120,25 @@ void read_every_row(const PrivateServer& server) {
   }
 }
 
-void make_own_roles(const Node& node, const PrivateServer& server, const Texts& expiries) {
-  const model::PostgresSettings& own = node.settings.postgresql;
+Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& use) {
+  Words warnings = disable_subscriptions(server);
+  if (use.original_lives) {
+    warnings.clear();
+    cut_subscriptions_off(server);
+  }
+  // Another copy runs with settings under which no job does.
+  if (use.original_lives && use.serves_cluster) deactivate_cron_jobs(server);
+  if (!use.serves_cluster) return warnings;
   // pg_rewind's rights are those of one database.
-  Session session(
-      server.login(std::ranges::count(databases_of(server), own.database) > 0 ? own.database : "template1"));
-  const auto deadline = postgres::deadline_in(std::chrono::minutes(1));
-  session.await(postgres::silence_logging(session.connection(), deadline));
-  if (!own.superuser.username.empty())
-    session.await(postgres::make_role(session.connection(), own.superuser, "SUPERUSER", deadline));
-  if (!own.replication.username.empty()) session.await(postgres::make_other_users(session.connection(), own, deadline));
-  for (const std::string& statement :
-       column_of(session.ask(fmt::format("SELECT format('ALTER ROLE %I VALID UNTIL %L', key, value) FROM "
-                                         "json_each_text({}) JOIN pg_roles ON rolname = key "
-                                         "WHERE coalesce(rolvaliduntil, 'infinity') <> value::timestamptz",
-                                         sql_literal(json::serialize(encode(expiries)))))))
-    session.ask(statement);
-}
-
-Words disable_subscriptions(const PrivateServer& server) {
-  Words names;
-  for (const Words& row : ask(server.login(), R"(
-SELECT datname, quote_ident(subname) FROM pg_subscription JOIN pg_database ON subdbid = pg_database.oid
-WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1, 2)")) {
-    change(server, row[0], fmt::format("ALTER SUBSCRIPTION {} DISABLE", row[1]));
-    names.push_back(fmt::format("{} in {}", row[1], row[0]));
-  }
-  if (names.empty()) return {};
-  return {fmt::format(
-      "these subscriptions are disabled: {}. Their publishers do not send again what had arrived after the target: "
-      "copy their tables anew, or ENABLE them if nothing had",
-      fmt::join(names, ", "))};
-}
-
-Words review_former_logins(const PrivateServer& server) {
-  Words warnings;
-  // Those of `create --from`. Whoever has the lost hosts has their passwords.
-  const Words former = column_of(ask(server.login(), R"(
-SELECT rolname FROM pg_roles WHERE rolname IN ('matriarch', 'matriarch_replicator', 'matriarch_rewinder')
-  AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'matriarch_replicator') ORDER BY 1)"));
-  for (const std::string& role : former) change(server, "template1", fmt::format("ALTER ROLE {} PASSWORD NULL", role));
-  if (!former.empty())
-    warnings.push_back(
-        fmt::format("the former cluster's own roles have no password any more: {}", fmt::join(former, ", ")));
-  const Words weak = column_of(ask(server.login(),
-                                   "SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' AND "
-                                   "rolname NOT IN ('postgres', 'replicator', 'rewinder') ORDER BY 1"));
-  if (!weak.empty())
-    warnings.push_back(
-        fmt::format("these roles have md5 passwords, which the new pg_hba refuses: {}. Set their passwords again, or "
-                    "let them in with `hba add --first 'hostssl all ROLE all md5'`",
-                    fmt::join(weak, ", ")));
+  const std::string& own = node.settings.postgresql.database;
+  const std::string roleless = failure_of([&] {
+    without_triggers(server, std::ranges::count(databases_of(server), own) > 0 ? own : "template1",
+                     [&](Session& session) { make_own_roles(node, session, use.expiries); });
+  });
+  if (!roleless.empty() && use.is_new_cluster) throw Failed(roleless);
+  if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
+  if (use.is_new_cluster) std::ranges::copy(review_former_logins(server), std::back_inserter(warnings));
   return warnings;
-}
-
-void deactivate_cron_jobs(const PrivateServer& server) {
-  for (const std::string& database : databases_of(server)) {
-    if (!ask(server.login(database), "SELECT FROM pg_extension WHERE extname = 'pg_cron'").empty())
-      change(server, database, "UPDATE cron.job SET active = false");
-  }
 }
 
 }  // namespace matriarch::operations

@@ -8,6 +8,7 @@
 
 #include "model/quantity.hpp"
 #include "operations/steps/archived_wal.hpp"
+#include "operations/steps/backup_configuration.hpp"
 #include "operations/steps/data_files.hpp"
 #include "operations/steps/places.hpp"
 #include "postgres/files/data_directory.hpp"
@@ -183,6 +184,7 @@ void Recovery::fetch_by(const std::function<void()>& work) {
 
 void Recovery::fetch(const fs::path& data, const fs::path& tablespaces) {
   fetch_by([&] { tool_->restore(plan().backup, data, tablespaces); });
+  set_configuration_aside(data);
 }
 
 void Recovery::fetch_in_place() {
@@ -223,8 +225,11 @@ Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
   for (const auto& [name, value] : control_of(server.bin_dir, server.data).settings) {
     if (!name.starts_with("max_")) settings.emplace(name, value);
   }
+  const std::string name = "shared_preload_libraries";
   const auto& own = node_.settings.postgresql.parameters;
-  if (const auto found = own.find("shared_preload_libraries"); found != own.end()) settings.insert(*found);
+  const std::string altered =
+      postgres::written_parameter(postgres::read_config(node_.config_paths().auto_conf()), name);
+  settings[name] = altered.empty() && own.contains(name) ? own.at(name) : altered;
   return settings;
 }
 
@@ -318,9 +323,15 @@ void Recovery::promote(PrivateServer& server) {
     }
     for (const fs::path& file : stand_ins) fs::remove(file);
   }
+}
+
+Words Recovery::finish(PrivateServer& server, const UseOfData& use) {
+  promote(server);
+  Words warnings = make_ours(node_, server, use);
   // By this commit a later recovery knows when the timeline began. Standbys need its first file from the archive.
   ask(server.login(), "SELECT txid_current()");
   ask(server.login(), "SELECT pg_switch_wal()");
+  return warnings;
 }
 
 // The tool removes whatever its backup lacks, so it works in a directory that has only the server's state.
@@ -344,9 +355,12 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
   });
   move_server_state(scratch, data);
   // A member whose disk was emptied has no files of today.
-  if (failure.empty() && !fs::exists(data / "postgresql.auto.conf"))
+  if (failure.empty() && !fs::exists(data / "postgresql.auto.conf")) {
+    set_configuration_aside(scratch);
     move_entries(scratch, data,
                  [&](const fs::path& entry) { return !fs::exists(fs::symlink_status(data / entry.filename())); });
+    for (const std::string& warning : take_over_configuration(node, false)) tell_progress(warning);
+  }
   give_up_restoring(node);
   if (!failure.empty()) throw Failed(failure);
 }

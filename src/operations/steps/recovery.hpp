@@ -5,7 +5,7 @@
 #pragma once
 
 #include "operations/steps/backup_tool.hpp"
-#include "operations/steps/private_server.hpp"
+#include "operations/steps/recovered.hpp"
 #include "operations/steps/recovery_plan.hpp"
 
 namespace matriarch::operations {
@@ -22,7 +22,7 @@ class Recovery {
 
   // That none leads into files of another server. Those of the data directory `replaced` may be overwritten.
   void require_free_tablespaces(bool moves_those_of_backup, const fs::path& replaced = {});
-  // Into a directory of its own. With `tablespaces`, they go below that one.
+  // Into a directory of its own. With `tablespaces`, they go below that one. The backup's ALTER SYSTEM is out of force.
   void fetch(const fs::path& data, const fs::path& tablespaces);
   // In place of the member's own data.
   void fetch_in_place();
@@ -31,11 +31,13 @@ class Recovery {
   void replay(PrivateServer& server, bool keeps_wal);
   // Whether a server runs there, and has come to the end and no further.
   bool is_at_end(PrivateServer& server);
-  void promote(PrivateServer& server);
+  // Promotes it, and makes it ours. Returns warnings for the operator.
+  Words finish(PrivateServer& server, const UseOfData& use);
 
   std::uint64_t room_for_others = 0;  // the replay is given up when its disk has fewer bytes free
 
  private:
+  void promote(PrivateServer& server);
   void fetch_by(const std::function<void()>& work);
   // Data of before the cluster's own superuser is opened as the first one: that changes `server.user`.
   Words ask_as_superuser(PrivateServer& server, const std::string& sql) const;

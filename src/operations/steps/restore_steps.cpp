@@ -46,13 +46,14 @@ Words made_elsewhere(const Node& node, const PrivateServer& server, const fs::pa
 }
 
 // The recovery is ended, because a paused one keeps the locks of open transactions, such as the DROP TABLE.
-Reached recover_beside(const Node& node, Recovery& recovery, PrivateServer& server) {
-  // For whoever starts it by hand, with the cluster's configuration that it has in it.
+Reached recover_beside(Recovery& recovery, PrivateServer& server) {
+  // For whoever starts it by hand.
+  must(postgres::append_lines(server.data / "postgresql.conf", {}));
   must(postgres::append_lines(server.data / "postgresql.auto.conf",
                               {"archive_mode = off", "max_logical_replication_workers = 0"}));
   recovery.replay(server, false);
   Reached reached = where_it_stands(server, recovery.plan());
-  recovery.promote(server);
+  recovery.finish(server, {.original_lives = true});
   return reached;
 }
 
@@ -81,7 +82,7 @@ Reached restore_beside(const Node& node, const Aim& aim) {
   Reached reached;
   const std::string failure = failure_of([&] {
     recovery.fetch(server.data, home / "tablespaces");
-    reached = recover_beside(node, recovery, server);
+    reached = recover_beside(recovery, server);
   });
   if (!failure.empty()) {
     server.stop("immediate");
@@ -137,7 +138,7 @@ Reached verify(const Node& node, const Aim& aim) {
     recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
     require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
     fetch_for_trial(recovery, server.data, scratch / "tablespaces");
-    reached = recover_beside(node, recovery, server);
+    reached = recover_beside(recovery, server);
     read_every_row(server);
   });
   server.stop("immediate");
@@ -234,13 +235,7 @@ NewTimeline end_recovery(const Node& node, const Aim& aim) {
   PrivateServer server = server_in_place(node);
   Recovery recovery(node, aim);
   come_to_the_end(node, recovery, aim);
-  recovery.promote(server);
-  // There is no way back any more, so the cluster starts whatever fails here.
-  Words warnings;
-  const std::string roleless = failure_of([&] { make_own_roles(node, server, aim.expiries); }),
-                    subscribed = failure_of([&] { warnings = disable_subscriptions(server); });
-  if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
-  if (!subscribed.empty()) warnings.push_back("a subscription still runs, and skips rows: " + subscribed);
+  const Words warnings = recovery.finish(server, {.serves_cluster = true, .expiries = aim.expiries});
   server.stop();
   // The standbys find the new timeline sooner by this. What fails is left to the archiver, which `status` watches.
   tell_progress(failure_of([&] { push_waiting_wal(node, recovery.tool(), node.data()); }));
