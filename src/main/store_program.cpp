@@ -90,7 +90,7 @@ bool is_empty_directory(const std::string& path) {
   return !std::filesystem::exists(path, failed) || std::filesystem::is_empty(path, failed);
 }
 
-// By `matriarch create --from`, which takes it away once the cluster is there.
+// By `matriarch create --from` and `--from-backup`, which take it away once the cluster is there.
 bool has_permit(const model::Settings& settings) {
   const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store);
   std::error_code failed;

@@ -17,6 +17,7 @@
 #include "model/json_text.hpp"
 #include "settings/reader.hpp"
 #include "setup/backup_repository.hpp"
+#include "setup/former_server.hpp"
 #include "setup/layout.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
@@ -71,6 +72,7 @@ struct CreateOptions {
   std::optional<setup::Repository> repository;
   std::string stanza;
   boost::json::object target, vip;
+  std::string recovery;  // which data was asked for, as it was typed
   bool from_backup = false, is_drill = false;
   std::optional<setup::Pace> pace;
   std::optional<setup::Language> language;
@@ -135,6 +137,11 @@ CreateOptions read_options(Context& context, Words words) {
   options.stanza = stanza.value_or(options.cluster);
   options.target = operations::encode(target.read(context.wall_now(), arguments));
   if (superuser) options.target["superuser"] = *superuser;
+  options.recovery = fmt::format(
+      "{}\n",
+      fmt::join(Words{backup.value_or(""), options.stanza, options.is_drill ? "drill" : "", target.to.value_or(""),
+                      target.name.value_or(""), target.timeline.value_or(""), target.backup.value_or("")},
+                "\n"));
   options.place = options.node.place(arguments);
   if (vip) options.vip = value_of(setup::place_virtual_ip(*vip));
   return options;
@@ -170,9 +177,8 @@ std::string dashboard_of(const boost::json::object& configuration) {
                      model::text_at(configuration.at("restapi").as_object(), "connect_address"));
 }
 
-// The commands for the other hosts, once the node leads.
+// The commands for the other hosts. REQUIRES: the node leads.
 boost::json::array invite_others(Context& context, NewNode& node) {
-  node.follow(leads);
   boost::json::array commands;
   for (int i = 0; i < kFirstTokens; ++i) commands.emplace_back(invite(context));
   fmt::print(context.out(), "\nOn each other host, within an hour; each line lets one in:\n");
@@ -185,11 +191,12 @@ boost::json::array invite_others(Context& context, NewNode& node) {
 }
 
 boost::json::array take_over(Context& context, NewNode& node, const Takeover& former) {
-  const std::string store = "/var/lib/matriarch/" + context.settings().scope;
+  const std::string store = store_directory_of(context.settings().scope);
   const std::string way_back = fmt::format("To have the server back as it was: {} leave --force", context.program());
   node.say("PostgreSQL stops, and starts again as a node of the cluster. " + way_back);
   try {
     former.replace_server(store, [&] { node.start_service(); });
+    node.follow(leads);
     auto commands = invite_others(context, node);
     former.finish(store);
     return commands;
@@ -231,10 +238,35 @@ void check_repository(Context& context, const CreateOptions& options, const setu
     repository.require_unused(place);
 }
 
-boost::json::array begin(Context& context, NewNode& node, const CreateOptions& options) {
+void start_and_await_lead(NewNode& node) {
   node.start_service();
+  node.follow(leads);
+}
+
+// It lets a node with data form a store. Until that node has led, it also tells which recovery may be continued.
+std::string permit_of(const CreateOptions& options) {
+  return setup::founding_permit(store_directory_of(options.cluster));
+}
+
+void start_on_recovered_data(Context& context, NewNode& node, const CreateOptions& options) {
+  value_of(setup::write_for_service(permit_of(options), options.recovery));
+  const std::string failure = failure_in([&] {
+    FirstRepository(context, backup_configuration(context, options, node.place())).adopt(node.place());
+    start_and_await_lead(node);
+  });
+  if (!failure.empty())
+    throw Failure{fmt::format(
+        "{}\nThe recovered data stays in {}. When that is mended, the same command goes on without fetching it again",
+        failure, node.place().data_dir)};
+  value_of(system::remove_tree(permit_of(options)).map_error(&system::SystemError::message));
+}
+
+boost::json::array begin(Context& context, NewNode& node, const CreateOptions& options) {
+  if (options.from_backup)
+    start_on_recovered_data(context, node, options);
+  else
+    start_and_await_lead(node);
   if (options.repository && !options.is_drill) {
-    node.follow(leads);
     for (const auto until = std::chrono::steady_clock::now() + 60s; std::chrono::steady_clock::now() < until;
          context.sleep_for(50ms)) {
       const auto view = context.try_read(options.cluster);
@@ -249,6 +281,30 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
       throw Failure{failure + "\nThe cluster runs. When that is mended, go on with `backup setup --repo` and `invite`"};
   }
   return invite_others(context, node);
+}
+
+int conclude(Context& context, const NewNode& node, const boost::json::object& configuration,
+             boost::json::object document) {
+  document["dashboard"] = dashboard_of(configuration);
+  fmt::print(context.out(),
+             "Dashboard: {}\n  Its login is restapi.authentication in {}\n  Browsers and curl have to trust {}\n",
+             dashboard_of(configuration), node.files().configuration, node.files().authority);
+  if (context.answers_in_json()) context.print_json(document);
+  return 0;
+}
+
+int continue_from_backup(Context& context, const CreateOptions& options, const std::string& file) {
+  const RepeatedNode with_same_options(context, file, options.node, options.place);
+  const model::PostgresSettings& own = context.settings().postgresql;
+  setup::Place place = options.place;
+  std::tie(place.data_dir, place.bin_dir, place.port) = std::tie(own.data_dir, own.bin_dir, own.connect_address.port);
+  NewNode node(context, options.cluster, place);
+  const boost::json::object configuration = context.local_configuration().raw;
+  if (context.is_dry_run()) return node.show(configuration), 0;
+  node.say("going on with the data that was recovered before");
+  auto document = node.document();
+  document["join"] = begin(context, node, options);
+  return conclude(context, node, configuration, std::move(document));
 }
 
 // What only counts when a cluster is made is compared with the file, in which a node that has joined has none of it.
@@ -294,8 +350,10 @@ int run_create(Context& context, Words words) {
   setup::Place place = options.place;
   if (!context.is_dry_run()) require_root(context.command());
   // Of those two nobody can tell afterwards whether the node has the data that is meant.
-  if (const auto file = existing_node(); file && !options.from && !options.from_backup)
-    return create_again(context, options, *file);
+  const auto file = existing_node();
+  if (file && !options.from && !options.from_backup) return create_again(context, options, *file);
+  if (file && options.from_backup && system::read_file(permit_of(options), 1U << 16U) == options.recovery)
+    return continue_from_backup(context, options, *file);
   NewNode(context, options.cluster, place).check_host();
   if (!options.vip.empty()) value_of(setup::require_unused(options.vip));
   std::optional<Takeover> former;
@@ -344,12 +402,7 @@ int run_create(Context& context, Words words) {
     fmt::print(context.out(), "Start it: systemctl enable --now {}. Then, for the other hosts: {} invite\n",
                service_of(options.cluster), context.program());
   }
-  document["dashboard"] = dashboard_of(configuration);
-  fmt::print(context.out(),
-             "Dashboard: {}\n  Its login is restapi.authentication in {}\n  Browsers and curl have to trust {}\n",
-             dashboard_of(configuration), node.files().configuration, node.files().authority);
-  if (context.answers_in_json()) context.print_json(document);
-  return 0;
+  return conclude(context, node, configuration, std::move(document));
 }
 
 }  // namespace matriarch::ctl

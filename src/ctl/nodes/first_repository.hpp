@@ -21,8 +21,10 @@ class FirstRepository {
   void choose_system(const boost::json::object& target, bool is_drill, setup::Place& place);
   // Says backup, timeline and end. Unless it is a drill, no former member may answer.
   void plan(const setup::Place& place);
-  // Leaves the data where the bootstrap takes it, and fits the first node's file to it.
+  // Leaves the data in a directory below the data directory, and fits the first node's file to it.
   void recover(const setup::Place& place, boost::json::object& configuration);
+  // Moves it up. The agent then takes it as any data that is there, and never puts it aside as a failed bootstrap.
+  void adopt(const setup::Place& place) const { run("adopt", place); }
 
  private:
   boost::json::object run(const std::string& step, const setup::Place& place) const;
@@ -33,7 +35,7 @@ class FirstRepository {
   boost::json::object aim_;
 };
 
-// The first node's file, which begins with the recovered data instead of initdb.
+// The first node's file, which never runs initdb.
 void begin_from_backup(boost::json::object& configuration, const setup::Place& place, const std::string& stanza,
                        bool is_drill);
 

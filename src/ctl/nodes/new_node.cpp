@@ -244,6 +244,10 @@ std::string service_of(const std::string& cluster) {
   return "matriarch@" + cluster;
 }
 
+std::string store_directory_of(const std::string& cluster) {
+  return "/var/lib/matriarch/" + cluster;
+}
+
 std::string witness_unit_of(const std::string& cluster) {
   return fmt::format("/etc/systemd/system/{}.service.d/witness.conf", service_of(cluster));
 }
@@ -263,7 +267,7 @@ int major_version_of(const setup::Place& place) {
 }
 
 void check_store(const std::string& cluster) {
-  const std::string directory = "/var/lib/matriarch/" + cluster;
+  const std::string directory = store_directory_of(cluster);
   std::error_code error;
   if (fs::exists(directory, error) && !fs::is_empty(directory, error))
     throw Failure{fmt::format("{0} holds the store of an earlier node of {1}: if that is gone for good, rm -r {0}",

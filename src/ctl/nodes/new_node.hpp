@@ -63,6 +63,7 @@ class NewNode {
 bool streams_or_leads(const boost::json::object& status);
 
 std::string service_of(const std::string& cluster);
+std::string store_directory_of(const std::string& cluster);
 // What makes that service one of a witness.
 std::string witness_unit_of(const std::string& cluster);
 // What ties it to the disks of its data.

@@ -123,9 +123,11 @@ json::object recover(const Node& node, const json::object& arguments) {
 
 json::object adopt(const Node& node, const json::object& /*arguments*/) {
   const fs::path recovered = node.data() / setup::kRecoveredData;
+  const bool has_moved_control_file = fs::exists(node.data() / "global/pg_control");
+  if (!fs::exists(recovered) && has_moved_control_file) return {};
   if (!fs::exists(recovered))
     throw Failed("nothing has been recovered here: run `create --from-backup` on a host without a node");
-  if (control_of(node.bin_dir(), recovered).cluster_state != "shut down")
+  if (!has_moved_control_file && control_of(node.bin_dir(), recovered).cluster_state != "shut down")
     throw Failed("the recovery in " + recovered.string() + " has not ended");
   fs::remove(recovered / kTablespacesWereFree);
   fs::permissions(node.data(), fs::status(recovered).permissions());

@@ -39,7 +39,7 @@ std::vector<StepWork> router_steps();
 
 // The replica method: a delta restore, if the repository leads to where that server is.
 void restore_standby_of(const Node& node, const std::string& conninfo);
-// `create` has these run before there is a node: "look", "plan" and "recover". The agent's bootstrap runs "adopt".
+// `create` has these run before there is a node: "look", "plan", "recover" and "adopt".
 json::object run_step_of_first_node(std::string_view name, const Node& node, const json::object& arguments);
 
 }  // namespace matriarch::operations
