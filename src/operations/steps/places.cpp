@@ -64,6 +64,7 @@ class Aside {
   void move_out() {
     if (phase() == "out") return;
     enter("leaving");
+    if (!fs::exists(data_)) must(system::make_private_directory(data_));
     if (!fs::exists(kept_)) fs::create_directory(kept_, data_);
     for (const Place& place : places()) {
       if (!fs::exists(place.home)) continue;  // of data that is damaged

@@ -177,6 +177,7 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
     throw Failed("its repository lacks the backup " + backup.label + ": all members must reach the same one");
   require_no_mount_in_state(node.data());
+  const fs::path on_its_disk = fs::exists(node.data()) ? node.data() : node.data().parent_path();
   recovery.require_free_tablespaces(false, node.data());
   if (!keeps_its_data(node, aim)) return {};
   require_movable(node.data());
@@ -187,7 +188,7 @@ KeptData check_restore(const Node& node, const Aim& aim) {
     require_room(place, bytes);
     if (link != "pg_wal" && fs::space(place).capacity != fs::space(node.data()).capacity) left -= std::min(left, bytes);
   }
-  require_room(node.data(), left);
+  require_room(on_its_disk, left);
   Words kept;
   for (const fs::path& place : places_aside(node, suffix_in(aim))) kept.push_back(place);
   return {fmt::format("{}", fmt::join(kept, ", "))};

@@ -17,6 +17,7 @@ Nothing answer(const Node& /*node*/, const Nothing& /*nothing*/) {
 }
 
 Nothing try_server(const Node& node, const TrialOrder& order) {
+  if (!fs::exists(node.config_paths().auto_conf())) return {};  // its files will be the backup's, and are tried then
   const auto named = order.bin_dirs.find(node.settings.name.text);
   tell_progress("trying a server with today's files");
   ServerTrial(node, named == order.bin_dirs.end() ? node.bin_dir() : fs::path(named->second)).start();
