@@ -202,8 +202,9 @@ class Story:
         outcome = self.type(f"restore {target} --beside {BESIDE}", self.any_fault(1, needs=moment, may_interrupt=False), host)
         if outcome.has_succeeded:
             self.hear_judge_of_copy(host, outcome, moment.data, BESIDE)
-            host.type(f"runuser -u postgres -- /usr/lib/postgresql/{self.cluster.version}/bin/pg_ctl stop -D {BESIDE}/data", quiet=True)
-        host.type(f"rm -rf {BESIDE}", quiet=True)
+            host.type(outcome.said.splitlines()[-1], quiet=True)
+        else:
+            host.type(f"rm -rf {BESIDE}", quiet=True)
         self.hear_judge()
 
     def create_from_backup(self, words, may_go_back):

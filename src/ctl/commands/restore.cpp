@@ -11,12 +11,14 @@ namespace {
 struct RestoreOptions : OperationOptions {
   TargetOptions target;
   std::optional<std::string> beside, member;
+  bool removes = false;
 };
 
 Operation new_restore(Context& context, const RestoreOptions& options, const operations::RecoveryTarget& target) {
   operations::Restore restore;
   static_cast<operations::RecoveryTarget&>(restore.aim) = target;
   if (options.beside) restore.aim.directory = std::filesystem::absolute(*options.beside).string();
+  restore.removes = options.removes;
   restore.member = options.member.value_or(context.settings().name.text);
   Operation operation(restore);
   operation.is_dry_run = context.is_dry_run();
@@ -60,6 +62,7 @@ int run_restore(Context& context, Words words) {
   arguments
       .option("--beside", options.beside,
               "Start a separate, read-only server in this new directory; the cluster is not touched", "DIRECTORY")
+      .flag("--remove", options.removes, "With --beside: stop that server, and remove its directory")
       .option("--member", options.member,
               "With --beside, or without a primary: on this member's host (default: this one)", "NAME")
       .flag("--finish", options.finish, "Go on from the pause at the target, or make none")
@@ -68,7 +71,10 @@ int run_restore(Context& context, Words words) {
       .flag("--force", options.force, "Do not ask");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));
-  if (!options.target.names_an_end() && !options.finish && !options.rollback) arguments.fail("Missing option '--to'.");
+  if (options.removes && (!options.beside || options.target.is_given()))
+    arguments.fail("--remove needs --beside, and no target");
+  if (!options.target.names_an_end() && !options.removes && !options.finish && !options.rollback)
+    arguments.fail("Missing option '--to'.");
   if (options.finish && options.rollback) arguments.fail("--finish does not go with --rollback");
   if (options.beside && (options.finish || options.rollback))
     arguments.fail("--beside does not go with --finish and --rollback");

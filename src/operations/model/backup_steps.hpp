@@ -139,7 +139,7 @@ BOOST_DESCRIBE_STRUCT(Planned, (), (plan, beyond))
 
 struct Reached {
   std::string backup, psql, last_commit;
-  std::string elsewhere = {}, stop = {};  // beside the cluster
+  std::string elsewhere = {}, stop = {};  // beside the cluster; the command of release 0.3.0 prints `stop`
 };
 BOOST_DESCRIBE_STRUCT(Reached, (), (backup, psql, last_commit, elsewhere, stop))
 
@@ -175,6 +175,7 @@ inline constexpr Step<ToolOrder> kEnrolInRepository{"enrol-in-repository", Guard
 inline constexpr Step<Aim, Planned> kPlanRecovery{"plan-recovery", Guard::kRoutine};
 inline constexpr Step<Aim, Reached> kVerifyBackup{"verify-backup", Guard::kRoutine};
 inline constexpr Step<Aim, Reached> kRestoreBeside{"restore-beside", Guard::kOnFiles};
+inline constexpr Step<Aim, KeptData> kRemoveBeside{"remove-beside", Guard::kOnFiles};
 inline constexpr Step<Aim, KeptData> kCheckRestore{"check-restore", Guard::kOnFiles};
 inline constexpr Step<Aim, Reached> kRestorePrimary{"restore-primary", Guard::kOnData};
 inline constexpr Step<Aim> kUndoRestore{"undo-restore", Guard::kOnData};

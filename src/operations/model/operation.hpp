@@ -47,8 +47,9 @@ struct Restore : Recovering {
   Reached reached;
   Words warnings;
   bool has_moved_data = false, may_be_promoted = false;  // both are noted before a member is asked for it
+  bool removes = false;                                  // what an earlier one has made beside the cluster
 };
-BOOST_DESCRIBE_STRUCT(Restore, (Recovering), (kept_in, reached, warnings, has_moved_data, may_be_promoted))
+BOOST_DESCRIBE_STRUCT(Restore, (Recovering), (kept_in, reached, warnings, has_moved_data, may_be_promoted, removes))
 
 struct MajorUpgrade : UpgradeFacts {
   bool has_backups = false;

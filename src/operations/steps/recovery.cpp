@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "model/quantity.hpp"
+#include "model/timestamp.hpp"
 #include "operations/steps/archived_wal.hpp"
 #include "operations/steps/backup_configuration.hpp"
 #include "operations/steps/data_files.hpp"
@@ -114,6 +115,11 @@ bool lacks_role(std::string_view refusal) {
 }
 
 }  // namespace
+
+Reached where_it_stands(const PrivateServer& server, const RecoveryPlan& plan) {
+  return {plan.backup.label, server.psql_command(),
+          plan.last_commit ? model::format_timestamp(*plan.last_commit, {}, ' ') : ""};
+}
 
 bool has_been_promoted(const PrivateServer& server) {
   return !postgres::look_at(server.data).has_recovery_signal && control_of(server.bin_dir, server.data).was_primary();

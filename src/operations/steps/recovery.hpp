@@ -50,6 +50,7 @@ class Recovery {
   std::optional<RecoveryPlan> plan_;
 };
 
+Reached where_it_stands(const PrivateServer& server, const RecoveryPlan& plan);
 bool has_been_promoted(const PrivateServer& server);
 // Makes the member's own data a standby's out of that backup. Files that are right stay, and so do the site's.
 void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup);

@@ -7,7 +7,7 @@
 namespace matriarch::operations {
 
 const StepWork* find_step(std::string_view name) {
-  static const std::array tables{server_steps(),  backup_steps(), restore_steps(),
+  static const std::array tables{server_steps(),  backup_steps(), restore_steps(), beside_steps(),
                                  upgrade_steps(), store_steps(),  router_steps()};
   for (const auto& table : tables) {
     if (const auto found = std::ranges::find(table, name, &StepWork::name); found != table.end()) return &*found;

@@ -33,6 +33,7 @@ json::object run_step(const StepWork& step, const Node& node, const json::object
 std::vector<StepWork> server_steps();
 std::vector<StepWork> backup_steps();
 std::vector<StepWork> restore_steps();
+std::vector<StepWork> beside_steps();
 std::vector<StepWork> upgrade_steps();
 std::vector<StepWork> store_steps();
 std::vector<StepWork> router_steps();

@@ -17,6 +17,10 @@ bool is_beside(const Turn& turn) {
   return !restore_of(turn).aim.directory.empty();
 }
 
+std::string quoted(const std::string& word) {
+  return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
+}
+
 void tell_where_to_look(const Turn& turn) {
   const Restore& restore = restore_of(turn);
   const std::string& commit = restore.reached.last_commit;
@@ -66,19 +70,37 @@ Rows restore_beside() {
                          restore.aim.plan.value_or(WrittenPlan()).says));
     if (turn.operation.is_dry_run) turn.end();
   };
-  return {
-      act("announce", announce), ask(step::kRestoreBeside, kTheChosenMember, aim_of).then([](Turn& turn) {
-        const Reached& reached = restore_of(turn).reached = turn.result(step::kRestoreBeside);
-        tell_where_to_look(turn);
-        if (!reached.elsewhere.empty())
-          turn.say("It has made a dropped tablespace again where that was. Remove this with it: " + reached.elsewhere);
-        turn.say("When you are done, stop it, and remove the directory:\n  " + reached.stop);
-        turn.end();
-      })};
+  return {act("announce", announce), ask(step::kRestoreBeside, kTheChosenMember, aim_of).then([](Turn& turn) {
+            const Reached& reached = restore_of(turn).reached = turn.result(step::kRestoreBeside);
+            tell_where_to_look(turn);
+            if (!reached.elsewhere.empty())
+              turn.say("It has made a dropped tablespace again where that was: " + reached.elsewhere);
+            turn.say(
+                fmt::format("When you are done, this stops the server and removes its files:\n  {{matriarch}} restore "
+                            "--beside {} --member {} --remove",
+                            restore::quoted(restore_of(turn).aim.directory), restore::quoted(restore_of(turn).member)));
+            turn.end();
+          })};
+}
+
+Rows remove_beside() {
+  const auto announce = [](Turn& turn) {
+    turn.say(fmt::format("Stopping the server in {} on {}, and removing its files.", restore_of(turn).aim.directory,
+                         restore_of(turn).member));
+    if (turn.operation.is_dry_run) turn.end();
+  };
+  return Rows{act("announce-removal", announce),
+              ask(step::kRemoveBeside, kTheChosenMember, aim_of).then([](Turn& turn) {
+                const std::string left = turn.result(step::kRemoveBeside).kept_in;
+                turn.say(left.empty() ? "The directory is removed." : "The directory itself stays: " + left);
+                turn.end();
+              })}
+      .when([](const Turn& turn) { return restore_of(turn).removes; });
 }
 
 Rows check() {
   return {act("choose-host", choose_host),
+          remove_beside(),
           require_everybody().when(std::not_fn(is_beside)),
           find_recovery_plan(),
           restore_beside().when(is_beside),
@@ -174,10 +196,6 @@ void conclude(Turn& turn) {
   turn.say(turn.operation.goes_back()
                ? "The restore was taken back."
                : "The cluster is restored. The data of before stays until you remove it: " + restore_of(turn).kept_in);
-}
-
-std::string quoted(const std::string& word) {
-  return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
 }
 
 std::string command(const Operation& operation) {

@@ -2,7 +2,6 @@
 import contextlib
 import functools
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -71,12 +70,12 @@ class DayTwo(Herd):
 
     def rows_beside(self, *target):
         beside = self.nodes[0].directory / "beside"
-        stop = self.do("restore", *target, "--beside", beside).splitlines()[-1]
+        self.do("restore", *target, "--beside", beside)
         with contextlib.closing(psycopg2.connect(host=beside, port=5432, user="postgres")) as connection:
             (cursor := connection.cursor()).execute("SELECT count(*) FROM rows")
             [rows] = cursor.fetchone()
-        subprocess.run([*system.unprivileged(), "sh", "-c", stop], check=True, cwd="/")
-        shutil.rmtree(beside)
+        self.do("restore", "--beside", beside, "--remove")
+        assert not beside.exists()
         return rows
 
     @contextlib.contextmanager
