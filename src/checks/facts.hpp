@@ -73,6 +73,7 @@ struct Facts {
   std::vector<LostMember> lost;      // not among them
   std::vector<MemberFacts> strays;   // those of the lost that answer all the same; only `name` and `live` are known
   std::vector<std::string> held;     // by an operation. Their keys are not in `cluster`
+  std::vector<std::string> held_primaries;  // those of them that somebody has promoted
   // Without a leader: members whose PostgreSQL takes connections although no agent tells of a running one.
   std::vector<std::string> unattended;
   bool lacks_records = false;  // it was read through Patroni or an earlier version, which show no backups

@@ -386,7 +386,7 @@ class AgentProgram {
     inbox_.on_request([](const ports::Request&, const std::function<void(ports::Reply)>& answer) { answer({.status = 503, .text = "this member is held for a restore or an upgrade"}); });
     steps_->may_start(*postgres_, *guardian_);
     store_->records().on_change([this] { steps_->note_change_of_store(); });
-    asio::co_spawn(main_, operations::keep_held_key({store_->records(), store_->leases(), keeping_.executor(), main_clock_, settings_}), agent::EndsTheAgent{});
+    asio::co_spawn(main_, operations::keep_held_key({store_->records(), store_->leases(), keeping_.executor(), main_clock_, settings_, [this] { return steps_->runs_promoted_by_hand(); }}), agent::EndsTheAgent{});
     keeper_ended_ = true;
     exit_code_ = 0;
     asio::co_spawn(keeping_.executor(), guardian_->guardian_lost(), [](std::exception_ptr, auto) { std::_Exit(guardian::LastResort::kGuardianGone); });

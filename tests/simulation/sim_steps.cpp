@@ -324,6 +324,7 @@ constexpr std::array kSteps{model_of(step::kAnswer, just_a_moment),
                             model_of(step::kTellPoolers, tell_poolers),
                             model_of(step::kStop, stop),
                             model_of(step::kHold, hold),
+                            model_of(step::kKeepPromotedData, just_a_moment),
                             model_of(step::kRelease, release),
                             model_of(step::kStartAsPrimary, start_as_primary),
 

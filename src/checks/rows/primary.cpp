@@ -25,6 +25,11 @@ Findings two_primaries(const Look& look) {
     const auto leads_elsewhere = [](const MemberFacts& stray) { return stray.live.holds_lease; };
     if (std::ranges::any_of(look.facts.strays, leads_elsewhere)) findings.back().next = Steps{choose_one_half()};
   }
+  for (const std::string& name : look.facts.held_primaries) {
+    findings.push_back({.text = name + " is held, but runs as a primary: what it commits will not be in the cluster",
+                        .next = Steps{{fmt::format("on {}: stop that server with pg_ctl", name),
+                                       "the operation keeps its data aside"}}});
+  }
   return findings;
 }
 

@@ -5,6 +5,7 @@
 
 #include "ctl/showing/output.hpp"
 #include "model/held.hpp"
+#include "model/json_field.hpp"
 #include "model/json_text.hpp"
 #include "settings/reader.hpp"
 #include "store/layout/roster.hpp"
@@ -172,6 +173,7 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
   for (const auto& view_of_member : model::describe_members(facts.cluster)) {
     if (model::is_held(*view_of_member.member)) {
       facts.held.push_back(view_of_member.member->name.text);
+      if (model::field_at<bool>(view_of_member.member->data, "promoted_by_hand")) facts.held_primaries.push_back(facts.held.back());
       continue;
     }
     facts.members.push_back({view_of_member.member->name.text, *view_of_member.member, view_of_member, {}});

@@ -15,6 +15,7 @@
 #include "postgres/process/child.hpp"
 #include "rest/target.hpp"
 #include "settings/reader.hpp"
+#include "system/file.hpp"
 
 namespace matriarch::node {
 
@@ -157,6 +158,16 @@ asio::awaitable<rest::Answer> Steps::read_catalogs(std::int64_t offset) {
     return part;
   };
   co_return co_await postgres::on_file_thread(files(), std::move(read));
+}
+
+// A step may be moving its files.
+asio::awaitable<bool> Steps::runs_promoted_by_hand() {
+  auto look = [settings = place_.configuration.settings()] {
+    return system::exists(settings->postgresql.data_dir + "/postmaster.pid") &&
+           operations::was_promoted_by_hand(*settings);
+  };
+  if (!gate_.is_idle()) co_return false;
+  co_return co_await postgres::on_file_thread(files(), std::move(look));
 }
 
 bool Steps::is_idle() const {

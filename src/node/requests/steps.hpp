@@ -30,6 +30,7 @@ class Steps final : public operations::Host {
 
   // As it was when this agent began. The agent ends when that changes, and the guardian starts the next.
   bool is_held() const override { return is_held_; }
+  boost::asio::awaitable<bool> runs_promoted_by_hand();
   // No step runs, and no backup of the schedule.
   bool is_idle() const;
   // Lets a step have the server of a held member started. Both outlive this.

@@ -4,6 +4,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "model/held.hpp"
+#include "model/json_field.hpp"
 #include "model/version.hpp"
 #include "operations/driver/world.hpp"
 
@@ -13,9 +14,10 @@ namespace {
 constexpr model::Milliseconds kHeldKeyLasts{10'000}, kBetweenRenewals{2'000};
 
 // The tags are for earlier releases, whose rules see the key.
-json::object held_document(const model::Settings& settings) {
+json::object held_document(const model::Settings& settings, bool is_promoted) {
   return {{"api_url", settings.restapi.api_url()},
           {"state", model::kHeld},
+          {"promoted_by_hand", is_promoted},
           {"role", "uninitialized"},
           {"version", model::kPatroniVersion},
           {"matriarch_version", model::kVersion},
@@ -33,12 +35,15 @@ boost::asio::awaitable<void> keep_held_key(HeldMember member) {
     const auto grant = co_await boost::asio::co_spawn(member.of_leases, std::move(request), boost::asio::use_awaitable);
     if (grant || grant.error().failure == ports::StoreFailure::kLost)
       session = grant ? grant->session : model::SessionToken();
+    bool is_promoted = false;
+    if (member.runs_as_primary) is_promoted = co_await member.runs_as_primary();
     const View view = member.records.view();
     const model::Member* key = view ? view->find(me) : nullptr;
     bool is_there = grant.has_value();
-    if (grant && (is_new || key == nullptr || !model::is_held(*key))) {
+    if (grant && (is_new || key == nullptr || !model::is_held(*key) ||
+                  model::field_at<bool>(key->data, "promoted_by_hand") != is_promoted)) {
       const auto published =
-          co_await member.records.publish_member(me, held_document(*member.settings), session, kForStore);
+          co_await member.records.publish_member(me, held_document(*member.settings, is_promoted), session, kForStore);
       is_there = published.has_value();
     }
     co_await member.clock.sleep_until(member.clock.now() + (is_there ? kBetweenRenewals : kBetweenRenewals / 4));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
+#include <functional>
 
 #include "model/settings.hpp"
 #include "ports/clock.hpp"
@@ -15,6 +16,7 @@ struct HeldMember {
   boost::asio::any_io_executor of_leases;
   ports::Clock& clock;
   std::shared_ptr<const model::Settings> settings;
+  std::function<boost::asio::awaitable<bool>()> runs_as_primary = {};  // since somebody has promoted it
 };
 
 // For as long as the agent lives.

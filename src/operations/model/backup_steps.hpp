@@ -143,11 +143,6 @@ struct Reached {
 };
 BOOST_DESCRIBE_STRUCT(Reached, (), (backup, psql, last_commit, elsewhere, stop))
 
-struct KeptData {
-  std::string kept_in;
-};
-BOOST_DESCRIBE_STRUCT(KeptData, (), (kept_in))
-
 struct NewTimeline {
   Words warnings;
   std::uint32_t timeline = 0;

@@ -39,6 +39,16 @@ struct Server {
 };
 BOOST_DESCRIBE_STRUCT(Server, (), (runs, agent_starts))
 
+struct KeepOrder {
+  std::int64_t began = 0;
+};
+BOOST_DESCRIBE_STRUCT(KeepOrder, (), (began))
+
+struct KeptData {
+  std::string kept_in;
+};
+BOOST_DESCRIBE_STRUCT(KeptData, (), (kept_in))
+
 struct NewSystem {
   std::string system_id;
 };
@@ -74,6 +84,7 @@ inline constexpr Step<Nothing> kHold{"hold", Guard::kOfOperation};
 // A step and no write of the driver: one that is replaced must not erase anything when it wakes up.
 inline constexpr Step<NewSystem> kResetStore{"reset-store", Guard::kOnData};
 inline constexpr Step<Nothing, Server> kStartAsPrimary{"start-as-primary", Guard::kOfOperation};
+inline constexpr Step<KeepOrder, KeptData> kKeepPromotedData{"keep-promoted-data", Guard::kOfOperation};
 inline constexpr Step<Nothing> kRelease{"release", Guard::kOfOperation};
 
 inline constexpr Step<Nothing, MemberStores> kDescribeStores{"describe-stores", Guard::kRoutine};

@@ -145,6 +145,13 @@ bool is_held(const model::Settings& settings) {
   return failure_of([&] { is_marked = fs::exists(work_directory(settings) / "held"); }).empty() && is_marked;
 }
 
+bool was_promoted_by_hand(const model::Settings& settings) {
+  const std::string& data = settings.postgresql.data_dir;
+  const postgres::DirectoryLook look = postgres::look_at(data);
+  return look.major_version != 0 && !look.has_recovery_signal && !look.has_backup_label &&
+         system::exists(data + postgres::kControlFile) && system::exists(work_directory(settings) / kHeldAsStandby);
+}
+
 std::string major_version_in(const fs::path& data) {
   return std::string(postgres::trim(system::read_file(data / "PG_VERSION", 64).value_or("")));
 }

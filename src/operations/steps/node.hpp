@@ -79,6 +79,10 @@ fs::path real_path(const fs::path& path);
 // Beside the data directory, on its file system.
 fs::path work_directory(const model::Settings& settings);
 bool is_held(const model::Settings& settings);
+// In the work directory, while a member is held with the data that it had as a standby.
+inline constexpr const char* kHeldAsStandby = "held-as-standby";
+// Somebody has promoted that data since.
+bool was_promoted_by_hand(const model::Settings& settings);
 // Of the data in that directory; empty: there is none.
 std::string major_version_in(const fs::path& data);
 

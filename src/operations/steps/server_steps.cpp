@@ -1,6 +1,7 @@
 // Taking a member out of service, and back.
 #include <thread>
 
+#include "operations/steps/places.hpp"
 #include "operations/steps/server_trial.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/stopping.hpp"
@@ -68,6 +69,8 @@ Stopped stop(const Node& node, const StopOrder& order) {
 Nothing hold(const Node& node, const Nothing& /*nothing*/) {
   must(system::make_private_directory(node.work()));
   must(system::sync_path(node.work().parent_path()));
+  if (!is_held(node.settings) && postgres::look_at(node.data()).has_standby_signal)
+    must(system::write_atomically(node.work() / kHeldAsStandby, ""));
   must(system::write_atomically(node.work() / "held",
                                 "This member waits for the operation that `matriarch status` names.\n"));
   return {};
@@ -92,11 +95,23 @@ Server start_as_primary(const Node& node, const Nothing& /*nothing*/) {
   return {.runs = true, .agent_starts = ServerStart{node.settings.postgresql.bin_dir, names}};
 }
 
+// Its commits are nowhere else. From here on its data is the operation's.
+KeptData keep_promoted_data(const Node& node, const KeepOrder& order) {
+  const std::string suffix = fmt::format(".promoted-{}", order.began), kept = node.data().string() + suffix;
+  if (was_promoted_by_hand(node.settings) || (fs::exists(kept) && fs::exists(node.work() / kHeldAsStandby))) {
+    stop_promptly(node, {});
+    move_aside(node, suffix);
+  }
+  if (fs::remove(node.work() / kHeldAsStandby)) must(system::sync_path(node.work()));
+  return {fs::exists(kept) ? kept : ""};
+}
+
 Nothing release(const Node& node, const Nothing& /*nothing*/) {
   if (!is_held(node.settings)) return {};
   fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
   fs::remove(node.work() / "places");
   fs::remove(node.work() / "aside");
+  fs::remove(node.work() / kHeldAsStandby);
   fs::remove(node.work() / "held");
   must(system::sync_path(node.work()));
   if (fs::is_empty(node.work())) fs::remove(node.work());
@@ -113,6 +128,7 @@ std::vector<StepWork> server_steps() {
           {step::kStop, stop},
           {step::kHold, hold},
           {step::kStartAsPrimary, start_as_primary},
+          {step::kKeepPromotedData, keep_promoted_data},
           {step::kRelease, release}};
 }
 

@@ -164,6 +164,24 @@ Rows hold_stopped_members() {
   return {hold_members(), ask(step::kStop, kEverybody, stop_order).then(downtime::require_no_newer_data)};
 }
 
+Rows keep_promoted_data(Whom whom) {
+  const auto tell = [](Turn& turn) {
+    for (const auto& [name, data] : turn.results(step::kKeepPromotedData)) {
+      if (data.kept_in.empty()) continue;
+      turn.warn(fmt::format("{} was promoted by hand while it was held. What it has committed is only in {}.{}", name,
+                            data.kept_in, turn.operation.way == Way::kBack ? " Give it new data with `reinit`." : ""));
+    }
+  };
+  // Otherwise all keep their data anyway, or one of them is to lead.
+  const auto follows_primary = [](const Turn& turn) {
+    return !turn.operation.without_primary && (turn.operation.way != Way::kBack || has_primary(turn.operation));
+  };
+  return ask(step::kKeepPromotedData, whom, [](const Turn& turn) { return KeepOrder{turn.operation.began}; })
+      .where_known()
+      .then(tell)
+      .when(follows_primary);
+}
+
 Rows reset_store(NewSystem (*system)(const Turn&)) {
   constexpr Whom kOneMember{"one member", [](const Turn& turn) {
                               return std::optional(Words{has_primary(turn.operation) ? turn.operation.primary

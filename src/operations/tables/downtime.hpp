@@ -22,6 +22,8 @@ StopOrder stop_order(const Turn& turn);
 Rows hold_members();
 // After stop_servers. Only now no server can start, so it is proven anew that none has more than the primary.
 Rows hold_stopped_members();
+// Before held standbys get other data, or are released to follow: somebody may have promoted one.
+Rows keep_promoted_data(Whom whom);
 // REQUIRES: every member is held.
 Rows reset_store(NewSystem (*system)(const Turn&));
 // After a reset.

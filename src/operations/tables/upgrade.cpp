@@ -254,7 +254,7 @@ Rows make_statistics() {
 }
 
 Rows copy_anew(Whom whom) {
-  return {ask(step::kDescribeForUpgrade, kTheLeader).then([](Turn& turn) {
+  return {keep_promoted_data(whom), ask(step::kDescribeForUpgrade, kTheLeader).then([](Turn& turn) {
             upgrade_of(turn).source = turn.result(step::kDescribeForUpgrade);
           }),
           ask(step::kCopyFromPrimary, whom, upgrade_order)};
@@ -383,7 +383,8 @@ Rows undo() {
           }),
           // Without the primary, a silent one may be the only one that has all commits.
           ask(step::kUndoUpgrade, kTheStandbys, upgrade_order).sparing().when(with_primary),
-          ask(step::kUndoUpgrade, kTheStandbys, upgrade_order).when(std::not_fn(with_primary))};
+          ask(step::kUndoUpgrade, kTheStandbys, upgrade_order).when(std::not_fn(with_primary)),
+          keep_promoted_data(kTheStandbys).sparing()};
 }
 
 // A store that was reset no longer knows who has all commits: then the primary starts alone.
