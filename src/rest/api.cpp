@@ -351,6 +351,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
       co_return text(403, "nothing guards this API, so it tells no former secrets: run this on a node, or set restapi.authentication");
     }
     if (action == Route::kPostRecords) co_return co_await post_to_history(world_.history, world_.journal, std::move(request), author);
+    if (world_.is_held && (action == Route::kReinitialize || action == Route::kPostRestart)) co_return text(503, "this member is held for a restore or an upgrade: see `matriarch status`");
     co_return co_await actions_.answer(action, std::move(request), author);
   }
 

@@ -30,6 +30,11 @@ void take_answer(Errand& errand, const Answer& answer) {
   const bool lacks_step = answer.status == 400 && answer.body.starts_with(R"(expected a known "step")");
   errand.is_refused = answer.status == 401 || answer.status == 403;
   if (answer.status == 501 || lacks_step) return errand.end(Report::Outcome::kFailed, kLacksStep);
+  if (answer.status == 401)
+    return errand.end(Report::Outcome::kFailed,
+                      fmt::format("it refuses: {}. This needs the login of its API: run it on a member with data, not "
+                                  "on a witness, or set PATRONI_CTL_USERNAME and PATRONI_CTL_PASSWORD",
+                                  text_of(answer)));
   if (answer.status == 409)
     return errand.end(Report::Outcome::kFailed, "it refuses: " + model::on_one_line(answer.body));
   if (answer.status != 200) return errand.end(Report::Outcome::kFailed, "it refuses: " + text_of(answer));
