@@ -302,7 +302,9 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
   });
   Outcome outcome = impossible("there is nothing to clone from");
   for (const auto& source : sources) {
+    co_await shelter_own_files(*site);
     outcome = co_await clone_from(site, source, progress);
+    co_await bring_own_files_back(*site);
     if (outcome) outcome = co_await take_over_copy(*site);
     if (outcome) co_await keep_wal_for_others(*site, source);
     if (outcome) break;

@@ -31,6 +31,7 @@
 #include "postgres/start.hpp"
 #include "postgres/stop.hpp"
 #include "postgres/takeover.hpp"
+#include "postgres/transfer.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -107,6 +108,7 @@ asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Millis
 asio::awaitable<Outcome> discard(Shared site, std::string why) {
   if (site->is_running()) co_return failure("PostgreSQL is running: its data is not removed");
   site->warn(fmt::format("removing the data directory {}: {}", site->data_directory(), why));
+  co_await shelter_own_files(*site);
   auto remove = [path = site->data_directory()]() -> FileResult {
     auto removed = remove_data(path);
     if (!removed) removed = rename_data(path, ".failed");

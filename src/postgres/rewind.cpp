@@ -205,7 +205,9 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   (*conninfo)["target_session_attrs"] = "read-write";
   MemberSlots slots = co_await read_member_slots(*site, source);
   const auto has_begun = std::make_shared<bool>(false);
+  co_await shelter_own_files(*site);
   const auto outcome = co_await rewind_under_mark(*site, source, *conninfo, has_begun);
+  if (!*has_begun || (outcome && outcome->success())) co_await bring_own_files_back(*site);
   co_await look_at_directory(*site);
   const auto control = co_await read_control_data(*site);
   if (outcome && outcome->success()) {

@@ -19,6 +19,7 @@
 #include "postgres/files/timeline_ends.hpp"
 #include "postgres/formats/divergence.hpp"
 #include "postgres/formats/text.hpp"
+#include "postgres/transfer.hpp"
 #include "system/process.hpp"
 
 extern char** environ;  // NOLINT: as POSIX declares it
@@ -258,6 +259,7 @@ asio::awaitable<Outcome> start_server(std::shared_ptr<Site> site, StartRequest r
   site->board.change([](model::PostgresNode& node) { node.upstream.reset(); });
   site->board.set_role(request.role);
   site->set_state(request.state);
+  co_await bring_own_files_back(*site);  // after a rewind or copy that was cut short
   auto outcome = co_await launch_and_wait(site, request);
   if (!outcome && !outcome.error().still_starting && !site->is_running()) site->set_state(model::PostgresState::kStartFailed);
   co_return outcome;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "postgres/files/site_files.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/process/activity.hpp"
 #include "postgres/source_server.hpp"
@@ -122,6 +123,18 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> run_transfer(Site& sit
   }
   watch->withdraw_complaint();
   co_return outcome;
+}
+
+asio::awaitable<void> shelter_own_files(Site& site) {
+  auto work = [path = site.data_directory()] { return shelter_site_files(path); };
+  const auto done = co_await on_file_thread(site.files, std::move(work));
+  if (!done) site.warn(done.error());
+}
+
+asio::awaitable<void> bring_own_files_back(Site& site) {
+  auto work = [path = site.data_directory()] { return bring_site_files_back(path); };
+  const auto done = co_await on_file_thread(site.files, std::move(work));
+  if (!done) site.warn(done.error());
 }
 
 }  // namespace matriarch::postgres

@@ -45,7 +45,7 @@ class Difference(NamedTuple):
         return f"{self.where}: {self.kind} {self.name}: {self.how} ({values})"
 
     def is_announced(self, plan):
-        if self.kind == "file" and f"{self.where} {COPY_OF_PRIMARY}" in plan:
+        if self.kind == "file" and f"{self.where} {COPY_OF_PRIMARY}" in plan and (self.how == "new" or self.name.endswith(("/pg_hba.conf", "/pg_ident.conf"))):
             return True
         # A plan names the kept copy of the data directory, and says "likewise" of the others.
         name = re.sub(r".*(?=before-(restore|rollback)-\d+$)", "", os.path.basename(self.name))

@@ -1,11 +1,21 @@
-// A member's own files in its data directory: keys, scripts, logs, notes.
+// A member's own files in its data directory: keys, scripts, logs, notes. Blocking.
 #pragma once
 
 #include <string_view>
+
+#include "postgres/files/data_directory.hpp"
 
 namespace matriarch::postgres {
 
 // Of an entry at the top. Not the server's state or configuration, an extension's data, or a note of the agent.
 bool is_file_of_site(std::string_view name);
+
+// A rewind and a new copy bring the source's files, and remove all others. Meanwhile the member's own wait in the
+// directory of this name beside the data, so they keep their owner and mode.
+inline constexpr const char* kShelter = ".matriarch-files";
+// Small ones leave a copy behind, for the tools' logins and includes. The error names those that could not be moved.
+FileResult shelter_site_files(const std::string& data_directory);
+// They win over the source's. Nothing happens while there is no data: the directory must look empty then.
+FileResult bring_site_files_back(const std::string& data_directory);
 
 }  // namespace matriarch::postgres
