@@ -4,7 +4,10 @@
 #include <algorithm>
 #include <set>
 
+#include "checks/operation.hpp"
 #include "checks/rows/rows.hpp"
+#include "checks/words.hpp"
+#include "model/json_field.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 
@@ -134,6 +137,13 @@ std::string keeps_no_wal(const Look& look, const MemberFacts& member, const Meas
              : "archives no WAL: a standby repeats every DROP TABLE, and is no backup";
 }
 
+// An operation that is under way needs its directories.
+std::string is_left_over(const Look& look, const MemberFacts&, const Measurement& left) {
+  if (read_operation(look.facts.cluster.operation.document).is_under_way()) return {};
+  return fmt::format("keeps {}{} in {}", model::field_at<bool>(left, "is_partial") ? "at least " : "",
+                     bytes_text(model::field_at<std::uint64_t>(left, "bytes")), text_at(left, "path"));
+}
+
 std::string machine_of(const Look&, const MemberFacts&, const Measurement& machine) {
   return text_at(machine, "boot_id");
 }
@@ -234,6 +244,13 @@ std::vector<Check> host_rows() {
        "No WAL is kept for a backup.",
        {"{matriarch} backup setup --help", "/usr/share/doc/matriarch/backups.md"},
        by_measurement("backup", keeps_no_wal)},
+      {"leftover_data",
+       Verdict::kWarn,
+       "the directories beside each member's data",
+       "A restore, upgrade or copy has left files behind.",
+       {"on {member}: remove it once you no longer need it",
+        "not during a reinit or a trial restore; see /usr/share/doc/matriarch/reference/recovery.md"},
+       by_measurement("leftovers", is_left_over)},
       {"one_failure_domain",
        Verdict::kWarn,
        "each member's machine, and the tags zone and site",

@@ -15,6 +15,7 @@
 #include "net/http_url.hpp"
 #include "net/renewed_tls.hpp"
 #include "node/host/configuration.hpp"
+#include "node/host/leftovers.hpp"
 #include "node/host/preflight.hpp"
 #include "postgres/connection/statement.hpp"
 #include "postgres/formats/local_address.hpp"
@@ -198,6 +199,7 @@ json::object examine_host(const model::Settings& settings, const model::Cluster&
           {"fsync", time_disks(settings)},
           {"certificates", read_certificates(settings, settings.postgresql.parameters)},
           {"parameters", ignored_parameters(settings, {})},
+          {"leftovers", leftovers_beside(settings.postgresql.data_dir)},
           {"memory", kernel_value("overcommit_memory", "/proc/sys/vm/overcommit_memory")},
           {"machine", kernel_value("boot_id", "/proc/sys/kernel/random/boot_id")}};
 }

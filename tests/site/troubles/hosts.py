@@ -27,6 +27,13 @@ def one_zone(scene):
         yield
 
 
+@trouble("leftover_data", command="doctor")
+def unfinished_copy(scene):
+    scene.standby.type(f"cp -a {DATA}/global {DATA}.clone")
+    yield
+    scene.standby.type(f"rm -r {DATA}.clone")
+
+
 @trouble("cannot_start", command="doctor")
 def open_data_directory(scene):
     scene.standby.type(f"chmod 755 {DATA}")
