@@ -3,6 +3,7 @@
 #include "operations/steps/pg_upgrade.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/upgrade_files.hpp"
+#include "operations/steps/upgrade_indexes.hpp"
 #include "operations/steps/upgrade_replication.hpp"
 #include "operations/steps/upgrade_trial.hpp"
 #include "postgres/formats/text.hpp"
@@ -77,6 +78,7 @@ class UpgradeCheck {
   UpgradeCheckResult run() {
     if (is(order_.keep_back)) passes("the way back", [&] { check_kept_standby(node(), order_); });
     if (is(order_.primary)) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
+    if (is(order_.primary)) passes("indexes", [&] { afterwards_ = indexes_read_differently(upgrade_); });
     if (!is(order_.primary) && !is(order_.keep_back)) note_checksums();
     const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
     const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
@@ -131,7 +133,7 @@ class UpgradeCheck {
           return;
         }
         try_schema(upgrade_, server);
-        afterwards_ = changed_collations(upgrade_, server);
+        std::ranges::copy(changed_collations(upgrade_, server), std::back_inserter(afterwards_));
       });
     }
     if (knows_parameters && passes("the site's files", [&] { trial.start(); })) {

@@ -11,21 +11,6 @@ namespace {
 // The agent writes it for PostgreSQL 12, and its successor for later versions.
 constexpr std::string_view kTranslatedParameter = "wal_keep_segments";
 
-Login collation_versions(const Login& login) {
-  std::string sql =
-      "SELECT format('the collation %I', collname), pg_collation_actual_version(oid) FROM pg_collation "
-      "WHERE collprovider <> 'd' AND oid IN (SELECT unnest(indcollation::oid[]) FROM pg_index)";
-  if (std::stoi(ask_one(login, "SHOW server_version_num")) >= 150000)
-    sql +=
-        " UNION SELECT 'the default collation', pg_database_collation_actual_version(oid) FROM pg_database WHERE "
-        "datname = current_database()";
-  Login versions;
-  for (const Words& row : ask(login, sql)) {
-    if (!row[1].empty()) versions[row[0]] = row[1];
-  }
-  return versions;
-}
-
 // A dump creates each extension in its newest version. pg_upgrade keeps the present one, which the site's views may
 // need.
 void keep_versions_of_extensions(const Upgrade& upgrade, const PrivateServer& trial, const fs::path& dump,
@@ -135,21 +120,6 @@ Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& tri
     }
   }
   return stuck;
-}
-
-Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
-  Words changes;
-  for (const std::string& database : upgrade.node.databases()) {
-    const Login later = collation_versions(trial.login(database));
-    for (const auto& [name, version] : collation_versions(upgrade.node.login(database))) {
-      if (later.contains(name) && later.at(name) != version)
-        changes.push_back(fmt::format(
-            "{} of the database {} changes from version {} to {}. Its indexes may give wrong answers until you REINDEX "
-            "them after the upgrade; then refresh its version",
-            name, database, version, later.at(name)));
-    }
-  }
-  return changes;
 }
 
 void try_libraries_of_sessions(const Upgrade& upgrade, const ServerTrial& trial) {

@@ -14,8 +14,6 @@ std::string why_schema_is_not_tried(const Upgrade& upgrade);
 void try_schema(const Upgrade& upgrade, const PrivateServer& trial);
 // A sentence for each extension that would stay at its old version.
 Words extensions_without_update(const Upgrade& upgrade, const PrivateServer& trial);
-// A sentence for each collation that the new programs sort by another version of. REQUIRES: the schema is loaded.
-Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial);
 
 // Those that ALTER DATABASE and ALTER ROLE ask for, one by one. REQUIRES: the trial was started.
 void try_libraries_of_sessions(const Upgrade& upgrade, const ServerTrial& trial);
