@@ -38,12 +38,12 @@ bool tells_of_damage(const QueryFailed& failure) {
   return failure.sqlstate.empty() || failure.sqlstate.starts_with("XX") || failure.sqlstate.starts_with("58");
 }
 
-void analyze_table_by_table(const Node& node, Aftercare& found) {
+void analyze_table_by_table(const Node& node, const std::string& which, Aftercare& found) {
   for (const std::string& database : node.databases()) {
     Session session(node.login(database));
     session.ask("SET synchronous_commit = local");
-    for (const std::string& table : column_of(session.ask(
-             "SELECT oid::regclass FROM pg_class WHERE relkind IN ('r', 'm', 'p') AND relpersistence <> 't'"))) {
+    for (const std::string& table :
+         column_of(session.ask("SELECT oid::regclass FROM pg_class WHERE relpersistence <> 't' AND " + which))) {
       try {
         session.ask("ANALYZE " + table, kLongestStep);
       } catch (const QueryFailed& failure) {
@@ -86,7 +86,8 @@ void archive_former_wal(const Upgrade& upgrade, model::Lsn checkpoint) {
   }
 }
 
-// vacuumdb gives up at its first error, and does not tell of which kind that is.
+// vacuumdb gives up at its first error, and does not tell of which kind that is. Before 19 it leaves partitioned
+// tables out, as autovacuum does.
 Aftercare make_statistics(const Upgrade& upgrade) {
   const Node& node = upgrade.node;
   Words environment = node.environment();
@@ -98,7 +99,9 @@ Aftercare make_statistics(const Upgrade& upgrade) {
   const Words command{upgrade.new_bin / "vacuumdb", "--all", "--quiet", "--jobs=2",
                       kept_statistics ? "--analyze-only" : "--analyze-in-stages"};
   Aftercare found;
-  if (!failure_of([&] { run(command, {.environment = environment}); }).empty()) analyze_table_by_table(node, found);
+  const bool has_passed = failure_of([&] { run(command, {.environment = environment}); }).empty();
+  analyze_table_by_table(node, has_passed ? "relkind = 'p' AND NOT relispartition" : "relkind IN ('r', 'm', 'p')",
+                         found);
   return found;
 }
 
