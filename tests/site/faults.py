@@ -39,6 +39,34 @@ class Kill(Fault):
         os.killpg(command.pid, signal.SIGKILL)
 
 
+class RollbackInStep(Fault):
+    """The program of a step hangs, and another operator takes the operation back."""
+
+    PROGRAMS = {"restore": "pgbackrest .* [r]estore$", "upgrade-major": "[p]g_restore "}
+    line = 1
+
+    def __init__(self, operation, host):
+        self.operation, self.host = operation, host
+
+    def __str__(self):
+        return "rollback while its step hangs"
+
+    def strike(self, cluster, command):
+        self.said = None
+        self.operator = threading.Thread(target=self.hang_and_roll_back, args=[command])
+        self.operator.start()
+
+    def hang_and_roll_back(self, command):
+        program = self.PROGRAMS[self.operation]
+        while not self.host.type(f"for _ in $(seq 20); do pkill -e -STOP -u postgres -f '{program}' && break; done", may_fail=True, quiet=True):
+            if command.poll() is not None:
+                return
+        self.said = self.host.type(f"matriarch {self.operation} --rollback --force && ! pgrep -a -u postgres -f '{program}' && echo none is left", may_fail=True)
+
+    def mend(self, cluster):
+        self.operator.join()
+
+
 class PowerCut(Fault):
     PASSES = True
 

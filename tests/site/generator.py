@@ -33,7 +33,7 @@ class Story:
         self.dice, self.told, self.moments, self.counts = random.Random(seed), [], [], {"done": 0, "refused": 0}
         self.version = self.dice.choice((15, 15, 17))
         self.traits = [self.make(trait) for trait in traits.OPTIONAL if self.dice.random() < trait.CHANCE and self.version >= trait.SINCE_VERSION]
-        # Seeds in a row take turns with one of the operations, so that thirty have them all.
+        # Seeds in a row take turns with one of the operations, so that 33 have them all.
         weighted = [operation for operation, weight in OPERATIONS.items() for _ in range(weight)]
         self.operations = [weighted[seed * 7 % len(weighted)], self.dice.choice(weighted)]
         self.dice.shuffle(self.operations)
@@ -197,6 +197,22 @@ class Story:
             outcome = self.type("restore --rollback --force")
         self.hear_judge_at_end(outcome)
 
+    def roll_back_in_step(self, operation, options):
+        fault = faults.RollbackInStep(operation, self.cluster.settle())
+        outcome = type_command(self.cluster, self.any_member(), f"matriarch {operation} {options} --force", fault)
+        if fault.said is None:
+            self.told[-1] += f" REFUSED ({outcome.last_words[-160:]})"
+            assert not outcome.has_stopped_a_server, f"its step has not hung: {outcome.last_words}"
+        else:
+            assert "none is left" in fault.said, fault.said
+        self.hear_judge_at_end(replace(outcome, has_succeeded=False))
+
+    def roll_back_in_restore(self):
+        self.roll_back_in_step("restore", self.any_moment()[1])
+
+    def roll_back_in_upgrade(self):
+        self.roll_back_in_step("upgrade-major", f"--to {self.prepare_upgrade()}")
+
     def restore_beside(self):
         (moment, target), host = self.any_moment(), self.any_member()
         outcome = self.type(f"restore {target} --beside {BESIDE}", self.any_fault(1, needs=moment, may_interrupt=False), host)
@@ -232,6 +248,8 @@ class Story:
 
     def drill(self):
         if spare := self.create_from_backup(f"drill --stanza {STANZA} --drill", may_go_back=True):
+            for trait in self.traits:
+                trait.in_drill(spare)
             segment = sql(spare, "DELETE FROM orders; SELECT pg_walfile_name(pg_switch_wal() - 1)")
             ready = f"SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name = '{segment}.ready'"
             until(lambda: sql(spare, ready) == "0", 30, "no WAL piles up in the drill", every_s=0.2)
@@ -252,11 +270,15 @@ class Story:
             [third] = self.cluster.site.begin("db5")
             assert "still answers" in self.type(f"create main --from-backup {self.cluster.repository} --dry-run", host=third).said
 
-    def upgrade(self, option=""):
-        """Types the command. A cluster of the newest version has nothing to do."""
+    def prepare_upgrade(self):
+        """Returns the next version. A cluster of the newest version has nothing to do."""
         primary, version = self.cluster.settle(), NEXT_VERSION.get(self.cluster.version, self.cluster.version)
         for database in sql(primary, "SELECT datname FROM pg_database WHERE datallowconn").split():
             sql(primary, FOR_OLDER_MINOR_VERSION, database)
+        return version
+
+    def upgrade(self, option=""):
+        version = self.prepare_upgrade()
         outcome = self.type(f"upgrade-major --to {version} --force {option}", self.any_fault(25))
         if outcome.has_succeeded and version != self.cluster.version:
             self.cluster.version, self.moments = version, []
@@ -278,6 +300,8 @@ class Story:
             members = self.cluster.members()
             primary = next(host for host in self.cluster.hosts if members.get(host.name, {}).get("Role") == "Leader")
             sql(primary, "INSERT INTO customers (name) VALUES ('only in the new version')", "shop")
+            for trait in self.traits:
+                trait.before_way_back(self)
             outcome = self.type("upgrade-major --rollback --force")
             assert outcome.has_succeeded, f"the way back that was promised is refused: {outcome.last_words}"
             self.cluster.version = version
@@ -287,6 +311,7 @@ class Story:
 # With their weights.
 OPERATIONS = {Story.backup_now: 2, Story.backup_of_damaged_page_and_reinit: 1, Story.backup_verify: 2, Story.backup_setup_elsewhere: 1, Story.switchover: 2,
               Story.reinit: 2, Story.restore: 4, Story.restore_and_finish: 1, Story.restore_and_roll_back: 2, Story.restore_beside: 2, Story.drill: 2,
-              Story.take_over_living_repository: 1, Story.upgrade_major: 4, Story.upgrade_major_and_finish: 1, Story.upgrade_major_and_roll_back: 2}
+              Story.take_over_living_repository: 1, Story.upgrade_major: 4, Story.upgrade_major_and_finish: 1, Story.upgrade_major_and_roll_back: 2,
+              Story.roll_back_in_restore: 2, Story.roll_back_in_upgrade: 2}
 # No cluster may be left after these.
 ENDINGS = [Story.lose_all_hosts, Story.lose_all_hosts, Story.restore_without_primary]

@@ -1,4 +1,6 @@
 """What the years do to a cluster. Each trait goes with any other."""
+import shutil
+
 import yaml
 from manual import until
 from old_cluster import SCHEDULE, STANZA, sql
@@ -25,6 +27,12 @@ class Trait:
 
     def each_day(self, cluster, primary):
         pass
+
+    def in_drill(self, spare):
+        pass
+
+    def before_way_back(self, story):
+        """The cluster is upgraded, and a standby is kept back."""
 
 
 def mount(cluster, volume, place):
@@ -266,7 +274,7 @@ class MonitoringView(Trait):
 
 
 class AlteredSystem(Trait):
-    """It names a file that only the members' hosts have."""
+    """It names files that only the members' hosts have."""
 
     CHANCE = 0.3
 
@@ -274,6 +282,69 @@ class AlteredSystem(Trait):
         for host in cluster.hosts:
             host.type(f"install -D -o postgres {sql(host, 'SHOW ssl_cert_file')} /etc/site/server.crt", quiet=True)
             sql(host, "ALTER SYSTEM SET ssl_cert_file = '/etc/site/server.crt'; SELECT pg_reload_conf()")
+            host.type("ln -s C.utf8 /usr/lib/locale/xx_XX.utf8", quiet=True)
+            sql(host, "ALTER SYSTEM SET lc_monetary = 'xx_XX.utf8'; SELECT pg_reload_conf()")
+
+
+class BaseConfiguration(Trait):
+    """The site's own settings, with an include that only the members' hosts have."""
+
+    def while_stopped(self, cluster):
+        for host in cluster.hosts:
+            host.write("/etc/site/tuning.conf", "work_mem = 6MB\n")
+        cluster.everywhere(f"""printf "include '/etc/site/tuning.conf'\\ngeqo_effort = 7\\n" >> {cluster.data}/postgresql.base.conf""")
+
+    def in_drill(self, spare):
+        assert sql(spare, "SHOW geqo_effort") == "7", "what works here stays"
+
+
+class AlwaysTrigger(Trait):
+    """It notes some DDL, and finds its table only by the application's search_path."""
+
+    def before_last_backup(self, cluster, primary):
+        sql(primary, """CREATE TABLE ddl_log (tag text);
+            CREATE FUNCTION note_ddl() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO ddl_log VALUES (tg_tag); END $$;
+            CREATE EVENT TRIGGER note_ddl ON ddl_command_end WHEN TAG IN ('GRANT', 'ALTER SUBSCRIPTION') EXECUTE FUNCTION note_ddl();
+            ALTER EVENT TRIGGER note_ddl ENABLE ALWAYS""")
+
+
+class Subscribing(Trait):
+    """To a server elsewhere. While that subscription is enabled, it lacks no row."""
+
+    CHANCE = 0.4
+
+    def before_last_backup(self, cluster, primary):
+        [self.publisher] = cluster.site.begin("app")
+        self.publisher.type("pg_createcluster 15 main -o wal_level=logical -o listen_addresses='*' -o wal_sender_timeout=5s -- --no-sync && "
+                            "echo host all all all trust >> /etc/postgresql/15/main/pg_hba.conf && pg_ctlcluster 15 main start", quiet=True)
+        sql(self.publisher, "CREATE TABLE prices (day int); CREATE PUBLICATION prices FOR TABLE prices")
+        sql(primary, "CREATE TABLE prices (day int); CREATE SUBSCRIPTION prices CONNECTION 'host=app dbname=postgres user=postgres' PUBLICATION prices")
+
+    def each_day(self, cluster, primary):
+        count = "SELECT count(*) FROM prices"
+        published = sql(self.publisher, f"INSERT INTO prices VALUES ({cluster.day}); {count}")
+        if sql(primary, "SELECT subenabled FROM pg_subscription") == "t":
+            until(lambda: sql(primary, count) == published, 60, "the subscription has every row")
+
+    def in_drill(self, spare):
+        sql(spare, "SET statement_timeout = '20s'; DROP SUBSCRIPTION prices")
+        assert sql(self.publisher, "SELECT slot_name FROM pg_replication_slots") == "prices"
+
+
+class LibraryOfOneVersion(Trait):
+    """It is taken into use after an upgrade, and only the new version has it."""
+
+    CHANCE = 0.7
+
+    def before_way_back(self, story):
+        cluster, name = story.cluster, f"only_for_{story.cluster.version}"
+        before = yaml.safe_load(cluster.type("matriarch show-config", quiet=True))["postgresql"]["parameters"].get("shared_preload_libraries")
+        libraries = cluster.site.shared / f"postgresql-{cluster.version}/usr/lib/postgresql/{cluster.version}/lib"
+        shutil.copy(libraries / "auto_explain.so", libraries / f"{name}.so")
+        cluster.change({"postgresql": {"parameters": {"shared_preload_libraries": name}}})
+        outcome = story.type("upgrade-major --rollback --force")
+        assert not outcome.has_succeeded and name in outcome.said
+        cluster.change({"postgresql": {"parameters": {"shared_preload_libraries": before}}})
 
 
 # The slow ones, which every old cluster has.
@@ -281,4 +352,4 @@ SHARED = [SeveralTimelines(), ManyBackups()]
 # Subscribed needs pg_hba in the shared configuration, so it stands before RemovedLogins.
 OPTIONAL = [DoomedDatabase, Powa, Cron, LoginTrigger, UnloggedTable, Subscribed, Tablespace, TablespaceInHome, TablespaceOnMountPoint, TablespaceInDataDirectory,
             MountBelowDataDirectory, MountAtWal, KeyOfRoot, OwnFiles, RemovedLogins, ChecksumsOnSome, RaisedLimits, ForeignConfiguration,
-            MonitoringView, AlteredSystem]
+            MonitoringView, AlteredSystem, BaseConfiguration, AlwaysTrigger, Subscribing, LibraryOfOneVersion]
