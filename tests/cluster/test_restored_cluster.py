@@ -99,8 +99,8 @@ def test_what_an_earlier_recovery_left_in_a_tablespace_is_not_taken_for_data(bui
         mark(cluster)
         alone(cluster.leader(), "DROP TABLESPACE brief")
         assert cluster.rows_beside("--to-name", "then") == 1000
-        time.sleep(2)
-        assert "files of an earlier drill" in cluster.refuses("restore", "--to-name", "then", "--beside", cluster.leader().directory / "again")
+        cluster.do("restore", "--to-name", "then", "--beside", cluster.leader().directory / "first")
+        assert "an earlier drill" in cluster.refuses("restore", "--to-name", "then", "--beside", cluster.leader().directory / "again")
 
 
 def test_a_trial_reads_materialized_views_and_needs_no_lock_for_all(build):

@@ -17,6 +17,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const auto timeline : contents.timelines()) expect(timeline <= contents.highest_number());
   expect(operations::fulls_to_keep(contents.backups, 2, {.days = 7}, {}) >= 2);
   for (const auto& entry : operations::parse_configured(text)) expect(!entry.second.empty());
+  if (const auto manifest = operations::parse_manifest(text))
+    expect(operations::what_lacks(*manifest, {}).empty() == manifest->files.empty());
   using Kind = operations::Mark::Kind;
   for (const Kind kind : {Kind::kCommit, Kind::kRestorePoint, Kind::kNewTablespace}) {
     bool is_found = false;

@@ -90,3 +90,20 @@ def test_a_cluster_has_backups_from_its_start(site, object_store):
     object_store.introduce([host])
     host.type("matriarch create fresh --backup-repo s3://backups/fresh", MATRIARCHCTL_BACKUP_PASSPHRASE="secret", **S3)
     assert "is good" in host.type("matriarch backup verify")
+
+
+def test_recovered_data_outlasts_a_first_start_that_fails(site):
+    site.clear()
+    lost, new = site.begin("db1", "db2")
+    lost.type("install -d -o postgres /mnt/nfs/backups && matriarch create --backup-repo /mnt/nfs/backups")
+    lost.ask("CREATE TABLE kept AS SELECT 7 AS n")
+    lost.type("matriarch backup now")
+    lost.cut_power()
+    new.type("mount -t tmpfs -o ro none /var/run/postgresql")
+    command = "matriarch create --from-backup /mnt/nfs/backups --port 5440 --data-dir /var/lib/postgresql/recovered"
+    said = new.type(f"{command} 2>&1", may_fail=True)
+    assert "/var/run/postgresql" in said and "The recovered data stays" in said
+    assert "has a node already" in new.type(f"{command} --drill 2>&1", may_fail=True)
+    new.type("systemctl stop matriarch@main; umount /var/run/postgresql; rm -r /mnt/nfs/backups/backup/main/*/bundle")
+    assert "matriarch join" in new.type(command)
+    assert new.ask("UPDATE kept SET n = 8 WHERE n = 7", PGPORT=5440) == "UPDATE 1"

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "model/timestamp.hpp"
+#include "operations/steps/stretches.hpp"
 #include "postgres/formats/wal_file.hpp"
 
 namespace matriarch::operations {
@@ -97,6 +98,33 @@ class Chronicle {
   std::vector<Mark> written_;
   std::map<std::string, std::vector<Mark>> files_;
 };
+
+TEST(RecoveryPlan, StretchesAreWhatCanBeReached) {
+  Chronicle cluster;
+  cluster.commit(2);
+  cluster.end_file();
+  cluster.commit(4);
+  cluster.contents.wal_files.erase(cluster.end_file());
+  cluster.back_up("second", 6);
+  const model::Lsn before_upgrade = cluster.commit(8);
+  cluster.end_file();
+  cluster.branch(2, before_upgrade, "no recovery target specified");
+  cluster.contents.timelines_after_other_system = {{2}};
+  for (const int time : {12, 14}) cluster.commit(time);
+  cluster.end_file();
+  const Archive archive = cluster.archive(true);
+  const auto stretches = stretches_of(archive, archive.lines.back(), {});
+  ASSERT_EQ(stretches.size(), 3U);
+  for (int time = 0; time < 14; ++time) {
+    const bool is_listed = std::ranges::any_of(stretches, [&](const Stretch& one) {
+      return model::parse_timestamp(one.from) <= minute(time) &&
+             (one.to.empty() || minute(time) <= model::parse_timestamp(one.to));
+    });
+    const std::string plan = cluster.plan_for(time);
+    EXPECT_EQ(is_listed, time <= 2 || (time >= 6 && time <= 8) || time >= 12) << time;
+    EXPECT_EQ(is_listed, plan.starts_with("first") || plan.starts_with("second")) << plan;
+  }
+}
 
 TEST(RecoveryPlan, ATimeIsTheLastCommitBeforeItOrTheBackupsEnd) {
   for (unsigned seed = 0; seed < 200; ++seed) {

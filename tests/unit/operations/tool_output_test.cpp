@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <random>
 
 #include "model/timestamp.hpp"
@@ -55,6 +56,38 @@ TEST(ToolOutput, CommitsAndRestorePointsAreFoundInWal) {
   EXPECT_FALSE(mark("ABORT 2030-05-29 12:32:00.000456 UTC", Mark::Kind::kCommit));
   EXPECT_EQ(mark("RESTORE_POINT before 7", Mark::Kind::kRestorePoint)->name, "before 7");
   EXPECT_THROW(mark("COMMIT 29.05.2030", Mark::Kind::kCommit), Failed);
+}
+
+TEST(ToolOutput, ANewTablespaceHasItsPath) {
+  const auto line =
+      boost::replace_all_copy(std::string(kRecord), "Transaction", "Tablespace ") + R"(CREATE 16384 "/srv/a "b"")";
+  EXPECT_EQ(parse_mark(line, Mark::Kind::kNewTablespace).value_or(Mark()).name, R"(/srv/a "b")");
+}
+
+constexpr std::string_view kManifest = R"([backup:target]
+pg_tblspc/16384={"path":"/srv/fast","tablespace-id":"16384","type":"link"}
+[target:file]
+pg_data/small={"bni":1,"bno":40,"repo-size":60,"size":8192}
+pg_data/a=b={"size":9000000}
+pg_data/empty={"size":0}
+pg_data/older={"bni":2,"reference":"1F","size":5}
+[backrest]
+backrest-checksum="0")";
+
+TEST(ToolOutput, ABackupNeedsAllThatItsManifestNames) {
+  const Manifest manifest = parse_manifest(kManifest).value_or(Manifest());
+  EXPECT_THAT(manifest.tablespaces, testing::ElementsAre("/srv/fast"));
+  EXPECT_EQ(what_lacks(manifest, {{"bundle/1", 100}, {"pg_data/a=b.lz4", 7}}), "");
+  EXPECT_EQ(what_lacks(manifest, {{"bundle/1", 99}, {"pg_data/a=b.lz4", 7}}), "bundle 1");
+  EXPECT_EQ(what_lacks(manifest, {{"bundle/1", 100}, {"pg_data/a=b.lz4", 0}}), "file pg_data/a=b");
+  EXPECT_FALSE(parse_manifest(kManifest.substr(0, 200)));
+  for (unsigned seed = 0; seed < 3000; ++seed) {
+    std::mt19937 random(seed);
+    std::string text(kManifest);
+    text.replace(random() % text.size(), random() % 4, random() % 3, "\"{}[]:,=0\n"[random() % 10]);
+    const Manifest damaged = parse_manifest(text).value_or(Manifest());
+    ASSERT_EQ(what_lacks(damaged, {damaged.files.begin(), damaged.files.end()}), "") << seed;
+  }
 }
 
 // What is not refused names no file that the text lacks.
