@@ -184,6 +184,56 @@ def test_a_full_pool_ends_nobody_after_a_changed_password(cluster, gate):
     assert gate.type(f"for _ in $(seq 22); do psql -Atc 'SELECT 1 FROM pg_sleep(9)' '{dsn}' 2>&1 & done; wait") == "1\n" * 22
 
 
+def test_a_limit_of_the_role_ends_nobody_who_has_the_new_password(cluster, gate):
+    cluster.settle().ask("ALTER USER teller CONNECTION LIMIT 2; SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'teller'")
+    dsn = f"{POOLED} user=teller password=other dbname=postgres"
+    assert gate.type(f"sleep 1; for _ in $(seq 3); do psql -Atc 'SELECT 1 FROM pg_sleep(9)' '{dsn}' 2>&1 & done; wait") == "1\n" * 3
+
+
+@pytest.mark.parametrize("trouble, mend", [
+    (f"echo 'default_pool_sise = 30' >> /etc/{POOLER}/site.ini", f"sed -i /pool_sise/d /etc/{POOLER}/site.ini"),
+    (f"chmod a-w /var/lib/{POOLER} /var/lib/{POOLER}/users", f"chmod u+w /var/lib/{POOLER} /var/lib/{POOLER}/users")], ids=["typo", "disk"])
+def test_users_that_do_not_reach_pgbouncer_are_named(cluster, gate, trouble, mend):
+    gate.type(trouble)
+    cluster.settle().ask("DROP USER IF EXISTS newcomer; CREATE USER newcomer PASSWORD 'secret'")
+    try:
+        until(lambda: "old password" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
+    finally:
+        gate.type(mend)
+    until(lambda: answer(gate, f"{POOLED} user=newcomer dbname=postgres") == "f", 30, "the new user gets in")
+    wait_for(cluster)
+
+
+def test_a_read_only_window_begins_and_ends_for_a_warm_pool(cluster, gate):
+    primary = cluster.settle()
+    primary.ask("CREATE DATABASE windowed")
+    for value in ("off", "on", "off"):
+        primary.ask(f"ALTER DATABASE windowed SET default_transaction_read_only = {value}")
+        until(lambda: answer(gate, f"{POOLED} dbname=windowed", "SHOW transaction_read_only") == value, 10, f"it is {value}")
+
+
+@pytest.mark.parametrize("closes, opens", [("DISABLE postgres", "ENABLE postgres"), ("SET max_client_conn = 1", "RELOAD")])
+def test_a_pooler_that_takes_no_new_client_is_named(cluster, gate, closes, opens):
+    assert answer(gate, f"{POOLED} dbname=postgres") == "f"
+    gate.type(f"matriarch route console '{closes}'")
+    try:
+        assert answer(gate, f"{POOLED} dbname=postgres") != "f"
+        wait_for(cluster, "router_astray")
+    finally:
+        gate.type(f"matriarch route console '{opens}'")
+    wait_for(cluster)
+
+
+def test_a_reading_port_that_leads_nowhere_is_not_promised(cluster, gate):
+    def promise():
+        return next(one["state"] for one in json.loads(cluster.type("matriarch status --json", may_fail=True, quiet=True))["promises"] if one["name"] == "ways_in")
+    primary = cluster.settle()
+    for change, state in (("add", "unknown"), ("del", "kept")):
+        for standby in set(cluster.hosts) - {primary}:
+            standby.type(f"ip rule {change} to {gate.address} ipproto tcp sport 5432 blackhole")
+        until(lambda: promise() == state, 20, promise)
+
+
 def test_a_reload_of_haproxy_fails_no_login(cluster, gate):
     cluster.settle()
     assert logins_failed_by_reloads(gate) == ""
