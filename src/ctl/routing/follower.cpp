@@ -59,8 +59,10 @@ class Follower {
 
   // The server judges only a new connection, and PgBouncer gives its old ones to new clients.
   void follow_users() {
-    if (users_ && console_ && users_->take_new_rules()) console_->ask("RECONNECT");
-    if (users_) users_->write();
+    if (!users_ || !console_) return;
+    if (users_->take_new_rules()) console_->ask("RECONNECT");
+    users_->write();
+    if (const auto users = users_->take_new_passwords(); !users.empty()) console_->note_new_passwords(users);
   }
 
   void follow_members() {
@@ -82,7 +84,7 @@ class Follower {
     const auto now = std::chrono::steady_clock::now();
     if (!users_ || !console_ || users_->served_for() < PgbouncerConsole::kLongestRefusal || now < pools_due_) return;
     pools_due_ = now + 1s;
-    console_->free_refused_clients(users_->with_new_password());
+    console_->free_refused_clients();
   }
 
   Context& context_;

@@ -52,12 +52,10 @@ boost::asio::awaitable<bool> ask_for_users(SqlSession& session, PoolerUsers::Kno
   std::erase(known.stamp, '\'');
   std::set<std::string> former_lines;
   boost::split(former_lines, std::exchange(known.lines, {}), boost::is_any_of("\n"));
-  const auto noted = std::exchange(known.with_new_password, {});
   for (auto& row : *rows) {
     const std::string line = line_of_users(row["usename"], row["passwd"]);
     known.lines += line;
-    if (noted.contains(row["usename"]) || has_another_line(former_lines, line))
-      known.with_new_password.insert(row["usename"]);
+    if (has_another_line(former_lines, line)) known.with_new_password.insert(row["usename"]);
     if (!row["usename"].empty()) continue;
     // At another server, all connections are new anyway.
     const std::string before = std::exchange(known.access, row["passwd"]);
@@ -141,8 +139,8 @@ bool PoolerUsers::take_new_rules() {
   return std::exchange(known_->has_new_rules, false);
 }
 
-const std::set<std::string>& PoolerUsers::with_new_password() const {
-  return known_->with_new_password;
+std::set<std::string> PoolerUsers::take_new_passwords() {
+  return std::exchange(known_->with_new_password, {});
 }
 
 bool PoolerUsers::are_stale() const {

@@ -39,8 +39,8 @@ class PoolerUsers {
   bool are_stale() const;
   // Once: pg_hba, or the right to enter a database, may have changed.
   bool take_new_rules();
-  // The users whose password was set while it has looked.
-  const std::set<std::string>& with_new_password() const;
+  // Once: the users whose password was set.
+  std::set<std::string> take_new_passwords();
   // For how long every question has been answered at once.
   std::chrono::steady_clock::duration served_for() const;
 

@@ -20,6 +20,10 @@ model::HostPort peer_in(const model::ConsoleRow& row) {
   return {model::cell_of(row, "addr"), static_cast<std::uint16_t>(model::number_of(row, "port"))};
 }
 
+std::string identity_of(const model::ConsoleRow& client) {
+  return host_and_port(peer_in(client)) + model::cell_of(client, "connect_time");
+}
+
 // Others of its database or user have all the servers that it may have.
 bool waits_its_turn(const model::Pool& pool, const std::vector<model::Pool>& pools, const model::ConsoleRow& config) {
   const auto is_used_up = [&](const char* setting, std::string model::Pool::*shared) {
@@ -100,7 +104,7 @@ void PgbouncerConsole::end_waiting_clients(const model::Pool& pool) {
     if (cut_off_.contains(host_and_port(peer_in(client)))) {
       still_there.insert(host_and_port(peer_in(client)));
     } else if (of("database") == pool.database && of("user") == pool.user && of("state") == "waiting" &&
-               of("addr") != "unix") {
+               of("addr") != "unix" && (pool.servers == 0 || with_old_password_.contains(identity_of(client)))) {
       due.push_back(client);
     }
   }
@@ -116,6 +120,15 @@ void PgbouncerConsole::end_waiting_clients(const model::Pool& pool) {
   }
   fmt::print(context_.out(), "ended {} clients of the user {}, for whom PgBouncer cannot log in: its log says why\n",
              due.size(), model::on_one_line(pool.user));
+}
+
+void PgbouncerConsole::note_new_passwords(const std::set<std::string>& users) {
+  std::set<std::string> clients;
+  for (const model::ConsoleRow& client : ask("SHOW CLIENTS")) {
+    if (users.contains(model::cell_of(client, "user")) || with_old_password_.contains(identity_of(client)))
+      clients.insert(identity_of(client));
+  }
+  with_old_password_ = std::move(clients);
 }
 
 // Neither a pause nor a limit keeps it from opening another connection to the server.
@@ -136,11 +149,11 @@ bool PgbouncerConsole::could_grow(const model::Pool& pool, const std::vector<mod
 }
 
 // A pool that still has servers may only be growing or replacing one. So it must stand still between two looks.
-void PgbouncerConsole::free_refused_clients(const std::set<std::string>& with_new_password) {
+void PgbouncerConsole::free_refused_clients() {
   const std::vector<model::Pool> pools = model::pools_in(ask("SHOW POOLS"));
   auto before = std::exchange(starved_, {});
   for (const model::Pool& pool : pools) {
-    const bool may_be_refused = pool.waits_for_login() || with_new_password.contains(pool.user);
+    const bool may_be_refused = pool.waits_for_login() || !with_old_password_.empty();
     if (!may_be_refused || pool.longest_wait_s < kLongestRefusal.count() || !could_grow(pool, pools)) continue;
     starved_[{pool.database, pool.user}] = pool.servers;
     if (pool.servers > 0 && before[{pool.database, pool.user}] != pool.servers) continue;

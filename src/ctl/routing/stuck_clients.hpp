@@ -23,7 +23,9 @@ class PgbouncerConsole {
   void free_stuck_clients(const std::vector<std::string>& readers);
   // Those for whom it cannot log in any more, as after a change of their password. REQUIRES: it has served others for
   // kLongestRefusal, so that they wait for no pause and no new primary.
-  void free_refused_clients(const std::set<std::string>& with_new_password);
+  void free_refused_clients();
+  // PgBouncer can open no connection for the present sessions of these users, until somebody logs in as that user.
+  void note_new_passwords(const std::set<std::string>& users);
   static constexpr std::chrono::seconds kLongestRefusal{5};
 
  private:
@@ -36,8 +38,9 @@ class PgbouncerConsole {
   std::uint16_t port_;
   std::unique_ptr<SqlSession> session_;
   std::map<std::pair<std::string, std::string>, std::int64_t>
-      starved_;                    // at the last look: their servers, by database and user
-  std::set<std::string> cut_off_;  // clients that PgBouncer has not missed yet, by address
+      starved_;                              // at the last look: their servers, by database and user
+  std::set<std::string> with_old_password_;  // clients
+  std::set<std::string> cut_off_;            // clients that PgBouncer has not missed yet, by address
 };
 
 }  // namespace matriarch::ctl
