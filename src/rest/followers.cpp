@@ -36,8 +36,12 @@ boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model
           {"next", "on the router's host, with this version's package: {matriarch} route pgbouncer"}});
     } else if (word.lacks_users) {
       findings.push_back(boost::json::object{
-          {"says", fmt::format("hears that {} cannot read the users: it learns of no new user or password", router)},
-          {"next", "on the router's host, once more: {matriarch} route pgbouncer"}});
+          {"says",
+           fmt::format("hears that {} cannot read the users: it learns of no new user, and an old password may get in",
+                       router)},
+          {"next",
+           "on the router's host, once more: {matriarch} route pgbouncer        (if that changes nothing: journalctl "
+           "-u 'matriarch-*')"}});
     }
   }
   return findings;

@@ -23,10 +23,10 @@ class Follower {
       : context_(context), what_(what), lookout_(lookout), file_(what.output, reload(), 0644) {
     if (what.remember) memory_.emplace(*what.remember, nullptr, 0644);
     if (what.console) console_.emplace(context, *what.console, what.port);
-    if (!what.console || !what.users || !what.own_users) return;
+    if (!console_ || !what.console || !what.users || !what.own_users) return;
     std::string own = read_input_file(*what.own_users, kLongestConfiguration);
     auto session = session_for_users(context, *what.console, what.port, login_among(own, model::kPoolers));
-    users_.emplace(context, std::move(session), std::move(own), WrittenFile(*what.users, reload(), 0600));
+    users_.emplace(context, std::move(session), std::move(own), *what.users, *console_);
   }
 
   // The users come first: PgBouncer is started once the other file is there.

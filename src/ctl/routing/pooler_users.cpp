@@ -120,18 +120,39 @@ std::string users_of_database_in(const std::string& file) {
   return end == std::string::npos ? "" : file.substr(0, end);
 }
 
-PoolerUsers::PoolerUsers(Context& context, std::unique_ptr<SqlSession> session, std::string own_lines, WrittenFile file)
-    : context_(context),
+PoolerUsers::PoolerUsers(Context& context, std::unique_ptr<SqlSession> session, std::string own_lines,
+                         const std::string& path, PgbouncerConsole& console)
+    : console_(console),
+      context_(context),
       own_lines_(std::move(own_lines)),
-      file_(std::move(file)),
+      file_(
+          path, [this] { load(); }, 0600),
       known_(std::make_shared<Known>(Known{.lines = users_of_database_in(file_.text())})) {
   boost::asio::co_spawn(context.io(), keep_asking(std::move(session), known_), boost::asio::detached);
 }
 
+// After a mistake in its configuration PgBouncer reads no users, and 1.18 answers RELOAD as if it had. So each file
+// ends with a user of a new name, who has no password and cannot log in.
+void PoolerUsers::load() {
+  if (console_.runs()) {  // otherwise it reads its files when it starts
+    console_.ask("RELOAD");
+    const auto is_mark = [&](const model::ConsoleRow& user) { return model::cell_of(user, "name") == mark_; };
+    if (std::ranges::none_of(console_.ask("SHOW USERS"), is_mark))
+      throw Failure{"PgBouncer does not load it: its log names the mistake, as one in site.ini"};
+  }
+  unloaded_since_.reset();
+}
+
 void PoolerUsers::write() {
-  if (file_.update(fmt::format("{}{}{}", known_->lines, kOwnFollow, own_lines_)))
+  const auto now = std::chrono::steady_clock::now();
+  if (written_ != known_->lines) {
+    written_ = known_->lines;
+    mark_ = fmt::format("matriarch_loaded_{}", now.time_since_epoch().count());
+    if (!unloaded_since_) unloaded_since_ = now;
+  }
+  if (file_.update(fmt::format("{}{}{}{}", known_->lines, kOwnFollow, own_lines_, line_of_users(mark_, ""))))
     fmt::print(context_.out(), "PgBouncer knows {} users of the database\n", std::ranges::count(known_->lines, '\n'));
-  if (are_stale())
+  if (now > known_->answered_at + kStaleAfter)
     throw Failure{"the users cannot be read: " + (known_->failure.empty() ? "no answer" : known_->failure)};
 }
 
@@ -144,7 +165,8 @@ std::set<std::string> PoolerUsers::take_new_passwords() {
 }
 
 bool PoolerUsers::are_stale() const {
-  return std::chrono::steady_clock::now() > known_->answered_at + kStaleAfter;
+  return std::chrono::steady_clock::now() >
+         std::min(known_->answered_at, unloaded_since_.value_or(known_->answered_at)) + kStaleAfter;
 }
 
 std::chrono::steady_clock::duration PoolerUsers::served_for() const {

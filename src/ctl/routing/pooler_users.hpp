@@ -8,6 +8,7 @@
 #include <string>
 
 #include "ctl/context.hpp"
+#include "ctl/routing/stuck_clients.hpp"
 #include "ctl/routing/written_file.hpp"
 
 namespace matriarch::ctl {
@@ -32,10 +33,15 @@ std::string users_of_database_in(const std::string& file);
 class PoolerUsers {
  public:
   // It asks whenever `context` waits.
-  PoolerUsers(Context& context, std::unique_ptr<SqlSession> session, std::string own_lines, WrittenFile file);
+  PoolerUsers(Context& context, std::unique_ptr<SqlSession> session, std::string own_lines, const std::string& path,
+              PgbouncerConsole& console);
+  PoolerUsers(const PoolerUsers&) = delete;
+  PoolerUsers& operator=(const PoolerUsers&) = delete;
+  ~PoolerUsers() = default;
 
-  // Throws Failure if the file cannot be written, or the server has lastingly not answered.
+  // Throws Failure if the file cannot be written or is not loaded, or the server has lastingly not answered.
   void write();
+  // PgBouncer has lastingly not been seen to have the users of the database.
   bool are_stale() const;
   // Once: pg_hba, or the right to enter a database, may have changed.
   bool take_new_rules();
@@ -47,10 +53,16 @@ class PoolerUsers {
   struct Known;
 
  private:
+  void load();
+
+  PgbouncerConsole& console_;
   Context& context_;
   std::string own_lines_;
   WrittenFile file_;
   std::shared_ptr<Known> known_;
+  std::optional<std::string> written_;  // the lines that `mark_` stands for
+  std::string mark_;
+  std::optional<std::chrono::steady_clock::time_point> unloaded_since_;
 };
 
 }  // namespace matriarch::ctl
