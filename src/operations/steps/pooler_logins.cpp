@@ -27,11 +27,12 @@ constexpr std::string_view kPooledUsers = R"(
 
 // It is asked several times a second, and gives no row while the stamp is the known one. What the roles' rows do not
 // show, such as a password that expires, comes with the next 5 s. It checks its caller itself, and so needs no grant.
-// The row without a name tells which run of a server this is, and what else decides who may log in there.
+// The row without a name tells which run of a server this is, and what else decides how a login goes there.
 constexpr std::string_view kUsersBody = R"(
 DECLARE
   access text := md5(pg_postmaster_start_time()::text) || ' ' || md5(concat(pg_conf_load_time(),
-    ARRAY(SELECT xmin FROM pg_database ORDER BY oid), ARRAY(SELECT xmin FROM pg_auth_members ORDER BY roleid, member)));
+    ARRAY(SELECT xmin FROM pg_database ORDER BY oid), ARRAY(SELECT xmin FROM pg_auth_members ORDER BY roleid, member),
+    ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)));
   present text := md5(concat(access, ARRAY(SELECT xmin FROM pg_authid), floor(extract(epoch FROM now()) / 5)));
 BEGIN
   IF NOT pg_has_role(session_user, 'matriarch_pgbouncer', 'member') THEN
