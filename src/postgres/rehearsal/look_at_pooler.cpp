@@ -57,6 +57,24 @@ void judge_own_pool(const std::vector<model::Pool>& pools, const model::Router& 
   }
 }
 
+// The follower's session is in already, and shows nothing of these.
+void judge_entrance(const model::ConsoleTable& databases, const model::ConsoleRow& config,
+                    const std::vector<model::Pool>& pools, const model::Router& router, RouterLook& look) {
+  const auto refuses = [&](const std::string& why, const std::string& next) {
+    look.probed.findings["router_astray"].push_back(
+        {.says = fmt::format("gets no new clients from {}: {}", router.title(), why), .next = next});
+  };
+  std::int64_t clients = 1;  // the follower's console
+  for (const model::Pool& pool : pools) clients += pool.clients;
+  if (const std::int64_t most = model::number_of(config, "max_client_conn"); most > 0 && clients >= most)
+    refuses(fmt::format("its {} places are taken", most), "end idle clients, or raise its max_client_conn");
+  for (const model::ConsoleRow& database : databases) {
+    if (cell_of(database, "disabled") == "1")
+      refuses(fmt::format("its database {} is disabled", cell_of(database, "name")),
+              "in its console: ENABLE that database");
+  }
+}
+
 boost::json::object port_of_pooler(const model::Router& router, const std::string& server,
                                    const std::vector<model::Pool>& pools) {
   std::int64_t clients = 0, waiting = 0;
@@ -102,6 +120,8 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   if (cell_of(config, "pool_mode") != "session" && model::number_of(config, "max_prepared_statements") == 0)
     look.fails("prepared_statements",
                fmt::format("is behind {}, where the prepared statements of drivers fail", title));
+
+  if (!router.name.empty()) judge_entrance(tables["DATABASES"], config, pools, router, look);
 
   const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::waits_for_login);
   const bool is_held = co_await is_paused(**console, config.contains("peer_id"), holds_somebody, deadline);

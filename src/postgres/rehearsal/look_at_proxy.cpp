@@ -87,6 +87,12 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
     look.fails("router_astray", fmt::format("is the primary, but {} leads to {}", router.title(),
                                             std::string_view(servers.front().get_string())));
   }
+  // No alarm: a standby may just have been lost, or a firewall may keep only the nodes from that port.
+  ++router.address.port;
+  const auto of_standby = co_await ask_port(router.address, request);
+  if (!of_standby || of_standby->empty())
+    look.probed.findings["router_astray"].push_back(
+        {.says = "gets no answer through " + router.title(), .kind = ProbeFinding::Kind::kExcused});
   co_return look;
 }
 
