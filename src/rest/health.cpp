@@ -44,7 +44,7 @@ Verdict judge(const NodeStatus& status, const Target& target) {
   Verdict verdict;
   verdict.replica = !status.noloadbalance && status.role == "replica" && status.state == "running" && !is_lagging(status, target) &&
                     replicates_as_asked(status, target);
-  if (!status.store_available && status.paused) {  // by role alone: in pause nobody is demoted for a lost store
+  if ((!status.store_available || status.cannot_renew) && status.paused) {  // by role alone: in pause nobody is demoted for a lost store
     verdict.primary = status.role == "primary";
     verdict.standby_leader = status.role == "standby_leader";
     verdict.leader = verdict.primary || verdict.standby_leader;

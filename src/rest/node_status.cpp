@@ -99,6 +99,7 @@ NodeStatus status_of(const Reading& reading) {
   NodeStatus status{.store_available = cluster != nullptr,
                     .cluster_unlocked = !cluster || cluster->is_unlocked(),
                     .holds_lease = reading.lease.holds(reading.now) && !may_be_replaced(reading),
+                    .cannot_renew = reading.lease.outcome == model::LeaseOutcome::kUnreachable && cluster && cluster->is_led_by(reading.settings->name) && !may_be_replaced(reading),
                     .paused = reading.dynamic().pause,
                     .standby_cluster = reading.dynamic().standby_cluster.has_value(),
                     .noloadbalance = reading.settings->tags.noloadbalance(),

@@ -23,6 +23,7 @@ struct NodeStatus {
   bool store_available = false;        // the cluster view is current
   bool cluster_unlocked = true;        // no leader key is known
   bool holds_lease = false;            // by the clock, now, and no take-over is to be feared
+  bool cannot_renew = false;           // the leader key is still ours in the view, but the store does not answer the keeper
   bool paused = false;
   bool standby_cluster = false;
   bool is_sync_standby = false, is_quorum_standby = false;

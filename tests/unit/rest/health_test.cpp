@@ -64,6 +64,8 @@ const Row kTruth[] = {
     {"19 standby leader without lock", [](Situation& s) { s.as_replica().as_standby_cluster().node().role = PostgresRole::kStandbyLeader; }, "555555555522"},
     {"20 paused, store unreachable, primary", [](Situation& s) { s.as_primary().paused().without_store(); }, "225525555525"},
     {"20 the same with the lease", [](Situation& s) { s.as_primary().with_lease().paused().without_store(); }, "225525555522"},
+    {"20 the lease ends before the view is given up",
+     [](Situation& s) { s.as_primary().with_lease().paused().lease = {.outcome = model::LeaseOutcome::kUnreachable}; }, "225525552225"},
     {"21 paused, store unreachable, standby leader",
      [](Situation& s) { s.as_replica().as_standby_cluster().paused().without_store().node().role = PostgresRole::kStandbyLeader; }, "522525555525"},
     {"22 paused, store unreachable, replica", [](Situation& s) { s.as_replica().paused().without_store(); }, "555225555525"},
