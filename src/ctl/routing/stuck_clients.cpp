@@ -148,15 +148,16 @@ bool PgbouncerConsole::could_grow(const model::Pool& pool, const std::vector<mod
   return !waits_its_turn(pool, pools, model::by_key(ask("SHOW CONFIG")));
 }
 
-// A pool that still has servers may only be growing or replacing one. So it must stand still between two looks.
+// A pool may only be growing, replacing a server, or just have been resumed. So it must stand still between two looks.
 void PgbouncerConsole::free_refused_clients() {
   const std::vector<model::Pool> pools = model::pools_in(ask("SHOW POOLS"));
-  auto before = std::exchange(starved_, {});
+  const auto before = std::exchange(starved_, {});
   for (const model::Pool& pool : pools) {
     const bool may_be_refused = pool.waits_for_login() || !with_old_password_.empty();
     if (!may_be_refused || pool.longest_wait_s < kLongestRefusal.count() || !could_grow(pool, pools)) continue;
     starved_[{pool.database, pool.user}] = pool.servers;
-    if (pool.servers > 0 && before[{pool.database, pool.user}] != pool.servers) continue;
+    if (const auto seen = before.find({pool.database, pool.user}); seen == before.end() || seen->second != pool.servers)
+      continue;
     const auto serves_another = [&](const model::Pool& other) {
       return other.database == pool.database && other.clients > 0 && &other != &pool;
     };
