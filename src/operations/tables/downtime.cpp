@@ -120,10 +120,6 @@ Rows try_servers(Whom whom, TrialOrder (*order)(const Turn&)) {
   return ask(step::kTryServer, whom, order).where_known();
 }
 
-Rows try_old_primary(TrialOrder (*order)(const Turn&)) {
-  return try_servers(kThePrimary, order).or_warn("the server may not start until this is mended: ");
-}
-
 Rows forbid_failover() {
   const auto pause = [](const Turn& turn) {
     const json::object note{{"by", turn.operation.actor}, {"reason", turn.operation.name()}};

@@ -9,10 +9,8 @@ namespace matriarch::operations {
 Rows require_everybody();
 bool has_primary(const Operation& operation);
 
-// Each way begins with that, for the servers that it ends with.
+// Each way that stops a server begins with that, for the servers that it ends with.
 Rows try_servers(Whom whom, TrialOrder (*order)(const Turn&) = nullptr);
-// For a way back that stops no server. It is taken all the same, since the operator has no better one.
-Rows try_old_primary(TrialOrder (*order)(const Turn&) = nullptr);
 
 Rows forbid_failover();
 // The primary first, so that the standbys get all its WAL. `stop_primary` takes its answer by note_stop().

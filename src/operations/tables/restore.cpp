@@ -246,7 +246,7 @@ std::vector<Stage> stages() {
       {kBack,
        Phase::kUndo,
        "put the data of before back",
-       {try_old_primary(), ask(step::kUndoRestore, kThePrimary, aim_of), keep_promoted_data(kTheStandbys).sparing()},
+       {ask(step::kUndoRestore, kThePrimary, aim_of), keep_promoted_data(kTheStandbys).sparing()},
        has_moved_data},
       {kBack, Phase::kStartPrimary, "start the primary", start_old_primary(), had_primary},
       {kBack, Phase::kResume, "allow a failover", allow_failover()},

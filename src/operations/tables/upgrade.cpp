@@ -378,7 +378,7 @@ Rows undo() {
   };
   const auto with_primary = [](const Turn& turn) { return has_primary(turn.operation); };
   return {Rows{hold_members(), ask_whether_new_server_has_run(), act("never-ran", require_unused)}.when(is_in_doubt),
-          try_old_primary(old_programs), ask(step::kUndoUpgrade, kThePrimary, upgrade_order).then([](Turn& turn) {
+          ask(step::kUndoUpgrade, kThePrimary, upgrade_order).then([](Turn& turn) {
             upgrade_of(turn).primary_runs = turn.result(step::kUndoUpgrade).runs;
           }),
           // Without the primary, a silent one may be the only one that has all commits.
