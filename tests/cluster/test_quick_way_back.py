@@ -58,6 +58,14 @@ def test_no_server_stops_for_one_that_would_not_start(cluster):
     assert cluster.leader().query("SELECT pg_postmaster_start_time()") == started
 
 
+def test_the_trial_finds_a_file_beside_the_data_directory(cluster):
+    [standby] = cluster.replicas()
+    (standby.directory / "own.so").symlink_to(f"{system.POSTGRES_BIN}/../lib/auto_explain.so")
+    alone(standby, "ALTER SYSTEM SET session_preload_libraries = '../own.so'")
+    cluster.do("restore", "--to-name", "then", "--dry-run")
+    alone(standby, "ALTER SYSTEM RESET ALL")
+
+
 def test_a_held_member_that_was_promoted_is_named_and_keeps_its_commits(cluster):
     [standby] = cluster.replicas()
     cluster.do("restore", "--to-name", "then", "--force")

@@ -28,8 +28,18 @@ Node moved_into(const fs::path& trial, const fs::path& bin_dir, Node node) {
   own.data_dir = own.config_dir = trial;
   own.config_base_name = "postgresql";
   own.bin_dir = bin_dir;
-  own.pgpass = trial.parent_path() / "pgpass";
+  own.pgpass = trial / "pgsql_tmp.pgpass";  // no link has that name
   return node;
+}
+
+// For relative paths in the configuration. A link shows the owner and mode of its target.
+void link_files(const fs::path& directory, const fs::path& into) {
+  std::error_code has_none;
+  for (const auto& entry : fs::directory_iterator(directory, has_none)) {
+    const fs::path link = into / entry.path().filename();
+    if (postgres::is_file_of_site(link.filename().native()) && !fs::exists(fs::symlink_status(link)))
+      fs::create_symlink(entry.path(), link);
+  }
 }
 
 }  // namespace
@@ -53,20 +63,11 @@ void ServerTrial::clear() const {
   if (fs::exists(node_.work()) && fs::is_empty(node_.work())) fs::remove(node_.work());
 }
 
-// For relative paths in the configuration. A link shows the owner and mode of its target.
-void ServerTrial::link_files_in(const fs::path& directory) const {
-  if (!fs::exists(directory)) return;
-  for (const auto& entry : fs::directory_iterator(directory)) {
-    const fs::path link = server_.data / entry.path().filename();
-    if (postgres::is_file_of_site(link.filename().native()) && !fs::exists(fs::symlink_status(link)))
-      fs::create_symlink(entry.path(), link);
-  }
-}
-
 void ServerTrial::write_configuration() const {
   const postgres::ConfigPaths real = node_.config_paths();
-  link_files_in(node_.data());
-  link_files_in(real.config_directory);
+  link_files(node_.data(), server_.data);
+  link_files(node_.data().parent_path(), server_.data.parent_path());
+  link_files(real.config_directory, server_.data);
   must(system::write_atomically(server_.data / "postgresql.auto.conf", postgres::read_config(real.auto_conf())));
   const Node moved = moved_into(server_.data, server_.bin_dir, node_);
   LocalSite local(moved);

@@ -28,7 +28,6 @@ class ServerTrial {
 
  private:
   void clear() const;
-  void link_files_in(const fs::path& directory) const;
   void write_configuration() const;
   void require_paths() const;
 
