@@ -107,6 +107,7 @@ def test_a_members_own_files_outlast_a_rewind_and_a_new_copy(build):
             (node.data / "server.key").write_text(node.name)  # root's, where the tests run as root
             (system.owned_directory(node.data / "notes") / node.name).write_text("")
             (system.owned_directory(node.data / "extension") / "pages").write_text(f"\0{node.name}")
+            (node.data / "extension/own.keytab").write_text(f"\0{node.name}")
         former = cluster.leader()
         owner = (former.data / "server.key").stat().st_uid
 
@@ -115,6 +116,7 @@ def test_a_members_own_files_outlast_a_rewind_and_a_new_copy(build):
             assert ((former.data / "server.key").read_text(), (former.data / "server.key").stat().st_uid) == (former.name, owner)
             assert {file.name for file in (former.data / "notes").iterdir()} == {former.name, cluster.leader().name}
             assert (former.data / "extension/pages").read_text() == f"\0{cluster.leader().name}"
+            assert (former.data / "extension/own.keytab").read_text() == f"\0{former.name}"
             assert not (former.directory / "data.matriarch-files").exists()
         former.stop()
         system.wait_until(lambda: cluster.leader() not in (None, former), 30, "another leads")

@@ -26,13 +26,29 @@ bool has_data_below(const fs::path& entry) {
   });
 }
 
+// Extensions keep directories at the top, under names that cannot all be known. Their data must fit the server's.
+bool may_be_data_of_extension(const fs::path& path) {
+  constexpr std::array kOfKeysAndArchives{".keytab", ".key", ".der", ".crt", ".cer", ".crl", ".p12", ".pfx",
+                                          ".jks",    ".gpg", ".gz",  ".zst", ".xz",  ".tar", ".dump"};
+  std::error_code is_none;
+  if (!fs::is_regular_file(fs::symlink_status(path, is_none)) ||
+      std::ranges::count(kOfKeysAndArchives, path.extension()) > 0)
+    return false;
+  std::string beginning(4096, ' ');
+  std::ifstream(path, std::ios::binary).read(beginning.data(), std::ssize(beginning));
+  return beginning.find('\0') != std::string::npos;
+}
+
 // One that fails is only missed by a tool that needs it, which then says so.
 void leave_copy(const fs::path& original, const fs::path& copy) {
   constexpr std::uintmax_t kLargest = 1U << 20U;
   std::error_code failed;
   if (fs::is_directory(fs::symlink_status(original, failed))) {
     fs::create_directory(copy, failed);
-    for (const fs::path& entry : entries_in(original)) leave_copy(entry, copy / entry.filename());
+    for (const fs::path& entry : entries_in(original)) {
+      if (!may_be_data_of_extension(entry))
+        leave_copy(entry, copy / entry.filename());  // it would pass for the source's
+    }
   } else if (fs::file_size(original, failed) <= kLargest) {
     fs::copy_file(original, copy, failed);
     // Only a key of root may be open to its group.
@@ -43,23 +59,14 @@ void leave_copy(const fs::path& original, const fs::path& copy) {
   }
 }
 
-bool is_binary_file(const fs::path& path) {
-  std::error_code is_none;
-  if (!fs::is_regular_file(path, is_none)) return false;
-  std::string beginning(4096, ' ');
-  std::ifstream(path, std::ios::binary).read(beginning.data(), std::ssize(beginning));
-  return beginning.find('\0') != std::string::npos;
-}
-
-// What only the source has, for its configuration may name it. In a directory also its binary files: they may be an
-// extension's data, which must fit the server's.
+// What only the source has, for its configuration may name it. In a directory also what may be data.
 void take_from_source(const fs::path& of_source, const fs::path& own) {
   std::error_code stays_the_sources;
   if (!fs::exists(fs::symlink_status(own, stays_the_sources))) return fs::rename(of_source, own, stays_the_sources);
   if (!fs::is_directory(fs::symlink_status(own, stays_the_sources)) || fs::is_symlink(of_source, stays_the_sources))
     return;
   for (const fs::path& entry : entries_in(of_source)) {
-    if (is_binary_file(entry))
+    if (may_be_data_of_extension(own / entry.filename()))
       fs::rename(entry, own / entry.filename(), stays_the_sources);
     else
       take_from_source(entry, own / entry.filename());
