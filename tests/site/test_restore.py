@@ -97,7 +97,7 @@ def test_recovered_data_outlasts_a_first_start_that_fails(site):
     lost, new = site.begin("db1", "db2")
     lost.type("install -d -o postgres /mnt/nfs/backups && matriarch create --backup-repo /mnt/nfs/backups")
     lost.ask("CREATE TABLE kept AS SELECT 7 AS n")
-    lost.type("matriarch backup now")
+    lost.type("echo synchronous_standby_names = gone >> /var/lib/postgresql/15/main/postgresql.base.conf; matriarch backup now")
     lost.cut_power()
     new.type("mount -t tmpfs -o ro none /var/run/postgresql")
     command = "matriarch create --from-backup /mnt/nfs/backups --port 5440 --data-dir /var/lib/postgresql/recovered"

@@ -29,6 +29,8 @@ constexpr std::array kOfFormerHost{"archive_mode",
                                    "external_pid_file",
                                    "log_directory",
                                    "unix_socket_directories",
+                                   "synchronous_standby_names",
+                                   "synchronized_standby_slots",
                                    kPreloaded};
 
 struct FileOfBackup {
@@ -45,7 +47,9 @@ struct FileOfBackup {
 // A file that is included may have these, too.
 void start_trial(ServerTrial& trial, bool is_new_cluster) {
   trial.start();
-  for (const std::string& name : is_new_cluster ? Words{kPreloaded, "restore_command", "primary_conninfo"} : Words()) {
+  for (const std::string& name :
+       is_new_cluster ? Words{kPreloaded, "restore_command", "primary_conninfo", "synchronous_standby_names"}
+                      : Words()) {
     if (!trial.value_of(name).empty()) throw Failed("it sets " + name);
   }
 }
