@@ -1,5 +1,6 @@
 """A step can be ended, no server is stopped for one that cannot start, and no data is thrown away (docs/operations.md)."""
 import json
+import shutil
 import subprocess
 import time
 
@@ -127,6 +128,20 @@ def test_a_members_own_files_outlast_a_rewind_and_a_new_copy(build):
         assert "pg_rewind" in former.log.read_text()
         cluster.do("reinit", cluster.scope, former.name, "--force", "--wait")
         has_its_own()
+
+
+@pytest.mark.long
+def test_after_the_loss_of_all_data_the_advice_brings_every_archived_row_back(upgradable):
+    upgradable.do("backup", "setup", "--repo", upgradable.repository, "--force")
+    time.sleep(2)
+    upgradable.archive_a_row()
+    for node in upgradable.nodes:
+        shutil.rmtree(node.data.rename(node.directory / "doomed"), ignore_errors=True)
+    system.wait_until(lambda: not runs(f"postgres -D {upgradable.work}") and not upgradable.leader(), 150, "no server runs")
+    system.wait_until(lambda: "restore --to TIME" in upgradable.ctl("status").stdout, 20, lambda: upgradable.ctl("status").stdout)
+    last_time = upgradable.do("backup", "list").split()[-1]
+    assert "has lost its files" in upgradable.do("restore", "--to", last_time, "--force", "--finish")
+    upgradable.all_have(1001)
 
 
 @pytest.mark.long

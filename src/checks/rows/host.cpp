@@ -140,6 +140,7 @@ std::string keeps_no_wal(const Look& look, const MemberFacts& member, const Meas
 // An operation that is under way needs its directories.
 std::string is_left_over(const Look& look, const MemberFacts&, const Measurement& left) {
   if (read_operation(look.facts.cluster.operation.document).is_under_way()) return {};
+  if (model::field_at<std::uint64_t>(left, "bytes") == 0 && !model::field_at<bool>(left, "is_partial")) return {};
   return fmt::format("keeps {}{} in {}", model::field_at<bool>(left, "is_partial") ? "at least " : "",
                      bytes_text(model::field_at<std::uint64_t>(left, "bytes")), text_at(left, "path"));
 }

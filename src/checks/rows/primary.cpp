@@ -35,12 +35,6 @@ Findings two_primaries(const Look& look) {
 
 const Step kWhyNoLeader{"{matriarch} why-no-leader {cluster}"};
 
-bool has_lost_all_data(const Facts& facts) {
-  const auto has_none = [](const MemberFacts& member) { return member.stored.role == "uninitialized"; };
-  return facts.cluster.system_id() && facts.lost.empty() && facts.held.empty() && !facts.members.empty() &&
-         std::ranges::all_of(facts.members, has_none);
-}
-
 Steps steps_without_primary(const Look& look) {
   const Facts& facts = look.facts;
   if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty()) {
@@ -58,13 +52,7 @@ Steps steps_without_primary(const Look& look) {
                    Step{"{matriarch} resume {cluster}", "the standbys then fence and replace a silent primary"});
     return steps;
   }
-  if (has_lost_all_data(facts)) {
-    Steps steps{{"no member has a data directory with data: see that their disks are mounted"}};
-    if (!look.dynamic.backup.stanza.empty())
-      steps.push_back(
-          {"{matriarch} restore --to TIME", "if the data is gone; `backup list` tells which times there are"});
-    return steps;
-  }
+  if (auto steps = steps_if_all_data_is_lost(look)) return std::move(*steps);
   const auto best =
       std::ranges::find_if(look.candidates, [](const Candidate& one) { return one.loss_bytes.has_value(); });
   if (best == look.candidates.end()) return {kWhyNoLeader};

@@ -90,6 +90,7 @@ std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member)
   const auto is_sound_standby = [](const MemberFacts& other) {
     return other.live.streams() && !has_disk_trouble(other);
   };
+  if (auto steps = steps_if_all_data_is_lost(look)) return steps;
   if (member.live.disk_trouble.starts_with("PostgreSQL cannot use"))
     return Steps{{"on {member}: bring that file back, with its owner and rights",
                   "if the data is gone: {matriarch} reinit {cluster} {member}, once another member leads"}};

@@ -19,4 +19,17 @@ std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {
                                       : "its data went another way, and pg_rewind cannot repair it"}};
 }
 
+std::optional<Steps> steps_if_all_data_is_lost(const Look& look) {
+  const Facts& facts = look.facts;
+  const auto has_none = [](const MemberFacts& member) {
+    return member.stored.role == "uninitialized" || member.live.disk_trouble.starts_with("PostgreSQL cannot use");
+  };
+  if (look.dynamic.backup.stanza.empty() || !facts.lost.empty() || !facts.held.empty() || facts.members.empty() ||
+      !std::ranges::all_of(facts.members, has_none))
+    return std::nullopt;
+  return Steps{
+      {"no member can use its data directory: look at its disk, owner and rights"},
+      {"{matriarch} restore --to TIME", "if the data is gone, once no server runs; `backup list` tells the last time"}};
+}
+
 }  // namespace matriarch::checks

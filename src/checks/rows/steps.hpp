@@ -12,4 +12,7 @@ Step choose_one_half();
 // Nothing: it needs none.
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member);
 
+// Nothing: some member may still have data that it can use.
+std::optional<Steps> steps_if_all_data_is_lost(const Look& look);
+
 }  // namespace matriarch::checks

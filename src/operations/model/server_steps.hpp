@@ -46,8 +46,9 @@ BOOST_DESCRIBE_STRUCT(KeepOrder, (), (began))
 
 struct KeptData {
   std::string kept_in;
+  bool has_lost_files = false;  // the configuration, too
 };
-BOOST_DESCRIBE_STRUCT(KeptData, (), (kept_in))
+BOOST_DESCRIBE_STRUCT(KeptData, (), (kept_in, has_lost_files))
 
 struct NewSystem {
   std::string system_id;

@@ -155,7 +155,9 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
                                        contents.segment_size))
     foreign.insert(foreign.begin(), line.timeline.value);
   const Archive archive{contents, {line}, present, reader_of_archive(node, *tool, contents)};
-  return {backups, foreign, tool->idle_repositories(), primary.archived_at, stretches_of(archive, line, archived)};
+  return {backups, foreign, tool->idle_repositories(),
+          primary.position.known() ? primary.archived_at : time_of_last_commit(archive, line),
+          stretches_of(archive, line, archived)};
 }
 
 // So that nobody takes the repository over from these members, although they have taken no backup yet.

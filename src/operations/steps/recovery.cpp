@@ -110,6 +110,22 @@ bool raise_limits(const model::ControlData& control, Login& settings) {
   return settings != before;
 }
 
+// postgresql.auto.conf comes last: until then, a step that is repeated begins this again.
+void take_over_files(const Node& node, const fs::path& fetched) {
+  Node there = node;
+  there.work_elsewhere = node.work();
+  there.settings.postgresql.data_dir = fetched;
+  if (real_path(node.config_paths().config_directory) == node.data()) there.settings.postgresql.config_dir = fetched;
+  set_configuration_aside(fetched);
+  must(postgres::append_lines(fetched / kConfigurationOfBackup / "left-out", take_over_configuration(there, false)));
+  for (const bool is_last : {false, true}) {
+    move_entries(fetched, node.data(), [&](const fs::path& entry) {
+      return (entry.filename() == "postgresql.auto.conf") == is_last &&
+             !fs::exists(fs::symlink_status(node.data() / entry.filename()));
+    });
+  }
+}
+
 bool lacks_role(std::string_view refusal) {
   return refusal.find("FATAL:  role \"") != std::string_view::npos;
 }
@@ -361,12 +377,7 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
   });
   move_server_state(scratch, data);
   // A member whose disk was emptied has no files of today.
-  if (failure.empty() && !fs::exists(data / "postgresql.auto.conf")) {
-    set_configuration_aside(scratch);
-    move_entries(scratch, data,
-                 [&](const fs::path& entry) { return !fs::exists(fs::symlink_status(data / entry.filename())); });
-    for (const std::string& warning : take_over_configuration(node, false)) tell_progress(warning);
-  }
+  if (failure.empty() && !fs::exists(data / "postgresql.auto.conf")) take_over_files(node, scratch);
   give_up_restoring(node);
   if (!failure.empty()) throw Failed(failure);
 }

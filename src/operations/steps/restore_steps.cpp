@@ -40,7 +40,8 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   require_no_mount_in_state(node.data());
   const fs::path on_its_disk = fs::exists(node.data()) ? node.data() : node.data().parent_path();
   recovery.require_free_tablespaces(false, node.data());
-  if (!keeps_its_data(node, aim)) return {};
+  const bool has_lost_files = !fs::exists(node.config_paths().auto_conf());
+  if (!keeps_its_data(node, aim)) return {"", has_lost_files};
   require_movable(node.data());
   std::uint64_t left = backup.bytes;
   for (const auto& [link, place] : links_of(node.data())) {
@@ -52,7 +53,7 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   require_room(on_its_disk, left);
   Words kept;
   for (const fs::path& place : places_aside(node, suffix_in(aim))) kept.push_back(place);
-  return {fmt::format("{}", fmt::join(kept, ", "))};
+  return {fmt::format("{}", fmt::join(kept, ", ")), has_lost_files};
 }
 
 Reached restore_in_place(const Node& node, const Aim& aim) {

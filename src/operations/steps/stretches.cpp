@@ -17,6 +17,16 @@ std::optional<Mark> if_readable(const std::function<std::optional<Mark>()>& find
 
 }  // namespace
 
+std::string time_of_last_commit(const Archive& archive, const Line& line) {
+  const ArchivedLine wal(archive, line);
+  model::Lsn from = wal.end();
+  for (const Backup& one : archive.contents.backups) {
+    if (is_on_the_way(line, one)) from = one.stop;
+  }
+  const auto last = if_readable([&] { return wal.last_commit(from, wal.end()); });
+  return last ? model::format_timestamp(last->time) : "";
+}
+
 std::vector<Stretch> stretches_of(const Archive& archive, const Line& line, model::Lsn archived) {
   const ArchivedLine wal(archive, line);
   std::map<model::Lsn, model::WallTime> beginnings;

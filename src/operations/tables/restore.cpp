@@ -45,9 +45,10 @@ void choose_host(Turn& turn) {
 
 void tell_losses(Turn& turn) {
   Restore& restore = restore_of(turn);
-  Words kept;
+  Words kept, emptied;
   for (const auto& [name, data] : turn.results(step::kCheckRestore)) {
     if (!data.kept_in.empty()) kept.push_back(fmt::format("{} on {}", data.kept_in, name));
+    if (data.has_lost_files) emptied.push_back(name);
   }
   restore.kept_in = fmt::format("{}", fmt::join(kept, "; "));
   turn.say(
@@ -59,6 +60,11 @@ void tell_losses(Turn& turn) {
                   "{}.\nFor a single table, --beside is enough.",
                   turn.reports.cluster_name, target_text(restore.aim), restore.aim.plan.value_or(WrittenPlan()).says,
                   restore.kept_in));
+  if (!emptied.empty())
+    turn.warn(fmt::format(
+        "on {}, the data directory has lost its files, and gets those of the member that the backup was taken from. "
+        "Settings with which no server starts are listed there, in configuration-of-backup/left-out.",
+        fmt::join(emptied, ", ")));
 }
 
 // It touches nothing of the cluster, so it is no more than a check.
