@@ -4,9 +4,27 @@
 #include <algorithm>
 #include <ranges>
 
-#include "operations/steps/recovery_plan.hpp"
+#include "operations/model/vocabulary.hpp"
+#include "operations/steps/recoverable.hpp"
 
 namespace matriarch::operations {
+
+// A record of WAL.
+struct Mark {
+  enum class Kind { kAny, kCommit, kRestorePoint, kNewTablespace };
+  model::Lsn lsn;
+  model::WallTime time = {};  // of a commit
+  std::string name = {};      // of a restore point; the path of a tablespace
+};
+// The records of that kind which begin in the first file. The second, if any, is the next: the last may end there.
+using WalReader = std::function<std::vector<Mark>(const Words& files, Mark::Kind kind)>;
+
+struct Archive {
+  Contents contents;
+  std::vector<Line> lines;  // of its timelines
+  model::Timeline present;  // of the cluster; 0: there is none to ask
+  WalReader read;
+};
 
 // The commits next to a time.
 struct Around {

@@ -4,7 +4,6 @@
 #include <ranges>
 
 #include "model/timestamp.hpp"
-#include "operations/steps/archived_line.hpp"
 
 namespace matriarch::operations {
 namespace {

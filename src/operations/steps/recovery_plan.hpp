@@ -6,8 +6,8 @@
 #pragma once
 
 #include "operations/model/backup_steps.hpp"
+#include "operations/steps/archived_line.hpp"
 #include "operations/steps/node.hpp"
-#include "operations/steps/recoverable.hpp"
 
 namespace matriarch::operations {
 
@@ -17,23 +17,6 @@ struct Target {
   std::string value;
   model::Timeline timeline = {};  // 0: that of the cluster at the target
   std::string backup = {};        // empty: the newest sound one before the target
-};
-
-// A record of WAL.
-struct Mark {
-  enum class Kind { kAny, kCommit, kRestorePoint, kNewTablespace };
-  model::Lsn lsn;
-  model::WallTime time = {};  // of a commit
-  std::string name = {};      // of a restore point; the path of a tablespace
-};
-// The records of that kind which begin in the first file. The second, if any, is the next: the last may end there.
-using WalReader = std::function<std::vector<Mark>(const Words& files, Mark::Kind kind)>;
-
-struct Archive {
-  Contents contents;
-  std::vector<Line> lines;  // of its timelines
-  model::Timeline present;  // of the cluster; 0: there is none to ask
-  WalReader read;
 };
 
 struct RecoveryPlan {
