@@ -224,6 +224,18 @@ def test_a_pooler_that_takes_no_new_client_is_named(cluster, gate, closes, opens
     wait_for(cluster)
 
 
+@pytest.mark.parametrize("lines, check", [("auth_type = trust", "router_trusted"), ("[databases]\nown = host={standby}", "router_astray"),
+                                          ("[databases]\nown = pool_size=5", "router_astray")], ids=["trust", "standby", "no host"])
+def test_settings_of_the_site_that_break_the_promise_are_named(cluster, gate, lines, check):
+    standby = (set(cluster.hosts) - {cluster.settle()}).pop()
+    gate.type(f"cd /etc/{POOLER}; cp site.ini /tmp; echo '{lines.format(standby=standby.address)}' >> site.ini; systemctl reload {POOLER}")
+    try:
+        wait_for(cluster, check)
+    finally:
+        gate.type(f"cat /tmp/site.ini > /etc/{POOLER}/site.ini; systemctl reload {POOLER}")
+    wait_for(cluster)
+
+
 def test_a_reading_port_that_leads_nowhere_is_not_promised(cluster, gate):
     def promise():
         return next(one["state"] for one in json.loads(cluster.type("matriarch status --json", may_fail=True, quiet=True))["promises"] if one["name"] == "ways_in")

@@ -75,6 +75,31 @@ void judge_entrance(const model::ConsoleTable& databases, const model::ConsoleRo
   }
 }
 
+// The settings of the site win over ours. The follower moves only the databases that it has written.
+void judge_settings_of_site(const model::ConsoleTable& databases, const model::ConsoleRow& config,
+                            const model::Router& router, RouterLook& look) {
+  const std::string method = cell_of(config, "auth_type");
+  if (method == "trust" || method == "any") {
+    look.probed.findings["router_trusted"].push_back(
+        {.says = fmt::format("is behind {}, which asks nobody for a password", router.title()),
+         .next = "take auth_type out of its site.ini, and reload its service"});
+  } else if (method == "hba") {
+    look.probed.findings["router_trusted"].push_back(
+        {.says = "does not read the auth_hba_file of " + router.title(), .kind = ProbeFinding::Kind::kExcused});
+  }
+  const auto name_of = [](const model::ConsoleRow& row) { return cell_of(row, "name"); };
+  const auto server_of = [](const model::ConsoleRow& row) { return cell_of(row, "host") + ':' + cell_of(row, "port"); };
+  const auto followed = std::ranges::find(databases, model::kPoolers, name_of);
+  if (followed == databases.end()) return;
+  for (const model::ConsoleRow& database : databases) {
+    if (name_of(database) == "pgbouncer" || server_of(database) == server_of(*followed)) continue;
+    look.probed.findings["router_astray"].push_back(
+        {.says = fmt::format("is the primary, but the database {} of {} leads elsewhere", name_of(database),
+                             router.title()),
+         .next = "take [databases] out of its site.ini, and reload its service"});
+  }
+}
+
 boost::json::object port_of_pooler(const model::Router& router, const std::string& server,
                                    const std::vector<model::Pool>& pools) {
   std::int64_t clients = 0, waiting = 0;
@@ -121,7 +146,10 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
     look.fails("prepared_statements",
                fmt::format("is behind {}, where the prepared statements of drivers fail", title));
 
-  if (!router.name.empty()) judge_entrance(tables["DATABASES"], config, pools, router, look);
+  if (!router.name.empty()) {
+    judge_entrance(tables["DATABASES"], config, pools, router, look);
+    judge_settings_of_site(tables["DATABASES"], config, router, look);
+  }
 
   const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::waits_for_login);
   const bool is_held = co_await is_paused(**console, config.contains("peer_id"), holds_somebody, deadline);
