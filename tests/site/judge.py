@@ -45,7 +45,9 @@ class Difference(NamedTuple):
         return f"{self.where}: {self.kind} {self.name}: {self.how} ({values})"
 
     def is_announced(self, plan):
-        if self.kind == "file" and f"{self.where} {COPY_OF_PRIMARY}" in plan and (self.how == "new" or self.name.endswith(("/pg_hba.conf", "/pg_ident.conf"))):
+        # The last is the directory around a tablespace within the data, which the copy makes anew.
+        is_of_source = self.how == "new" or self.name.endswith(("/pg_hba.conf", "/pg_ident.conf", "/pg_tablespaces"))
+        if self.kind == "file" and f"{self.where} {COPY_OF_PRIMARY}" in plan and is_of_source:
             return True
         # A plan names the kept copy of the data directory, and says "likewise" of the others.
         name = re.sub(r".*(?=before-(restore|rollback)-\d+$)", "", os.path.basename(self.name))
