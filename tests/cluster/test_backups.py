@@ -70,7 +70,8 @@ def test_a_dropped_table_comes_back_after_a_switchover(cluster):
     cursor = psycopg2.connect(host=beside, user="postgres", options="-c lock_timeout=5s").cursor()
     cursor.execute("SELECT count(*) FROM rows")
     assert cursor.fetchone() == (rows,)
-    assert system.run([*system.unprivileged(), "sh", "-c", said.splitlines()[-1]]).returncode == 0
+    assert system.run([*system.unprivileged(), "sh", "-c", f"PATH={cluster.programs}:$PATH; {said.splitlines()[-1]}"]).returncode == 0
+    assert not beside.exists()
 
     assert "down until you decide" in cluster.do("restore", "--to", moment, "--force")
     said = cluster.ctl("status").stdout

@@ -76,6 +76,8 @@ def type_command(cluster, host, command, fault=Fault()):
     was_unfinished = bool(cluster.running()) and operation_is_unfinished(cluster)
     if cluster.running() and not was_unfinished:
         cluster.settle()
+    if "go on with `backup setup --repo`" in first.said:
+        command = f"matriarch backup setup --repo {cluster.repository} --force"
     again = type_once(cluster, host, command, Fault())
     # Going on with a way back that the fault has caused is no late refusal. A kill causes none.
     has_stopped = first.has_stopped_a_server or again.has_stopped_a_server if isinstance(fault, Kill) else again.has_stopped_a_server and not was_unfinished
