@@ -9,6 +9,7 @@ import faults
 import inventory
 import judge
 import traits
+import yaml
 from commands import operation_is_unfinished, type_command
 from day_two import FOR_OLDER_MINOR_VERSION
 from manual import until
@@ -240,6 +241,8 @@ class Story:
         if not outcome.has_succeeded:
             assert not spare.type("find /etc/matriarch -name '*.yml'", may_fail=True, quiet=True), f"it has failed after it had made a node: {outcome.last_words}"
             return spare.destroy()
+        for login in yaml.safe_load(spare.type("cat /etc/matriarch/*.yml", quiet=True))["postgresql"]["authentication"].values():
+            spare.type(f"psql -h localhost -U {login['username']} -c '' template1", PGPASSWORD=login["password"], quiet=True)
         if "--drill" in words and sql(spare, "SELECT to_regclass('cron.job')", "shop"):
             # The plan says that no job runs. All else of them must be as it was.
             assert sql(spare, "SELECT bool_or(active) FROM cron.job", "shop") == "f"

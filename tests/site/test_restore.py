@@ -104,6 +104,6 @@ def test_recovered_data_outlasts_a_first_start_that_fails(site):
     said = new.type(f"{command} 2>&1", may_fail=True)
     assert "/var/run/postgresql" in said and "The recovered data stays" in said
     assert "has a node already" in new.type(f"{command} --drill 2>&1", may_fail=True)
-    new.type("systemctl stop matriarch@main; umount /var/run/postgresql; rm -r /mnt/nfs/backups/backup/main/*/bundle")
+    new.type("systemctl stop matriarch@main; umount /var/run/postgresql; rm -r /mnt/nfs/backups/backup/main/2*/bundle")
     assert "matriarch join" in new.type(command)
     assert new.ask("UPDATE kept SET n = 8 WHERE n = 7", PGPORT=5440) == "UPDATE 1"

@@ -163,6 +163,10 @@ void FirstRepository::plan(const setup::Place& place) {
 }
 
 void FirstRepository::recover(const setup::Place& place, json::object& configuration) {
+  // Everybody can read a command line.
+  const std::string logins = directory_ + "/logins.json";
+  value_of(setup::write_for_service(logins, json::serialize(configuration.at("postgresql").at("authentication"))));
+  aim_["file_of_logins"] = logins;
   json::object recovered;
   if (const std::string failure = failure_in([&] { recovered = run("recover", place); }); !failure.empty())
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,

@@ -81,8 +81,23 @@ void fetch_once_more(Recovery& recovery, const fs::path& data) {
   must(system::write_atomically(data / kTablespacesWereFree, ""));
 }
 
+// The file has postgresql.authentication of the node that is to be made.
+Node with_logins(Node node, const std::string& file) {
+  const json::value logins = json::parse(must(system::read_file(file, 1U << 16U)));
+  const auto login_of = [&](const char* role) {
+    const json::object& login = logins.at(role).as_object();
+    return model::Credentials{text_at(login, "username"), text_at(login, "password"), {}};
+  };
+  model::PostgresSettings& own = node.settings.postgresql;
+  own.superuser = login_of("superuser");
+  own.replication = login_of("replication");
+  own.rewind = login_of("rewind");
+  return node;
+}
+
 // Returns the "settings" that the data was written with, further "parameters" that it needs, and "warnings".
-json::object recover(const Node& node, const json::object& arguments) {
+json::object recover(const Node& host, const json::object& arguments) {
+  const Node node = with_logins(host, text_at(arguments, "file_of_logins"));
   const bool is_drill = arguments.at("is_drill") == true;
   PrivateServer server{
       node.bin_dir(), node.data() / setup::kRecoveredData, node.run_directory / "server",
