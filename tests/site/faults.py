@@ -112,9 +112,11 @@ class RepositoryReadOnly(Fault):
 
     @staticmethod
     def remount(cluster, option):
+        # The service has mounts of its own.
+        command = f"for one in 1 $(pgrep -o matriarch-guard); do nsenter -m -t $one mount -o remount,bind,{option} /mnt/nfs || exit; done; echo done"
         for host in cluster.site.hosts:
             if host.is_on:
-                until(lambda: host.type(f"mount -o remount,bind,{option} /mnt/nfs && echo done", may_fail=True, quiet=True), 30, "no file is being written")
+                until(lambda: host.type(command, may_fail=True, quiet=True), 30, "no file is being written")
 
     def strike(self, cluster, command):
         self.remount(cluster, "ro")
