@@ -99,13 +99,16 @@ void PgbouncerConsole::end_waiting_clients(const model::Pool& pool) {
   constexpr std::size_t kMostSlots = 200;
   std::set<std::string> still_there;
   std::vector<model::ConsoleRow> due;
+  const std::set<std::string> spared_before = std::exchange(spared_, {});
   for (const model::ConsoleRow& client : ask("SHOW CLIENTS")) {
     const auto of = [&](const char* column) { return model::cell_of(client, column); };
+    if (spared_before.contains(identity_of(client))) spared_.insert(identity_of(client));
     if (cut_off_.contains(host_and_port(peer_in(client)))) {
       still_there.insert(host_and_port(peer_in(client)));
     } else if (of("database") == pool.database && of("user") == pool.user && of("state") == "waiting" &&
                of("addr") != "unix" && (pool.servers == 0 || with_old_password_.contains(identity_of(client)))) {
-      due.push_back(client);
+      // One that has just come may bring the new password, while those that were cut off still count as waiting.
+      if (model::number_of(client, "wait") > 0 || !spared_.insert(identity_of(client)).second) due.push_back(client);
     }
   }
   cut_off_ = std::move(still_there);

@@ -41,6 +41,7 @@ class PgbouncerConsole {
       starved_;                              // at the last look: their servers, by database and user
   std::set<std::string> with_old_password_;  // clients
   std::set<std::string> cut_off_;            // clients that PgBouncer has not missed yet, by address
+  std::set<std::string> spared_;             // clients that have had one look's time to be served
 };
 
 }  // namespace matriarch::ctl
