@@ -251,7 +251,10 @@ class PgBackRest final : public BackupTool {
                 "--delta",
                 "--no-link-all",
                 "restore"};
-    if (!tablespaces.empty()) words.push_back("--tablespace-map-all=" + tablespaces.string());
+    // In the site's file, these would lead into the living server's directories, or leave databases out.
+    words.insert(words.begin(), {"--reset-link-map", "--reset-db-include", "--reset-db-exclude"});
+    if (!tablespaces.empty())
+      words.insert(words.end(), {"--reset-tablespace-map", "--tablespace-map-all=" + tablespaces.string()});
     call(std::move(words));
     const postgres::ConfigPaths paths{.data_directory = data};
     must(postgres::remove_from_auto_conf(paths,
