@@ -39,9 +39,9 @@ int restore_in_place(Context& context, Console& console, const RestoreOptions& o
                                                             {"--member", options.member, begun.member}}))
       return console.go_on(*found, options);
     if (found->state != operations::State::kEnded)
-      throw Failure{
-          fmt::format("a restore to {} is under way: `{}` goes on with it, and `restore --rollback` takes it back",
-                      begun.aim.value, operations::command_of(*found))};
+      throw Failure{fmt::format("a restore to {} is under way: `{}` goes on with it{}", begun.aim.value,
+                                operations::command_of(*found),
+                                begun.may_be_promoted ? "" : ", and `restore --rollback` takes it back")};
   }
   if (!options.without.empty()) throw Failure{"--without is for an operation that has begun"};
   if (!options.target.names_an_end() || options.rollback) throw Failure{"no restore is under way"};

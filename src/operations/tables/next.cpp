@@ -90,7 +90,9 @@ class Walk {
   std::string failure_at_end() const {
     Words failures;
     if (!operation_.cause.empty())
-      failures = {operation_.cause, "Everything was taken back, and the cluster serves its data as before"};
+      failures = {operation_.cause, operation_.without_primary
+                                        ? "Everything was taken back"
+                                        : "Everything was taken back, and the cluster serves its data as before"};
     for (const std::string& name : operation_.unstarted) {
       const model::Member* member = turn_.cluster().find(model::MemberName(name));
       if (operation_.members.contains(name) && (member == nullptr || !member->is_running()))

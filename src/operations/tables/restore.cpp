@@ -63,7 +63,8 @@ void tell_losses(Turn& turn) {
   if (!emptied.empty())
     turn.warn(fmt::format(
         "on {}, the data directory has lost its files, and gets those of the member that the backup was taken from. "
-        "Settings with which no server starts are listed there, in configuration-of-backup/left-out.",
+        "Settings with which no server starts are listed there, in configuration-of-backup/left-out. "
+        "If pg_wal was a link, the WAL now comes into the data directory, and the former place stays as it is.",
         fmt::join(emptied, ", ")));
 }
 
@@ -195,6 +196,9 @@ Rows start_all() {
 
 void on_failure(Turn& turn, const std::string& failure) {
   if (turn.operation.goes_back() || !has_way_back(turn.operation)) return turn.stop(failure);
+  // The way back would drop what was fetched, for data that did not serve either.
+  if (turn.operation.without_primary && restore_of(turn).has_moved_data)
+    return turn.stop(failure + "\nWhat was fetched stays. Before another target or backup: `restore --rollback`");
   go_back_for(turn, failure);
 }
 
