@@ -13,6 +13,7 @@
 #include "operations/steps/data_files.hpp"
 #include "operations/steps/places.hpp"
 #include "postgres/files/data_directory.hpp"
+#include "postgres/files/site_files.hpp"
 #include "postgres/files/stand_ins.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
@@ -117,6 +118,15 @@ void take_over_files(const Node& node, const fs::path& fetched) {
   there.settings.postgresql.data_dir = fetched;
   if (real_path(node.config_paths().config_directory) == node.data()) there.settings.postgresql.config_dir = fetched;
   set_configuration_aside(fetched);
+  // The configuration may name them by their final path, too.
+  for (const fs::path& entry : std::vector<fs::path>(fs::directory_iterator(fetched), {})) {
+    const fs::path name = entry.filename(), place = node.data() / name;
+    if (!postgres::is_file_of_site(name.native()) || name == kConfigurationOfBackup ||
+        fs::exists(fs::symlink_status(place)))
+      continue;
+    fs::rename(entry, place);
+    fs::create_symlink(place, entry);
+  }
   must(postgres::append_lines(fetched / kConfigurationOfBackup / "left-out", take_over_configuration(there, false)));
   for (const bool is_last : {false, true}) {
     move_entries(fetched, node.data(), [&](const fs::path& entry) {
@@ -409,6 +419,7 @@ void give_up_restoring(const Node& node) {
   move_server_state(node.data() / kRestoring, node.data());
   remove_ours(node.data() / kRestoring);
   remove_ours(node.data() / kLinksOfBefore);
+  if (fs::exists(node.data().string() + postgres::kControlFile)) fs::remove(node.data() / postgres::kCopyOwed);
 }
 
 void push_waiting_wal(const Node& node, BackupTool& tool, const fs::path& copy) {

@@ -5,6 +5,7 @@
 #include "operations/steps/recovered.hpp"
 #include "operations/steps/recovery.hpp"
 #include "operations/steps/steps.hpp"
+#include "postgres/files/data_directory.hpp"
 #include "postgres/formats/conninfo.hpp"
 #include "system/file.hpp"
 
@@ -38,6 +39,10 @@ KeptData check_restore(const Node& node, const Aim& aim) {
   if (std::ranges::count(recovery.tool().stanza().backups, backup.label, &Backup::label) == 0)
     throw Failed("its repository lacks the backup " + backup.label + ": all members must reach the same one");
   require_no_mount_in_state(node.data());
+  if (const fs::path wal = node.data() / "pg_wal"; fs::is_symlink(wal) && !fs::exists(wal))
+    throw Failed(fmt::format(
+        "pg_wal leads to {}, which is missing: mount its disk, or make that directory for PostgreSQL's user",
+        real_path(wal).string()));
   const fs::path on_its_disk = fs::exists(node.data()) ? node.data() : node.data().parent_path();
   recovery.require_free_tablespaces(false, node.data());
   const bool has_lost_files = !fs::exists(node.config_paths().auto_conf());
@@ -105,10 +110,24 @@ NewTimeline end_recovery(const Node& node, const Aim& aim) {
   return {warnings, control_of(server.bin_dir, server.data).checkpoint_timeline.value};
 }
 
+void owe_copy(const Node& node) {
+  if (!fs::exists(node.data())) must(system::make_private_directory(node.data()));
+  must(system::write_atomically(node.data() / postgres::kCopyOwed, ""));
+}
+
 Nothing restore_standby(const Node& node, const Aim& aim) {
   stop_server(node.bin_dir(), node.data());
   if (aim.without_primary) move_aside(node, suffix_in(aim));
   const auto tool = backup_tool(node);
+  const auto is_there = [&](const Backup& one) { return one.label == aim.backup && one.lacks.empty(); };
+  if (const auto backups = tool->stanza().backups; !backups.empty() && std::ranges::none_of(backups, is_there)) {
+    tell_progress("the backup " + aim.backup + " is gone, so this member will be copied as by `reinit`");
+    give_up_restoring(node);
+    owe_copy(node);
+    fs::remove(node.data() += postgres::kControlFile);
+    must(system::sync_path(node.data() / (fs::exists(node.data() / "global") ? "global" : "")));
+    return {};
+  }
   restore_own_data(node, *tool, {.label = aim.backup});
   if (aim.new_timeline != 0)
     put_on_timeline(node, *tool, tool->contents(aim.system_id), aim.backup, {aim.new_timeline});
@@ -126,6 +145,7 @@ Nothing archive_kept_wal(const Node& node, const Aim& aim) {
 void restore_standby_of(const Node& node, const std::string& conninfo) {
   if (!fs::exists(node.data() / "postgresql.auto.conf"))
     throw Failed("this member has no configuration files yet, and only the primary has today's");
+  give_up_restoring(node);  // the next replica method must find what an interrupted attempt has left
   Login source = postgres::parse_conninfo(conninfo).value_or(Login());
   source["replication"] = "true";
   const Words identity = ask(source, "IDENTIFY_SYSTEM").at(0);
@@ -143,6 +163,7 @@ void restore_standby_of(const Node& node, const std::string& conninfo) {
   if (model::bytes_behind(backup.stop, model::parse_lsn(identity.at(2)).value()) >
       std::max<std::uint64_t>(backup.bytes, 1U << 30U))
     throw Failed("more WAL was written since the last backup than a new copy is large");
+  owe_copy(node);
   restore_own_data(node, recovery.tool(), backup);
   put_on_timeline(node, recovery.tool(), recovery.archive().contents, backup.label, recovery.archive().present);
 }

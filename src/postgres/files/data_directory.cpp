@@ -106,7 +106,8 @@ DirectoryLook look_at(const std::string& data_directory) {
     return look;
   }
   if (const auto real = fs::canonical(data_directory, error); !error) look.real_path = real.string();
-  if (!has_content) return look;
+  const bool is_given_up = system::exists(data_directory + "/" + kCopyOwed) && !fs::exists(data_directory + kControlFile, error) && !error;
+  if (!has_content || is_given_up) return look;
   look.state = model::DataDirectory::kPresent;
   if (const auto version = system::read_file(data_directory + "/PG_VERSION", 64))
     look.major_version = parse_major_version(*version).value_or(0);
