@@ -29,13 +29,6 @@ bool is_wal_entry(std::string_view name) {
          name == "archive_status" || name == "summaries" || name == "RECOVERYXLOG" || name == "RECOVERYHISTORY";
 }
 
-bool is_tablespace_of(std::string_view version, std::string_view name) {
-  constexpr std::size_t kDigitsOfCatalogVersion = 9;
-  const std::string first = fmt::format("PG_{}_", version);
-  return name.starts_with(first) && name.size() == first.size() + kDigitsOfCatalogVersion &&
-         name.find_first_not_of("0123456789", first.size()) == std::string_view::npos;
-}
-
 bool is_anchored(const fs::path& entry) {
   return (entry.filename() == "pg_wal" || entry.filename() == "pg_stat_tmp") &&
          (fs::is_symlink(entry) || !mounts_below(entry).empty());

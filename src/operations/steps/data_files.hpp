@@ -10,12 +10,11 @@
 namespace matriarch::operations {
 
 using postgres::is_server_state;
+using postgres::is_tablespace_of;
 using postgres::mounts_below;
 
 // Of an entry of pg_wal.
 bool is_wal_entry(std::string_view name);
-// Of an entry of a tablespace, as in PG_15_202209061. A copy that somebody has made beside it has another name.
-bool is_tablespace_of(std::string_view version, std::string_view name);
 // A pg_wal or pg_stat_tmp that is a link or a mount point. It stays where it is, and only its content can change.
 bool is_anchored(const fs::path& entry);
 

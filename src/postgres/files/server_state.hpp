@@ -33,6 +33,14 @@ inline bool is_server_state(std::string_view name) {
   return std::ranges::find(kServerState, name) != kServerState.end();
 }
 
+// Of an entry of a tablespace, as in PG_15_202209061. A copy that somebody has made beside it has another name.
+inline bool is_tablespace_of(std::string_view version, std::string_view name) {
+  constexpr std::size_t kDigitsOfCatalogVersion = 9;
+  const std::string first = "PG_" + std::string(version) + "_";
+  return name.starts_with(first) && name.size() == first.size() + kDigitsOfCatalogVersion &&
+         name.find_first_not_of("0123456789", first.size()) == std::string_view::npos;
+}
+
 // The mount points at and below that path, bind mounts included. Links are followed up to its last name.
 inline std::vector<std::filesystem::path> mounts_below(const std::filesystem::path& path) {
   const std::filesystem::path named = path.has_filename() ? path : path.parent_path();

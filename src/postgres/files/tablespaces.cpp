@@ -11,6 +11,7 @@
 #include <optional>
 #include <thread>
 
+#include "postgres/files/server_state.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -101,7 +102,7 @@ std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& dat
     SeenTablespace& seen = found[link->path().filename()];
     for (fs::directory_iterator one(link->path(), failed); one != end(one); one.increment(failed)) {
       struct stat status {};
-      if (one->path().filename().string().starts_with("PG_" + version + "_") && !one->path().has_extension() &&
+      if (is_tablespace_of(version, one->path().filename().native()) &&
           ::access(one->path().c_str(), R_OK | W_OK | X_OK) == 0 && ::stat(one->path().c_str(), &status) == 0)
         seen = {status.st_ino, has_tables(one->path())};
     }
