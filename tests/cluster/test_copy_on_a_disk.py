@@ -19,12 +19,12 @@ def with_a_stopped_standby(herd):
 
 
 def copy_anew(herd, leader, standby):
-    (standby.data / "of_the_old_copy").touch()
+    (standby.data / "base/of_the_old_copy").touch()
     done = herd.ctl("reinit", herd.scope, standby.name, "--force", "--wait", timeout=90)
     assert done.returncode == 0, done.stdout + done.stderr + standby.tail()
     leader.query("INSERT INTO kept VALUES (0) RETURNING i")
     system.wait_until(lambda: standby.rows_so_far("SELECT count(*) FROM kept") == [(1001,)], 60, standby.tail)
-    assert not (standby.data / "of_the_old_copy").exists()
+    assert not (standby.data / "base/of_the_old_copy").exists()
 
 
 def test_the_old_data_makes_room_where_two_copies_do_not_fit(build):

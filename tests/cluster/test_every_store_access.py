@@ -239,10 +239,10 @@ def test_commands_that_change(herd):
     run("restart", herd.scope, replica.name, "--force")
     assert replica.postmaster() != postmaster
     herd.wait_healthy(90)
-    (replica.data / "stray").touch()
+    (replica.data / "base/stray").touch()
     run("reinit", herd.scope, replica.name, "--force", "--wait")
     herd.wait_healthy(90)
-    assert not (replica.data / "stray").exists()
+    assert not (replica.data / "base/stray").exists()
 
 
 def test_remove(herd):
