@@ -19,7 +19,7 @@ def test_a_file_is_examined_before_its_node_starts(build):
         doctor = [*node.prefix, str(herd.programs / "matriarch"), "doctor", str(node.file)]
         found = states(system.run([*doctor, "--json"]))
         assert (found["cannot_start"], found["api_unguarded"], found["no_backup"]) == ("ok", "ok", "failed")
-        assert "unknown" not in found.values()
+        assert "unknown" not in found.values(), [name for name in found if found[name] == "unknown"]
         with socket.create_server((node.host, node.postgres_port)):
             done = system.run(doctor)
         assert done.returncode == 1
