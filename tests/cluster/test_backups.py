@@ -1,6 +1,5 @@
 """Backups by pgBackRest, and restores beside the cluster and in its place (docs/backups.md)."""
 import concurrent.futures
-import itertools
 import json
 import os
 import shutil
@@ -125,11 +124,12 @@ def test_backups_wait_for_each_other(cluster):
 @pytest.mark.long
 def test_a_restore_goes_on_after_a_kill_in_every_step(cluster):
     rows, moment = drop_table(cluster)
-    for number in itertools.count(1):
-        worse = cluster.reboot if number in (4, 7, 10) else cluster.kill_agents
-        if not cluster.kill_in_step(number, "restore", "--to", moment, "--force", "--finish", and_then=worse):
-            break
-    assert number > 11
+    killed = [0]
+    while cluster.kill_in_step(killed[-1] + 1, "restore", "--to", moment, "--force", "--finish", after_s=0.1 if killed[-1] == 3 else 0):
+        killed.append(cluster.step_begun)
+        (cluster.reboot if killed[-1] in (4, 7, 10) else cluster.kill_agents)()
+    # Steps 5 and 8 take no time, so their kills strike 6 and 9.
+    assert set(killed) >= set(range(12)) - {6, 9}
     cluster.all_have(rows)
 
 

@@ -52,7 +52,7 @@ def test_a_standby_that_was_kept_back_is_the_way_back(cluster):
 def test_it_goes_on_after_a_kill_in_every_step(cluster):
     rows = cluster.add_row()
     for number in itertools.count(1):
-        if not cluster.kill_in_step(number, *upgrade_to(17), after_s=2 if number == 7 else 0.05, and_then=cluster.reboot if number in (8, 9) else lambda: None):
+        if not cluster.kill_in_step(number, *upgrade_to(17), after_s=2 if number == 7 else 0, and_then=cluster.reboot if number in (8, 9) else lambda: None):
             break
     assert number > 19
     cluster.all_have(rows, 17)

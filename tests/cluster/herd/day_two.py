@@ -101,6 +101,7 @@ class DayTwo(Herd):
         for line in command.stdout:
             print(line, end="")
             if (step := re.search(r" s  (\d+)/", line)) and int(step[1]) >= number:
+                self.step_begun = int(step[1])
                 return command
         assert command.wait() == 0
         return None
