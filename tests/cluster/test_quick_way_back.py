@@ -170,7 +170,6 @@ def test_a_pg_upgrade_that_hangs_is_ended_with_its_server(upgradable):
 @pytest.mark.long
 def test_the_time_of_an_upgrade_that_was_taken_back_is_a_gap(upgradable):
     upgradable.do("backup", "setup", "--repo", upgradable.repository, "--force")
-    upgradable.do("edit-config", "--force", "-s", "matriarch.backup.keep=9")
     upgradable.write("CREATE TABLE parted (n int) PARTITION BY LIST (n); CREATE TABLE part PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (1)")
     time.sleep(2)
     rows, command = upgradable.add_row(), upgradable.until_step(14, *upgrade(), "--keep-back", upgradable.replicas()[0].name)
@@ -179,6 +178,7 @@ def test_the_time_of_an_upgrade_that_was_taken_back_is_a_gap(upgradable):
     command.communicate()
     assert upgradable.leader().query("SELECT count(*) FROM pg_stats WHERE tablename = 'parted'") == [(1,)]
     upgradable.do("upgrade-major", "--rollback", "--force")
+    upgradable.do("backup", "now", "--type", "diff")  # nothing expires for the backup of the version that was given up
     assert "another major version" in upgradable.refuses("restore", "--to", meanwhile, "--dry-run")
     listed = json.loads(upgradable.do("backup", "list", "--json"))
     before, after = listed["stretches"]

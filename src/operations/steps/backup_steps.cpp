@@ -192,9 +192,9 @@ Taken take(const Node& node, const TakeOrder& order) {
     const Retention retention = tool->retention();
     const auto now = std::chrono::time_point_cast<model::WallTime::duration>(std::chrono::system_clock::now());
     if (!retention.expires_after_backup) return;
-    // One of a timeline that a restore has given up does not lead to the present.
+    // One of a timeline that a restore has given up does not lead to the present, nor does one of another version.
     const Line line = tool->line(tool->contents(taken.system_id), taken.timeline);
-    const auto serves = [&](const Backup& one) { return one.system_id != taken.system_id || is_on_the_way(line, one); };
+    const auto serves = [&](const Backup& one) { return one.system_id == taken.system_id && is_on_the_way(line, one); };
     tool->expire(fulls_to_keep(backups, node.settings.dynamic.backup.keep, retention, now, serves));
   });
   return {taken.label, taken.type, taken.has_damaged_pages, unexpired};
