@@ -50,6 +50,14 @@ def test_a_standby_that_cannot_reach_the_primary_replays_nothing_that_was_given_
         assert standby.query("SELECT count(*) FROM rows") == [(1000,)]
 
 
+def test_the_passwords_of_a_former_cluster_do_not_come_back(build):
+    with backed_up(build, size=1) as cluster:
+        cluster.write("CREATE USER matriarch SUPERUSER PASSWORD 'lost'; CREATE USER matriarch_replicator PASSWORD 'lost'")
+        mark(cluster)
+        assert "no password any more" in restore(cluster)
+        assert cluster.leader().query("SELECT rolpassword FROM pg_authid WHERE rolname LIKE 'matriarch%'") == [(None,)] * 2
+
+
 def test_the_clusters_own_roles_are_made_if_they_are_younger(build):
     with backed_up(build) as cluster:
         roles = [role for role, in cluster.leader().query("SELECT rolname FROM pg_roles WHERE rolcanlogin AND NOT rolsuper")]

@@ -96,7 +96,7 @@ def test_recovered_data_outlasts_a_first_start_that_fails(site):
     site.clear()
     lost, new = site.begin("db1", "db2")
     lost.type("install -d -o postgres /mnt/nfs/backups && matriarch create --backup-repo /mnt/nfs/backups")
-    lost.ask("CREATE TABLE kept AS SELECT 7 AS n")
+    lost.ask("CREATE TABLE kept AS SELECT 7 AS n; ALTER ROLE replicator VALID UNTIL '2020-01-01'")
     lost.type("echo synchronous_standby_names = gone >> /var/lib/postgresql/15/main/postgresql.base.conf; matriarch backup now")
     lost.cut_power()
     new.type("mount -t tmpfs -o ro none /var/run/postgresql")
@@ -107,3 +107,4 @@ def test_recovered_data_outlasts_a_first_start_that_fails(site):
     new.type("systemctl stop matriarch@main; umount /var/run/postgresql; rm -r /mnt/nfs/backups/backup/main/2*/bundle")
     assert "matriarch join" in new.type(command)
     assert new.ask("UPDATE kept SET n = 8 WHERE n = 7", PGPORT=5440) == "UPDATE 1"
+    assert new.ask("SELECT count(*) FROM pg_roles WHERE rolvaliduntil < now()", PGPORT=5440) == "0"

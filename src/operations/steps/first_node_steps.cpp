@@ -116,7 +116,11 @@ json::object recover(const Node& host, const json::object& arguments) {
       throw Failed(
           "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
           "--drill");
-    warnings = recovery.finish(server, {.serves_cluster = true, .is_new_cluster = true, .original_lives = is_drill});
+    UseOfData use{.serves_cluster = true, .is_new_cluster = true, .original_lives = is_drill};
+    const model::PostgresSettings& own = node.settings.postgresql;
+    for (const model::Credentials& login : {own.superuser, own.replication, own.rewind.value_or(own.superuser)})
+      use.expiries[login.username] = "infinity";
+    warnings = recovery.finish(server, use);
   });
   server.stop();
   if (!failure.empty()) throw Failed(failure);

@@ -65,16 +65,23 @@ void cut_subscriptions_off(const PrivateServer& server) {
         "pg_subscription_rel WHERE srsubstate <> 'r')");
 }
 
+// Those of `create --from`. Whoever has the lost hosts has their passwords. A restore can go back to their time.
+Words lock_former_logins(const Node& node, const PrivateServer& server) {
+  Words former = column_of(ask(server.login(), R"(
+SELECT rolname FROM pg_authid WHERE rolname IN ('matriarch', 'matriarch_replicator', 'matriarch_rewinder')
+  AND rolpassword IS NOT NULL AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'matriarch_replicator') ORDER BY 1)"));
+  const model::PostgresSettings& own = node.settings.postgresql;
+  for (const model::Credentials& login : {own.superuser, own.replication, own.rewind.value_or(own.superuser)})
+    std::erase(former, login.username);
+  if (former.empty()) return {};
+  for (const std::string& role : former) ask(server.login(), fmt::format("ALTER ROLE {} PASSWORD NULL", role));
+  return {fmt::format("the former cluster's own roles have no password any more: {}", fmt::join(former, ", "))};
+}
+
 Words review_former_logins(const PrivateServer& server) {
   Words warnings;
-  // Those of `create --from`. Whoever has the lost hosts has their passwords.
-  const Words former = column_of(ask(server.login(), R"(
-SELECT rolname FROM pg_roles WHERE rolname IN ('matriarch', 'matriarch_replicator', 'matriarch_rewinder')
-  AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'matriarch_replicator') ORDER BY 1)"));
-  for (const std::string& role : former) ask(server.login(), fmt::format("ALTER ROLE {} PASSWORD NULL", role));
-  if (!former.empty())
-    warnings.push_back(
-        fmt::format("the former cluster's own roles have no password any more: {}", fmt::join(former, ", ")));
+  if (server.user != "postgres" && server.user != "matriarch")
+    warnings.push_back(fmt::format("the superuser {} keeps its password, which the lost hosts may have", server.user));
   const Words weak = column_of(ask(server.login(),
                                    "SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' AND "
                                    "rolname NOT IN ('postgres', 'replicator', 'rewinder') ORDER BY 1"));
@@ -137,6 +144,7 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
   });
   if (!roleless.empty() && use.is_new_cluster) throw Failed(roleless);
   if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
+  std::ranges::copy(lock_former_logins(node, server), std::back_inserter(warnings));
   if (use.is_new_cluster) std::ranges::copy(review_former_logins(server), std::back_inserter(warnings));
   return warnings;
 }
