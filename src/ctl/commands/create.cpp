@@ -128,7 +128,8 @@ CreateOptions read_options(Context& context, Words words) {
   options.from_backup = backup.has_value();
   if (backup) repository = backup;
   if (repository && (options.from || options.node.no_start))
-    arguments.fail("a repository does not go with --from and --no-start: run `backup setup` afterwards");
+    arguments.fail(fmt::format("a repository does not go with --from and --no-start{}",
+                               backup ? "" : ": run `backup setup` afterwards"));
   if (!repository && (stanza || !more.empty()))
     arguments.fail("--backup-option and --stanza need --backup-repo or --from-backup");
   if (!backup && (options.is_drill || superuser || target.is_given()))
