@@ -178,12 +178,14 @@ def test_the_time_of_an_upgrade_that_was_taken_back_is_a_gap(upgradable):
     command.communicate()
     assert upgradable.leader().query("SELECT count(*) FROM pg_stats WHERE tablename = 'parted'") == [(1,)]
     upgradable.do("upgrade-major", "--rollback", "--force")
-    upgradable.do("backup", "now", "--type", "diff")  # nothing expires for the backup of the version that was given up
     assert "another major version" in upgradable.refuses("restore", "--to", meanwhile, "--dry-run")
     listed = json.loads(upgradable.do("backup", "list", "--json"))
     before, after = listed["stretches"]
     assert before["to"] < meanwhile.replace(" ", "T") < after["from"] == listed["restorable_from"]
     assert upgradable.rows_beside("--to", before["to"]) == rows
+    upgradable.do("backup", "now", "--type", "diff")  # no backup expires for that of the version that was given up
+    before, _ = json.loads(upgradable.do("backup", "list", "--json"))["stretches"]
+    assert before["to"] < meanwhile.replace(" ", "T") and upgradable.rows_beside("--to", before["to"]) == rows
 
 
 @pytest.mark.long
