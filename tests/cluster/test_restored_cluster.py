@@ -3,6 +3,7 @@ import contextlib
 import time
 from pathlib import Path
 
+import psycopg2
 import pytest
 from herd import system
 from herd.day_two import DayTwo, fetched
@@ -56,6 +57,26 @@ def test_the_passwords_of_a_former_cluster_do_not_come_back(build):
         mark(cluster)
         assert "no password any more" in restore(cluster)
         assert cluster.leader().query("SELECT rolpassword FROM pg_authid WHERE rolname LIKE 'matriarch%'") == [(None,)] * 2
+
+
+def test_the_agents_database_is_made_if_the_target_has_none(build):
+    with backed_up(build, size=1) as cluster:
+        (beside := psycopg2.connect(cluster.leader().dsn(), dbname="template1")).autocommit = True
+        for statement in ("ALTER DATABASE postgres ALLOW_CONNECTIONS false", "DROP DATABASE postgres WITH (FORCE)", "SELECT pg_create_restore_point('then')",
+                          "CREATE DATABASE postgres TEMPLATE template0"):
+            beside.cursor().execute(statement)
+        beside.close()
+        cluster.write("CREATE TABLE later ()")
+        assert "did not exist then" in restore(cluster)
+        cluster.write("CREATE TABLE later ()")
+
+
+def test_a_prepared_transaction_does_not_hold_up_a_trial(build):
+    with backed_up(build, size=1, max_prepared_transactions=5) as cluster:
+        alone(cluster.leader(), "BEGIN; ALTER TABLE rows ADD more int; PREPARE TRANSACTION 'it''s open'")
+        cluster.do("backup", "now")
+        assert "is good" in cluster.ctl("backup", "verify", timeout=60).stdout
+        assert cluster.leader().query("SELECT gid FROM pg_prepared_xacts") == [("it's open",)]
 
 
 def test_the_clusters_own_roles_are_made_if_they_are_younger(build):

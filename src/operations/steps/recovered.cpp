@@ -41,6 +41,16 @@ void make_own_roles(const Node& node, Session& session, const Texts& expiries) {
     session.ask(statement);
 }
 
+// False: it is there.
+bool make_database_of_agent(const PrivateServer& server, const std::string& name) {
+  const Words statements =
+      column_of(ask(server.login(), fmt::format("SELECT format('CREATE DATABASE %I TEMPLATE template0', {0}) WHERE NOT "
+                                                "EXISTS (SELECT FROM pg_database WHERE datname = {0})",
+                                                sql_literal(name))));
+  for (const std::string& statement : statements) ask(server.login(), statement);
+  return !statements.empty();
+}
+
 // A publisher does not send again what its subscriber has confirmed since the target, and nothing would show the gap.
 // The catalog is shared, so this needs no login to their databases, and fires no trigger.
 Words disable_subscriptions(const PrivateServer& server) {
@@ -117,6 +127,10 @@ void read_every_row(const PrivateServer& server) {
   for (const std::string& database : databases_of(server)) {
     tell_progress("reading every row of " + database);
     Session session(server.login(database));
+    // Nobody else would ever release their locks.
+    for (const std::string& name :
+         column_of(session.ask("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()")))
+      session.ask("ROLLBACK PREPARED " + sql_literal(name));
     for (const std::string& table : column_of(session.ask("SELECT oid::regclass FROM pg_class WHERE relkind IN ('r', "
                                                           "'m') AND relispopulated AND relpersistence <> 't'"))) {
       const std::string failure = failure_of(
@@ -139,6 +153,9 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
   // pg_rewind's rights are those of one database.
   const std::string& own = node.settings.postgresql.database;
   const std::string roleless = failure_of([&] {
+    if (make_database_of_agent(server, own))
+      warnings.push_back(
+          fmt::format("the database {} did not exist then, and is made empty: the agent logs in there", own));
     without_triggers(server, std::ranges::count(databases_of(server), own) > 0 ? own : "template1",
                      [&](Session& session) { make_own_roles(node, session, use.expiries); });
   });

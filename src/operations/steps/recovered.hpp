@@ -18,6 +18,7 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
 // That this host can open each database.
 void require_locales(const PrivateServer& server);
 // Which also checks the pages' checksums. The text of a failure begins with kUnreadable.
+// Only for a copy that goes afterwards: its prepared transactions are rolled back.
 inline constexpr std::string_view kUnreadable = "the table ";
 void read_every_row(const PrivateServer& server);
 
