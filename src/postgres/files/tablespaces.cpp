@@ -37,6 +37,11 @@ TablespaceRecord read_tablespace_record(const std::string& data_directory) {
   return record;
 }
 
+std::string trouble_of(const std::string& data_directory, const std::string& link, const std::string& state) {
+  return fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
+                     state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files");
+}
+
 bool is_all_digits(const std::filesystem::path& path) {
   return path.filename().string().find_first_not_of("0123456789") == std::string::npos;
 }
@@ -80,9 +85,7 @@ struct TablespaceWatch::Shared {
       known[link] = seen.inode != 0 ? Known{seen.inode, 0} : Known{was.inode, std::min(was.misses + 1, 2)};
       text += fmt::format("{} {} {}\n", link, state, noted.inode);
       if (state == "empty" || (state == "tables" && known[link].misses < 2)) continue;
-      found =
-          fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
-                      state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files");
+      found = trouble_of(data_directory, link, state);
     }
     if (record == before) return found;
     const auto written = system::write_atomically(tablespace_record_in(data_directory), text);
@@ -136,6 +139,11 @@ std::string TablespaceWatch::trouble(const std::string& data_directory, bool is_
     return now > *shared_->began_at + kLongestLook ? "the tablespace of a mount does not answer" : shared_->trouble;
   std::error_code none;
   if (shared_->known.empty() && std::filesystem::is_empty(data_directory + "/pg_tblspc", none)) return {};
+  // Until the first look has ended, what was known before a restart holds.
+  for (const auto& [link, noted] :
+       shared_->known.empty() ? read_tablespace_record(data_directory) : TablespaceRecord()) {
+    if (noted.state == "incomplete") shared_->trouble = trouble_of(data_directory, link, noted.state);
+  }
   try {
     std::thread([shared = shared_, data_directory, is_standby] {
       std::string found = shared->look(data_directory, is_standby);
