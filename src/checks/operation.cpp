@@ -4,6 +4,7 @@
 
 #include "model/json_field.hpp"
 #include "model/json_text.hpp"
+#include "model/shell_word.hpp"
 #include "model/timestamp.hpp"
 #include "settings/reader.hpp"
 
@@ -31,11 +32,11 @@ Steps decisions_about_missing(const OperationNote& note) {
   const std::string& name = note.missing.front();
   Steps steps{{fmt::format("start {}", fmt::join(note.missing, ", ")), note.kind + " then goes on by itself"}};
   if (name != note.primary || note.goes_back)
-    steps.push_back(
-        {fmt::format("{{matriarch}} {} --without {}", note.command, name), "if that member is lost for good"});
+    steps.push_back({fmt::format("{{matriarch}} {} --without {}", note.command, model::shell_word(name)),
+                     "if that member is lost for good"});
   else if (!note.way_back.empty())
-    steps.push_back(
-        {fmt::format("{{matriarch}} {} --without {}", note.way_back, name), "if that member is lost for good"});
+    steps.push_back({fmt::format("{{matriarch}} {} --without {}", note.way_back, model::shell_word(name)),
+                     "if that member is lost for good"});
   else
     steps.push_back({"see /usr/share/doc/matriarch/operations.md", "if that member is lost for good"});
   return steps;
@@ -105,8 +106,8 @@ Steps decisions_in(const OperationNote& note, model::WallTime now) {
   Steps steps{{"{matriarch} " + note.command, "goes on with it"}};
   if (!note.way_back.empty()) steps.push_back({"{matriarch} " + note.way_back, "takes it back"});
   for (const std::string& name : note.missing)
-    steps.push_back(
-        {fmt::format("{{matriarch}} {} --without {}", note.command, name), "if that member has lost its data"});
+    steps.push_back({fmt::format("{{matriarch}} {} --without {}", note.command, model::shell_word(name)),
+                     "if that member has lost its data"});
   return steps;
 }
 

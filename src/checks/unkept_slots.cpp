@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 
 #include "model/harms.hpp"
 #include "model/ignored_slots.hpp"
 #include "model/json_text.hpp"
 #include "model/permanent_slot.hpp"
+#include "model/shell_word.hpp"
 #include "settings/dynamic.hpp"
 
 namespace matriarch::checks {
@@ -43,7 +43,7 @@ std::string options_that_keep(const LiveSlot& slot, const model::DynamicSettings
       fmt::format("{}.{}={{type: logical, database: {}, plugin: {}}}", key_of_slots(dynamic.document), slot.name,
                   boost::json::serialize(boost::json::string(slot.database)),
                   boost::json::serialize(boost::json::string(slot.plugin)));
-  return fmt::format("-s '{}'", boost::replace_all_copy(setting, "'", R"('\'')"));
+  return "-s " + model::shell_word(setting);
 }
 
 // With use_slots the primary drops every slot that is not named: so one command has to name them all.
@@ -96,7 +96,7 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
              "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
              slot.database, fmt::join(without, " or "),
              dynamic.use_slots && !slot.failover && !dynamic.keep_logical_slots ? ", or once it is idle" : ""),
-         .remedy = fmt::format("edit-config {} {}", facts.cluster_name, options),
+         .remedy = fmt::format("edit-config {} {}", model::shell_word(facts.cluster_name), options),
          .restarts_standbys = !slot.failover});
   }
   return unkept;

@@ -13,6 +13,7 @@
 #include "ctl/failure.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
+#include "model/shell_word.hpp"
 #include "model/store_move.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
@@ -44,15 +45,6 @@ T document_in(const CallResult& answer) {
   return found ? std::move(*found) : T();
 }
 
-// As one word of a shell.
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("/._-:=,@+%", c) != nullptr; };
-  if (!text.empty() && std::all_of(text.begin(), text.end(), is_plain)) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 }  // namespace
 
 Context::Context(std::string program, const World& world, Streams streams, GlobalOptions options)
@@ -63,8 +55,8 @@ Context::~Context() = default;
 
 std::string Context::invocation() const {
   std::string text = program_;
-  if (options_.config_file) text += " -c " + shell_word(*options_.config_file);
-  if (options_.dcs_url && options_.dcs_url->find('@') == std::string::npos) text += " -d " + shell_word(*options_.dcs_url);
+  if (options_.config_file) text += " -c " + model::shell_word(*options_.config_file);
+  if (options_.dcs_url && options_.dcs_url->find('@') == std::string::npos) text += " -d " + model::shell_word(*options_.dcs_url);
   if (options_.insecure) text += " -k";
   return text;
 }

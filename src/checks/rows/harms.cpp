@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 
 #include "checks/consumers.hpp"
 #include "checks/rows/rows.hpp"
 #include "model/json_text.hpp"
+#include "model/shell_word.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -20,10 +20,7 @@ std::vector<model::Harm> harms_of_kind(const Look& look, std::string_view check)
 }
 
 Step step_to_clear(const model::Harm& harm, std::string remark) {
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.'; };
-  const std::string quoted = "'" + boost::replace_all_copy(harm.key(), "'", R"('\'')") + "'";
-  return {"{matriarch} clear " + (std::ranges::all_of(harm.subject, is_plain) ? harm.key() : quoted),
-          std::move(remark)};
+  return {"{matriarch} clear " + model::shell_word(harm.key()), std::move(remark)};
 }
 
 constexpr const char* kHowToSynchronise = "/usr/share/doc/matriarch/change-capture.md, \"Synchronise a consumer anew\"";

@@ -3,6 +3,7 @@
 #include "checks/operation.hpp"
 #include "checks/rows/rows.hpp"
 #include "model/json_text.hpp"
+#include "model/shell_word.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -83,11 +84,11 @@ Findings damaged_pages(const Look& look) {
   for (const auto& [name, member] : look.facts.cluster.members) {
     const std::string label = text_at(look.facts.cluster.backups.document, "damaged:" + name.text);
     if (label.empty() || look.dynamic.backup.stanza.empty()) continue;
-    findings.push_back(
-        {.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
-         .next = Steps{{"{matriarch} reinit {cluster} " + name.text,
-                        "if another member has sound data; switch over first if it leads"},
-                       {"{matriarch} backup now --type full --member " + name.text, "reads every page again"}}});
+    findings.push_back({.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
+                        .next = Steps{{"{matriarch} reinit {cluster} " + model::shell_word(name.text),
+                                       "if another member has sound data; switch over first if it leads"},
+                                      {"{matriarch} backup now --type full --member " + model::shell_word(name.text),
+                                       "reads every page again"}}});
   }
   return findings;
 }

@@ -7,6 +7,7 @@
 #include "checks/rows/rows.hpp"
 #include "checks/rows/steps.hpp"
 #include "checks/words.hpp"
+#include "model/shell_word.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -73,7 +74,7 @@ Steps steps_without_primary(const Look& look) {
                        : "may lose confirmed commits that only other members have; how many is not known";
   Steps steps{kWhyNoLeader};
   if (std::string caution = caution_before_failover(facts); !caution.empty()) steps.push_back({std::move(caution)});
-  steps.push_back({"{matriarch} failover {cluster} --candidate " + best->name, loss});
+  steps.push_back({"{matriarch} failover {cluster} --candidate " + model::shell_word(best->name), loss});
   return steps;
 }
 Findings outage(const Look& look, std::string text) {

@@ -1,0 +1,12 @@
+// A name or a path as a part of a command that is printed for somebody to run.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace matriarch::model {
+
+// As it is if a shell takes it for one plain word; else in single quotes.
+std::string shell_word(std::string_view text);
+
+}  // namespace matriarch::model
