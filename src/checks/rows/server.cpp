@@ -92,8 +92,8 @@ std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member)
   };
   if (auto steps = steps_if_all_data_is_lost(look)) return steps;
   if (member.live.disk_trouble.starts_with("PostgreSQL cannot use"))
-    return Steps{{"on {member}: bring that file back, with its owner and rights",
-                  "if the data is gone: {matriarch} reinit {cluster} {member}, once another member leads"}};
+    return Steps{{"on {member}: bring that file back, with its owner and rights"},
+                 {"{matriarch} reinit {cluster} {member}", "if the data is gone, once another member leads"}};
   if (member.live.disk_trouble.starts_with("the tablespace")) {
     return Steps{{"on {member}: mount that disk, or give the directory back to its owner"},
                  {"{matriarch} reinit {cluster} {member}",
