@@ -94,8 +94,8 @@ std::vector<const Cause*> in_reading_order(const std::vector<Cause>& causes) {
   return order;
 }
 
-std::vector<std::string> steps_of(const std::vector<Cause>& causes) {
-  std::vector<std::string> steps;
+std::vector<Advice> steps_of(const std::vector<Cause>& causes) {
+  std::vector<Advice> steps;
   std::vector<const Cause*> ordered = in_reading_order(causes);
   // What an operation waits for comes before what it may have caused.
   std::ranges::stable_partition(ordered, [](const Cause* cause) {
@@ -103,7 +103,7 @@ std::vector<std::string> steps_of(const std::vector<Cause>& causes) {
   });
   for (const Cause* cause : ordered) {
     if (cause->follows && cause->weight > Verdict::kDown && cause->code != "commits_blocked") continue;
-    for (const std::string& step : cause->next) {
+    for (const Advice& step : cause->next) {
       if (std::ranges::count(steps, step) == 0) steps.push_back(step);
     }
   }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "checks/advice.hpp"
 #include "checks/check.hpp"
 
 namespace matriarch::checks {
@@ -13,7 +14,7 @@ namespace matriarch::checks {
 struct Cause {
   Verdict weight = Verdict::kWarn;
   std::string code, member, text;
-  std::vector<std::string> next;
+  std::vector<Advice> next;
   std::vector<std::string> about = {};      // as in Finding
   std::optional<std::size_t> follows = {};  // the place of the first cause in its chain
 };
@@ -33,6 +34,6 @@ void trace_causes(std::vector<Cause>& causes);
 std::vector<const Cause*> in_reading_order(const std::vector<Cause>& causes);
 
 // Those of the first causes, each once. What keeps clients from writing has its say too: the cause may not be mendable.
-std::vector<std::string> steps_of(const std::vector<Cause>& causes);
+std::vector<Advice> steps_of(const std::vector<Cause>& causes);
 
 }  // namespace matriarch::checks

@@ -27,7 +27,7 @@ std::string table_of(Depth depth) {
         check.next.action.starts_with("{matriarch}") ? fmt::format("`{}`", check.next.action) : check.next.action;
     if (!check.next.remark.empty()) next += fmt::format(" ({})", check.next.remark);
     text += fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", check.name, to_text(check.severity), check.looks_at,
-                        check.says, with_link(step_text({next}, "matriarch", "CLUSTER", "MEMBER")),
+                        check.says, with_link(advice_from({next}, "matriarch", "CLUSTER", "MEMBER").text()),
                         fmt::join(promises_resting_on(check), ", "));
   }
   return text;

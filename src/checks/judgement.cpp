@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 
 #include "checks/times.hpp"
 #include "model/json_text.hpp"
@@ -27,7 +26,7 @@ Cause cause_of(const Check& check, const Finding& finding, std::string_view prog
               .text = with_plain_times(finding.text),
               .about = finding.about};
   for (const Step& step : finding.next.value_or(Steps{check.next}))
-    cause.next.push_back(step_text(step, program, facts.cluster_name, finding.member));
+    cause.next.push_back(advice_from(step, program, facts.cluster_name, finding.member));
   return cause;
 }
 
@@ -46,12 +45,10 @@ void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& cause
 
 }  // namespace
 
-std::string step_text(const Step& step, std::string_view program, std::string_view cluster, std::string_view member) {
-  std::string text = step.remark.empty() ? step.action : fmt::format("{}        ({})", step.action, step.remark);
-  boost::replace_all(text, "{matriarch}", program);
-  boost::replace_all(text, "{cluster}", cluster);
-  boost::replace_all(text, "{member}", member);
-  return text;
+std::vector<std::string> Judgement::next() const {
+  std::vector<std::string> texts;
+  std::ranges::transform(steps, std::back_inserter(texts), &Advice::text);
+  return texts;
 }
 
 const Statement& Judgement::promise(std::string_view name) const {
@@ -86,7 +83,7 @@ Judgement judge_by(const Facts& facts, std::string_view program, const std::func
   std::ranges::stable_sort(judgement.causes, {}, &Cause::weight);
   leave_to_operation(facts.cluster, judgement.causes);
   trace_causes(judgement.causes);
-  judgement.next = steps_of(judgement.causes);
+  judgement.steps = steps_of(judgement.causes);
   judgement.verdict = judgement.causes.empty() ? Verdict::kOk : judgement.causes.front().weight;
   const bool somebody_answers =
       std::ranges::any_of(facts.members, [](const MemberFacts& member) { return member.live.there; });

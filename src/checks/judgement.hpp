@@ -23,9 +23,10 @@ struct Judgement {
   std::vector<Unknown> unknowns;
   std::vector<Result> results;  // of every row
   std::vector<Candidate> candidates;
-  std::vector<Statement> promises;  // of every row of that table
-  std::vector<std::string> next;    // of those that follow from no other, each once
-  bool failover_is_ready = false;   // by itself, if the primary's host were lost now
+  std::vector<Statement> promises;        // of every row of that table
+  std::vector<Advice> steps;              // of those that follow from no other, each once
+  bool failover_is_ready = false;         // by itself, if the primary's host were lost now
+  std::vector<std::string> next() const;  // the steps as text
   const Statement& promise(std::string_view name) const;
 };
 
@@ -33,8 +34,5 @@ struct Judgement {
 Judgement judge(const Facts& facts, std::string_view program, Depth depth = Depth::kStatus);
 // By some rows only.
 Judgement judge_by(const Facts& facts, std::string_view program, const std::function<bool(const Check&)>& applies);
-
-// "ACTION        (REMARK)", with the names filled in.
-std::string step_text(const Step& step, std::string_view program, std::string_view cluster, std::string_view member);
 
 }  // namespace matriarch::checks

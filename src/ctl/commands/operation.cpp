@@ -1,6 +1,6 @@
 // operation: shows the long operation of the cluster, follows it, stops it and lets it go on.
 #include "checks/operation.hpp"
-#include "checks/judgement.hpp"
+#include "checks/advice.hpp"
 #include "ctl/operations/console.hpp"
 #include "model/json_text.hpp"
 #include "operations/driver/desk.hpp"
@@ -35,7 +35,7 @@ void show_operation(Context& context, const std::string& cluster, const std::opt
     std::ranges::copy(checks::detail_lines(note, context.wall_now()), std::back_inserter(lines));
     if (!note.stopped.empty()) lines.push_back(note.stopped);
     for (const checks::Step& step : checks::decisions_in(note, context.wall_now()))
-      lines.push_back("next: " + checks::step_text(step, context.invocation(), cluster, ""));
+      lines.push_back("next: " + checks::advice_from(step, context.invocation(), cluster, "").text());
   }
   context.out() << fmt::format("{}\n", fmt::join(lines, "\n"));
 }

@@ -1,6 +1,6 @@
 #include "ctl/operations/console.hpp"
 
-#include "checks/judgement.hpp"
+#include "checks/advice.hpp"
 #include "checks/operation.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/reaching/actor.hpp"
@@ -160,7 +160,7 @@ int Console::exit_code(const Operation& operation) {
     text += "\nThe operation waits for that:";
     const checks::OperationNote note = checks::read_operation(operations::write_record(operation));
     for (const checks::Step& step : checks::decisions_in(note, note.beat_at.value_or(context_.wall_now())))
-      text += "\n  " + checks::step_text(step, context_.invocation(), cluster_, "");
+      text += "\n  " + checks::advice_from(step, context_.invocation(), cluster_, "").text();
   }
   throw Failure{in_words(text)};
 }

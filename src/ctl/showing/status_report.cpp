@@ -226,6 +226,20 @@ std::string member_rows(const Facts& facts, const Judgement& judgement) {
 
 std::string word_for(checks::Verdict verdict) { return model::lower(std::string(to_text(verdict))); }
 
+// Under "next" for people, and under "steps" for programs.
+void add_steps(const std::vector<checks::Advice>& all, json::object& document) {
+  using Kind = checks::Advice::Kind;
+  json::array texts, steps;
+  for (const checks::Advice& advice : all) {
+    const auto action_if = [&](Kind kind) { return or_null(advice.kind == kind ? advice.action : ""); };
+    texts.emplace_back(advice.text());
+    steps.push_back({{"host", or_null(advice.host)}, {"action", advice.action}, {"remark", or_null(advice.remark)},
+                     {"command", action_if(Kind::kCommand)}, {"sql", action_if(Kind::kSql)}});
+  }
+  document["next"] = std::move(texts);
+  document["steps"] = std::move(steps);
+}
+
 json::value lsn_or_null(model::Lsn lsn) { return lsn.known() ? json::value(model::format_lsn(lsn)) : json::value(nullptr); }
 
 json::object member_json(const Facts& facts, const MemberFacts& member, const Judgement& judgement) {
@@ -291,7 +305,7 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement, bool te
   }
   text += labelled("because", because);
   std::vector<std::string> next;
-  for (std::size_t i = 0; i < judgement.next.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.next[i]));
+  for (std::size_t i = 0; i < judgement.steps.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.steps[i].text()));
   return text + labelled("next", next) + labelled("unknown", unknown_lines(judgement));
 }
 
@@ -350,7 +364,8 @@ void add_verdict(const Judgement& judgement, json::object& document) {
   document["verdict"] = word_for(judgement.verdict);
   json::array because, unknown, results;
   for (const auto& cause : judgement.causes) {
-    because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}, {"severity", word_for(cause.weight)}, {"next", json::value_from(cause.next)}, {"follows", nullptr}});
+    because.push_back({{"code", cause.code}, {"member", or_null(cause.member)}, {"text", cause.text}, {"severity", word_for(cause.weight)}, {"follows", nullptr}});
+    add_steps(cause.next, because.back().get_object());
     if (!cause.follows) continue;
     const auto& first = judgement.causes[*cause.follows];
     because.back().at("follows") = {{"code", first.code}, {"member", or_null(first.member)}, {"index", *cause.follows}};
@@ -360,7 +375,7 @@ void add_verdict(const Judgement& judgement, json::object& document) {
     results.push_back({{"name", check->name}, {"severity", word_for(check->severity)}, {"state", state == check->severity ? "failed" : word_for(state)}});
   }
   document["because"] = std::move(because);
-  document["next"] = json::array(judgement.next.begin(), judgement.next.end());
+  add_steps(judgement.steps, document);
   document["unknown"] = std::move(unknown);
   document["checks"] = std::move(results);
 }

@@ -38,12 +38,9 @@ export function showOperation({operation}) {
       i + 1 === present && progress.map((line) => el("div", {class: "quiet"}, line)))));
 }
 
-// A step is "[on MEMBER: ]ACTION[        (REMARK)]". Only an action that can be typed gets a button.
-function nextStep(step, i) {
-  const [, where, action, remark] = step.match(/^(on .+?: )?(.*?)(?: {8}\((.*)\))?$/s);
-  const isCommand = /^(\S*matriarch|systemctl|journalctl|sysctl|[A-Z]{4,}) /.test(action);
-  return el("li", {}, where, isCommand ? copyable(action, `copy-step-${i}`) : action, remark && el("div", {class: "quiet"}, remark));
-}
+// Only an action that can be run as it is gets a button.
+const nextStep = ({host, action, remark, command, sql}, i) => el("li", {}, host && `on ${host}: `,
+  command || sql ? copyable(action, `copy-step-${i}`) : action, remark && el("div", {class: "quiet"}, remark));
 
 const sentence = ({member, text}) => member ? `${member} ${text}` : text;
 
@@ -55,12 +52,12 @@ export function showTrouble(report) {
   byId("trouble").hidden = report.because.length + report.unknown.length === 0;
   byId("trouble").className = report.verdict;
   byId("trouble-title").textContent = report.because.length ? "What is wrong" : "What is not known";
-  byId("next-title").hidden = report.next.length === 0;
+  byId("next-title").hidden = report.steps.length === 0;
   draw("because", report.because, (causes) => inReadingOrder(causes).map((cause) => el("li", {class: cause.follows ? "follows" : ""},
     el("span", {class: `badge ${cause.severity}`}, kVerdicts[cause.severity]), (cause.follows ? "so " : "") + sentence(cause))));
   draw("unknown", report.unknown, (all) => all.map((one, i) => el("li", {}, el("span", {class: "badge"}, "Unknown"), el("details", {},
     el("summary", {id: `unknown-${i}`}, `${one.checks.length === 1 ? "1 check" : `${one.checks.length} checks`}: ${sentence(one)}`), one.checks.join(", ")))));
-  draw("next", report.next, (steps) => steps.map(nextStep));
+  draw("next", report.steps, (steps) => steps.map(nextStep));
 }
 
 export function showWaysIn({ways_in}) {

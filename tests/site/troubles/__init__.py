@@ -11,7 +11,6 @@ Afterwards the rows must pass again, and `status` must say OK.
 import base64
 import contextlib
 import json
-import re
 from typing import Callable, NamedTuple
 
 import yaml
@@ -43,12 +42,12 @@ class Scene:
         [self.standby] = set(self.hosts) - {self.primary, self.synchronous}
 
     def follow(self, cause, more="", step=0):
-        """Types a next step as it is printed, without its remark, and answers yes. It may be "on HOST: COMMAND", and SQL."""
-        name, command = re.fullmatch(r"(?:on (\S+): )?(.*?)(?: {8}\(.*\))?", cause["next"][step]).groups()
-        host = next((host for host in self.hosts if host.name == name), self.cluster.running()[0])
-        if command[0].isupper():
-            return [host.ask(statement) for statement in command.split("; ")]
-        return host.type(f"{command} {more}", "y\n")
+        """Types a next step, and answers yes."""
+        step = cause["steps"][step]
+        host = next((host for host in self.hosts if host.name == step["host"]), self.cluster.running()[0])
+        if step["sql"]:
+            return [host.ask(statement) for statement in step["sql"].split("; ")]
+        return host.type(f"{step['action']} {more}", "y\n")
 
     def configure(self, options):
         self.cluster.type(f"matriarch edit-config --force {options}")

@@ -232,7 +232,7 @@ TEST(Judgement, AdvisesNoFailoverInPause) {
   auto facts = healthy();
   facts.cluster.config->document["pause"] = true;
   member(facts, "pg-a").live = {};
-  const auto next = judge(facts, "matriarch").next;
+  const auto next = judge(facts, "matriarch").next();
   ASSERT_EQ(next.size(), 2u);
   EXPECT_EQ(next[1], "start the agent of pg-a again: in maintenance mode its PostgreSQL may still run and take writes");
 }
@@ -243,7 +243,7 @@ TEST(Judgement, ProposesNoMoreRestartsAfterAFailedOne) {
     member(facts, "pg-b").live.pending_restart = true;
     member(facts, "pg-c").live.state = state;
     member(facts, "pg-c").live.complaint = "FATAL: no";
-    EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("restart orders pg-c "))) << state;
+    EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("restart orders pg-c "))) << state;
   }
 }
 
@@ -376,10 +376,10 @@ TEST(StatusReport, OneLostHostIsOneFindingWithItsOwnSteps) {
   EXPECT_EQ(judgement.verdict, Verdict::kRisk);
   EXPECT_THAT(status_text(facts, judgement, {}),
               testing::ContainsRegex("\n  writes   possible on pg-a[^\n]*\n  because  pg-c is lost[^\n]*\n +so the store has 2 of its 3 votes[^\n]*\n +so nobody could take over now\n  next"));
-  EXPECT_THAT(judgement.next, testing::ElementsAre(HasSubstr("on pg-c: systemctl start"), HasSubstr("member remove pg-c")));
+  EXPECT_THAT(judgement.next(), testing::ElementsAre(HasSubstr("on pg-c: systemctl start"), HasSubstr("member remove pg-c")));
   EXPECT_EQ(status_json(facts, judgement).at("because").at(0).at("follows").at("code"), "member_lost");
   member(facts, "pg-b").live.pending_restart = true;
-  EXPECT_EQ(judge(facts, "matriarch").next.size(), 3u) << "what has another cause keeps its step";
+  EXPECT_EQ(judge(facts, "matriarch").next().size(), 3u) << "what has another cause keeps its step";
 }
 
 TEST(StatusReport, AHostThatIsCutOffSpeaksOnlyOfItself) {
@@ -404,13 +404,13 @@ TEST(StatusReport, AfterARecoveryStartsNobodyWithItsOldStore) {
   facts.members.resize(1);
   facts.lost = {{.name = "pg-c"}};
   facts.store_members = StoreMembers{.answered = true, .has_leader = true, .voters = 1, .all = {{.name = "pg-a", .votes = true}}};
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away"), HasSubstr("store add"), HasSubstr("--replace")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-c: with its service stopped, move embedded.data_dir away"), HasSubstr("store add"), HasSubstr("--replace")));
   other.live = facts.members.front().live;
   other.live.leader = "pg-c";
   other.live.holds_lease = true;
   facts.strays = {other};
   EXPECT_EQ(verdict(facts), "SPLIT two_primaries");
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("choose the half whose data count")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("choose the half whose data count")));
 }
 
 TEST(StatusReport, ProposesNoFailoverBesideAPrimaryOutsideOfTheStore) {
@@ -428,9 +428,9 @@ TEST(StatusReport, ProposesNoFailoverWhileTheLeaseIsHeldNorNamesALossThatItCanno
   facts.cluster.config->document["synchronous_mode"] = true;
   facts.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-d")}};
   member(facts, "pg-a").live = {.error = "timed out"};
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::Not(testing::Contains(HasSubstr("--candidate"))));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Not(testing::Contains(HasSubstr("--candidate"))));
   facts.cluster.leader.reset();
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::Contains(HasSubstr("how many is not known")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::Contains(HasSubstr("how many is not known")));
 }
 
 TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
@@ -441,7 +441,7 @@ TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
     member(facts, name).live.complaint = "could not connect to the primary server: Connection timed out";
   }
   EXPECT_EQ(verdict(facts), "RISK primary_port_closed");
-  EXPECT_THAT(judge(facts, "matriarch").next, testing::ElementsAre(HasSubstr("on pg-a: open")));
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-a: open")));
 }
 
 TEST(StatusReport, TellsOfARecentChangeAndWhetherItWasPlanned) {
