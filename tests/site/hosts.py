@@ -1,8 +1,11 @@
 """Debian hosts with systemd as process 1, on a bridge that leads nowhere. Needs root."""
+import ctypes
+import fcntl
 import os
 import re
 import shlex
 import shutil
+import struct
 import subprocess
 import tempfile
 import time
@@ -15,8 +18,49 @@ from manual import blocks, until
 HERE = Path(__file__).resolve().parent
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
 DECODERS = {"bookworm": "postgresql-15-wal2json", "trixie": "postgresql-17-wal2json"}  # for a resident
+LOGS = "journalctl --output=short-precise; tail -n 2000 /var/log/postgresql/* $(find /run/matriarch -name log -type f)"
+CLONE_NEWNS = 0x20000
 # db1 is 10.0.0.1, as in the manual and the packaged samples.
-NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "warehouse": 21, "image": 30}
+NUMBERS = {f"db{number}": number for number in range(1, 10)} | {"backup": 10, "app": 20, "warehouse": 21, "supplier": 22, "mirror": 23, "store": 24, "image": 30}
+
+
+def keep_mounts_to_this_process():
+    """Any other program that copied this machine's mounts would keep a disk busy."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS) != 0:
+        raise OSError(ctypes.get_errno(), "unshare")
+    run("mount", "--make-rslave", "/")
+
+
+class Ext4:
+    """A file system in an image, mounted at `place`."""
+
+    SHUTDOWN, WITHOUT_FLUSHING_THE_LOG = 0x8004587D, 2  # linux/ext4.h
+
+    def __init__(self, place):
+        self.place, self.image = place, place.with_suffix(".ext4")
+        place.mkdir()
+        run("mkfs.ext4", "-q", "-m0", "-Elazy_journal_init", self.image, "4G", stdout=subprocess.DEVNULL)
+        self.mount()
+
+    def mount(self):
+        run("mount", "-o", "loop,discard,noinit_itable", self.image, self.place)
+
+    def lose_power(self):
+        """Nothing more reaches the image. `come_back` once nobody uses it."""
+        descriptor = os.open(self.place, os.O_RDONLY)
+        try:
+            fcntl.ioctl(descriptor, self.SHUTDOWN, struct.pack("I", self.WITHOUT_FLUSHING_THE_LOG))
+        finally:
+            os.close(descriptor)
+
+    def unmount(self):
+        """Until the loop device is free, a new mount would get the old state in memory."""
+        until(lambda: subprocess.run(["umount", self.place], capture_output=True).returncode == 0, 30, f"{self.place} is unmounted", every_s=0.05)
+        until(lambda: not output("losetup", "--associated", self.image), 30, f"{self.image} is free", every_s=0.05)
+
+    def come_back(self):
+        self.unmount()
+        self.mount()
 
 
 class Host:
@@ -26,6 +70,7 @@ class Host:
         self.site, self.name, self.address = site, name, f"10.0.0.{NUMBERS[name]}"
         self.disk, self.network, self.cgroup = site.work / name, f"{site.network}-{name}", site.cgroup / name
         self.nspawn = self.init = None
+        self.ext4 = Ext4(self.disk) if site.loses_unsynced and name.startswith("db") else None
         for directory in ("upper/etc/systemd/network", "work", "root", "volumes"):
             (self.disk / directory).mkdir(parents=True)
         # Its own name as Debian's installer writes it.
@@ -46,6 +91,7 @@ class Host:
 
     def power_on(self):
         """Each boot has a new boot id, a new network stack, and monotonic clocks that begin anew."""
+        self.sync()
         self.cgroup.mkdir()
         run("ip", "netns", "add", self.network)
         run("ip", "-n", self.site.network, "link", "add", "name", self.name, "up", "master", "lan", "type", "veth",
@@ -71,9 +117,11 @@ class Host:
         self.type("systemctl start multi-user.target network-online.target", quiet=True)
 
     def cut_power(self):
-        """No process says goodbye, and no connection is reset. Unlike in a real cut, the page cache survives."""
+        """No process says goodbye, and no connection is reset. The page cache survives, unless the site `loses_unsynced`."""
         (self.cgroup / "cgroup.freeze").write_text("1")
         run("ip", "-n", self.site.network, "link", "del", "dev", self.name)
+        if self.ext4:
+            self.ext4.lose_power()
         (self.cgroup / "cgroup.kill").write_text("1")
         self.nspawn.wait(120)
         until(lambda: "populated 0" in (self.cgroup / "cgroup.events").read_text(), 120, f"nothing runs on {self.name}", every_s=0.05)
@@ -81,6 +129,13 @@ class Host:
             os.rmdir(directory)
         run("ip", "netns", "del", self.network)
         self.nspawn = self.init = None
+        if self.ext4:
+            self.ext4.come_back()
+
+    def sync(self):
+        """What was written so far outlasts a power cut."""
+        if self.ext4:
+            run("sync", "--file-system", self.disk)
 
     def shell(self, command, **environment):
         """The words that run that line as root on this host."""
@@ -129,32 +184,40 @@ class Host:
     def destroy(self):
         if self.is_on:
             self.cut_power()
+        if self.ext4:
+            self.ext4.unmount()
+            self.ext4.image.unlink()
         shutil.rmtree(self.disk)
         self.site.hosts.remove(self)
 
 
 class Site:
     """This machine itself has no address there. Hosts see `shared` as /src: the packages, and the programs of this directory.
-    They see `nfs` as /mnt/nfs, and can write there. Disks `in_memory` are quicker, and say nothing about times on real ones."""
+    They see `nfs` as /mnt/nfs, and can write there. Disks `in_memory` are quicker, and say nothing about times on real ones.
+    Where it `loses_unsynced`, a power cut takes from a node what no fsync has saved."""
 
-    def __init__(self, suite="bookworm", in_memory=False):
+    def __init__(self, suite="bookworm", in_memory=False, loses_unsynced=False):
+        self.loses_unsynced, in_memory = loses_unsynced, in_memory or loses_unsynced
         self.layers, self.hosts, self.in_memory, self.decoder = [base_root(suite)], [], in_memory, DECODERS[suite]
         self.work = Path(tempfile.mkdtemp(prefix="site-", dir="/tmp"))
         self.shared, self.nfs, self.network = self.work / "shared", self.work / "nfs", f"site{uuid.uuid4().hex[:6]}"
         self.cgroup = Path(output("findmnt", "--first-only", "-n", "-t", "cgroup2", "-o", "TARGET")) / self.network
 
     def __enter__(self):
+        if self.loses_unsynced:
+            keep_mounts_to_this_process()
         if self.in_memory:
-            run("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", self.work)
+            # Shared, so that a disk is unmounted in the hosts' copies of the mounts too.
+            run("mount", "--make-shared", "-t", "tmpfs", "-o", "mode=700", "tmpfs", self.work)
         self.nfs.mkdir()
         self.cgroup.mkdir()
         run("ip", "netns", "add", self.network)
         run("ip", "-n", self.network, "link", "add", "name", "lan", "up", "type", "bridge")
         return self
 
-    def install(self):
+    def install(self, packages=PROJECT / "build/packages"):
         """The README's `apt install`, typed once: each later host begins with a copy of that disk."""
-        shutil.copytree(PROJECT / "build/packages", self.shared / "build/packages", ignore=shutil.ignore_patterns("*.ddeb", "arm64"))
+        shutil.copytree(packages, self.shared / "build/packages", ignore=shutil.ignore_patterns("*.ddeb", "arm64"))
         shutil.copytree(HERE / "programs", self.shared / "programs")
         [package] = self.shared.glob("build/packages/matriarch_*.deb")
         download_for(self.layers[0], package)
@@ -175,10 +238,11 @@ class Site:
         """All hosts end. Returns their disks and what /mnt/nfs had, for `revive`."""
         saved = self.work / name
         for host in self.hosts:
+            host.sync()
             host.cut_power()
             (saved / "hosts" / host.name).mkdir(parents=True)
             for directory in ("upper", "volumes"):
-                (host.disk / directory).rename(saved / "hosts" / host.name / directory)
+                run("mv", host.disk / directory, saved / "hosts" / host.name)
         self.nfs.rename(saved / "nfs")
         self.nfs.mkdir()
         self.clear()
@@ -206,6 +270,11 @@ class Site:
             host.power_on()
         for host in hosts:
             host.wait_for_boot()
+
+    def keep_logs(self, directory):
+        for host in self.hosts:
+            if host.init:
+                (directory / f"{host.name}.log").write_text(host.type(LOGS, may_fail=True, quiet=True))
 
     def clear(self):
         for host in list(self.hosts):

@@ -3,8 +3,6 @@ import pytest
 from base_system import PROJECT
 from hosts import Site
 
-LOGS = "journalctl --output=short-precise; tail -n 2000 /var/log/postgresql/* $(find /run/matriarch -name log -type f)"
-
 
 @pytest.fixture(scope="session")
 def installed_site():
@@ -28,7 +26,5 @@ def pytest_exception_interact(node, report):
         return
     kept = PROJECT / "build/site/logs" / node.name.replace("/", "_")
     kept.mkdir(parents=True, exist_ok=True)
-    for host in site.hosts:
-        if host.init:
-            (kept / f"{host.name}.log").write_text(host.type(LOGS, may_fail=True, quiet=True))
+    site.keep_logs(kept)
     report.sections.append(("logs of the hosts", str(kept)))
