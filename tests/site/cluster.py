@@ -7,6 +7,8 @@ AUTHORITY = "/etc/matriarch/main/authority.crt"
 
 
 class Cluster:
+    standby_role = "Sync Standby"  # of the standby that is next in line, in this cluster's mode
+
     def __init__(self, hosts):
         self.hosts, self.site = hosts, hosts[0].site
         first, *others = hosts
@@ -32,16 +34,16 @@ class Cluster:
 
     def synchronous_standby(self):
         members = self.members()
-        return next(host for host in self.running() if members[host.name]["Role"] == "Sync Standby")
+        return next(host for host in self.running() if members[host.name]["Role"] == self.standby_role)
 
     def settle(self):
-        """Waits until every host that is on leads or streams, one of them synchronously. Returns the primary's."""
+        """Waits until every host that is on leads or streams, one of them in `standby_role`. Returns the primary's."""
         def primary():
             members = self.members()
             rows = [(host, members.get(host.name, {})) for host in self.running()]
             by_role = {row.get("Role"): host for host, row in rows}
             streaming = sum(row.get("State") == "streaming" for _, row in rows)
-            return streaming == len(rows) - 1 and len({row.get("TL") for _, row in rows}) == 1 and "Sync Standby" in by_role and by_role.get("Leader")
+            return streaming == len(rows) - 1 and len({row.get("TL") for _, row in rows}) == 1 and self.standby_role in by_role and by_role.get("Leader")
         return until(primary, 90, lambda: f"the cluster settles:\n{self.type('matriarch status', may_fail=True)}")
 
     def heal(self):

@@ -47,7 +47,8 @@ def prove_service(cluster):
     primary = cluster.settle()
     position, segment = sql(primary, """SET statement_timeout = '30s'; DO $$ BEGIN PERFORM pg_logical_emit_message(true, 'judge', ''); END $$;
         SELECT pg_current_wal_flush_lsn(); SELECT pg_walfile_name(pg_switch_wal() - 1)""").split()
-    replayed = f"SELECT count(*) FROM pg_stat_replication WHERE application_name ~ '^db' AND replay_lsn >= '{position}'"
+    members = ", ".join(f"'{host.address}'" for host in cluster.hosts)
+    replayed = f"SELECT count(*) FROM pg_stat_replication WHERE client_addr IN ({members}) AND replay_lsn >= '{position}'"
     until(lambda: int(sql(primary, replayed)) == len(cluster.running()) - 1, 60, f"every standby replays {position}", every_s=0.2)
     until(lambda: cluster.archived(segment), 90, f"the repository gets {segment}", every_s=0.1)
     return primary, segment

@@ -43,27 +43,31 @@ def sql(host, script, database="postgres"):
 
 
 class OldCluster(Cluster):
-    """Three members of PostgreSQL `version`. The databases postgres and shop are the application's."""
+    """Members of PostgreSQL `version`, and perhaps a witness. The databases postgres and shop are the application's."""
 
-    def __init__(self, hosts, version):
-        self.hosts, self.site, self.version = hosts, hosts[0].site, version
+    def __init__(self, nodes, version, members):
+        self.hosts, self.witnesses, self.site, self.version = nodes[:members], nodes[members:], nodes[0].site, version
         self.data, self.repository = f"/var/lib/postgresql/{version}/main", REPOSITORY
         self.traits, self.tablespaces, self.subscriber, self.day = [], [], None, 0
 
     def found(self):
         first, *others = self.hosts
         self.make_repository(REPOSITORY)
-        said = first.type(f"matriarch create --bin-dir /usr/lib/postgresql/{self.version}/bin --backup-repo {REPOSITORY}", quiet=True)
+        first.type(f"matriarch create --bin-dir /usr/lib/postgresql/{self.version}/bin --backup-repo {REPOSITORY}", quiet=True)
         self.change(CALM)
         self.change(SCHEDULE)
         sql(first, APPLICATION)
-        for host, line in zip(others, join_lines(said), strict=True):
-            host.type(line, quiet=True)
+        for host in [*others, *self.witnesses]:
+            self.join(host, "--witness" if host in self.witnesses else "")
+
+    def join(self, host, options=""):
+        [line] = join_lines(next(one for one in self.running() if one is not host).type("matriarch invite", quiet=True))
+        host.type(f"{line} {options}", quiet=True)
 
     def start(self, traits):
         for trait in traits:
             trait.while_stopped(self)
-        self.everywhere("systemctl -q enable --now matriarch@main")
+        on_each([*self.hosts, *self.witnesses], lambda host: host.type("systemctl -q enable --now matriarch@main", quiet=True))
 
     def age(self, traits):
         self.traits += traits
@@ -85,6 +89,7 @@ class OldCluster(Cluster):
         on_each([host for host in self.hosts if host is not primary], lambda host: host.type("systemctl -q disable --now matriarch@main", quiet=True))
         primary.type("systemctl -q disable matriarch@main && systemctl stop --no-block matriarch@main", quiet=True)
         until(lambda: primary.type(f"test -e {self.data}/postmaster.pid || echo stopped", quiet=True), 60, "the primary stops", every_s=0.2)
+        on_each(self.witnesses, lambda host: host.type("systemctl -q disable --now matriarch@main", quiet=True))
 
     def everywhere(self, command):
         return on_each(self.hosts, lambda host: host.type(command, quiet=True))
@@ -131,7 +136,7 @@ class OldCluster(Cluster):
 
 
 class Pasts:
-    """What all old clusters of one version share takes long, so it happens once, and each gets a copy of the disks."""
+    """What all old clusters of one version and size share takes long, so it happens once, and each gets a copy of the disks."""
 
     def __init__(self, site, shared_traits):
         """From now on the site's hosts have PostgreSQL 15, 17 and 18 with two extensions, a pgBackRest that knows them, and no cluster of Debian's."""
@@ -144,16 +149,17 @@ class Pasts:
         install([image], "pgbackrest", ("fetch-postgresql", "pgbackrest"), "usr/bin/pgbackrest")
         site.add_layer(image)
 
-    def cluster(self, version, traits):
+    def cluster(self, version, traits, members=3, witnesses=0):
         """All hosts of before end."""
         self.site.clear()
-        if version not in self.saved:
-            first = OldCluster(self.site.begin("db1", "db2", "db3"), version)
+        past = f"past-{version}-{members}-{witnesses}"
+        if past not in self.saved:
+            first = OldCluster(self.site.begin(*(f"db{number + 1}" for number in range(members + witnesses))), version, members)
             first.found()
             first.age(self.shared_traits)
             first.stop()
-            self.saved[version] = self.site.save(f"past-{version}")
-        cluster = OldCluster(self.site.revive(self.saved[version]), version)
+            self.saved[past] = self.site.save(past)
+        cluster = OldCluster(self.site.revive(self.saved[past]), version, members)
         cluster.start(traits)
         cluster.age(traits)
         return cluster

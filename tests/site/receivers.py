@@ -4,7 +4,6 @@ import re
 import shlex
 from contextlib import contextmanager
 
-import yaml
 from cluster import AUTHORITY
 from manual import until
 from routers import dsn_of_primary
@@ -16,9 +15,8 @@ def admit(receivers, cluster):
     """Their login and their slots. All at once, since the standbys restart for logical slots."""
     # pgoutput fails on changes that are older than its publication.
     cluster.settle().ask(f"CREATE USER {USER} REPLICATION PASSWORD 'secret' IN ROLE pg_read_all_data; CREATE PUBLICATION {Subscriber.name}")
-    access = yaml.safe_load(cluster.type("matriarch show-config", quiet=True))["postgresql"]["pg_hba"]
-    change = {"slots": {one.name: one.SLOT for one in receivers}, "postgresql": {"pg_hba": [*access, f"hostssl replication {USER} all scram-sha-256"]}}
-    cluster.type("matriarch edit-config --force --apply -", answers=json.dumps(change))
+    cluster.type(f"matriarch hba add --force 'hostssl replication {USER} all scram-sha-256'")
+    cluster.type("matriarch edit-config --force --apply -", answers=json.dumps({"slots": {one.name: one.SLOT for one in receivers}}))
     until(lambda: all(one.has_slots() for one in receivers), 120, "every node has the permanent slots", every_s=1)
 
 
@@ -51,6 +49,9 @@ class Subscriber(Receiver):
         schema = re.sub(r"(?m)^SET .*", "", schema)  # a newer pg_dump sets what this server does not know
         self.host.type("runuser -u postgres -- psql -v ON_ERROR_STOP=1", schema, quiet=True)
         primary.ask(f"ALTER PUBLICATION {self.name} ADD TABLE {', '.join(self.tables)}")
+        self.subscribe()
+
+    def subscribe(self):
         self.host.ask(f"CREATE SUBSCRIPTION {self.name} CONNECTION '{self.dsn}' PUBLICATION {self.name} WITH (create_slot = false)")
         until(lambda: self.host.ask("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel", quiet=True) == "t", 90, "the subscriber has copied the tables")
 

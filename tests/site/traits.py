@@ -8,7 +8,7 @@ from receivers import Subscriber, admit
 
 
 class Trait:
-    """The methods are called in this order. `CHANCE` is how often the generator picks it: low where it makes operations refuse."""
+    """The methods are called in this order. `CHANCE` is how often the campaign picks it: low where it makes operations refuse."""
 
     CHANCE, SINCE_VERSION = 0.5, 15
     LIBRARIES, PARAMETERS = (), {}
@@ -314,16 +314,16 @@ class Subscribing(Trait):
     CHANCE = 0.4
 
     def before_last_backup(self, cluster, primary):
-        [self.publisher] = cluster.site.begin("app")
+        [self.publisher] = cluster.site.begin("supplier")
         self.publisher.type("pg_createcluster 15 main -o wal_level=logical -o listen_addresses='*' -o wal_sender_timeout=5s -- --no-sync && "
                             "echo host all all all trust >> /etc/postgresql/15/main/pg_hba.conf && pg_ctlcluster 15 main start", quiet=True)
         sql(self.publisher, "CREATE TABLE prices (day int); CREATE PUBLICATION prices FOR TABLE prices")
-        sql(primary, "CREATE TABLE prices (day int); CREATE SUBSCRIPTION prices CONNECTION 'host=app dbname=postgres user=postgres' PUBLICATION prices")
+        sql(primary, "CREATE TABLE prices (day int); CREATE SUBSCRIPTION prices CONNECTION 'host=supplier dbname=postgres user=postgres' PUBLICATION prices")
 
     def each_day(self, cluster, primary):
         count = "SELECT count(*) FROM prices"
         published = sql(self.publisher, f"INSERT INTO prices VALUES ({cluster.day}); {count}")
-        if sql(primary, "SELECT subenabled FROM pg_subscription") == "t":
+        if sql(primary, "SELECT subenabled FROM pg_subscription WHERE subname = 'prices'") == "t":
             until(lambda: sql(primary, count) == published, 60, "the subscription has every row")
 
     def in_drill(self, spare):
@@ -349,7 +349,6 @@ class LibraryOfOneVersion(Trait):
 
 # The slow ones, which every old cluster has.
 SHARED = [SeveralTimelines(), ManyBackups()]
-# Subscribed needs pg_hba in the shared configuration, so it stands before RemovedLogins.
 OPTIONAL = [DoomedDatabase, Powa, Cron, LoginTrigger, UnloggedTable, Subscribed, Tablespace, TablespaceInHome, TablespaceOnMountPoint, TablespaceInDataDirectory,
             MountBelowDataDirectory, MountAtWal, KeyOfRoot, OwnFiles, RemovedLogins, ChecksumsOnSome, RaisedLimits, ForeignConfiguration,
             MonitoringView, AlteredSystem, BaseConfiguration, AlwaysTrigger, Subscribing, LibraryOfOneVersion]

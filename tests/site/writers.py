@@ -2,29 +2,42 @@
 import math
 import shlex
 import time
+from typing import NamedTuple
 
 from routers import dsn_of_primary
 
 LATELY_S = 5
 
 
+class Commit(NamedTuple):
+    number: int
+    began: float
+    returned: float
+    timeline: int
+
+
 class Writer:
     """programs/writer, into a table of its name."""
 
-    def __init__(self, host, name, dsns):
+    def __init__(self, host, name, dsns, **environment):
         self.host, self.name, self.dsns, self.record = host, name, dsns, f"/run/confirmed-{name}"
+        self.environment = [f"{key}={value}" for key, value in environment.items()]
 
     def start(self, primary):
         primary.ask(f"CREATE TABLE {self.name} (number bigint PRIMARY KEY); GRANT INSERT ON {self.name} TO app")
         self.host.write(self.record, "")
-        self.host.serve(f"writer-{self.name}", shlex.join(["/src/programs/writer", self.name, self.record, *self.dsns]))
+        self.host.serve(f"writer-{self.name}", shlex.join(["env", *self.environment, "/src/programs/writer", self.name, self.record, *self.dsns]))
 
     def stop(self):
         self.host.type(f"systemctl stop writer-{self.name}")
 
+    def commits(self):
+        return [Commit(int(number), float(began), float(returned), int(timeline))
+                for number, began, returned, timeline in map(str.split, self.host.read(self.record).split("\n")[:-1])]
+
     def confirmed(self):
         """Each row's number, and when its commit returned."""
-        return {int(number): float(at) for number, at in map(str.split, self.host.read(self.record).split("\n")[:-1])}
+        return {commit.number: commit.returned for commit in self.commits()}
 
     def writes_since(self, moment):
         return sum(at > moment for at in self.confirmed().values()) >= 50
