@@ -2,6 +2,7 @@
 import concurrent.futures
 import json
 import os
+import shlex
 import shutil
 import time
 
@@ -192,6 +193,17 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
         cluster.do("backup", "now")
         assert [(one["type"], one["usable"]) for one in backups(cluster)] == [("full", True), ("full", False), ("full", False), ("full", True)]
         assert "damaged_pages" in causes(cluster)
+
+        # The advice works as it stands, one step right after the other.
+        if cluster.leader() is standby:
+            cluster.do("switchover", "--force")
+            cluster.wait_healthy()
+        [cause] = [cause for cause in json.loads(cluster.ctl("status", "--json").stdout)["because"] if cause["code"] == "damaged_pages"]
+        for step in cause["steps"]:
+            words = shlex.split(step["command"])
+            words = words[words.index("reinit" if "reinit" in words else "backup"):]
+            cluster.do(*words, *["--force"] * (words[0] == "reinit"))
+        assert "damaged_pages" not in causes(cluster)
 
 
 def test_a_backup_that_has_failed_its_trial_displaces_no_sound_one(build):

@@ -85,7 +85,7 @@ Findings damaged_pages(const Look& look) {
     const std::string label = text_at(look.facts.cluster.backups.document, "damaged:" + name.text);
     if (label.empty() || look.dynamic.backup.stanza.empty()) continue;
     findings.push_back({.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
-                        .next = Steps{{"{matriarch} reinit {cluster} " + model::shell_word(name.text),
+                        .next = Steps{{"{matriarch} reinit {cluster} " + model::shell_word(name.text) + " --wait",
                                        "if another member has sound data; switch over first if it leads"},
                                       {"{matriarch} backup now --type full --member " + model::shell_word(name.text),
                                        "reads every page again"}}});
