@@ -71,7 +71,11 @@ Plan change_nothing(const Situation& s) {
 
 bool repair(const Situation& s) { return repair_is_due(s); }
 
-bool replay_was_paused(const Situation& s) { return !paused(s) && s.seen.postgres.replay_paused && s.seen.postgres.server_version >= 140000; }
+// Only at the beat of loop_wait: an administrator's pause stays, and the end of each look calls for the next decision.
+bool replay_was_paused(const Situation& s) {
+  const bool is_beat = s.memory.rhythm.position_noted_at == s.seen.now;
+  return is_beat && !paused(s) && s.seen.postgres.replay_paused && s.seen.postgres.server_version >= 140000;
+}
 Plan resume_replay(const Situation&) { return {.actions = {model::ResumeReplay{}}}; }
 
 PostgresRole role_here(const Situation& s) {

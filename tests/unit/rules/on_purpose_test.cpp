@@ -98,6 +98,22 @@ TEST(OnPurpose, AStandbyWhoseReplayIsHeldIsNotRestartedForANewTimeline) {
   EXPECT_FALSE(task_in(decided(scene)));
 }
 
+TEST(OnPurpose, APausedReplayIsLookedAtOnceALoopWait) {
+  auto scene = a_streaming_replica();
+  scene.seen.postgres.replay_paused = true;
+  scene.seen.postgres.server_version = 150000;
+  const auto looks = [&](Milliseconds later) {
+    scene.seen.now += later;
+    const Decision decision = decided(scene);
+    scene.memory = decision.memory;
+    return std::ranges::count(decision.duties, "resume-replay") > 0;
+  };
+  const Milliseconds loop_wait = scene.settings.dynamic.timing.loop_wait;
+  EXPECT_TRUE(looks(loop_wait));
+  EXPECT_FALSE(looks(1ms));
+  EXPECT_TRUE(looks(loop_wait));
+}
+
 TEST(OnPurpose, AScheduledRestartIsReadBackWholeOrNotAtAll) {
   ScheduledRestart restart{.time = {.at = WallTime{1772503200s}, .text = "2026-03-03T03:00:00+01:00"}};
   EXPECT_EQ(read_scheduled_restart(to_json(restart)), restart);
