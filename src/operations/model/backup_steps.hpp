@@ -5,7 +5,7 @@
 
 namespace matriarch::operations {
 
-// Without a primary, only what the store knows: the system and its timeline.
+// Without a primary, only what the store knows: the system, and where the last primary's timeline began.
 struct PrimaryFacts {
   std::string system_id;
   std::uint32_t timeline = 0;  // 0: there is no cluster to ask
@@ -14,10 +14,12 @@ struct PrimaryFacts {
   std::string superuser = {};  // the first one
   Texts expiries = {}, settings = {};
   std::string archive_mode = {}, archived_at = {}, archived = {};
+  // Only without a primary. `timeline` is then the number after that of the timeline which ended here.
+  model::Lsn timeline_began = {};
 };
 BOOST_DESCRIBE_STRUCT(PrimaryFacts, (),
                       (system_id, timeline, position, segment_size, superuser, expiries, settings, archive_mode,
-                       archived_at, archived))
+                       archived_at, archived, timeline_began))
 
 struct ToolQuestion {
   bool awaits_backup = false;  // one whose driver is lost may still be under way

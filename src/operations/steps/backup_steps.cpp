@@ -132,7 +132,7 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
   const auto tool = backup_tool(node);
   Contents contents = tool->contents(primary.system_id);
   if (primary.segment_size != 0) contents.segment_size = primary.segment_size;
-  const model::Timeline present{primary.timeline};
+  const model::Timeline present = tool->timeline_of(primary, contents);
   const Line line = tool->line(contents, present.value != 0 ? present : contents.highest_number());
   const std::string& last = primary.archived;
   const model::Lsn archived = postgres::is_wal_file(last)

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "operations/model/backup_steps.hpp"
 #include "operations/steps/pgbackrest_output.hpp"
 #include "postgres/formats/history_file.hpp"
 
@@ -59,6 +60,15 @@ class BackupTool {
   virtual std::string history(const Contents& contents, model::Timeline timeline) = 0;
   Line line(const Contents& contents, model::Timeline timeline) {
     return {timeline, postgres::parse_history_file(history(contents, timeline))};
+  }
+  // That of the primary, or of the last one. 0: there is no cluster to ask.
+  model::Timeline timeline_of(const PrimaryFacts& primary, const Contents& contents) {
+    if (!primary.timeline_began.known()) return {primary.timeline};
+    std::vector<Line> later;
+    for (const model::Timeline timeline : contents.timelines()) {
+      if (timeline.value >= primary.timeline) later.push_back(line(contents, timeline));
+    }
+    return timeline_after({.timeline = {primary.timeline - 1}, .lsn = primary.timeline_began}, later);
   }
   // The numbers of further repositories, which are configured and have no backup.
   virtual std::vector<int> idle_repositories() = 0;

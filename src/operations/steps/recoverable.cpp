@@ -41,6 +41,19 @@ std::uint64_t segment_size_of(const std::vector<Backup>& backups, std::uint64_t 
 }
 
 // After a restore to before a failover, a later line of the history has the lower position, and counts.
+model::Timeline timeline_after(const model::HistoryLine& former, const std::vector<Line>& later) {
+  model::Timeline next{former.timeline.value + 1}, found;
+  for (const Line& line : later) {
+    if (line.history.empty()) continue;
+    const model::HistoryLine& left = line.history.back();
+    if (left.timeline == former.timeline && left.lsn == former.lsn)
+      found = std::max(found, line.timeline);
+    else if (line.timeline == next)
+      next = former.timeline;
+  }
+  return found.known() ? found : next;
+}
+
 model::Timeline timeline_before(const Line& line, model::Lsn end) {
   model::Timeline timeline = line.timeline;
   for (auto entry = line.history.rbegin(); entry != line.history.rend() && end <= entry->lsn; ++entry)

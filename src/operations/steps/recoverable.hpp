@@ -54,6 +54,9 @@ struct Contents {
 // By the names of the backups' first files; `usual` where they leave it open.
 std::uint64_t segment_size_of(const std::vector<Backup>& backups, std::uint64_t usual);
 
+// The timeline that began where `former` ended. That need not have the next number: another server may have taken it,
+// or a promotion that failed. If it is not among `later`, the lines above `former`, then one that leads no further.
+model::Timeline timeline_after(const model::HistoryLine& former, const std::vector<Line>& later);
 // Of the byte before `end`.
 model::Timeline timeline_before(const Line& line, model::Lsn end);
 // The WAL file of that line that begins at `start`.

@@ -158,7 +158,8 @@ Recovery::Recovery(const Node& node, Aim aim) : node_(node), aim_(std::move(aim)
 const Archive& Recovery::archive() {
   if (archive_) return *archive_;
   tell_progress("looking at the repository");
-  Archive archive{.contents = tool_->contents(aim_.system_id), .present = {aim_.timeline}};
+  Archive archive{.contents = tool_->contents(aim_.system_id)};
+  archive.present = tool_->timeline_of(aim_, archive.contents);
   if (aim_.segment_size != 0) archive.contents.segment_size = aim_.segment_size;
   for (const model::Timeline timeline : archive.contents.timelines()) {
     // Histories stay for ever, and most lead to WAL that has expired.

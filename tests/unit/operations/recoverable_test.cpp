@@ -19,6 +19,16 @@ Line third_timeline() {
   return {{3}, {{.timeline = {1}, .lsn = {0x5000500}}}};
 }
 
+TEST(Recoverable, TheLastPrimarysTimelineIsKnownByWhereItBeganAndNotByItsNumber) {
+  const model::HistoryLine former{.timeline = {7}, .lsn = {0x23000000}};
+  const Line own{{9}, {former}}, promoted_by_hand{{8}, {{.timeline = {7}, .lsn = {0x22000000}}}}, unused{{8}, {}};
+  EXPECT_EQ(timeline_after(former, {promoted_by_hand, own}).value, 9U);
+  EXPECT_EQ(timeline_after(former, {unused, own}).value, 9U);
+  EXPECT_EQ(timeline_after(former, {{{8}, {former}}, {{9}, promoted_by_hand.history}}).value, 8U);
+  EXPECT_EQ(timeline_after(former, {promoted_by_hand}).value, 7U) << "its own is not archived yet";
+  EXPECT_EQ(timeline_after(former, {}).value, 8U);
+}
+
 TEST(Recoverable, ARestoreToBeforeAFailoverGivesThatUp) {
   const Contents contents = after_a_restore();
   const Line line{{3}, {{.timeline = {1}, .lsn = {0xA000000}}, {.timeline = {2}, .lsn = {0x5000500}}}};
