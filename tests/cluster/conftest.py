@@ -15,7 +15,7 @@ def pytest_addoption(parser):
 def pytest_configure(config):
     config.addinivalue_line("markers", "smoke: runs in ./check; what has no marker runs in ./check --release")
     config.addinivalue_line("markers", "long: takes minutes; runs in ./check --full long")
-    config.addinivalue_line("markers", "soak: hours under faults; runs in ./check --full soak")
+    config.addinivalue_line("markers", "endurance: the same for many minutes, which reaches no more lines")
     config.addinivalue_line("markers", "earlier: needs the programs of an earlier commit; runs in ./check --full earlier")
     config.addinivalue_line("markers", "browser: needs Chromium; runs in ./check --full dashboard")
     config.addinivalue_line("markers", "kubernetes: needs kube-apiserver; runs in ./check --full kubernetes")

@@ -14,7 +14,7 @@ from herd.cluster import Herd
 from herd.node import PASSWORDS
 from herd.writer import TABLE, Writer, lost_writes, prepare
 
-pytestmark = [pytest.mark.long, pytest.mark.soak]
+pytestmark = [pytest.mark.long, pytest.mark.endurance]
 
 HANDOVERS = int(os.environ.get("MATRIARCH_HANDOVERS", "200"))
 AWAY_FOR = 10  # handovers; then another standby leaves. Five nodes: the store keeps its majority when a second one is lost

@@ -10,7 +10,6 @@ from traits import SHARED
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "long: runs in ./check --hunt; what has no marker runs in ./check --release")
-    config.addinivalue_line("markers", "seeds: runs in ./check --hunt, each time with other seeds")
 
 
 @pytest.fixture(scope="module")

@@ -169,6 +169,13 @@ def test_a_hunt_begins_with_the_part_that_has_run_longest_ago(project):
     assert project.check("--hunt", "1", b="stop")[1] == ["three-b"]
 
 
+def test_the_campaign_opens_every_hunt_and_leaves_time_for_the_others(project):
+    (project.root / "scripts/check-part").write_text(PARTS.replace("three-a hunt", "campaign hunt\\nthree-a hunt"))
+    (project.root / "build/campaign").write_text("sleep 60")
+    for other in ("three-a", "three-b"):
+        assert project.check("--hunt", str(4 / 3600), a="sleep 60", b="sleep 60")[1] == ["campaign", other]
+
+
 def test_a_story_that_is_longer_than_the_hunt_keeps_no_other_part_waiting(project):
     for _ in range(2):
         assert project.check("--hunt", A_MOMENT, a='echo passed its beginning >> "$MATRIARCH_RESULTS"; sleep 60')[1] == ["three-a"]

@@ -1,7 +1,8 @@
-"""From a seed: an old cluster, a few operations on it with their faults, and the judge after each."""
+"""The long operations, each with a fault of its own. Whatever differs afterwards, its plan must have said."""
 import random
 import re
 import shlex
+import time
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -15,8 +16,13 @@ from day_two import FOR_OLDER_MINOR_VERSION
 from manual import until
 from old_cluster import STANZA, sql
 
+from campaign import data as first_judge
+from campaign.acts import ACTS, Act, Kind
+from campaign.stage import Finding
+
 BESIDE = "/var/lib/postgresql/then"
 NEXT_VERSION = {15: 17, 17: 18}
+SPARE, ANOTHER_SPARE = "db8", "db9"
 
 
 class Moment(NamedTuple):
@@ -25,48 +31,65 @@ class Moment(NamedTuple):
     data: dict
     segment: str
     targets: list
+    at: float
 
 
-class Story:
+class Operations:
     """Each operation is a method. It begins with `before`, the inventory of the present, and `moments` to go back to."""
 
-    def __init__(self, seed):
-        self.dice, self.told, self.moments, self.counts = random.Random(seed), [], [], {"done": 0, "refused": 0}
-        self.version = self.dice.choice((15, 15, 17))
-        self.traits = [self.make(trait) for trait in traits.OPTIONAL if self.dice.random() < trait.CHANCE and self.version >= trait.SINCE_VERSION]
-        # Seeds in a row take turns with one of the operations, so that 33 have them all.
-        weighted = [operation for operation, weight in OPERATIONS.items() for _ in range(weight)]
-        self.operations = [weighted[seed * 7 % len(weighted)], self.dice.choice(weighted)]
-        self.dice.shuffle(self.operations)
-        self.operations += self.dice.choice(([], [], [self.dice.choice(weighted)], [self.dice.choice(ENDINGS)]))
-        # Dice of its own for each operation: its choices do not depend on how those before have ended.
-        self.seeds = [self.dice.random() for _ in self.operations]
+    def __init__(self, stage):
+        self.stage, self.cluster, self.moments = stage, stage.cluster, []
+        self.version, self.traits = stage.cluster.version, stage.cluster.traits
 
-    def make(self, trait):
-        return trait(sorted(self.dice.sample(["db1", "db2", "db3"], self.dice.choice((1, 2))))) if trait is traits.ChecksumsOnSome else trait()
+    def take_stock(self):
+        """What the acts until the next operation must leave as it is."""
+        self.stock = inventory.of_cluster(self.cluster, thorough=False)
+        self.stage.copied_anew.clear()
 
-    def __str__(self):
-        return f"{self.version} with {' '.join(map(str, self.traits))}: {'; '.join(self.told)}"
-
-    def play(self, pasts):
-        """Asserts that the judge has no finding."""
-        print(self)
-        self.cluster = pasts.cluster(self.version, self.traits)
-        for operation, seed in zip(self.operations, self.seeds):
-            self.dice, self.excuses = random.Random(seed), ""
-            self.told.append(operation.__name__.replace("_", " "))
-            self.cluster.work(self.cluster.settle())
-            self.moments.append(self.note_moment())
-            self.cluster.work(self.cluster.settle())
-            self.before = inventory.of_cluster(self.cluster, thorough=False)
+    def play(self, scene, operation, dice):
+        first_judge.compare_inventories(self.stage, self.stock)
+        self.scene, self.dice, self.excuses, self.told, self.plans = scene, random.Random(dice), "", [""], ""
+        version = self.cluster.version
+        scene.void("writes", "timelines")
+        self.cluster.work(self.cluster.settle())
+        self.moments.append(self.note_moment())
+        self.cluster.work(self.cluster.settle())
+        self.before = inventory.of_cluster(self.cluster, thorough=False)
+        self.stage.sync()
+        try:
             operation(self)
+        finally:
+            scene.notes += filter(None, map(str.strip, self.told))
+        if self.cluster.running():
+            self.do_what_the_plan_asks(has_new_history=scene.lost_since < time.time() or self.cluster.version != version)
+            self.take_stock()
+
+    def do_what_the_plan_asks(self, has_new_history):
+        """Those who follow the cluster begin anew, if the plan has said that they must."""
+        residents = self.stage.residents
+        for flow in residents.flows.values():
+            if has_new_history and re.search("subscription" if flow.promise == "subscriptions" else "subscriber|consumer|slot", self.plans, re.I):
+                flow.begin_anew()
+        for copy in residents.copies.values() if has_new_history else ():
+            copy.begin_anew()
+
+    def prove_restore(self):
+        """`status` has promised that the present can be restored."""
+        host, moment = self.cluster.hosts[0], self.note_moment()
+        self.cluster.work(self.cluster.settle())
+        inventory.prove_service(self.cluster)
+        outcome = type_command(self.cluster, host, f"matriarch restore {moment.targets[-1]} --beside {BESIDE}")
+        if not outcome.has_succeeded:
+            raise Finding("what was promised cannot be restored", outcome.last_words)
+        self.hear_judge_of_copy(host, outcome, moment.data, BESIDE)
 
     def note_moment(self):
         primary, segment = inventory.prove_service(self.cluster)
+        at = time.time()
         data, name = inventory.of_server(primary, "data"), f"{self.cluster.day} days old"
         position, moment, in_words = sql(primary, f"""SELECT pg_create_restore_point('{name}'); SELECT clock_timestamp();
             SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC-2', 'YYYY-MM-DD"T"HH24:MI:SS.US+02:00')""").splitlines()
-        return Moment(data, segment, [f"--to '{moment}'", f"--to {in_words}", f"--to {position}", f"--to-name {shlex.quote(name)}"])
+        return Moment(data, segment, [f"--to '{moment}'", f"--to {in_words}", f"--to {position}", f"--to-name {shlex.quote(name)}"], at)
 
     # ---- what all operations do ----
 
@@ -93,19 +116,30 @@ class Story:
 
     def type(self, words, fault=faults.Fault(), host=None):
         outcome = type_command(self.cluster, host or self.any_member(), f"matriarch {words}", fault)
+        self.stage.tally.commands.add(self.stage.row_of(f"matriarch {words}")["name"])
+        self.told.append(words)
+        self.plans += outcome.plan
         if str(fault) and outcome.was_struck:
             self.told[-1] += f" [{fault}]"
             if isinstance(fault, faults.PowerCut):
                 self.excuses += judge.ANOTHER_PRIMARY_OR_A_CRASH + "\n"
-        self.counts["done" if outcome.has_succeeded else "refused"] += 1
+                self.scene.has_fault = True
+        if str(fault) and not outcome.has_succeeded:
+            self.scene.harm()
         if not outcome.has_succeeded:
             self.told[-1] += f" REFUSED ({outcome.last_words[-160:]})"
+            self.stage.tally.refusals[words.split(" --")[0]] += 1
+            if not str(fault) and self.scene.before.keeps("restore") and re.search("the archive (ends|lacks|has no)", outcome.said):
+                raise Finding("what was promised cannot be restored", outcome.last_words)
             assert not outcome.has_stopped_a_server, f"`{words}` has failed after it had stopped a server: {outcome.last_words}"
         return outcome
 
     def hear_judge(self, plan="", data=None):
         """Without a plan nothing may differ."""
-        self.convict(judge.findings(self.cluster, self.before, self.excuses + plan, data))
+        if data:
+            self.scene.lost_since = next(moment.at for moment in self.moments if moment.data is data)
+        with self.stage.residents.resting():
+            self.convict(judge.findings(self.cluster, self.before, self.excuses + plan, data))
 
     def hear_judge_at_end(self, outcome, plan="", data=None):
         self.hear_judge(*((f"{plan}\n{outcome.plan}", data) if outcome.has_succeeded else ()))
@@ -117,7 +151,8 @@ class Story:
 
     @staticmethod
     def convict(findings):
-        assert not findings, f"{len(findings)} not in the plan: " + "\n".join(map(str, findings))
+        if findings:
+            raise Finding(f"a {findings[0].kind} differs, and the plan has not said so", "\n".join(map(str, findings)))
 
     def new_backups(self):
         return {name: state for name, state in inventory.of_repositories(self.cluster.site)["backup"].items() if name not in self.before.shared["backup"]}
@@ -135,7 +170,7 @@ class Story:
         hosts = sorted(self.dice.sample(self.cluster.hosts, self.dice.choice((2, 3))), key=lambda host: host.name)
         outcome = self.type("backup now --type full", faults.DamagedPage(hosts) if has_checksums else faults.Fault())
         assert not outcome.has_succeeded or "sound" in self.new_backups().values(), f"it reports success, and the new backups are {self.new_backups()}"
-        self.reinit()
+        self.reinit_between_inventories()
 
     def backup_verify(self):
         fault = self.any_fault(1, needs=self.moments[-1])
@@ -152,13 +187,13 @@ class Story:
             self.cluster.repository, self.moments = place, []
         self.hear_judge_at_end(outcome, judge.ANOTHER_REPOSITORY)
 
-    def switchover(self):
+    def switchover_between_inventories(self):
         candidate = self.cluster.synchronous_standby()
         outcome = self.type(f"switchover main --candidate {candidate.name} --force")
         assert not outcome.has_succeeded or self.cluster.settle() is candidate, f"it reports success, and {candidate.name} does not lead"
         self.hear_judge_at_end(outcome, judge.ANOTHER_PRIMARY_OR_A_CRASH)
 
-    def reinit(self):
+    def reinit_between_inventories(self):
         standby = self.any_standby()
         fault = self.any_fault(1, needs=self.moments[-1], may_interrupt=False)
         outcome = self.type(f"reinit main {standby.name} --force --wait", fault)
@@ -227,7 +262,7 @@ class Story:
 
     def create_from_backup(self, words, may_go_back):
         """On a spare host, which is returned if the command has succeeded."""
-        [spare] = self.cluster.site.begin("db4")
+        [spare] = self.cluster.site.begin(SPARE)
         for place in self.cluster.tablespaces:
             if not place.startswith(self.cluster.data):
                 spare.type(f"install -d -o postgres -g postgres -m 700 {place}", quiet=True)
@@ -271,7 +306,7 @@ class Story:
             segment = sql(spare, "DELETE FROM orders; SELECT pg_walfile_name(pg_switch_wal() - 1)")
             until(lambda: self.cluster.archived(segment), 60, f"the repository gets {segment}")
             self.convict(judge.differences_of_repositories(self.before.shared, inventory.of_repositories(self.cluster.site), int(segment[:8], 16)))
-            [third] = self.cluster.site.begin("db5")
+            [third] = self.cluster.site.begin(ANOTHER_SPARE)
             assert "still answers" in self.type(f"create main --from-backup {self.cluster.repository} --dry-run", host=third).said
 
     def prepare_upgrade(self):
@@ -298,7 +333,7 @@ class Story:
         self.hear_judge_at_end(replace(outcome, plan=re.sub(r".*rollback.*", "", outcome.plan)), finish)
 
     def upgrade_major_and_roll_back(self):
-        version = self.cluster.version
+        version, began = self.cluster.version, time.time()
         outcome = upgraded = self.upgrade(f"--keep-back {self.any_standby().name}")
         if self.cluster.version != version:
             members = self.cluster.members()
@@ -308,14 +343,26 @@ class Story:
                 trait.before_way_back(self)
             outcome = self.type("upgrade-major --rollback --force")
             assert outcome.has_succeeded, f"the way back that was promised is refused: {outcome.last_words}"
-            self.cluster.version = version
+            self.cluster.version, self.scene.lost_since = version, began
         self.hear_judge_at_end(outcome, upgraded.plan)
 
 
-# With their weights.
-OPERATIONS = {Story.backup_now: 2, Story.backup_of_damaged_page_and_reinit: 1, Story.backup_verify: 2, Story.backup_setup_elsewhere: 1, Story.switchover: 2,
-              Story.reinit: 2, Story.restore: 4, Story.restore_and_finish: 1, Story.restore_and_roll_back: 2, Story.restore_beside: 2, Story.drill: 2,
-              Story.take_over_living_repository: 1, Story.upgrade_major: 4, Story.upgrade_major_and_finish: 1, Story.upgrade_major_and_roll_back: 2,
-              Story.roll_back_in_restore: 2, Story.roll_back_in_upgrade: 2}
-# No cluster may be left after these.
-ENDINGS = [Story.lose_all_hosts, Story.lose_all_hosts, Story.restore_without_primary]
+def register(kind, commands, weights):
+    for operation, weight in weights.items():
+        def play(scene, dice, operation=operation):
+            scene.stage.operations.play(scene, operation, dice)
+        name = operation.__name__.replace("_", "-")
+        ACTS[name] = Act(name, kind, play, weight * SHARE, commands, lambda layout: True, True, {"dice": range(1000)})
+
+
+SHARE = 0.35  # an operation takes as long as five other acts
+register(Kind.OPERATION, ("backup now",), {Operations.backup_now: 2, Operations.backup_of_damaged_page_and_reinit: 1})
+register(Kind.OPERATION, ("backup verify",), {Operations.backup_verify: 2})
+register(Kind.OPERATION, ("backup setup",), {Operations.backup_setup_elsewhere: 1})
+register(Kind.OPERATION, ("switchover", "reinit"), {Operations.switchover_between_inventories: 1, Operations.reinit_between_inventories: 2})
+register(Kind.OPERATION, ("restore",), {Operations.restore: 4, Operations.restore_and_finish: 1, Operations.restore_and_roll_back: 2,
+                                        Operations.restore_beside: 2, Operations.roll_back_in_restore: 2})
+register(Kind.OPERATION, ("create",), {Operations.drill: 2, Operations.take_over_living_repository: 1})
+register(Kind.OPERATION, ("upgrade-major",), {Operations.upgrade_major: 4, Operations.upgrade_major_and_finish: 1, Operations.upgrade_major_and_roll_back: 2,
+                                              Operations.roll_back_in_upgrade: 2})
+register(Kind.ENDING, ("create", "restore"), {Operations.lose_all_hosts: 2, Operations.restore_without_primary: 1})

@@ -1,0 +1,1 @@
+"""Seeded stories on real clusters, and their three judges: see README.md."""

@@ -1,0 +1,65 @@
+"""The acts between two hearings of the judges: what was promised before them, and what they have done."""
+import math
+import time
+
+from campaign.stage import Finding
+
+
+class Refused(Exception):
+    """An act cannot go on. That is counted, and no finding."""
+
+
+class Scene:
+    def __init__(self, stage, is_alone):
+        self.stage, self.cluster, self.layout, self.residents = stage, stage.cluster, stage.layout, stage.residents
+        self.is_alone = is_alone  # it has one act
+        self.before, self.began = stage.status(), time.time()
+        self.what_if = {}
+        self.voided = set()  # promises that do not cover what was done
+        self.lost_since = math.inf  # a command has announced that later commits are lost
+        self.has_fault = self.has_harmed = self.may_move_primary = False
+        self.notes = []
+
+    def host(self, role):
+        """"primary"; "next", which is next in line; "other", a standby that is not, if there is one; "third", the same or the witness."""
+        status = self.before if self.is_alone else self.stage.status()
+        standbys = [*status.members("sync_standby", "quorum_standby"), *status.members("replica")]
+        if role == "third" and self.cluster.witnesses:
+            return self.cluster.witnesses[0]
+        name = status.leader if role == "primary" else standbys[0 if role == "next" else -1] if standbys else None
+        host = self.stage.host(name)
+        if not host or not host.is_on:
+            raise Refused(f"no member is {role}")
+        return host
+
+    def type(self, command, host=None, **options):
+        """Returns what it printed. The act ends if it fails."""
+        return self.demand(command, self.stage.type(host or self.stage.well_member(), command, **options))
+
+    def sql(self, host, statements):
+        return self.demand(statements, self.stage.sql(host, statements))
+
+    def demand(self, command, said):
+        if said.code is None and self.before.is_ok and self.is_alone:
+            raise Finding("a command does not end", f"`{command}`: {said.text[-300:]}")
+        if said.code != 0:
+            raise Refused(f"`{command}`: {' / '.join(said.text.strip().splitlines()[-2:])[-240:]}")
+        return said.text
+
+    def by_hand(self, host, script):
+        """What a person does is on the disk afterwards, as with an editor."""
+        said = self.type(script, host)
+        host.sync()
+        return said
+
+    def void(self, *promises):
+        self.voided |= set(promises)
+
+    def harm(self, what=None, undo=None):
+        """`status` need not return to OK by itself. Where its advice is no command, the operator will `undo` that."""
+        self.has_harmed = True
+        if undo:
+            self.stage.remedies.append((what, undo))
+
+    def covers(self, promise):
+        return self.before.keeps(promise) and promise not in self.voided

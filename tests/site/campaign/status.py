@@ -1,0 +1,75 @@
+"""What `status --json` says. Of 0.3.0, which has neither promises nor steps as fields, its sentences and its verdict stand for them."""
+import re
+from typing import NamedTuple
+
+UNITS = {"B": 1, "kB": 2**10, "MB": 2**20, "GB": 2**30}
+TTL_S = 12  # as `create` sets it
+
+
+class Step(NamedTuple):
+    host: str | None
+    action: str
+    remark: str | None
+    command: str | None
+    sql: str | None
+
+    def __str__(self):
+        return (f"on {self.host}: " if self.host else "") + self.action
+
+    @staticmethod
+    def of_sentence(text):
+        host, action, remark = re.fullmatch(r"(?:on (db\d|app): )?(.*?)(?: {8}\((.*)\))?", text, re.S).groups()
+        is_whole = not re.search(r"\b(ADDRESS|HOST|LINE|MEMBER|NAME|PROGRAM|TIME)\b|edit-config \w+$", action)
+        return Step(host, action, remark, action if is_whole and re.match("matriarch |systemctl ", action) else None,
+                    action if is_whole and re.match("ALTER |BEGIN |SELECT ", action) else None)
+
+
+class Status:
+    def __init__(self, document, tolerated=()):
+        """Findings of the checks in `tolerated` were there before the story began, or have been reported."""
+        self.document = document
+        self.all_codes = {cause["code"] for cause in document.get("because", ())}
+        self.causes = [cause for cause in document.get("because", ()) if cause["code"] not in tolerated]
+        self.codes = {cause["code"] for cause in self.causes}
+        self.leader = document.get("leader")
+        self.is_ok = document.get("verdict", "unknown") != "unknown" and not self.causes
+
+    def __str__(self):
+        causes = "; ".join(" ".join(filter(None, (cause["member"], cause["text"]))) for cause in self.causes)
+        return f"{self.document.get('verdict', 'nothing').upper()}{': ' if causes else ''}{causes}"
+
+    @property
+    def steps(self):
+        def of(holder):
+            return [Step(**step) for step in holder["steps"]] if "steps" in holder else [Step.of_sentence(text) for text in holder.get("next", ())]
+        wanted = [step for cause in self.causes for step in of(cause)]
+        return [step for step in of(self.document) if step in wanted]
+
+    def members(self, *roles):
+        return [row["name"] for row in self.document.get("members", ()) if row["live"] and row["role"] in roles]
+
+    def sentence(self, promise):
+        if "promises" in self.document:
+            return next(row["text"] or "" for row in self.document["promises"] if row["name"] == promise)
+        fields = {"writes": "writes", "commits": "guarantee", "failover": "takeover", "consumers": "consumer_guarantee", "restore": "backups"}
+        return self.document.get(fields.get(promise)) or ""
+
+    def keeps(self, promise):
+        if "promises" in self.document:
+            return any(row["name"] == promise and row["state"] == "kept" for row in self.document["promises"])
+        said = self.sentence(promise)
+        return self.is_ok and {
+            "writes": said.startswith("possible"), "commits": said.startswith("every commit"), "failover": self.document["failover"]["possible"],
+            "consumers": said.startswith("get only"), "subscriptions": self.sentence("commits").startswith("every commit"), "restore": bool(said)}.get(promise, True)
+
+    @property
+    def failover_s(self):
+        """After how long a lost primary is said to be replaced."""
+        named = re.search(r"after (?:the ttl of )?([\d.]+) s", self.sentence("failover"))
+        return float(named[1]) if named else TTL_S
+
+    @property
+    def most_bytes_lost(self):
+        """If it names a bound for the loss of a failover."""
+        named = re.search(r"at most ([\d.]+) (\w+)", self.sentence("commits"))
+        return named and float(named[1]) * UNITS[named[2]]
