@@ -1,6 +1,7 @@
 // A PostgreSQL instance on a simulated machine: its disk, its processes, its replication. It lives on while agents die.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -150,10 +151,15 @@ class SimInstance {
 
   // One commit by a client that is connected to it. Acknowledged when it is durable here and confirmed as configured.
   void client_commit();
+  bool is_waiting(Position commit) const { return std::ranges::count(waiters_, commit) > 0; }
+  void cancel_oldest_waiter();
   std::optional<Position> commit_without_waiting();  // as a subscription's; nothing: it cannot be written
   // From an older copy of it, while nothing runs. What it had is only known to others, until it has caught up.
   void put_back(const Disk& copy);
   bool has_gone_back() const { return reached_.branch >= 0 && !wal_.includes(disk_.position, reached_); }
+  void create_slot(const std::string& name, bool logical);  // unless it is there
+  void drop_slot(const std::string& name);                  // unless it is active
+  void advance_slot(const std::string& name, std::uint64_t lsn);
   // WAL ends here as if it had been written or received.
   void receive_all(Position position) { disk_.position = position; }
 
@@ -186,7 +192,6 @@ class SimInstance {
   void await_confirmation(Position commit);
   bool stranger_confirms() const;
   void watch_waiters();
-  void cancel_oldest_waiter();
   void send_wal();
   NodeId upstream_node() const;
   void leave_upstream(Milliseconds noticed_after);

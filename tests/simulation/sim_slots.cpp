@@ -23,6 +23,21 @@ tl::unexpected<ports::PostgresError> not_copied(std::string what) {
 
 }  // namespace
 
+void SimInstance::create_slot(const std::string& name, bool logical) {
+  const std::uint64_t now = disk_.position.lsn;
+  disk_.slots.try_emplace(name, SimSlot{.logical = logical, .lsn = logical ? now : last_checkpoint(now)});
+}
+
+void SimInstance::drop_slot(const std::string& name) {
+  if (!is_slot_active(name)) disk_.slots.erase(name);
+}
+
+// PostgreSQL moves none past what it has.
+void SimInstance::advance_slot(const std::string& name, std::uint64_t lsn) {
+  SimSlot& slot = disk_.slots[name];
+  slot.lsn = std::max(slot.lsn, std::min(lsn, disk_.position.lsn));
+}
+
 void SimPostgres::learn_slots(model::PostgresNode& node) const {
   node.slots.clear();
   for (const auto& [name, slot] : instance().disk().slots) {
@@ -59,21 +74,15 @@ asio::awaitable<PostgresResult<void>> SimPostgres::sync_slots(std::shared_ptr<co
 }
 
 void SimPostgres::change_slots(const postgres::SlotPlan& plan, const model::Cluster& view) {
-  auto& disk = instance().disk();
-  const std::uint64_t checkpoint = last_checkpoint(disk.position.lsn);
+  const std::uint64_t checkpoint = last_checkpoint(instance().disk().position.lsn);
   if (slot_bugs_.renews_absent) {
     for (const auto& name : view.status.retain_slots) renew_slot(name, view);
   }
-  for (const auto& name : plan.drop) {
-    if (!instance().is_slot_active(name)) disk.slots.erase(name);
-  }
-  for (const auto& name : plan.create_physical) disk.slots.try_emplace(name, SimSlot{.lsn = checkpoint});
-  for (const auto& name : plan.create_logical)
-    disk.slots.try_emplace(name, SimSlot{.logical = true, .lsn = disk.position.lsn});
+  for (const auto& name : plan.drop) instance().drop_slot(name);
+  for (const auto& name : plan.create_physical) instance().create_slot(name, false);
+  for (const auto& name : plan.create_logical) instance().create_slot(name, true);
   for (const auto* moves : {&plan.advance_physical, &plan.advance_logical}) {
-    // PostgreSQL moves none past what it has.
-    for (const auto& [name, lsn] : *moves)
-      disk.slots[name].lsn = std::max(disk.slots[name].lsn, std::min(lsn.value, disk.position.lsn));
+    for (const auto& [name, lsn] : *moves) instance().advance_slot(name, lsn.value);
   }
   for (const auto& [name, lsn] : plan.renew_physical) {
     if (checkpoint <= lsn.value) renew_slot(name, view);
