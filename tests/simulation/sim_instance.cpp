@@ -6,6 +6,7 @@ namespace matriarch::simulation {
 namespace {
 constexpr std::uint64_t kCommitBytes = 200;
 constexpr std::uint64_t kCheckpointBytes = 120;
+constexpr Milliseconds kLookAgain{20};
 }  // namespace
 
 SimInstance::SimInstance(World& world, Network& network, Wal& wal, Instances& all, InstanceNames names, NodeId node)
@@ -14,7 +15,7 @@ SimInstance::SimInstance(World& world, Network& network, Wal& wal, Instances& al
 // Things the processes do later die with them.
 void SimInstance::after(Milliseconds low, Milliseconds high, std::function<void()> action) {
   const auto generation = generation_;
-  world_.at(world_.now() + world_.random().between(low, high), kNobody, [this, generation, action = std::move(action)]() mutable {
+  world_.at(world_.now() + (low == high ? low : world_.random().between(low, high)), kNobody, [this, generation, action = std::move(action)]() mutable {
     if (generation != generation_) return;
     if (frozen_) return after(Milliseconds(5), Milliseconds(20), std::move(action));
     action();
@@ -61,7 +62,7 @@ void SimInstance::take_configuration() {
   sync_names_ = model::parse_sync_names(disk_.sync_names);
   commits_wait_ = sync_names_.kind != model::SyncNames::Kind::kOff;
   released_up_to_ = 0;
-  commits_hang_ = watches_waiters_ = false;
+  commits_hang_ = watches_waiters_ = sends_later_ = false;
   troubles_.needs_restart = false;
 }
 
@@ -166,6 +167,7 @@ void SimInstance::power_cut() {
 void SimInstance::freeze(bool frozen) {
   frozen_ = frozen;
   if (frozen) return;
+  if (is_streaming()) all_[static_cast<std::size_t>(streaming_from_)]->send_wal();  // what has waited in its socket
   if (process_ == Process::kRunning && in_recovery_ && streaming_from_ < 0) try_to_stream();
 }
 
@@ -343,6 +345,13 @@ void SimInstance::receive(Position position, NodeId from, std::uint64_t connecti
 }
 
 void SimInstance::send_wal() {
+  if (troubles_.senders_are_stopped) {
+    if (std::exchange(sends_later_, true)) return;
+    return after(kLookAgain, kLookAgain, [this] {
+      sends_later_ = false;
+      send_wal();
+    });
+  }
   for (const auto& [standby, sender] : senders_) {
     const auto there = network_.spares_wal() ? network_.delay(node_, standby) : network_.carries(node_, standby);
     SimInstance& target = *all_[static_cast<std::size_t>(standby)];

@@ -217,6 +217,7 @@ class SimInstance {
   Instant skips_archive_until_{}, connected_at_{};
   std::optional<Instant> asks_archive_since_;
   bool restores_ = false;             // a file is on its way from the archive
+  bool sends_later_ = false;          // when its WAL senders run again
   Troubles troubles_;
   OnCancel on_cancel_ = OnCancel::kPromisesNothing;
   std::string stranger_, reserved_names_;
