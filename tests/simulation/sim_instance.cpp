@@ -7,6 +7,12 @@ namespace {
 constexpr std::uint64_t kCommitBytes = 200;
 constexpr std::uint64_t kCheckpointBytes = 120;
 constexpr Milliseconds kLookAgain{20};
+
+// The lowest comes first. Nothing: it is not named.
+std::optional<std::size_t> priority_in(const model::SyncNames& names, const std::string& standby) {
+  if (names.members.contains(model::MemberName(standby))) return names.text.find(standby);
+  return names.star ? std::optional(names.text.find('*')) : std::nullopt;
+}
 }  // namespace
 
 SimInstance::SimInstance(World& world, Network& network, Wal& wal, Instances& all, InstanceNames names, NodeId node)
@@ -389,13 +395,16 @@ bool SimInstance::is_slot_active(const std::string& name) const {
 std::vector<model::WalSender> SimInstance::wal_senders() const {
   std::vector<model::WalSender> rows;
   int pid = 1000;
-  int rank = 0;
+  std::map<NodeId, std::size_t> priorities;
+  for (const auto& [standby, sender] : senders_) {
+    if (const auto priority = priority_in(sender.names, names_.name_of(standby))) priorities[standby] = *priority;
+  }
   for (const auto& [standby, sender] : senders_) {
     model::WalSender row{.pid = ++pid, .application_name = model::MemberName(names_.name_of(standby))};
     row.write = row.flush = row.replay = model::Lsn{sender.flush};
     row.slot = sender.slot;
-    if (sender.names.members.contains(row.application_name) || sender.names.star) {
-      ++rank;
+    if (const auto own = priorities.find(standby); own != priorities.end()) {
+      const auto rank = std::ranges::count_if(priorities, [&](const auto& other) { return std::pair(other.second, other.first) <= std::pair(own->second, own->first); });
       row.sync_state = sync_names_.kind == model::SyncNames::Kind::kQuorum ? model::SyncState::kQuorum
                        : rank <= sync_names_.num                           ? model::SyncState::kSync
                                                                            : model::SyncState::kPotential;
@@ -460,16 +469,21 @@ void SimInstance::watch_waiters() {
 // order, ANY the furthest positions.
 std::optional<std::uint64_t> SimInstance::confirmed_up_to(const Sender& by, NodeId standby) const {
   const auto& names = by.names;
-  if (names.kind == model::SyncNames::Kind::kOff || !names.members.contains(model::MemberName(names_.name_of(standby)))) return std::nullopt;
-  std::vector<std::uint64_t> positions;
-  for (const auto& name : names.members) {
-    const auto sender = senders_.find(names_.node_of(name.text));
-    if (sender != senders_.end()) positions.push_back(sender->second.flush);
+  if (names.kind == model::SyncNames::Kind::kOff || !priority_in(names, names_.name_of(standby))) return std::nullopt;
+  struct Named {
+    std::size_t priority;
+    std::uint64_t flush;
+  };
+  std::vector<Named> named;
+  for (const auto& [other, sender] : senders_) {
+    if (const auto priority = priority_in(names, names_.name_of(other))) named.push_back({*priority, sender.flush});
   }
   const auto needed = static_cast<std::size_t>(std::max(names.num, 1));
-  if (positions.size() < needed) return std::nullopt;
-  if (names.kind == model::SyncNames::Kind::kQuorum) std::sort(positions.begin(), positions.end(), std::greater<>());
-  return *std::min_element(positions.begin(), positions.begin() + static_cast<std::ptrdiff_t>(needed));
+  if (named.size() < needed) return std::nullopt;
+  if (names.kind == model::SyncNames::Kind::kQuorum) std::ranges::sort(named, std::greater<>(), &Named::flush);
+  else std::ranges::stable_sort(named, {}, &Named::priority);
+  named.resize(needed);
+  return std::ranges::min(named, {}, &Named::flush).flush;
 }
 
 void SimInstance::release_waiters(const Sender& by, NodeId standby) {
