@@ -249,6 +249,8 @@ void SimInstance::put_back(const Disk& copy) {
 
 void SimInstance::reconnect() {
   if (!in_recovery_ || process_ != Process::kRunning || troubles_.receiver_lingers) return;
+  // The startup process ends the receiver, and reads no configuration while it waits for a lock.
+  if (replay_is_held() && is_streaming()) return after(kLookAgain, kLookAgain, [this] { reconnect(); });
   leave_upstream(Milliseconds(1));
   try_to_stream();
 }
