@@ -290,6 +290,7 @@ void SimInstance::try_to_stream() {
   SimInstance& upstream = *all_[static_cast<std::size_t>(from)];
   if (std::exchange(sent_to_, from) != from) upstream_when_sent_ = {upstream.disk_.position, upstream.in_recovery_};
   if (!may_connect() || !reaches(from) || upstream.process_ != Process::kRunning || upstream.frozen_ || frozen_) return again();
+  if (!disk_.upstream->slot.empty() && !upstream.disk_.slots.contains(disk_.upstream->slot)) return again();
   // The upstream must have everything this standby has.
   if (!wal_.includes(upstream.disk_.position, disk_.position)) {
     wal_.report_mixture(disk_.position, upstream.disk_.position, upstream_when_sent_, node_);

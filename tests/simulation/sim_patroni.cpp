@@ -111,6 +111,9 @@ asio::awaitable<void> SimPatroni::cycle() {
     paused_ = true;
     co_return say("PAUSE");
   }
+  for (const auto& [name, member] : cluster.members) {
+    if (name != name_ && instance().accepts_connections()) instance().create_slot(model::slot_name_of(name), false);
+  }
   if (!instance().disk().initialized || instance().disk().rewinding) co_await copy_leader(cluster);
   else if (!instance().is_running()) co_await start_server(cluster);
   else if (leads && is_held) co_await lead(cluster);

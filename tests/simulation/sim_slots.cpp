@@ -32,10 +32,10 @@ void SimInstance::drop_slot(const std::string& name) {
   if (!is_slot_active(name)) disk_.slots.erase(name);
 }
 
-// PostgreSQL moves none past what it has.
+// PostgreSQL moves none past what it has replayed.
 void SimInstance::advance_slot(const std::string& name, std::uint64_t lsn) {
   SimSlot& slot = disk_.slots[name];
-  slot.lsn = std::max(slot.lsn, std::min(lsn, disk_.position.lsn));
+  slot.lsn = std::max(slot.lsn, std::min(lsn, replayed().value));
 }
 
 void SimPostgres::learn_slots(model::PostgresNode& node) const {
