@@ -6,7 +6,7 @@ namespace matriarch::simulation {
 namespace {
 constexpr std::uint64_t kCommitBytes = 200;
 constexpr std::uint64_t kCheckpointBytes = 120;
-constexpr Milliseconds kLookAgain{20};
+constexpr Milliseconds kLookAgain{20}, kSpreadCheckpoint{10'000};
 
 // The lowest comes first. Nothing: it is not named.
 std::optional<std::size_t> priority_in(const model::SyncNames& names, const std::string& standby) {
@@ -202,7 +202,13 @@ void SimInstance::end_recovery(std::uint32_t timeline) {
   disk_.is_standby = false;
   // Each WAL sender begins anew with the new timeline, and reads its configuration before (walsender.c, StartReplication).
   for (auto& [standby, sender] : senders_) sender.names = sync_names_;
+  after(kSpreadCheckpoint, kSpreadCheckpoint, [this] { end_first_checkpoint(); });
   say("left recovery");
+}
+
+void SimInstance::end_first_checkpoint() {
+  if (troubles_.checkpointer_is_stopped) return after(kLookAgain, kLookAgain, [this] { end_first_checkpoint(); });
+  disk_.control_timeline = wal_.branch(disk_.position.branch).timeline;
 }
 
 // The postmaster passes the signal on; each process reads the file again when it next looks at its signals.

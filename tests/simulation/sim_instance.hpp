@@ -179,6 +179,7 @@ class SimInstance {
   bool waits_for_archive();
   bool may_connect();
   void end_recovery(std::uint32_t timeline);
+  void end_first_checkpoint();
   void restore_from_archive();
   void receive(Position position, NodeId from, std::uint64_t connection);
   void confirmed(NodeId standby, std::uint64_t lsn, std::uint64_t connection);

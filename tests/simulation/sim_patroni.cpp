@@ -164,6 +164,7 @@ asio::awaitable<void> SimPatroni::publish(const Cluster& cluster) {
   if (node->replication_state == model::ReplicationState::kStreaming) document["replication_state"] = "streaming";
   if (const auto& tags = stage_.nodes[static_cast<std::size_t>(node_)]->tags(); !tags.empty()) document["tags"] = tags;
   if (const auto timeline = node->is_primary ? node->timeline : node->replica_timeline; timeline.known()) document["timeline"] = timeline.value;
+  if (node->is_primary && instance().disk().control_timeline != node->timeline.value) document["checkpoint_after_promote"] = false;
   (void)co_await store_.publish_member(name_, std::move(document), session_, settings_.timing.retry_timeout);
   if (!cluster.is_led_by(name_) || !instance().is_primary()) co_return;
   model::StatusKey status = cluster.status;
@@ -239,6 +240,7 @@ asio::awaitable<void> SimPatroni::lead(const Cluster& cluster) {
     (void)co_await postgres_.promote({}, settings_.timing.ttl / 3);
     co_return co_await write_history();
   }
+  if (instance().disk().control_timeline != postgres_.node()->timeline.value) (void)co_await postgres_.checkpoint();
   const auto& request = cluster.failover;
   const bool is_due = request && !request->scheduled_at && request->candidate != name_ && (request->leader.empty() || request->leader == name_);
   if (is_due) co_return co_await give_way(cluster);

@@ -476,6 +476,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::rewind(ports::Source source) 
     const auto* other = reachable(source);
     return other && !other->in_recovery();
   };
+  if (auto& remote = reachable(source)->disk(); source.remote) remote.control_timeline = wal_.branch(remote.position.branch).timeline;  // it is asked for a checkpoint
   disk.rewinding = true;
   co_await takes(Milliseconds(100), Milliseconds(1000));  // it lists files and reads WAL
   if (!is_fine() || instance().troubles().rewind_is_refused) {
@@ -488,13 +489,15 @@ asio::awaitable<PostgresResult<void>> SimPostgres::rewind(ports::Source source) 
   co_await takes(Milliseconds(100), Milliseconds(1000));
   if (!is_fine()) co_return give_up_half_rewound();
   const auto* leader = reachable(source);
-  // With equal numbers it says "no rewind required", and does nothing.
-  if (!is_on_a_namesake_of(*leader)) {
+  // With equal numbers it says "no rewind required", and does nothing. Before 16 it goes by the source's last checkpoint.
+  const std::uint32_t theirs = server_version_ < 160000 ? leader->disk().control_timeline : wal_.branch(leader->disk().position.branch).timeline;
+  const bool has_own_wal = diverged_from(*leader) || !disk.clean_shutdown;  // its recovery writes a checkpoint
+  if (has_own_wal && theirs != wal_.branch(disk.position.branch).timeline) {
     disk.position = leader->disk().position;
     disk.may_have_own_wal = leader->disk().may_have_own_wal;
+    disk.control_timeline = leader->disk().control_timeline;
+    disk.slots.clear();
   }
-  disk.control_timeline = leader->disk().control_timeline;
-  disk.slots.clear();
   disk.is_standby = true;
   disk.damaged = disk.rewinding = false;
   disk.clean_shutdown = true;
