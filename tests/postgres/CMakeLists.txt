@@ -8,7 +8,7 @@ if(NOT postgres_programs AND NOT MATRIARCH_INITDB)
 endif()
 
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-add_executable(test_real_postgres ${sources})
+add_executable(test_real_postgres ${sources} ${PROJECT_SOURCE_DIR}/tests/simulation/behaviours/scenarios.cpp)
 target_include_directories(test_real_postgres PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(test_real_postgres PRIVATE matriarch_warnings GTest::gmock matriarch_modules)
 gtest_discover_tests(test_real_postgres TEST_PREFIX "real_postgres." TEST_FILTER "-*TakesMilliseconds*:*ResumesAfterTheReceiverEnded" DISCOVERY_TIMEOUT 60

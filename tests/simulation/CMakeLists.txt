@@ -22,6 +22,13 @@ target_link_libraries(test_stories PRIVATE matriarch_simulation GTest::gtest)
 target_compile_definitions(test_stories PRIVATE MATRIARCH_STORIES="${CMAKE_CURRENT_SOURCE_DIR}/stories")
 add_test(NAME simulation.stories COMMAND test_stories)
 
+# tests/postgres has the same scenarios on real servers.
+add_executable(test_behaviours behaviours/scenarios.cpp behaviours/model_servers.cpp)
+matriarch_quick_to_build(test_behaviours)
+matriarch_in_batches(test_behaviours)
+target_link_libraries(test_behaviours PRIVATE matriarch_simulation GTest::gtest_main)
+add_test(NAME simulation.behaviours COMMAND test_behaviours --gtest_brief=1)
+
 add_test(NAME simulation.first_seeds COMMAND matriarch-simulate --seeds 300 --minutes 1)
 add_test(NAME simulation.first_operations COMMAND matriarch-simulate --operations --seeds 200)
 add_test(NAME simulation.same_operation_same_run COMMAND matriarch-simulate --operations --seeds 10 --twice)
