@@ -5,8 +5,7 @@
 namespace matriarch::behaviours {
 namespace {
 
-// ---- who confirms a commit
-// -------------------------------------------------------------------------------------------
+// ---- who confirms a commit -----------------------------------------------------------------------------------------
 
 // S2, S3: so only the lease stops such a primary.
 TEST_P(Behaviour, WithoutNamesACommitWaitsForNobody) {
@@ -107,8 +106,7 @@ TEST_P(Behaviour, AStandbyThatIsAheadConfirmsCommitsThatItLacks) {
   EXPECT_TRUE(pg_->is_acknowledged(pg_->commit(kB)));
 }
 
-// ---- a reload of the names
-// -------------------------------------------------------------------------------------------
+// ---- a reload of the names -----------------------------------------------------------------------------------------
 
 // S5, S6, S9
 TEST_P(Behaviour, CommitsWaitOnlyOnceTheCheckpointerHasReadTheNames) {
@@ -144,8 +142,7 @@ TEST_P(Behaviour, EmptyNamesAcknowledgeWhatNobodyHasConfirmed) {
   EXPECT_TRUE(pg_->is_acknowledged(commit));
 }
 
-// ---- a wait that is ended
-// --------------------------------------------------------------------------------------------
+// ---- a wait that is ended ------------------------------------------------------------------------------------------
 
 // S5, S6, S32. The client is told of success, with a warning: that is no promise, and the model counts no ack.
 TEST_P(Behaviour, ACancelEndsTheWaitAndLeavesTheCommit) {
@@ -180,8 +177,7 @@ TEST_P(Behaviour, ASessionOutlivesAKilledPostmasterAndAcknowledges) {
   pg_->start_as_primary(kA);
 }
 
-// ---- the end of a stream
-// ---------------------------------------------------------------------------------------------
+// ---- the end of a stream -------------------------------------------------------------------------------------------
 
 // S32
 TEST_P(Behaviour, AStandbyConfirmsUntilItsCutIsProvenAndNothingAfterwards) {
@@ -217,8 +213,7 @@ TEST_P(Behaviour, AFastStopSendsEverythingSoThatTheOldPrimaryCanFollow) {
   EXPECT_TRUE(pg_->streams(kA));
 }
 
-// ---- promotion
-// -------------------------------------------------------------------------------------------------------
+// ---- promotion -----------------------------------------------------------------------------------------------------
 
 // S4, S5, S31, S32
 TEST_P(Behaviour, APromotionReplaysAllThatWasConfirmedAndEndsTheStream) {
@@ -268,8 +263,7 @@ TEST_P(Behaviour, AStandbyThatHasHeardOfATimelineTakesTheNextNumber) {
   EXPECT_EQ(pg_->timeline(kC), pg_->is_model() ? 2 : 3);
 }
 
-// ---- rewind
-// ----------------------------------------------------------------------------------------------------------
+// ---- rewind --------------------------------------------------------------------------------------------------------
 
 // S11, S18, S27
 TEST_P(Behaviour, APrimaryThatWentOnFollowsOnlyAfterARewindWhichTakesItsCommitsAndSlots) {
@@ -331,8 +325,7 @@ TEST_P(Behaviour, TwoPromotionsTakeOneNumberAndARewindTakesThemForEqual) {
   EXPECT_TRUE(pg_->has_slot(kC, "slot"));
 }
 
-// ---- slots
-// -----------------------------------------------------------------------------------------------------------
+// ---- slots ---------------------------------------------------------------------------------------------------------
 
 // S27
 TEST_P(Behaviour, ASlotKeepsWhatItsStandbyLacksAndIsDroppedOnlyWhileIdle) {
