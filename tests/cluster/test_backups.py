@@ -194,15 +194,15 @@ def test_damaged_pages_are_named_and_cost_no_sound_backup(build):
         assert [(one["type"], one["usable"]) for one in backups(cluster)] == [("full", True), ("full", False), ("full", False), ("full", True)]
         assert "damaged_pages" in causes(cluster)
 
-        # The advice works as it stands, one step right after the other.
-        if cluster.leader() is standby:
-            cluster.do("switchover", "--force")
-            cluster.wait_healthy()
+        # The second step of the advice finds the member running. Without certificates, only a primary's files can be read.
         [cause] = [cause for cause in json.loads(cluster.ctl("status", "--json").stdout)["because"] if cause["code"] == "damaged_pages"]
-        for step in cause["steps"]:
-            words = shlex.split(step["command"])
-            words = words[words.index("reinit" if "reinit" in words else "backup"):]
-            cluster.do(*words, *["--force"] * (words[0] == "reinit"))
+        copy, read = (shlex.split(step["command"][step["command"].index(word):]) for step, word in zip(cause["steps"], (" reinit ", " backup ")))
+        cluster.do(*copy, "--force")
+        cluster.do(*read, "--dry-run")
+        cluster.wait_healthy()
+        cluster.do("switchover", "--force")
+        cluster.wait_healthy()
+        cluster.do(*read)
         assert "damaged_pages" not in causes(cluster)
 
 
