@@ -75,6 +75,7 @@ def compare_inventories(stage, before):
         found += judge.compare(name, "busy table", after.data, member) + judge.compare(name, "login", before.members[name], member)
         if name not in stage.copied_anew:
             found += [one for one in judge.compare(name, "file", before.members[name], member) if one.how == "gone" and one.name.startswith(f"{stage.cluster.data}/")]
-    found = [one for one in found if "matriarch_pgbouncer" not in one.name]  # a router's login goes with it
+    # A router's login goes with it, and a trigger of the site notes the operator's DDL.
+    found = [one for one in found if "matriarch_pgbouncer" not in one.name and not (one.name.endswith(".ddl_log") and one.how == "changed")]
     if found:
         raise Finding(f"a {found[0].kind} differs", "; ".join(map(str, found[:8])))
