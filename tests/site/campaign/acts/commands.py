@@ -71,7 +71,9 @@ def patch_and_switch_over(scene, on):
 
 @act(Kind.COMMAND, 1.5, ("rolling-restart", "upgrade-minor"), how=("rolling-restart", "rolling-restart", "upgrade-minor"), at=MEMBERS)
 def restart_all(scene, how, at):
-    scene.type(f"matriarch {how} --force", at)
+    """The hosts have no newer minor version, so `upgrade-minor` finds nothing to do."""
+    installed = f" --to $(/usr/lib/postgresql/{scene.cluster.version}/bin/postgres --version | cut -d' ' -f3)"
+    scene.type(f"matriarch {how} --force" + installed * (how == "upgrade-minor"), at)
 
 
 @act(Kind.COMMAND, 0.7, ("operation",))
