@@ -31,4 +31,4 @@ def test_a_kept_story_has_no_finding(saved_pasts, file):
     story, tally = Story.parse(file.read_text()), Tally()
     play = Play(story, tally)
     play.run(saved_pasts)
-    assert not play.findings and tally.acts.total() == len(story.lines), "\n".join(play.told)
+    assert not play.findings and not tally.refusals and tally.acts.total() == len(story.lines), "\n".join(play.told)
