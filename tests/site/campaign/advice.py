@@ -55,7 +55,7 @@ class Operator:
         flows = [flow for flow in self.stage.residents.flows.values()
                  if any(cause["code"] in HARMED_CONSUMERS and re.search(rf"\b{flow.name}\b", cause["text"]) for cause in status.causes)]
         if self.stage.remedies:
-            what, undo = self.stage.remedies.pop()
+            what, undo, _ = self.stage.remedies.pop()
         elif flows and self.stage.primary() and flows[0] not in self.taken:
             what, undo = f"synchronise the {flows[0].name} anew", flows[0].begin_anew
             self.taken.append(flows[0])
@@ -95,7 +95,7 @@ class Operator:
             if status.is_ok and not self.stage.remedies:
                 return True
             if status.is_ok:  # a slip of which `status` has nothing to say
-                self.stage.remedies.pop()[1]()
+                self.stage.remedies.pop().undo()
                 self.moved_at = time.monotonic()
             elif self.move(status):
                 self.moved_at = time.monotonic()

@@ -2,7 +2,7 @@
 import math
 import time
 
-from campaign.stage import Finding
+from campaign.stage import Finding, Remedy
 
 
 class Refused(Exception):
@@ -15,7 +15,7 @@ class Scene:
         self.is_alone = is_alone  # it has one act
         self.before, self.began = stage.status(), time.time()
         self.what_if = {}
-        self.voided = set()  # promises that do not cover what was done
+        self.voided = {promise for remedy in stage.remedies for promise in remedy.voids}  # promises that do not cover what was done
         self.lost_since = math.inf  # a command has announced that later commits are lost
         self.has_fault = self.has_harmed = self.may_move_primary = False
         self.notes = []
@@ -55,11 +55,11 @@ class Scene:
     def void(self, *promises):
         self.voided |= set(promises)
 
-    def harm(self, what=None, undo=None):
+    def harm(self, what=None, undo=None, voids=()):
         """`status` need not return to OK by itself. Where its advice is no command, the operator will `undo` that."""
         self.has_harmed = True
         if undo:
-            self.stage.remedies.append((what, undo))
+            self.stage.remedies.append(Remedy(what, undo, voids))
 
     def covers(self, promise):
         return self.before.keeps(promise) and promise not in self.voided

@@ -5,7 +5,7 @@ import subprocess
 import time
 from collections import Counter
 from contextlib import suppress
-from typing import NamedTuple
+from typing import Callable, NamedTuple
 
 import traits
 import yaml
@@ -50,6 +50,14 @@ class Said(NamedTuple):
     text: str
 
 
+class Remedy(NamedTuple):
+    """How a slip is undone by hand. Until then, `voids` are not covered."""
+
+    what: str
+    undo: Callable
+    voids: tuple = ()
+
+
 def prepare(site):
     """Gives the site's hosts the programs of all stories. Returns its old clusters."""
     download(site.layers[-1], "etcd-server")
@@ -65,7 +73,7 @@ class Stage:
     def __init__(self, pasts, layout, tally):
         self.site, self.layout, self.tally = pasts.site, layout, tally
         self.tolerated = set()  # checks
-        self.remedies = []  # what is to be undone by hand, and how
+        self.remedies = []
         self.unwell = Counter()  # hosts that a fault has just now
         self.strays = set()  # timelines of servers that were promoted by hand
         self.copied_anew, self.stores = set(), set()
@@ -82,7 +90,8 @@ class Stage:
         features = self.layout.features
         ours = {"failover": {"takeover": "no-takeover" not in features}}
         if "no-library" in features:
-            ours |= {"protect_commits": False, "keep_logical_slots": False}
+            # Of these, those that this program's `create` has set.
+            ours |= dict.fromkeys({"protect_commits", "keep_logical_slots"} & set(self.ask("show-config")["matriarch"]), False)
         self.cluster.change(AS_CREATED | settings | {"failsafe_mode": "failsafe" in features, "matriarch": ours})
         self.cluster.restart_with({"wal_level": "logical", "max_replication_slots": 20, "max_wal_senders": 20})
         if self.layout.store != "embedded":

@@ -105,10 +105,13 @@ SETTINGS = {"work_mem": "'11MB'", "default_transaction_read_only": "on", "synchr
 def alter_system(scene, on, setting):
     if setting.startswith("synchronous"):
         scene.void("commits", "consumers", "subscriptions")
+    # docs/takeover.md: such commits wait for no standby, so a replaced primary confirms them until its lease ends.
+    voids = ("timelines",) * (setting == "synchronous_commit")
+    scene.void(*voids)
     scene.sql(on, f"ALTER SYSTEM SET {setting} = {SETTINGS[setting]}; SELECT pg_reload_conf()")
     remove = f"sed -i '/^{setting} /d' {scene.cluster.data}/postgresql.auto.conf && pkill -HUP -f 'bin/[p]ostgres -D'"
     # A rewind or a copy may have carried it to others.
-    scene.harm(f"take {setting} out again", lambda: [later(scene, host, remove)() for host in scene.cluster.running()])
+    scene.harm(f"take {setting} out again", lambda: [later(scene, host, remove)() for host in scene.cluster.running()], voids)
     time.sleep(4)
 
 

@@ -8,7 +8,7 @@ from manual import until, within
 from campaign.acts import ANY, MEMBERS, STANDBYS, Kind, act
 from campaign.acts.faults import has_router, shut_down, struck
 from campaign.scene import Refused
-from campaign.stage import FILE, SERVICE, Finding
+from campaign.stage import FILE, SERVICE, Finding, Remedy
 
 OF_THE_HOST = ("Tablespace", "Mount", "KeyOfRoot", "OwnFiles", "AlteredSystem", "BaseConfiguration", "ForeignConfiguration", "RemovedLogins")
 
@@ -168,7 +168,7 @@ def narrow_hba(scene):
     for users in ("app,intern,analyst,capture,postgres", "rewinder", "matriarch_pgbouncer"):
         scene.type(f"matriarch hba add --force 'hostssl all {users} all scram-sha-256'")
     if scene.stage.type(scene.stage.well_member(), f"matriarch hba remove --force {wide}").code == 0:
-        scene.stage.remedies.append(("let everybody in again", lambda: scene.stage.type(scene.stage.well_member(), f"matriarch hba add --force {wide}")))
+        scene.stage.remedies.append(Remedy("let everybody in again", lambda: scene.stage.type(scene.stage.well_member(), f"matriarch hba add --force {wide}")))
 
 
 @act(Kind.COMMAND, 1.5, ("route",), needs=has_router, how=("again", "anew"))
