@@ -53,7 +53,7 @@ def type_once(cluster, host, command, fault):
             for line in process.stdout:
                 lines.append(line)
                 print(f"    {line}", end="", flush=True)
-                if PROGRESS.match(line):
+                if PROGRESS.match(line) or fault.COUNTS_STEPS and not STEP.match(line):
                     continue
                 counted += 1
                 if counted == fault.line:

@@ -15,6 +15,7 @@ class Fault:
     """
 
     PASSES, line = False, 0
+    COUNTS_STEPS = False  # only the lines of numbered steps count
 
     def __str__(self):
         return ""
@@ -43,16 +44,15 @@ class RollbackInStep(Fault):
     """The program of a step hangs, and another operator takes the operation back."""
 
     PROGRAMS = {"restore": "pgbackrest .* [r]estore$", "upgrade-major": "[p]g_restore "}
-    line = 1
+    line, COUNTS_STEPS = 1, True  # the checks before an upgrade run that program too, and have nothing to take back
 
     def __init__(self, operation, host):
-        self.operation, self.host = operation, host
+        self.operation, self.host, self.said = operation, host, None
 
     def __str__(self):
         return "rollback while its step hangs"
 
     def strike(self, cluster, command):
-        self.said = None
         self.operator = threading.Thread(target=self.hang_and_roll_back, args=[command])
         self.operator.start()
 
