@@ -55,7 +55,10 @@ class Ext4:
 
     def unmount(self):
         """Until the loop device is free, a new mount would get the old state in memory."""
-        until(lambda: subprocess.run(["umount", self.place], capture_output=True).returncode == 0, 30, f"{self.place} is unmounted", every_s=0.05)
+        def is_unmounted():
+            subprocess.run(["umount", self.place], capture_output=True)
+            return f" {self.place} " not in Path("/proc/self/mountinfo").read_text()
+        until(is_unmounted, 30, f"{self.place} is unmounted", every_s=0.05)
         until(lambda: not output("losetup", "--associated", self.image), 30, f"{self.image} is free", every_s=0.05)
 
     def come_back(self):
@@ -186,7 +189,7 @@ class Host:
             self.cut_power()
         if self.ext4:
             self.ext4.unmount()
-            self.ext4.image.unlink()
+            self.ext4.image.unlink(missing_ok=True)
         shutil.rmtree(self.disk)
         self.site.hosts.remove(self)
 
