@@ -179,6 +179,16 @@ class KeyOfRoot(Trait):
             host.change("/etc/matriarch/main.yml", (r"ssl_key_file: .*", "ssl_key_file: server.key"))
 
 
+class KnownByName(Trait):
+    """The members tell their host names, not their addresses."""
+
+    CHANCE = 0.7
+
+    def while_stopped(self, cluster):
+        for host in cluster.hosts:
+            host.change("/etc/matriarch/main.yml", (rf"(connect_address: \W?){host.address}(:5432|:8008)", rf"\g<1>{host.name}.example.org\2"))
+
+
 class OwnFiles(Trait):
     """Named like PostgreSQL's, different on each member, and no longer as the last backup has them."""
 
@@ -350,5 +360,5 @@ class LibraryOfOneVersion(Trait):
 # The slow ones, which every old cluster has.
 SHARED = [SeveralTimelines(), ManyBackups()]
 OPTIONAL = [DoomedDatabase, Powa, Cron, LoginTrigger, UnloggedTable, Subscribed, Tablespace, TablespaceInHome, TablespaceOnMountPoint, TablespaceInDataDirectory,
-            MountBelowDataDirectory, MountAtWal, KeyOfRoot, OwnFiles, RemovedLogins, ChecksumsOnSome, RaisedLimits, ForeignConfiguration,
+            MountBelowDataDirectory, MountAtWal, KeyOfRoot, KnownByName, OwnFiles, RemovedLogins, ChecksumsOnSome, RaisedLimits, ForeignConfiguration,
             MonitoringView, AlteredSystem, BaseConfiguration, AlwaysTrigger, Subscribing, LibraryOfOneVersion]

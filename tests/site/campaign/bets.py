@@ -120,10 +120,11 @@ def flow_misses_nothing(scene, flow):
     settled = sorted(sent)[-3:][0]
     missed = {row for row in sent - arrived if row < settled} - flow.forgiven
     invented = arrived - (flow.sent(primary) or arrived) - flow.forgiven
-    if (missed or invented) and flow.is_covered:
-        if is_known_to_be_lost and not stage.status().is_ok:
-            return
-        raise Finding(f"the {flow.name} " + ("misses rows" if missed else "has rows that never counted"),
-                      f"it lacks {len(missed)}, and has {len(invented)} too many. Before, status said: {scene.before.sentence(flow.promise) or scene.before}")
+    is_lost_bet = bool(missed or invented) and flow.is_covered
+    if is_lost_bet and is_known_to_be_lost and not stage.status().is_ok:
+        return
     flow.forgiven |= missed | invented
     flow.is_covered = True
+    if is_lost_bet:
+        raise Finding(f"the {flow.name} " + ("misses rows" if missed else "has rows that never counted"),
+                      f"it lacks {len(missed)}, and has {len(invented)} too many. Before, status said: {scene.before.sentence(flow.promise) or scene.before}")

@@ -13,6 +13,7 @@ from campaign.stage import Finding, Stage
 from campaign.story import MEANWHILE
 
 OVERLAP_S = 0.7  # how far an act has come when the one beside it begins
+LONG = (Kind.OPERATION, Kind.ENDING)
 ROLES = ("on", "to", "at")  # the arguments that name a host
 
 
@@ -21,12 +22,13 @@ class Play:
 
     def __init__(self, story, tally):
         self.story, self.tally, self.findings, self.told, self.played, self.stage = story, tally, [], story.layout.lines(), 0, None
+        self.has_begun_under_warning = False
 
     def run(self, pasts):
         try:
             self.set_stage(pasts)
             for lines in self.story.scenes():
-                if not self.play_scene(lines):
+                if not self.play_and_outlast(lines):
                     return
             self.end()
         except Finding as finding:
@@ -44,6 +46,8 @@ class Play:
 
     def set_stage(self, pasts):
         stage = self.stage = Stage(pasts, self.story.layout, self.tally)
+        for finding in stage.findings:
+            self.note(finding)
         scene = Scene(stage, is_alone=True)
         scene.void("writes")
         if self.story.layout.traits and not Operator(scene).follow():
@@ -58,12 +62,28 @@ class Play:
         self.tell(scene)
         stage.operations.take_stock()
 
+    def play_and_outlast(self, lines):
+        """A site takes minutes to set up, so a story goes on after a finding, if the advice brings it back to OK."""
+        first, stage = ACTS[lines[0].act], self.stage
+        # Under a warning nothing is promised, so a slip stays for one more scene only.
+        is_due = first.kind in LONG or first.needs_ok or self.has_begun_under_warning or not stage.primary()
+        if is_due and not self.follow_advice():
+            return False
+        try:
+            return self.play_scene(lines)
+        except Finding as finding:
+            if first.kind in LONG:
+                raise
+            is_new = all(finding.kind != known.kind for known, _ in self.findings)
+            if is_new:
+                self.note(finding)
+            return is_new and self.follow_advice()
+
     def play_scene(self, lines):
         """Returns whether the story can go on."""
         stage, first = self.stage, ACTS[lines[0].act]
-        if (first.kind in (Kind.OPERATION, Kind.ENDING) or first.needs_ok or not stage.primary()) and not self.follow_advice():
-            return False
         scene = Scene(stage, is_alone=len(lines) == 1)
+        self.has_begun_under_warning = not scene.before.is_ok or bool(stage.remedies)
         self.played += len(lines)
         self.told += map(str, lines)
         try:
@@ -88,6 +108,8 @@ class Play:
         print(f"\n{time.strftime('%T')} === {str(line).strip()}", flush=True)
         act = ACTS[line.act]
         try:
+            if not act.needs(scene.layout):
+                raise Refused("the site lacks what it needs")
             arguments = {name: scene.host(value) if name in ROLES else value for name, value in line.arguments.items()}
             scene.has_fault |= act.kind is Kind.FAULT
             self.tally.acts[act.name] += 1

@@ -5,6 +5,7 @@ import subprocess
 import time
 from collections import Counter
 from contextlib import suppress
+from dataclasses import replace
 from typing import Callable, NamedTuple
 
 import traits
@@ -72,6 +73,7 @@ def prepare(site):
 class Stage:
     def __init__(self, pasts, layout, tally):
         self.site, self.layout, self.tally = pasts.site, layout, tally
+        self.findings = []  # of its own making
         self.tolerated = set()  # checks
         self.remedies = []
         self.unwell = Counter()  # hosts that a fault has just now
@@ -118,7 +120,9 @@ class Stage:
             add_virtual_ip(self.cluster)
         for router in self.routers():
             said = self.type(self.app, f"matriarch route {router}")
-            assert said.code == 0, said.text
+            if said.code != 0:
+                self.findings.append(Finding(f"`route {router}` fails", said.text))
+                self.layout = replace(self.layout, routers=tuple(other for other in self.layout.routers if other != router))
 
     def routers(self):
         """Those on the application's host that this program knows."""

@@ -268,7 +268,7 @@ def rebuild_member(scene, on, how):
             raise Finding("a member cannot be made anew", f"`join` fails on {on.name} after '{how}'")
 
 
-@act(Kind.BY_HAND, 6, ("demote-cluster", "promote-cluster"), needs=lambda layout: "standby-cluster" in layout.residents, needs_ok=True)
+@act(Kind.BY_HAND, 0.5, ("demote-cluster", "promote-cluster"), needs=lambda layout: "standby-cluster" in layout.residents, needs_ok=True)
 def move_to_second_site_and_back(scene):
     """docs/sites.md: "Nothing is lost"."""
     second, addresses = scene.residents.copies["standby-cluster"], ",".join(host.address for host in scene.cluster.hosts)

@@ -143,7 +143,7 @@ def full_disk(scene, on, seconds):
         scene.by_hand(on, "rm /var/tmp/dump")
 
 
-@act(Kind.FAULT, 3, needs=lambda layout: layout.store != "embedded", how=("restart", "hang"), seconds=SECONDS)
+@act(Kind.FAULT, 1.5, needs=lambda layout: layout.store != "embedded", how=("restart", "hang"), seconds=SECONDS)
 def store_outage(scene, how, seconds):
     host, units = scene.stage.store_host, " ".join(scene.stage.stores)
     with struck(scene, host):
@@ -172,7 +172,7 @@ def kill_routers(scene, process):
     scene.stage.type(scene.stage.app, f"systemctl kill -s KILL {units}")
 
 
-@act(Kind.FAULT, needs=has_router, seconds=(4, LONG_S))
+@act(Kind.FAULT, needs=lambda layout: has_router(layout) and "KnownByName" in layout.traits, seconds=(4, LONG_S))
 def routers_start_without_names(scene, seconds):
     """The name server is away while their host boots."""
     app = scene.stage.app
