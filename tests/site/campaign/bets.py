@@ -53,11 +53,11 @@ def writes_paused_briefly(scene):
         raise Finding("a command stops writes", f"for {longest:.0f} s")
 
 
-def returns_to_ok(scene):
+def returns_to_ok(scene, settles_s):
     """After acts that harm nothing. Where faults have come together, `status` may ask for a command."""
     stage = scene.stage
     if scene.has_harmed or not scene.before.is_ok:
-        within(10, lambda: stage.status().is_ok, every_s=1)
+        within(settles_s, lambda: stage.status().is_ok, every_s=1)
     elif not within(RETURNS_S, lambda: stage.status().is_ok, every_s=1):
         status = stage.status()
         if status.is_ok or not scene.is_alone and any(step.command for step in status.steps):
@@ -110,9 +110,11 @@ def flow_misses_nothing(scene, flow):
     def flows_or_is_named():
         return max(flow.arrived(primary) or [0]) >= max(sent) or not stage.status().is_ok
     if not within(RETURNS_S, flows_or_is_named, every_s=1):
-        if flow.is_covered or flow.promise == "subscriptions":
-            raise Finding(f"the {flow.name} gets nothing, under OK", f"for {RETURNS_S} s; status says: {stage.status().sentence(flow.promise)}")
-        return flow.begin_anew()
+        said = stage.status().sentence(flow.promise)
+        flow.begin_anew()
+        if flow.promise not in scene.voided or flow.promise == "subscriptions":
+            raise Finding(f"the {flow.name} gets nothing, under OK", f"for {RETURNS_S} s; status says: {said}")
+        return
     arrived = flow.arrived(primary)
     if not arrived or max(arrived) < max(sent) or stage.primary() is not primary:
         return

@@ -61,7 +61,7 @@ def nobody_else_gets_in(stage):
     if found := let_in([f"host={host.name}" for host in stage.cluster.running()]):
         raise Finding("somebody is let in", f"by {found[0]}")
     routers = [dsn.replace(LOGIN, "") for dsn in stage.residents.ways_in.values()] + [f"host={host.name} port=5000" for host in stage.cluster.running()]
-    if not within(75, lambda: not let_in(routers) or not stage.status().keeps("ways_in"), every_s=3):
+    if not within(75, lambda: not let_in(routers) or "router_trusted" in stage.status().all_codes, every_s=3):
         raise Finding("somebody is let in", f"by {let_in(routers)}, while status says {stage.status()}")
 
 

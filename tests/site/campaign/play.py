@@ -129,10 +129,10 @@ class Play:
             print(f"    [{note}]", flush=True)
         self.told += [f"    # {note}" for note in scene.notes]
 
-    def hear_judges(self, scene):
+    def demand_ok(self, scene, settles_s):
         stage = self.stage
         try:
-            bets.returns_to_ok(scene)
+            bets.returns_to_ok(scene, settles_s)
         except Finding as finding:
             # If it serves all the same, there is more to be found behind this one.
             if not stage.status().keeps("writes") and not stage.primary():
@@ -140,8 +140,13 @@ class Play:
             self.note(finding)
             Operator(scene).follow()
             stage.tolerated |= stage.status().codes
+
+    def hear_judges(self, scene):
+        stage = self.stage
+        self.demand_ok(scene, settles_s=5)
         bets.writes_paused_briefly(scene)
         bets.what_is_promised_works(stage)
+        self.demand_ok(scene, settles_s=0)  # the first OK may have been the old one
         self.ledger.hear(scene)
         bets.agents_are_calm(stage)
         scene.may_move_primary = scene.has_fault or scene.has_harmed or stage.status().document.get("timeline") != scene.before.document.get("timeline")

@@ -14,6 +14,7 @@ from ways_in import VIP
 from writers import Writer
 
 PAUSE_S = 0.2
+WORKER = "worker"  # only the routed writers' user, for a judge's login would refresh what a pooler knows of it
 PORTS = {"pgbouncer": 6432, "haproxy": 5000}
 
 
@@ -208,7 +209,7 @@ class Residents:
             self.ways_in["followed"] = self.listed.replace(TIMEOUTS, "connect_timeout=2")
         # With a session on every member, so that it would write to a second primary too. Behind a router nobody sets a limit on the time of an answer.
         self.direct = Writer(self.app, "written_direct", [f"host={host.name} {LOGIN}" for host in cluster.hosts], PAUSE_S=PAUSE_S)
-        self.routed = {way: Writer(self.app, f"written_{way}", [dsn], PAUSE_S=PAUSE_S, PATIENCE_S=3600) for way, dsn in self.ways_in.items()}
+        self.routed = {way: Writer(self.app, f"written_{way}", [f"{dsn} user={WORKER}"], PAUSE_S=PAUSE_S, PATIENCE_S=3600) for way, dsn in self.ways_in.items()}
         self.writers = [self.direct, Writer(self.app, "written_listed", [self.listed], PAUSE_S=PAUSE_S), *self.routed.values()]
         self.flows, self.copies, self.warehouse = {}, {}, None
 
@@ -227,6 +228,7 @@ class Residents:
             cluster.change({"postgresql": {"parameters": {"output_plugin_libraries": "pgoutput,test_decoding"}}})
         admit([flow.receiver for flow in self.flows.values() if isinstance(flow, Outgoing)], cluster)
         primary = cluster.settle()
+        sql(primary, f"CREATE USER {WORKER} PASSWORD 'secret' IN ROLE app")
         for resident in [*self.writers, *self.flows.values(), *self.copies.values(), *[Readers(self.app, cluster)] * ("readers" in wanted)]:
             resident.start(primary)
         if "monitors" in wanted:

@@ -10,7 +10,8 @@ from campaign import bets
 from campaign.acts import MEMBERS, STANDBYS, Kind, act
 from campaign.acts.commands import has_plain_hosts, without
 from campaign.acts.faults import has_router
-from campaign.residents import Outgoing, Subscription
+from campaign.residents import WORKER, Outgoing, Subscription
+from campaign.scene import Refused
 from campaign.stage import FILE, SERVICE, Finding
 
 
@@ -135,7 +136,7 @@ def edit_nodes_file(scene, on, edit):
 @act(Kind.BY_HAND, 1.5)
 def set_password_again(scene):
     """As configuration management does. The hash changes."""
-    scene.sql(scene.host("primary"), "ALTER USER app PASSWORD 'secret'")
+    scene.sql(scene.host("primary"), f"ALTER USER {WORKER} PASSWORD 'secret'")
     time.sleep(2)
 
 
@@ -212,17 +213,19 @@ def outrun_consumers(scene):
     """They are away during a load that is larger than the WAL that slots may keep."""
     primary, stage = scene.host("primary"), scene.stage
     flows = [flow for flow in scene.residents.flows.values() if isinstance(flow, Outgoing)]
-    scene.type("matriarch edit-config --force -p max_slot_wal_keep_size=64MB -p wal_keep_size=0")
+    scene.type("matriarch edit-config --force -p max_slot_wal_keep_size=64MB -p wal_keep_size=16MB")
     stage.drop("consumers", [(flow.receiver.host, host) for flow in flows for host in scene.cluster.hosts])
     try:
         stage.sql(primary, "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_type = 'logical'")
-        for _ in range(8):
-            scene.sql(primary, "SELECT pg_logical_emit_message(true, 'load', ''); SELECT pg_switch_wal(); SELECT pg_sleep(0.5); CHECKPOINT")
+        load = "SELECT pg_logical_emit_message(true, 'load', ''); SELECT pg_switch_wal(); CHECKPOINT; SELECT wal_status FROM pg_replication_slots"
+        is_lost = within(30, lambda: "lost" in scene.sql(primary, load), every_s=0.5)
     finally:
         stage.pass_again("consumers")
     scene.harm()
     scene.void("writes")
     scene.type("matriarch edit-config --force -p max_slot_wal_keep_size=null -p wal_keep_size=null")
+    if not is_lost:
+        raise Refused("no slot has been lost")
     time.sleep(3)
 
 
@@ -262,10 +265,9 @@ def copy_a_database(scene):
 
 @act(Kind.BY_HAND, 0.7, needs_ok=True)
 def clean_up_repository(scene):
-    """A rule of the storage has removed the files of all backups, and left their lists."""
+    """A rule of the storage has removed the files of all backups, and left their lists. An object store has no empty directories."""
     for files in scene.cluster.seen_from_here(scene.cluster.repository).glob("backup/*/2*/*/"):
         shutil.rmtree(files)
-        files.mkdir()
     scene.stage.operations.moments.clear()
     scene.harm("take a full backup", lambda: scene.stage.type(scene.stage.well_member(), "matriarch backup now --type full"))
     scene.stage.type(scene.stage.well_member(), "matriarch backup list")

@@ -165,7 +165,7 @@ def add_hba_line(scene, at):
 def narrow_hba(scene):
     """From everybody to the users that the site knows of. Whoever else is needed, the command has to name."""
     wide = "'hostssl all all all scram-sha-256'"
-    for users in ("app,intern,analyst,capture,postgres", "rewinder", "matriarch_pgbouncer"):
+    for users in ("app,worker,intern,analyst,capture,postgres", "rewinder", "matriarch_pgbouncer"):
         scene.type(f"matriarch hba add --force 'hostssl all {users} all scram-sha-256'")
     if scene.stage.type(scene.stage.well_member(), f"matriarch hba remove --force {wide}").code == 0:
         scene.stage.remedies.append(Remedy("let everybody in again", lambda: scene.stage.type(scene.stage.well_member(), f"matriarch hba add --force {wide}")))
@@ -179,10 +179,10 @@ def route(scene, how):
         until(lambda: scene.stage.type(scene.stage.app, f"matriarch route {router}").code == 0, 120, f"{router} is set up", every_s=3)
 
 
-@act(Kind.COMMAND, 0.7, ("route",), on=MEMBERS)
-def route_on_a_member(scene, on):
+@act(Kind.COMMAND, 1, ("route",), on=MEMBERS, trusted=("address", "address", "samehost"))
+def route_on_a_member(scene, on, trusted):
     """Whose pg_hba trusts the host's own address, for its scripts."""
-    line = f"'host all postgres {on.address}/32 trust'"
+    line = f"'host all postgres {on.address + '/32' if trusted == 'address' else trusted} trust'"
 
     def undo():
         scene.stage.type(on, "matriarch route haproxy --remove")
