@@ -35,7 +35,8 @@ Advice taken_apart(const Step& step) {
 }
 
 bool is_incomplete(const std::string& action) {
-  constexpr std::array kBlanks{"ADDRESS", "HOST", "LINE", "MEMBER", "NAME", "PROGRAM", "RULE", "SLOT", "TIME"};
+  constexpr std::array kBlanks{"ADDRESS", "HOST", "LINE", "MEMBER", "NAME",
+                               "PROGRAM", "RULE", "SLOT", "TIME",   "VERSION"};
   const std::string words = " " + action + " ";
   const auto is_left_to_fill_in = [&](const char* blank) {
     return words.find(fmt::format(" {} ", blank)) != std::string::npos ||

@@ -12,6 +12,7 @@ namespace matriarch::checks {
 namespace {
 
 const Step kEditConfig{"{matriarch} edit-config {cluster}"};
+constexpr const char* kOnceInstalled = "once that version is installed everywhere";
 
 // The document before stays in force on nodes that have seen it; a new node has the defaults.
 Findings configuration_refused(const Look& look) {
@@ -56,12 +57,21 @@ Findings systems_differ(const Look& look) {
   return finding_if(!which.empty(), "members belong to different clusters (system identifiers differ): " + which);
 }
 
+std::string version_text(std::int64_t version) {
+  return version == 0 ? std::string() : fmt::format("{}.{}", version / 10000, version % 10000);
+}
+
 Findings versions_differ(const Look& look) {
-  const std::string which = differing(look, [](const Answered& live) {
-    return live.server_version == 0 ? std::string()
-                                    : fmt::format("{}.{}", live.server_version / 10000, live.server_version % 10000);
-  });
-  return finding_if(!which.empty(), "members run different versions of PostgreSQL: " + which);
+  const std::string which = differing(look, [](const Answered& live) { return version_text(live.server_version); });
+  if (which.empty()) return {};
+  std::set<std::int64_t> versions;
+  for (const MemberFacts& member : look.facts.members) versions.insert(member.live.server_version);
+  versions.erase(0);
+  const std::int64_t oldest = *versions.begin(), newest = *versions.rbegin();
+  const Step step = oldest / 10000 == newest / 10000
+                        ? Step{"{matriarch} upgrade-minor {cluster} --to " + version_text(newest), kOnceInstalled}
+                        : Step{"give all members the primary's major version", "see postgresql.bin_dir in their files"};
+  return {{.text = "members run different versions of PostgreSQL: " + which, .next = Steps{step}}};
 }
 
 Findings agents_differ(const Look& look) {
@@ -91,7 +101,7 @@ std::vector<Check> configuration_rows() {
        Verdict::kWarn,
        "each server's version",
        "Members run different versions of PostgreSQL.",
-       {"{matriarch} upgrade-minor {cluster}", "once the same version is installed everywhere"},
+       {"{matriarch} upgrade-minor {cluster} --to VERSION", kOnceInstalled},
        among_members(versions_differ)},
       {"mixed_agents",
        Verdict::kWarn,

@@ -237,6 +237,14 @@ TEST(Judgement, AdvisesNoFailoverInPause) {
   EXPECT_EQ(next[1], "start the agent of pg-a again: in maintenance mode its PostgreSQL may still run and take writes");
 }
 
+TEST(Judgement, NamesTheVersionThatUpgradeMinorDemands) {
+  auto facts = healthy();
+  member(facts, "pg-c").live.server_version = 150099;
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("upgrade-minor orders --to 15.99 ")));
+  member(facts, "pg-c").live.server_version = 160001;
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("the primary's major version")));
+}
+
 TEST(Judgement, ProposesNoMoreRestartsAfterAFailedOne) {
   for (const char* state : {"start failed", "starting", "stopped"}) {
     auto facts = healthy();
