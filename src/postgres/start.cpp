@@ -214,14 +214,18 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   site->board.change([&](model::PostgresNode& node) { node.pending_restart = written->pending_restart; });
 
   const std::optional<Preload> preload = co_await prepare_commit_library(*site);
-  const Attempt first = co_await attempt_start(site, request, written->arguments, preload);
-  if (!preload || !first.gave_up) co_return first.outcome;
-  note_library_trouble(*site, "with it, " + first.outcome.error().what);
-  site->set_state(request.state);
-  const Attempt second = co_await attempt_start(site, request, written->arguments, std::nullopt);
+  Attempt with;
+  // Twice, for the first cause may have passed: somebody's `pg_ctl restart` that held the lock file, or the port.
+  for (int tries = 0; tries < 2; ++tries) {
+    with = co_await attempt_start(site, request, written->arguments, preload);
+    if (!preload || !with.gave_up) co_return with.outcome;
+    site->set_state(request.state);
+  }
+  note_library_trouble(*site, "with it, " + with.outcome.error().what);
+  const Attempt without = co_await attempt_start(site, request, written->arguments, std::nullopt);
   // It fails either way, so the library is not the cause.
-  if (second.gave_up) site->board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
-  co_return second.outcome;
+  if (!without.outcome && !without.outcome.error().still_starting) site->board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
+  co_return without.outcome;
 }
 
 }  // namespace

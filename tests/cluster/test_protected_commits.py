@@ -4,6 +4,7 @@ import re
 import shutil
 import subprocess
 import time
+from contextlib import contextmanager
 
 import psycopg2.extras
 import pytest
@@ -86,19 +87,32 @@ def test_a_library_that_is_missing_or_does_not_fit_is_left_out(herd, replacement
     assert is_protected(standby) and "commits_unprotected" not in causes(herd)
 
 
-def test_a_start_that_fails_with_it_is_repeated_without(herd):
+@contextmanager
+def started_by(herd, script):
+    """A standby whose `postgres` first runs that, if it is started with the library."""
     standby, program = herd.replicas()[0], herd.programs / "picky"
-    program.write_text(f'#!/bin/sh\n[ -z "$MATRIARCH_SITE_LIBRARIES" ] || exit 1\nexec {system.POSTGRES_BIN}/postgres "$@"\n')
+    program.write_text(f'#!/bin/sh\n[ -z "$MATRIARCH_SITE_LIBRARIES" ] || {script}\nexec {system.POSTGRES_BIN}/postgres "$@"\n')
     program.chmod(0o755)
     standby.stop()
     standby.extra = {"postgresql": {"bin_name": {"postgres": str(program)}}}
     standby.start()
     herd.wait_healthy()
-    assert not is_protected(standby) and "with it, PostgreSQL ended" in causes(herd)["commits_unprotected"]
+    yield standby
     standby.stop()
     standby.extra = {}
     standby.start()
     herd.wait_healthy()
+
+
+def test_a_start_that_fails_with_it_is_repeated_without(herd):
+    with started_by(herd, "exit 1") as standby:
+        assert not is_protected(standby) and "with it, PostgreSQL ended" in causes(herd)["commits_unprotected"]
+
+
+def test_one_failed_start_is_not_blamed_on_it(herd):
+    """As when somebody's `pg_ctl restart` holds the lock file for a moment."""
+    with started_by(herd, '{ mkdir "$2.has-failed" && exit 1; }') as standby:
+        assert is_protected(standby) and "commits_unprotected" not in causes(herd)
 
 
 def consumer(node, slot, **start):
