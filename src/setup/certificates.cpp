@@ -186,6 +186,14 @@ Result<std::string> sign(const std::string& pem, const Subject& subject, const A
   return finish_certificate(*certificate, *issuer, *ours);
 }
 
+bool is_signed_by(const std::string& pem, const Authority& authority) {
+  const Certificate certificate = read_certificate(pem), issuer = read_certificate(authority.certificate);
+  const bool is_signed =
+      certificate && issuer && ::X509_verify(certificate.get(), ::X509_get0_pubkey(issuer.get())) == 1;
+  ::ERR_clear_error();
+  return is_signed;
+}
+
 std::vector<std::string> hosts_in(const std::string& pem) {
   const Certificate certificate = read_certificate(pem);
   if (!certificate) return {};

@@ -28,6 +28,9 @@ struct Subject {
 // The error tells what is wrong with the request.
 Result<std::string> sign(const std::string& request, const Subject& subject, const Authority& authority);
 
+// Also if it has ended.
+bool is_signed_by(const std::string& certificate, const Authority& authority);
+
 // The names and addresses that a certificate is valid for.
 std::vector<std::string> hosts_in(const std::string& certificate);
 

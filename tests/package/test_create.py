@@ -129,6 +129,22 @@ def test_certificates_are_renewed_without_a_restart(hosts):
         until(lambda port=port, more=more: hosts[1].type(shown.format(port, more), may_fail=True) == wanted, 90, f"port {port} shows the new certificate")
 
 
+@pytest.mark.parametrize("whose, make, certificate", [
+    ("ours", "cp /etc/matriarch/main/node.key server.key", "/etc/matriarch/main/node.crt"),
+    ("the site's", "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -keyout server.key -out server.crt", "server.crt")])
+def test_renewal_follows_a_copied_key_and_spares_a_certificate_of_the_site(hosts, whose, make, certificate):
+    host, file, data = hosts[2], "/etc/matriarch/main.yml", "/var/lib/postgresql/15/main"
+    as_made = host.read(file)
+    host.type(f"cd {data} && runuser -u postgres -- {make}")
+    host.change(file, ("ssl_cert_file: .*", f"ssl_cert_file: {certificate}"), ("ssl_key_file: .*", "ssl_key_file: server.key"))
+    key = host.read(f"{data}/server.key")
+    said = host.type("matriarch tls renew 2>&1")
+    assert (host.read(f"{data}/server.key") == key) == (f"PostgreSQL keeps {data}/server.crt" in said) == (whose != "ours")
+    host.type("systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s")
+    host.write(file, as_made)
+    host.type(f"systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s && rm {data}/server.*")
+
+
 def test_a_node_leaves_and_comes_back(hosts):
     said = json.loads(hosts[2].type("matriarch leave --force --json"))
     assert said["left"] == "main"

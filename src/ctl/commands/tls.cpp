@@ -5,7 +5,7 @@
 
 #include <csignal>
 #include <filesystem>
-#include <set>
+#include <map>
 #include <sstream>
 
 #include "ctl/commands/commands.hpp"
@@ -13,6 +13,7 @@
 #include "net/renewed_tls.hpp"
 #include "setup/certificates.hpp"
 #include "setup/machine.hpp"
+#include "setup/node_file.hpp"
 #include "setup/tls_names.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
@@ -35,11 +36,11 @@ std::vector<Used> certificates_in(const model::Settings& settings) {
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store))
     add("store", embedded->tls.certfile, embedded->tls.keyfile);
   const auto& parameters = settings.postgresql.parameters;
-  const auto of = [&](const char* name) {
-    const auto found = parameters.find(name);
-    return found == parameters.end() ? std::string() : found->second;
-  };
-  add("PostgreSQL", of("ssl_cert_file"), of("ssl_key_file"));
+  const std::filesystem::path data = settings.postgresql.data_dir;  // PostgreSQL's relative paths begin there
+  if (const auto certificate = parameters.find("ssl_cert_file"); certificate != parameters.end()) {
+    const auto key = parameters.find("ssl_key_file");
+    add("PostgreSQL", data / certificate->second, data / (key == parameters.end() ? "server.key" : key->second));
+  }
   return used;
 }
 
@@ -73,6 +74,28 @@ std::string read(const std::string& path) {
   auto content = system::read_file(path, kLongestPem);
   if (!content) throw Failure{fmt::format("{}: {}", path, content.error().message())};
   return std::move(*content);
+}
+
+// The file of `create` is ours whatever it holds: it may be of an authority that has been exchanged.
+bool is_ours(const std::string& certfile, const model::Settings& settings, const setup::Authority& authority) {
+  const std::filesystem::path made = setup::Files(settings.scope).certificate;
+  return certfile == std::filesystem::path(settings.authority_keyfile).replace_filename(made.filename()) ||
+         setup::is_signed_by(read(certfile), authority);
+}
+
+// All or none: a key without its certificate keeps everything from starting.
+void replace_files(const std::map<std::string, std::string>& contents) {
+  std::map<std::string, std::string> before;
+  for (const auto& [file, content] : contents) {
+    if (std::filesystem::exists(file)) before[file] = read(file);
+  }
+  for (auto next = contents.begin(); next != contents.end(); ++next) {
+    const auto written = setup::write_for_service(next->first, next->second);
+    if (written) continue;
+    for (auto done = before.begin(); done != before.lower_bound(next->first); ++done)
+      value_of(setup::write_for_service(done->first, done->second));
+    throw Failure{written.error()};
+  }
 }
 
 // Whoever reads a file follows it: the API and the store by themselves, PostgreSQL when it is told. By a signal, since
@@ -118,23 +141,25 @@ void renew_certificates(Context& context, const Words& added) {
   const auto subject =
       setup::subject_of(settings.name.text, {addresses, setup::own_names(), shared, setup::ways_to_primary(settings)});
   const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
+  std::map<std::string, std::string> contents;
+  for (const auto& one : certificates_in(settings)) {
+    if (!is_ours(one.certfile, settings, authority)) {
+      fmt::print(context.progress(), "{} keeps {}, which the cluster's authority has not signed\n", one.what,
+                 one.certfile);
+      continue;
+    }
+    const bool has_key_inside = one.keyfile.empty() || one.keyfile == one.certfile;
+    if (!has_key_inside) contents[one.keyfile] = key;
+    contents[one.certfile] = certificate + authority.certificate + (has_key_inside ? key : "");
+  }
   if (context.is_dry_run()) {
-    fmt::print(context.progress(), "These would be replaced, by a certificate for {}:\n",
+    for (const auto& [file, content] : contents) fmt::print(context.progress(), "Would replace {}\n", file);
+    fmt::print(context.progress(), "The new certificate would be for {}\n",
                fmt::join(setup::hosts_in(certificate), ", "));
     return;
   }
   value_of(setup::write_tls_names(settings.authority_keyfile, shared));
-  std::set<std::string> written;
-  for (const auto& one : certificates_in(settings)) {
-    if (!written.insert(one.certfile).second) continue;
-    const std::string key_before = read(one.keyfile);
-    value_of(setup::write_for_service(one.keyfile, key));
-    const auto renewed = setup::write_for_service(one.certfile, certificate + authority.certificate);
-    if (renewed) continue;
-    // A key without its certificate keeps everything from starting.
-    value_of(setup::write_for_service(one.keyfile, key_before));
-    throw Failure{renewed.error()};
-  }
+  replace_files(contents);
   tell_postgresql(settings.postgresql.data_dir);
 }
 
