@@ -393,22 +393,25 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
   if (!failure.empty()) throw Failed(failure);
 }
 
+bool has_beginning_of(model::Timeline timeline, BackupTool& tool, const Contents& contents) {
+  const auto parents = postgres::parse_history_file(tool.history(contents, timeline));
+  const auto has_branch_on = [&](model::Timeline one) {
+    return contents.wal_files.contains(postgres::wal_file_name(one, parents.back().lsn, contents.segment_size));
+  };
+  // For the file in which it branches off, PostgreSQL would take the former timeline's, and replay all of that.
+  return !parents.empty() && (!has_branch_on(parents.back().timeline) || has_branch_on(timeline));
+}
+
 void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,
                      model::Timeline timeline) {
   const auto found = std::ranges::find(contents.backups, backup, &Backup::label);
   if (found == contents.backups.end()) throw Failed("the repository lacks the backup " + backup);
   const model::Timeline own = found->timeline;
   if (timeline <= own) return;
-  const std::string history = tool.history(contents, timeline);
-  const auto parents = postgres::parse_history_file(history);
-  const auto has_branch_on = [&](model::Timeline one) {
-    return contents.wal_files.contains(postgres::wal_file_name(one, parents.back().lsn, contents.segment_size));
-  };
-  // For the file in which it branches off, PostgreSQL would take the former timeline's, and replay all of that.
-  if (parents.empty() || (has_branch_on(parents.back().timeline) && !has_branch_on(timeline)))
+  if (!has_beginning_of(timeline, tool, contents))
     throw Failed(fmt::format("the repository lacks the beginning of timeline {}: `status` tells if the archiver fails",
                              timeline));
-  must(postgres::keep_history_file(node.data(), timeline, history));
+  must(postgres::keep_history_file(node.data(), timeline, tool.history(contents, timeline)));
   for (model::Timeline between{own.value + 1}; between < timeline; ++between.value) {
     if (const std::string text = tool.history(contents, between); !text.empty())
       must(postgres::keep_history_file(node.data(), between, text));

@@ -54,6 +54,7 @@ Reached where_it_stands(const PrivateServer& server, const RecoveryPlan& plan);
 bool has_been_promoted(const PrivateServer& server);
 // Makes the member's own data a standby's out of that backup. Files that are right stay, and so do the site's.
 void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup);
+bool has_beginning_of(model::Timeline timeline, BackupTool& tool, const Contents& contents);
 // Without the history of the cluster's timeline, a restored standby would replay the archive past the place where that
 // has branched off. It asks for none before it has the primary or the archive.
 void put_on_timeline(const Node& node, BackupTool& tool, const Contents& contents, const std::string& backup,

@@ -1,4 +1,6 @@
 // The plan of a recovery, and a recovery in the cluster's place.
+#include <thread>
+
 #include "model/quantity.hpp"
 #include "operations/steps/data_files.hpp"
 #include "operations/steps/places.hpp"
@@ -115,6 +117,17 @@ void owe_copy(const Node& node) {
   must(system::write_atomically(node.data() / postgres::kCopyOwed, ""));
 }
 
+// An archiver that has failed rests for a minute, also if the repository is back sooner.
+Contents await_new_timeline(BackupTool& tool, const Aim& aim) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(75);
+  for (;; std::this_thread::sleep_for(std::chrono::seconds(2))) {
+    Contents contents = tool.contents(aim.system_id);
+    if (has_beginning_of({aim.new_timeline}, tool, contents) || std::chrono::steady_clock::now() > deadline)
+      return contents;
+    tell_progress(fmt::format("waiting for the primary to archive the beginning of timeline {}", aim.new_timeline));
+  }
+}
+
 Nothing restore_standby(const Node& node, const Aim& aim) {
   stop_server(node.bin_dir(), node.data());
   if (aim.without_primary) move_aside(node, suffix_in(aim));
@@ -130,7 +143,7 @@ Nothing restore_standby(const Node& node, const Aim& aim) {
   }
   restore_own_data(node, *tool, {.label = aim.backup});
   if (aim.new_timeline != 0)
-    put_on_timeline(node, *tool, tool->contents(aim.system_id), aim.backup, {aim.new_timeline});
+    put_on_timeline(node, *tool, await_new_timeline(*tool, aim), aim.backup, {aim.new_timeline});
   return {};
 }
 
