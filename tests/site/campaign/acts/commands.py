@@ -263,8 +263,12 @@ def rebuild_member(scene, on, how):
             within(40, lambda: scene.stage.type(scene.stage.well_member(), f"matriarch member remove {on.name} --force").code == 0, every_s=3)
         scene.by_hand(on, f"rm -rf {scene.cluster.data}")
         line = scene.type("matriarch invite").strip().splitlines()[-1].strip()
-        options = f"--bin-dir /usr/lib/postgresql/{scene.cluster.version}/bin --data-dir {scene.cluster.data}" + " --replace" * (how == "replace")
-        if not within(40, lambda: scene.stage.type(on, f"{line} {options}").code == 0, every_s=5):
+        line += f" --bin-dir /usr/lib/postgresql/{scene.cluster.version}/bin --data-dir {scene.cluster.data}"
+
+        def joins():
+            said = scene.stage.type(on, line + " --replace" * (how == "replace"))
+            return (scene.stage.type(on, line) if "join without --replace" in said.text else said).code == 0
+        if not within(40, joins, every_s=5):
             raise Finding("a member cannot be made anew", f"`join` fails on {on.name} after '{how}'")
 
 
