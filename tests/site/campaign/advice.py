@@ -3,6 +3,7 @@ import re
 import time
 
 from campaign.stage import Finding
+from campaign.status import HARMED_CONSUMERS
 
 MOST_STEPS = 10
 READING_S = 5  # an operator does not act on what is gone in a moment
@@ -12,7 +13,6 @@ STUCK_S = 100
 CONDITION = re.compile(r"^(only )?if |^once |^after ")
 NEVER_TRUE = re.compile(r"for good|not wanted")  # in a story, all hosts and consumers come back
 ANNOUNCES_LOSS = re.compile(r"\bmay lose\b|\bare lost\b|\bis lost\b")
-HARMED_CONSUMERS = {"slot_lost", "slot_dropped", "consumer_ahead"}
 
 
 class Operator:

@@ -4,6 +4,7 @@ import time
 from manual import within
 
 from campaign.stage import Finding
+from campaign.status import HARMED_CONSUMERS
 
 # A member repeats its own trials once a minute, so `status` may be that late.
 NOTICES_S = 75
@@ -60,7 +61,8 @@ def returns_to_ok(scene, settles_s):
         within(settles_s, lambda: stage.status().is_ok, every_s=1)
     elif not within(RETURNS_S, lambda: stage.status().is_ok, every_s=1):
         status = stage.status()
-        if status.is_ok or not scene.is_alone and any(step.command for step in status.steps):
+        is_foretold = status.codes <= HARMED_CONSUMERS and not scene.covers("consumers")
+        if status.is_ok or is_foretold or not scene.is_alone and any(step.command for step in status.steps):
             return
         raise Finding(f"not OK by itself ({' '.join(sorted(status.codes))})", f"after {RETURNS_S} s status says {status}")
 

@@ -3,6 +3,7 @@ import re
 from typing import NamedTuple
 
 UNITS = {"B": 1, "kB": 2**10, "MB": 2**20, "GB": 2**30}
+HARMED_CONSUMERS = {"slot_lost", "slot_dropped", "consumer_ahead"}  # checks that stay until a consumer has begun anew
 TTL_S = 12  # as `create` sets it
 
 
