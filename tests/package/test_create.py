@@ -129,17 +129,18 @@ def test_certificates_are_renewed_without_a_restart(hosts):
         until(lambda port=port, more=more: hosts[1].type(shown.format(port, more), may_fail=True) == wanted, 90, f"port {port} shows the new certificate")
 
 
-@pytest.mark.parametrize("whose, make, certificate", [
-    ("ours", "cp /etc/matriarch/main/node.key server.key", "/etc/matriarch/main/node.crt"),
-    ("the site's", "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -keyout server.key -out server.crt", "server.crt")])
-def test_renewal_follows_a_copied_key_and_spares_a_certificate_of_the_site(hosts, whose, make, certificate):
+@pytest.mark.parametrize("make, certificate, key", [
+    ("cp /etc/matriarch/main/node.key server.key", "/etc/matriarch/main/node.crt", "server.key"),
+    ("cp /etc/matriarch/main/node.crt server.crt", "server.crt", "/etc/matriarch/main/node.key"),
+    ("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop -keyout server.key -out server.crt", "server.crt", "server.key")])
+def test_after_a_renewal_postgresql_starts_with_copies_and_keeps_the_sites_certificate(hosts, make, certificate, key):
     host, file, data = hosts[2], "/etc/matriarch/main.yml", "/var/lib/postgresql/15/main"
-    as_made = host.read(file)
+    as_made, look, is_the_sites = host.read(file), f"cd {data} && cat {certificate}", make.startswith("openssl")
     host.type(f"cd {data} && runuser -u postgres -- {make}")
-    host.change(file, ("ssl_cert_file: .*", f"ssl_cert_file: {certificate}"), ("ssl_key_file: .*", "ssl_key_file: server.key"))
-    key = host.read(f"{data}/server.key")
+    host.change(file, ("ssl_cert_file: .*", f"ssl_cert_file: {certificate}"), ("ssl_key_file: .*", f"ssl_key_file: {key}"))
+    before = host.type(look)
     said = host.type("matriarch tls renew 2>&1")
-    assert (host.read(f"{data}/server.key") == key) == (f"PostgreSQL keeps {data}/server.crt" in said) == (whose != "ours")
+    assert (host.type(look) == before) == (f"PostgreSQL keeps {data}/server.crt" in said) == is_the_sites
     host.type("systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s")
     host.write(file, as_made)
     host.type(f"systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s && rm {data}/server.*")

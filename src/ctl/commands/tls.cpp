@@ -77,25 +77,11 @@ std::string read(const std::string& path) {
 }
 
 // The file of `create` is ours whatever it holds: it may be of an authority that has been exchanged.
-bool is_ours(const std::string& certfile, const model::Settings& settings, const setup::Authority& authority) {
+bool is_ours(const Used& one, const model::Settings& settings, const setup::Authority& authority) {
+  if (one.keyfile.empty() || one.keyfile == one.certfile) return false;  // somebody has put the key inside
   const std::filesystem::path made = setup::Files(settings.scope).certificate;
-  return certfile == std::filesystem::path(settings.authority_keyfile).replace_filename(made.filename()) ||
-         setup::is_signed_by(read(certfile), authority);
-}
-
-// All or none: a key without its certificate keeps everything from starting.
-void replace_files(const std::map<std::string, std::string>& contents) {
-  std::map<std::string, std::string> before;
-  for (const auto& [file, content] : contents) {
-    if (std::filesystem::exists(file)) before[file] = read(file);
-  }
-  for (auto next = contents.begin(); next != contents.end(); ++next) {
-    const auto written = setup::write_for_service(next->first, next->second);
-    if (written) continue;
-    for (auto done = before.begin(); done != before.lower_bound(next->first); ++done)
-      value_of(setup::write_for_service(done->first, done->second));
-    throw Failure{written.error()};
-  }
+  return one.certfile == std::filesystem::path(settings.authority_keyfile).replace_filename(made.filename()) ||
+         setup::is_signed_by(read(one.certfile), authority);
 }
 
 // Whoever reads a file follows it: the API and the store by themselves, PostgreSQL when it is told. By a signal, since
@@ -133,33 +119,30 @@ void renew_certificates(Context& context, const Words& added) {
         "status` names. They are read by themselves"};
   const setup::Authority authority{.certificate = read(settings.restapi.tls.cafile),
                                    .key = read(settings.authority_keyfile)};
-  const std::string key = value_of(setup::make_key());
   auto shared = value_of(setup::read_tls_names(settings.authority_keyfile));
   shared.insert(shared.end(), added.begin(), added.end());
   shared = value_of(setup::parse_tls_names(shared));
   const setup::TlsNames addresses{settings.restapi.connect_address.host, settings.postgresql.connect_address.host};
   const auto subject =
       setup::subject_of(settings.name.text, {addresses, setup::own_names(), shared, setup::ways_to_primary(settings)});
-  const std::string certificate = value_of(setup::sign(value_of(setup::make_request(key)), subject, authority));
-  std::map<std::string, std::string> contents;
+  // The keys stay. A server may have a copy of either file, and would not start with one old and one new.
+  std::map<std::string, std::string> renewed;
   for (const auto& one : certificates_in(settings)) {
-    if (!is_ours(one.certfile, settings, authority)) {
-      fmt::print(context.progress(), "{} keeps {}, which the cluster's authority has not signed\n", one.what,
-                 one.certfile);
-      continue;
-    }
-    const bool has_key_inside = one.keyfile.empty() || one.keyfile == one.certfile;
-    if (!has_key_inside) contents[one.keyfile] = key;
-    contents[one.certfile] = certificate + authority.certificate + (has_key_inside ? key : "");
+    if (!is_ours(one, settings, authority))
+      fmt::print(context.progress(), "{} keeps {}, which is a file of your own\n", one.what, one.certfile);
+    else if (!renewed.contains(one.certfile))
+      renewed[one.certfile] =
+          value_of(setup::sign(value_of(setup::make_request(read(one.keyfile))), subject, authority));
   }
   if (context.is_dry_run()) {
-    for (const auto& [file, content] : contents) fmt::print(context.progress(), "Would replace {}\n", file);
-    fmt::print(context.progress(), "The new certificate would be for {}\n",
-               fmt::join(setup::hosts_in(certificate), ", "));
+    for (const auto& [file, certificate] : renewed)
+      fmt::print(context.progress(), "Would replace {} by a certificate for {}\n", file,
+                 fmt::join(setup::hosts_in(certificate), ", "));
     return;
   }
   value_of(setup::write_tls_names(settings.authority_keyfile, shared));
-  replace_files(contents);
+  for (const auto& [file, certificate] : renewed)
+    value_of(setup::write_for_service(file, certificate + authority.certificate));
   tell_postgresql(settings.postgresql.data_dir);
 }
 
