@@ -184,12 +184,17 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   if (half_rewound) co_return co_await replace_by_a_copy(site, std::move(source));
   const bool possible = co_await can_rewind(*site);
   if (!possible) co_return impossible("pg_rewind cannot work here: the program is missing, or neither wal_log_hints nor data checksums were on");
+  const bool had_checksums = site->board.now().control->data_checksums;
   auto healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());
   if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, healthy.error()));
   if (source.remote) healthy = co_await checkpoint_at(*site, source, site->tool_deadline());
   if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: leader has not run a checkpoint yet: {}", source.name, healthy.error()));
   const auto leader = co_await ask_leader(*site, source, {}, site->tool_deadline());
   if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
+  const auto has_checksums = co_await has_data_checksums(*site, source, site->tool_deadline());
+  if (!has_checksums) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, has_checksums.error()));
+  // pg_rewind brings the source's control file, by which every page that it does not copy would count as damaged.
+  if (*has_checksums && !had_checksums) co_return impossible(fmt::format("pg_rewind cannot work here: {} has data checksums, and this member has none", source.name));
   const auto unlocked = co_await clear_lock_files(*site);
   if (!unlocked) co_return unlocked;
   const auto has_disks = co_await prepare_disks(*site);

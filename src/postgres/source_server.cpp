@@ -68,6 +68,16 @@ asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& si
   co_return model::Result<void, std::string>();
 }
 
+asio::awaitable<model::Result<bool, std::string>> has_data_checksums(Site& site, const ports::Source& leader,
+                                                                     Deadline deadline) {
+  const auto connection = co_await replication_connection(site, leader, deadline);
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string ask = "SHOW data_checksums";
+  const auto rows = co_await (*connection)->query(std::move(ask), deadline);
+  if (!rows || rows->size() != 1) co_return tl::unexpected(rows ? std::string("no answer") : rows.error().what);
+  co_return rows->front().front() != "off";
+}
+
 asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
                                                                  Deadline deadline) {
   std::vector<std::string> lacking;

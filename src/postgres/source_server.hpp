@@ -31,6 +31,9 @@ asio::awaitable<Outcome> take_over_history(Site& site, const ports::Source& lead
 asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& site, const ports::Source& leader,
                                                                         Deadline deadline);
 
+asio::awaitable<model::Result<bool, std::string>> has_data_checksums(Site& site, const ports::Source& leader,
+                                                                     Deadline deadline);
+
 // The tablespaces whose directory it does not find, by their numbers. None if it does not tell.
 asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
                                                                  Deadline deadline);

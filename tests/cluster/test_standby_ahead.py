@@ -1,5 +1,7 @@
 """A failover leaves a member with more WAL than the new primary. It connects on the old timeline, and reports a position that is beyond the new commits."""
+import re
 import signal
+import subprocess
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing
 
@@ -80,3 +82,21 @@ def test_the_former_primary_confirms_nothing_with_the_wal_that_only_it_has(build
         assert done.returncode == 0, done.stdout + done.stderr
         assert commit.result(60) == [(1,)]
         system.wait_until(lambda: former.can_only_be_read() and former.query("SELECT id FROM promised") == [(1,)], 30, "the standby has the commit")
+
+
+def test_one_without_data_checksums_is_not_rewound_from_one_with(build):
+    """As while they are switched on member by member. pg_rewind would leave it with pages that all count as damaged."""
+    with Herd(build, scope="checksums", dynamic={"synchronous_mode": True}) as herd:
+        herd.start(90)
+        [ahead] = [node for node in herd.replicas() if node is not herd.candidate()]
+        ahead.stop()
+        subprocess.run([*system.unprivileged(), system.POSTGRES_BIN / "pg_checksums", "--disable", ahead.data], check=True)
+        ahead.start()
+        herd.wait_healthy()
+        fail_over_past(herd, ahead)
+        system.wait_until(lambda: "has data checksums, and this member has none" in herd.ctl("why", ahead.name).stdout, 40, "the rewind is refused")
+        assert "matriarch reinit" in herd.ctl("why", ahead.name).stdout
+        assert re.search(r"checksum version: +0", system.run([system.POSTGRES_BIN / "pg_controldata", ahead.data]).stdout), "its data is as it was"
+        done = herd.ctl("reinit", herd.scope, ahead.name, "--force", timeout=90)
+        assert done.returncode == 0, done.stdout + done.stderr
+        system.wait_until(lambda: ahead.is_streaming() and ahead.query("SELECT count(*) FROM promised") == [(0,)], 60, "its new copy can be read")
