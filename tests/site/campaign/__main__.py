@@ -19,7 +19,7 @@ from campaign.generator import story_of  # noqa: E402
 from campaign.play import Play  # noqa: E402
 from campaign.shrink import shrink  # noqa: E402
 from campaign.stage import packages_of, prepare  # noqa: E402
-from campaign.story import Story  # noqa: E402
+from campaign.story_file import Mistake, read_story  # noqa: E402
 from campaign.tally import Tally, report  # noqa: E402
 
 
@@ -34,12 +34,16 @@ def parse_options():
     parser.add_argument("--report", action="store_true", help="only print what has been reached and found")
     options = parser.parse_args()
     options.into = options.into or PROJECT / "build/campaign" / (options.earlier or "present")
+    try:
+        options.stories = list(chosen(options.stories))
+    except Mistake as mistake:
+        parser.exit(2, f"campaign: {mistake}\n")
     return options
 
 
 def chosen(words):
     for word in words:
-        yield (word, story_of(int(word))) if word.isdigit() else (Path(word).stem, Story.parse(Path(word).read_text()))
+        yield (word, story_of(int(word))) if word.isdigit() else (Path(word).stem, read_story(Path(word)))
 
 
 def play_into(directory, story, pasts):
@@ -74,14 +78,14 @@ def main():
     options, end = parse_options(), time.monotonic()
     counts, has_found = options.into / "counts.jsonl", False
     if options.report or options.print:
-        print(report(counts) if options.report else "\n".join(f"# {name}\n{story}" for name, story in chosen(options.stories)))
+        print(report(counts) if options.report else "\n".join(f"# {name}\n{story}" for name, story in options.stories))
         return 0
     fresh = itertools.takewhile(lambda _: time.monotonic() < end + 3600 * options.hours, (str(random.randrange(10**8)) for _ in itertools.count()))
     options.into.mkdir(parents=True, exist_ok=True)
     with Site(loses_unsynced=True) as site:
         site.install(packages_of(options.earlier))
         pasts = prepare(site)
-        for name, story in chosen(options.stories or fresh):
+        for name, story in options.stories or chosen(fresh):
             play = play_into(options.into / name, story, pasts)
             known = {kind for kind, _ in Tally.sum_of(counts)[0].findings}
             play.tally.findings = [(finding.kind, name) for finding, _ in play.findings]

@@ -12,7 +12,7 @@ DOUBT_S = 30  # until a step that has a condition is taken, for lack of another
 STUCK_S = 100
 CONDITION = re.compile(r"^(only )?if |^once |^after ")
 NEVER_TRUE = re.compile(r"for good|not wanted")  # in a story, all hosts and consumers come back
-ANNOUNCES_LOSS = re.compile(r"\bmay lose\b|\bare lost\b|\bis lost\b")
+ANNOUNCES_LOSS = re.compile(r"\bmay lose\b(?! (up to )?0 B(?! or more))|\bare lost\b|\bsince is lost\b")
 
 
 class Operator:
@@ -71,9 +71,12 @@ class Operator:
         """The first step if it can be run; else what a person makes of it; else a later one."""
         now, steps = time.monotonic(), status.steps
         self.seen_at = {step: self.seen_at.get(step, now) for step in steps}
-        if steps and self.is_due(steps[0], now) and not status.codes & HARMED_CONSUMERS:
-            return self.take(steps[0]) or True
-        if now - self.moved_at >= READING_S + 1 and self.do_by_hand(status):
+        first = steps[0] if steps and not status.codes & HARMED_CONSUMERS else None
+        if first and self.is_due(first, now):
+            return self.take(first) or True
+        # A hand that undid the slip now would hide that this command does not help.
+        must_help = first and self.mends(first) and not CONDITION.match(first.remark or "")
+        if not must_help and now - self.moved_at >= READING_S + 1 and self.do_by_hand(status):
             return True
         due = [step for step in steps if self.is_due(step, now) and not self.stage.remedies]
         return bool(due) and (self.take(due[0]) or True)

@@ -61,7 +61,7 @@ def returns_to_ok(scene, settles_s):
         within(settles_s, lambda: stage.status().is_ok, every_s=1)
     elif not within(RETURNS_S, lambda: stage.status().is_ok, every_s=1):
         status = stage.status()
-        is_foretold = status.codes <= HARMED_CONSUMERS and not scene.covers("consumers")
+        is_foretold = status.codes and status.codes <= HARMED_CONSUMERS and not scene.covers("consumers")
         if status.is_ok or is_foretold or not scene.is_alone and any(step.command for step in status.steps):
             return
         raise Finding(f"not OK by itself ({' '.join(sorted(status.codes))})", f"after {RETURNS_S} s status says {status}")

@@ -8,13 +8,12 @@ from campaign import bets, data
 from campaign.acts import ACTS, Kind
 from campaign.acts.operations import Operations
 from campaign.advice import Operator
-from campaign.scene import Refused, Scene
+from campaign.scene import HOST_ARGUMENTS, Refused, Scene
 from campaign.stage import Finding, Stage
 from campaign.story import MEANWHILE
 
 OVERLAP_S = 0.7  # how far an act has come when the one beside it begins
 LONG = (Kind.OPERATION, Kind.ENDING)
-ROLES = ("on", "to", "at")  # the arguments that name a host
 
 
 class Play:
@@ -110,7 +109,7 @@ class Play:
         try:
             if not act.needs(scene.layout):
                 raise Refused("the site lacks what it needs")
-            arguments = {name: scene.host(value) if name in ROLES else value for name, value in line.arguments.items()}
+            arguments = {name: scene.host(value) if name in HOST_ARGUMENTS else value for name, value in line.arguments.items()}
             scene.has_fault |= act.kind is Kind.FAULT
             self.tally.acts[act.name] += 1
             act.play(scene, **arguments)
@@ -172,6 +171,7 @@ class Play:
         if not self.follow_advice():
             return
         print(f"\n{time.strftime('%T')} === the end", flush=True)
+        self.ledger.hear(Scene(self.stage, is_alone=True))  # the last scene may have ended without a primary
         operations = self.stage.operations
         data.compare_inventories(self.stage, operations.stock)
         if self.stage.status().keeps("restore"):

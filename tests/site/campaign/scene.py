@@ -4,6 +4,9 @@ import time
 
 from campaign.stage import Finding, Remedy
 
+HOST_ARGUMENTS = ("on", "to", "at")  # of an act
+ROLES = ("primary", "next", "other", "third")  # their values
+
 
 class Refused(Exception):
     """An act cannot go on. That is counted, and no finding."""

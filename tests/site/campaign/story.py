@@ -6,6 +6,14 @@ from typing import NamedTuple
 THEN, MEANWHILE = "then", "meanwhile"
 
 
+def statement_of(line):
+    return line.partition("#")[0].strip()
+
+
+def is_of_layout(statement):
+    return ":" in statement.split()[0]
+
+
 @dataclass(frozen=True)
 class Layout:
     """The site. The defaults are the plainest one, toward which a finding is shrunk."""
@@ -65,8 +73,8 @@ class Story:
     @staticmethod
     def parse(text):
         layout, lines = Layout(), []
-        for line in filter(None, (line.partition("#")[0].strip() for line in text.splitlines())):
-            if line.split()[0].endswith(":"):
+        for line in filter(None, map(statement_of, text.splitlines())):
+            if is_of_layout(line):
                 layout = layout.with_line(line)
             else:
                 lines.append(Line.parse(line))
