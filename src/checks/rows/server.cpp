@@ -35,8 +35,12 @@ std::optional<Steps> steps_to_start(const Look&, const MemberFacts& member) {
   if (auto copy = steps_for_a_new_copy(member)) return copy;
   if (live.keeps_agent_out()) return Steps{mend_the_setting()};
   if (has_disk_trouble(member)) return Steps{};  // that comes first
-  if (live.complaint.starts_with("the copy") || live.complaint.starts_with("the rewind"))
-    return Steps{{"mend the reason above", "{member} tries again by itself"}};
+  const Step mend{"mend the reason above", "{member} tries again by itself"};
+  if (live.complaint.starts_with("the rewind failed"))
+    return Steps{mend,
+                 {"{matriarch} reinit {cluster} {member}",
+                  "if that cannot be mended; it deletes that data: first save what only this member has"}};
+  if (live.complaint.starts_with("the copy") || live.complaint.starts_with("the rewind")) return Steps{mend};
   if (live.complaint.starts_with("the stop"))
     return Steps{{"on {member}: see whether archive_command hangs", "it comes back by itself afterwards"}};
   if (live.complaint.empty() && !live.state.ends_with("start failed")) return std::nullopt;
