@@ -277,13 +277,16 @@ class AgentProgram {
       if (const auto view = store_->records().view()) configuration_.set_neighbours(model::neighbours_in(*view));
       const auto before = configuration_.settings();
       auto made = configuration_.make(std::move(document), reread);
-      if (!made && reread) journal_.event("reload_refused", {{"reason", "the file has a mistake, the old settings stay in force: see this node's log"}});
+      if (!made && reread) {
+        journal_.event("reload_refused", {{"reason", "the file has a mistake, the old settings stay in force: see this node's log"}});
+        rehearsal_->note_mistakes_in_file({"its file has a mistake, which its log names"});  // the line may hold a password
+      }
       if (!made) return tl::unexpected(made.error());
       for (const auto& adjustment : configuration_.take_new_adjustments()) journal_.log(Level::kWarning, adjustment);
       if (is_dynamic) to_cache_ = *made;
       if (is_dynamic) tell_of_change(before->dynamic.document, **made);
       if (reread) {
-        finish_reload(configuration_, journal_);
+        rehearsal_->note_mistakes_in_file(finish_reload(configuration_, journal_));
         rehearsal_->note_virtual_ip(waits_for_restart(configuration_, "matriarch.vip"));
         show_card();
         api_->reload_certificates();

@@ -114,6 +114,14 @@ def test_alter_system_on_one_member(herd, name, value, shown):
     follow(herd, named(herd, "settings_differ")[0])
 
 
+def test_a_file_that_a_reload_has_refused(herd):
+    [standby] = herd.replicas()
+    standby.file.write_text(standby.file.read_text() + "\ntags: {nofailover: [\n")
+    standby.process.send_signal(signal.SIGHUP)
+    assert named(herd, "file_refused")[0]["member"] == standby.name
+    reconfigure(standby)
+
+
 def test_a_setting_in_the_file_of_one_member(herd):
     [standby] = herd.replicas()
     before = standby.extra["postgresql"]["parameters"]

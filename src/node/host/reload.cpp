@@ -66,7 +66,7 @@ void follow_log_settings(const std::stop_token& stop, Configuration configuratio
 
 }  // namespace
 
-void finish_reload(const Configuration& configuration, runtime::Journal& journal) {
+std::vector<std::string> finish_reload(const Configuration& configuration, runtime::Journal& journal) {
   const auto record = [&](const std::string& reason) { journal.event("reload_incomplete", {{"reason", reason}}); };
   const auto complain = [&](const std::string& reason) {
     journal.log(ports::Level::kError, reason);
@@ -80,7 +80,9 @@ void finish_reload(const Configuration& configuration, runtime::Journal& journal
     journal.log(ports::Level::kWarning, warning);
     if (warning.ends_with(settings::kWaitsForRestart)) record(warning);
   }
-  for (const auto& obstacle : obstacles_to_a_start(configuration)) complain("a restart would fail: " + obstacle);
+  auto obstacles = obstacles_to_a_start(configuration);
+  for (const auto& obstacle : obstacles) complain("a restart would fail: " + obstacle);
+  return obstacles;
 }
 
 bool waits_for_restart(const Configuration& configuration, std::string_view section) {

@@ -9,7 +9,8 @@
 namespace matriarch::node {
 
 // After the agent has read `configuration` again. Each event `reload_incomplete` is shown by `reload` and `status`.
-void finish_reload(const Configuration& configuration, runtime::Journal& journal);
+// Returns why the agent would not start again with that file.
+std::vector<std::string> finish_reload(const Configuration& configuration, runtime::Journal& journal);
 // A key of this section has changed in the file, and only a restart takes that over.
 bool waits_for_restart(const Configuration& configuration, std::string_view section);
 

@@ -10,8 +10,8 @@
 namespace matriarch::postgres {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost",  "health_command",
-                                             "script_missing", "virtual_ip",     "old_program"};
+inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost",   "health_command",
+                                             "script_missing", "virtual_ip",     "old_program", "file_refused"};
 
 struct Glance {
   Probed probed;

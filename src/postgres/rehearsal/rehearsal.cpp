@@ -71,6 +71,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   }
 
   void note_virtual_ip(bool waits_for_restart) { virtual_ip_waits_ = waits_for_restart; }
+  void note_mistakes_in_file(std::vector<std::string> mistakes) { mistakes_in_file_ = std::move(mistakes); }
 
   static asio::awaitable<void> run(std::shared_ptr<Schedule> self) {
     Deadline next_round = deadline_in(Trial::kPeriod);
@@ -137,6 +138,9 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     if (virtual_ip_waits_)
       of_address.push_back({.says = "has a change of the virtual IP (matriarch.vip) in its file that is not in force"});
     probed.findings["virtual_ip"] = std::move(of_address);
+    ProbeFindings& of_file = probed.findings["file_refused"] = {};
+    for (const std::string& mistake : mistakes_in_file_)
+      of_file.push_back({.says = "would not start again: " + mistake});
     ProbeFindings of_scripts = co_await look_for_scripts(*site_);
     probed.findings["script_missing"] = std::move(of_scripts);
     ProbeFindings of_program = co_await look_for_newer_program(*site_);
@@ -209,6 +213,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   std::shared_ptr<const model::Settings> settings_;
   std::string situation_;
   bool virtual_ip_waits_ = false;
+  std::vector<std::string> mistakes_in_file_;
   Deadline glanced_at_;
   std::uint64_t round_ = 0;     // a new one makes everything due
   std::uint64_t answered_ = 0;  // the count of asked_ before the last glance
@@ -227,6 +232,10 @@ void Rehearsal::follow_board() {
 
 void Rehearsal::note_virtual_ip(bool waits_for_restart) {
   schedule_->note_virtual_ip(waits_for_restart);
+}
+
+void Rehearsal::note_mistakes_in_file(std::vector<std::string> mistakes) {
+  schedule_->note_mistakes_in_file(std::move(mistakes));
 }
 
 asio::awaitable<boost::json::object> Rehearsal::report() {

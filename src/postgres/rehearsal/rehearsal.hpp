@@ -19,6 +19,8 @@ class Rehearsal {
   void follow_board();
   // After a reload, which leaves matriarch.vip in the settings as it was: whether the file has another.
   void note_virtual_ip(bool waits_for_restart);
+  // After each reload, also one that was refused: why the agent would not start with the file. None: it would.
+  void note_mistakes_in_file(std::vector<std::string> mistakes);
   // {"probes": ..., "inventory": ...}, for /matriarch/status. Waits up to 0.7 s for what is due. Any thread may
   // make the coroutine.
   boost::asio::awaitable<boost::json::object> report();

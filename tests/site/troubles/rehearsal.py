@@ -89,6 +89,12 @@ def script_that_was_not_installed(scene):
         yield
 
 
+@trouble("file_refused")
+def mistake_in_the_file(scene):
+    with scene.file_changed(scene.standby, lambda file: file["restapi"].update(listen="db:port")):
+        yield
+
+
 @trouble("old_program")
 def package_was_installed_again(scene):
     scene.standby.type("cd /usr/lib/postgresql/15/bin && cp -p postgres new && mv new postgres")
