@@ -16,10 +16,11 @@ struct PrimaryFacts {
   std::string archive_mode = {}, archived_at = {}, archived = {};
   // Only without a primary. `timeline` is then the number after that of the timeline which ended here.
   model::Lsn timeline_began = {};
+  std::uint32_t claimed_timeline = 0;  // the number that the store gave to the last promotion
 };
 BOOST_DESCRIBE_STRUCT(PrimaryFacts, (),
                       (system_id, timeline, position, segment_size, superuser, expiries, settings, archive_mode,
-                       archived_at, archived, timeline_began))
+                       archived_at, archived, timeline_began, claimed_timeline))
 
 struct ToolQuestion {
   bool awaits_backup = false;  // one whose driver is lost may still be under way

@@ -68,7 +68,8 @@ class BackupTool {
     for (const model::Timeline timeline : contents.timelines()) {
       if (timeline.value >= primary.timeline) later.push_back(line(contents, timeline));
     }
-    return timeline_after({.timeline = {primary.timeline - 1}, .lsn = primary.timeline_began}, later);
+    return timeline_after({.timeline = {primary.timeline - 1}, .lsn = primary.timeline_began}, later,
+                          {primary.claimed_timeline});
   }
   // The numbers of further repositories, which are configured and have no backup.
   virtual std::vector<int> idle_repositories() = 0;

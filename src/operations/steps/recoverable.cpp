@@ -40,13 +40,15 @@ std::uint64_t segment_size_of(const std::vector<Backup>& backups, std::uint64_t 
   return usual;
 }
 
-// After a restore to before a failover, a later line of the history has the lower position, and counts.
-model::Timeline timeline_after(const model::HistoryLine& former, const std::vector<Line>& later) {
+model::Timeline timeline_after(const model::HistoryLine& former, const std::vector<Line>& later,
+                               model::Timeline claimed) {
   model::Timeline next{former.timeline.value + 1}, found;
   for (const Line& line : later) {
     if (line.history.empty()) continue;
     const model::HistoryLine& left = line.history.back();
-    if (left.timeline == former.timeline && left.lsn == former.lsn)
+    const bool began_there = left.timeline == former.timeline && left.lsn == former.lsn;
+    if (began_there && line.timeline == claimed) return claimed;
+    if (began_there)
       found = std::max(found, line.timeline);
     else if (line.timeline == next)
       next = former.timeline;
@@ -54,6 +56,7 @@ model::Timeline timeline_after(const model::HistoryLine& former, const std::vect
   return found.known() ? found : next;
 }
 
+// After a restore to before a failover, a later line of the history has the lower position, and counts.
 model::Timeline timeline_before(const Line& line, model::Lsn end) {
   model::Timeline timeline = line.timeline;
   for (auto entry = line.history.rbegin(); entry != line.history.rend() && end <= entry->lsn; ++entry)

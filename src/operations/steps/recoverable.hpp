@@ -55,8 +55,11 @@ struct Contents {
 std::uint64_t segment_size_of(const std::vector<Backup>& backups, std::uint64_t usual);
 
 // The timeline that began where `former` ended. That need not have the next number: another server may have taken it,
-// or a promotion that failed. If it is not among `later`, the lines above `former`, then one that leads no further.
-model::Timeline timeline_after(const model::HistoryLine& former, const std::vector<Line>& later);
+// or a promotion that failed. `later` has the archive's timelines above `former`. Of several that began there, it is
+// `claimed`, the number that the store gave to the last promotion, or else the highest. If none did, it is the next
+// number, or `former` itself where a foreign timeline has that number.
+model::Timeline timeline_after(const model::HistoryLine& former, const std::vector<Line>& later,
+                               model::Timeline claimed = {});
 // Of the byte before `end`.
 model::Timeline timeline_before(const Line& line, model::Lsn end);
 // The WAL file of that line that begins at `start`.

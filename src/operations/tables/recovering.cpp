@@ -67,6 +67,7 @@ Rows describe_cluster(PrimaryFacts& (*into)(const Turn&)) {
     const auto system = turn.cluster().system_id();
     if (!system) throw Failed("the store does not tell which system this cluster is: use `create --from-backup`");
     into(turn) = {system->text, turn.cluster().timeline().value};
+    into(turn).claimed_timeline = turn.cluster().claimed_timeline.value;
     if (const auto& history = turn.cluster().history; history && !history->lines.empty())
       into(turn).timeline_began = history->lines.back().lsn;
   };

@@ -27,6 +27,10 @@ TEST(Recoverable, TheLastPrimarysTimelineIsKnownByWhereItBeganAndNotByItsNumber)
   EXPECT_EQ(timeline_after(former, {{{8}, {former}}, {{9}, promoted_by_hand.history}}).value, 8U);
   EXPECT_EQ(timeline_after(former, {promoted_by_hand}).value, 7U) << "its own is not archived yet";
   EXPECT_EQ(timeline_after(former, {}).value, 8U);
+  EXPECT_EQ(timeline_after(former, {{{8}, {former}}, own}, {8}).value, 8U)
+      << "two standbys were promoted at one position";
+  EXPECT_EQ(timeline_after(former, {{{8}, {former}}, own}, {9}).value, 9U);
+  EXPECT_EQ(timeline_after(former, {promoted_by_hand, own}, {8}).value, 9U);
 }
 
 TEST(Recoverable, ARestoreToBeforeAFailoverGivesThatUp) {
