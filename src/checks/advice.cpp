@@ -65,6 +65,8 @@ std::string Advice::text() const {
 Advice advice_from(const Step& step, std::string_view program, std::string_view cluster, std::string_view member) {
   Advice advice = taken_apart(step);
   advice.kind = kind_of(advice.action);
+  // On a member the command reads the node's file. Some are refused with the address of an API.
+  if (advice.host == "{member}") program = program.substr(0, program.find(" -d "));
   const auto fill_in = [&](std::string& text, bool is_for_shell) {
     boost::replace_all(text, "{matriarch}", program);
     boost::replace_all(text, "{cluster}", is_for_shell ? model::shell_word(cluster) : std::string(cluster));

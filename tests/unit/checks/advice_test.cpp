@@ -41,6 +41,14 @@ TEST(Advice, KeepsNamesOneWordOfItsCommand) {
   EXPECT_EQ(advice.action, R"(matriarch reinit 'a shop' 'it'\''s; ls')");
 }
 
+TEST(Advice, OnAMemberNamesNoAddress) {
+  constexpr std::string_view kProgram = "matriarch -d https://pg-b:8008 -k";
+  EXPECT_EQ(advice_from({"on {member}: {matriarch} tls renew"}, kProgram, "orders", "pg-a").action,
+            "matriarch tls renew");
+  EXPECT_EQ(advice_from({"on app: {matriarch} route haproxy"}, kProgram, "orders", "pg-a").action,
+            "matriarch -d https://pg-b:8008 -k route haproxy");
+}
+
 TEST(Advice, NoCommandOfTheTableHasAWordLeftInCapitals) {
   for (const Check& check : all_checks()) {
     const Advice advice = for_pg_a(check.next);
