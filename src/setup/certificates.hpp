@@ -28,7 +28,7 @@ struct Subject {
 // The error tells what is wrong with the request.
 Result<std::string> sign(const std::string& request, const Subject& subject, const Authority& authority);
 
-// Also if it has ended.
+// Only the signature is looked at: an expired certificate counts too.
 bool is_signed_by(const std::string& certificate, const Authority& authority);
 
 // The names and addresses that a certificate is valid for.

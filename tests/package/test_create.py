@@ -146,6 +146,38 @@ def test_after_a_renewal_postgresql_starts_with_copies_and_keeps_the_sites_certi
     host.type(f"systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s && rm {data}/server.*")
 
 
+def test_a_renewal_keeps_the_stores_address_and_names_what_it_drops(hosts):
+    host, file = hosts[2], "/etc/matriarch/main.yml"
+    as_made = host.read(file)
+    host.type("matriarch tls renew --tls-name former.example.org && sed -i /former/d /etc/matriarch/main/tls-names")
+    host.change(file, (r"(connect_address: \W?)10.0.0.3(:5432|:8008)", r"\g<1>db3\2"))
+    assert "is not for former.example.org. " in host.type("matriarch tls renew 2>&1")
+    assert "IP Address:10.0.0.3" in host.type("openssl x509 -noout -text -in /etc/matriarch/main/node.crt")
+    host.write(file, as_made)
+
+
+def test_a_new_key_replaces_a_damaged_one(hosts):
+    host, key = hosts[2], "/etc/matriarch/main/node.key"
+    before = host.read(key)
+    host.type(f"echo damaged > {key}")
+    said = host.type("! matriarch tls renew 2>&1")
+    assert key in said and "--new-key" in said
+    host.type("matriarch tls renew --new-key && systemctl restart matriarch@main && matriarch wait --for streaming=all --timeout 30s")
+    assert host.read(key) != before and host.type(f"stat -c %a:%U {key}") == "600:postgres\n"
+
+
+def test_a_certificate_by_alter_system_is_named_and_keeps_its_key(hosts):
+    host, key = hosts[2], "/etc/matriarch/main/node.key"
+    before = host.read(key)
+    host.type("cd /var/lib/postgresql/15/main && cp -p /etc/matriarch/main/node.crt copy.crt")
+    host.ask("ALTER SYSTEM SET ssl_cert_file = 'copy.crt'")
+    said = host.type("matriarch tls renew 2>&1")
+    assert "ALTER SYSTEM has set ssl_cert_file" in said and said.count("until") == 2
+    assert "ALTER SYSTEM" in host.type("! matriarch tls renew --new-key 2>&1") and host.read(key) == before
+    host.ask("ALTER SYSTEM RESET ssl_cert_file")
+    host.type("matriarch tls renew && rm /var/lib/postgresql/15/main/copy.crt")
+
+
 def test_a_node_leaves_and_comes_back(hosts):
     said = json.loads(hosts[2].type("matriarch leave --force --json"))
     assert said["left"] == "main"

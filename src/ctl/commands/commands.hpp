@@ -82,8 +82,8 @@ int run_route(Context& context, Words words);
 // A new invitation, as the command line for another host.
 std::string invite(Context& context);
 
-// This node's, with these names too.
-void renew_certificates(Context& context, const Words& added);
+// This node's, with these names too. By default its key stays, for other programs may have a copy of either file.
+void renew_certificates(Context& context, const Words& added, bool makes_new_key = false);
 
 std::span<const Command> all_commands();
 // The row that `words` begin with; that of a family, if none of its own follows. Null: there is none.

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <sstream>
 
 #include "ctl/commands/commands.hpp"
@@ -27,6 +29,17 @@ struct Used {
   std::string what, certfile, keyfile;
 };
 
+// ALTER SYSTEM wins over the node's file. Returns the setting with which it has given the server a file; empty: none.
+std::string altered_by_hand(const model::Settings& settings) {
+  constexpr std::size_t kLongestConfiguration = 1 << 20;
+  const std::string altered =
+      system::read_file(settings.postgresql.data_dir + "/postgresql.auto.conf", kLongestConfiguration).value_or("");
+  for (const std::string name : {"ssl_cert_file", "ssl_key_file"}) {
+    if (("\n" + altered).find("\n" + name) != std::string::npos) return name;
+  }
+  return {};
+}
+
 std::vector<Used> certificates_in(const model::Settings& settings) {
   std::vector<Used> used;
   const auto add = [&](const char* what, const std::string& certfile, const std::string& keyfile) {
@@ -35,6 +48,7 @@ std::vector<Used> certificates_in(const model::Settings& settings) {
   add("REST API", settings.restapi.tls.certfile, settings.restapi.tls.keyfile);
   if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store))
     add("store", embedded->tls.certfile, embedded->tls.keyfile);
+  if (!altered_by_hand(settings).empty()) return used;
   const auto& parameters = settings.postgresql.parameters;
   const std::filesystem::path data = settings.postgresql.data_dir;  // PostgreSQL's relative paths begin there
   if (const auto certificate = parameters.find("ssl_cert_file"); certificate != parameters.end()) {
@@ -65,6 +79,11 @@ int show_certificates(Context& context) {
                is_sound ? fmt::format("until {} ({} days)", until, days) : "ended: " + until);
     if (!hosts.empty()) fmt::print(context.out(), "{:<11} for {}\n", "", fmt::join(hosts, ", "));
   }
+  if (const std::string name = altered_by_hand(context.settings()); !name.empty())
+    fmt::print(context.progress(),
+               "PostgreSQL's certificate is neither shown nor renewed, because ALTER SYSTEM has set {0}. To use the "
+               "node's again, run there: ALTER SYSTEM RESET {0}\n",
+               name);
   if (all.empty()) fmt::print(context.out(), "this node's configuration names no certificates\n");
   if (context.answers_in_json()) context.print_json(all);
   return are_sound ? 0 : 1;
@@ -104,9 +123,33 @@ void tell_postgresql(const std::string& data_dir) {
         "the certificates are renewed, but this user may not signal PostgreSQL. Run there: SELECT pg_reload_conf()"};
 }
 
+// A server whose certificate does not belong to its key does not start.
+void require_that_nothing_else_needs(const std::string& keyfile, const model::Settings& settings,
+                                     const setup::Authority& authority) {
+  if (const std::string name = altered_by_hand(settings); !name.empty())
+    throw Failure{fmt::format(
+        "ALTER SYSTEM has set {0}, so PostgreSQL may need the old key. First run there: ALTER SYSTEM RESET {0}", name)};
+  for (const auto& one : certificates_in(settings)) {
+    if (one.keyfile == keyfile && !is_ours(one, settings, authority))
+      throw Failure{fmt::format("your own certificate {} needs the key in {}: give it a copy of that file first",
+                                one.certfile, keyfile)};
+  }
+}
+
+// A client that checks such a name will be refused.
+void name_dropped_hosts(Context& context, const std::string& file, const std::string& renewed) {
+  auto dropped = system::read_file(file, kLongestPem).map(setup::hosts_in).value_or(setup::TlsNames());
+  const auto kept = setup::hosts_in(renewed);
+  std::erase_if(dropped, [&](const std::string& host) { return std::ranges::count(kept, host) > 0; });
+  if (dropped.empty()) return;
+  fmt::print(context.progress(),
+             "Warning: the new {0} is not for {1}. If clients connect by that: tls renew --tls-name {1}\n", file,
+             fmt::join(dropped, ","));
+}
+
 }  // namespace
 
-void renew_certificates(Context& context, const Words& added) {
+void renew_certificates(Context& context, const Words& added, bool makes_new_key) {
   const auto& settings = context.settings();
   if (settings.postgresql.data_dir.empty())
     throw Failure{
@@ -122,25 +165,38 @@ void renew_certificates(Context& context, const Words& added) {
   auto shared = value_of(setup::read_tls_names(settings.authority_keyfile));
   shared.insert(shared.end(), added.begin(), added.end());
   shared = value_of(setup::parse_tls_names(shared));
-  const setup::TlsNames addresses{settings.restapi.connect_address.host, settings.postgresql.connect_address.host};
+  setup::TlsNames addresses{settings.restapi.connect_address.host, settings.postgresql.connect_address.host};
+  if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store))
+    addresses.push_back(embedded->advertise.host);
   const auto subject =
       setup::subject_of(settings.name.text, {addresses, setup::own_names(), shared, setup::ways_to_primary(settings)});
-  // The keys stay. A server may have a copy of either file, and would not start with one old and one new.
+  const std::string new_key = makes_new_key ? value_of(setup::make_key()) : "";
   std::map<std::string, std::string> renewed;
+  std::set<std::string> replaced_keys;
   for (const auto& one : certificates_in(settings)) {
-    if (!is_ours(one, settings, authority))
+    if (!is_ours(one, settings, authority)) {
       fmt::print(context.progress(), "{} keeps {}, which is a file of your own\n", one.what, one.certfile);
-    else if (!renewed.contains(one.certfile))
-      renewed[one.certfile] =
-          value_of(setup::sign(value_of(setup::make_request(read(one.keyfile))), subject, authority));
+      continue;
+    }
+    if (makes_new_key) {
+      require_that_nothing_else_needs(one.keyfile, settings, authority);
+      replaced_keys.insert(one.keyfile);
+    }
+    const auto request = setup::make_request(makes_new_key ? new_key : read(one.keyfile));
+    if (!request) throw Failure{fmt::format("{}: {}. `tls renew --new-key` replaces it", one.keyfile, request.error())};
+    renewed[one.certfile] = value_of(setup::sign(*request, subject, authority));
   }
+  for (const auto& [file, certificate] : renewed) name_dropped_hosts(context, file, certificate);
   if (context.is_dry_run()) {
+    for (const auto& file : replaced_keys) fmt::print(context.progress(), "Would replace {} by a new key\n", file);
     for (const auto& [file, certificate] : renewed)
       fmt::print(context.progress(), "Would replace {} by a certificate for {}\n", file,
                  fmt::join(setup::hosts_in(certificate), ", "));
     return;
   }
   value_of(setup::write_tls_names(settings.authority_keyfile, shared));
+  // The keys first: if this is interrupted, another renewal signs them.
+  for (const auto& file : replaced_keys) value_of(setup::write_for_service(file, new_key));
   for (const auto& [file, certificate] : renewed)
     value_of(setup::write_for_service(file, certificate + authority.certificate));
   tell_postgresql(settings.postgresql.data_dir);
@@ -148,16 +204,19 @@ void renew_certificates(Context& context, const Words& added) {
 
 int run_tls(Context& context, Words words) {
   std::vector<std::string> steps, names;
+  bool makes_new_key = false;
   Arguments arguments(context, "status|renew",
                       "Show the certificates of this node and when they end, or make new ones");
-  arguments.rest(steps).option("--tls-name", names,
-                               "With renew: another name or address, such as a router's; may be repeated");
+  arguments.rest(steps)
+      .option("--tls-name", names, "With renew: another name or address, such as a router's; may be repeated")
+      .flag("--new-key", makes_new_key, "With renew: replace the node's key too");
   arguments.parse(std::move(words));
   const auto added = setup::parse_tls_names(names);
   if (!added) arguments.fail("Invalid value for '--tls-name': " + added.error());
   if (!names.empty() && steps != Words{"renew"}) arguments.fail("--tls-name goes with renew");
+  if (makes_new_key && steps != Words{"renew"}) arguments.fail("--new-key goes with renew");
   if (steps != Words{"status"} && steps != Words{"renew"}) arguments.fail("name one of: status, renew");
-  if (steps == Words{"renew"}) renew_certificates(context, *added);
+  if (steps == Words{"renew"}) renew_certificates(context, *added, makes_new_key);
   return show_certificates(context);
 }
 
