@@ -122,7 +122,8 @@ class Host:
     def cut_power(self):
         """No process says goodbye, and no connection is reset. The page cache survives, unless the site `loses_unsynced`."""
         (self.cgroup / "cgroup.freeze").write_text("1")
-        run("ip", "-n", self.site.network, "link", "del", "dev", self.name)
+        if self.name in output("ip", "-n", self.site.network, "-brief", "link").replace("@", " ").split():  # not after an interrupted cut
+            run("ip", "-n", self.site.network, "link", "del", "dev", self.name)
         if self.ext4:
             self.ext4.lose_power()
         (self.cgroup / "cgroup.kill").write_text("1")
