@@ -82,6 +82,7 @@ bool is_paused_by_limits(const Site& site, const Rows& settings) {
 
 asio::awaitable<Outcome> follow_by_reload(std::shared_ptr<Site> site, model::Upstream upstream) {
   site->configuration.is_standby = true;
+  site->configuration.note_standby();
   site->configuration.upstream = std::move(upstream);
   if (!site->configuration.upstream->host.empty()) skip_archive(site);
   co_await stay_standby(*site);
@@ -91,7 +92,8 @@ asio::awaitable<Outcome> follow_by_reload(std::shared_ptr<Site> site, model::Ups
 }
 
 asio::awaitable<Outcome> set_sync_names(std::shared_ptr<Site> site, std::string text) {
-  site->configuration.sync_names = text;
+  site->configuration.drops_sync_names = text.empty() && !site->is_running();
+  if (!site->configuration.drops_sync_names) site->configuration.sync_names = text;
   if (!site->is_running()) co_return Outcome();  // the next start writes it
   const auto done = co_await write_and_reload(*site);
   if (!done || site->board.now().state != model::PostgresState::kRunning) co_return done;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "model/settings.hpp"
@@ -58,6 +59,7 @@ struct Postmaster {
 // What the configuration files were written from, beside the settings: `configure` writes them.
 struct Configuration {
   std::optional<std::string> sync_names;            // by the synchronous replication logic; wins over the user's
+  bool drops_sync_names = false;                    // as soon as the server is sure to be a standby
   bool hot_standby_feedback = false;                // forced: permanent logical slots are here or below
   std::string reserved_names;                       // formats/member_names.hpp
   bool is_standby = false;                          // a recovery section is in force
@@ -70,6 +72,10 @@ struct Configuration {
   std::vector<std::string> custom_hba;
   std::string upstream_takes;                       // of the replication user's two passwords, as last tried (`next_password`)
   bool tries_passwords = false;
+
+  void note_standby() {
+    if (std::exchange(drops_sync_names, false)) sync_names = "";
+  }
 };
 
 // What the installed program says of itself; asked by `configure`.

@@ -209,6 +209,11 @@ asio::awaitable<Outcome> launch_and_wait(std::shared_ptr<Site> site, const Start
   if (!reviewed) co_return reviewed;
   const auto prepared = co_await prepare_signal_files(*site, request);
   if (!prepared) co_return prepared;
+  // From here on whoever starts this data gets a standby. A server that somebody has started before, as `pg_ctl restart` does, may be a
+  // primary: were it to read a file without synchronous_standby_names, it would confirm the commits that wait.
+  const Found found = co_await look_for_postmaster(*site);
+  if (found.postmaster) co_return failure("somebody else has started PostgreSQL meanwhile");
+  if (!is_primary) site->configuration.note_standby();
   const auto written = co_await write_configuration(*site, request.role, true);
   if (!written) co_return failure(written.error());
   site->board.change([&](model::PostgresNode& node) { node.pending_restart = written->pending_restart; });

@@ -1,6 +1,10 @@
 """What the operator did on purpose stays."""
+import itertools
 import signal
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 import psycopg2
 import pytest
@@ -67,6 +71,29 @@ def test_a_former_primary_that_is_started_by_hand_and_shuts_out_its_agent_stops_
         print(f"it took writes for {time.monotonic() - began:.1f} s more")
         assert herd.wait_healthy() is primary
         assert [node.query("SELECT to_regclass('astray')") for node in herd.nodes] == [[(None,)]] * 3
+
+
+def test_a_primary_that_is_restarted_by_hand_confirms_no_commit_that_is_lost(build):
+    """Its agent gives way within milliseconds, and prepares a standby while pg_ctl starts a primary. Who is quicker is chance."""
+    with Herd(build, dynamic=PATIENT | {"synchronous_mode": True}) as herd, ThreadPoolExecutor() as pool:
+        herd.start()
+        psql(herd.leader(), "CREATE TABLE written (number int)")
+        numbers, confirmed = itertools.count(), set()
+
+        def write(node, is_over):
+            while not is_over.wait(0.01):
+                with suppress(psycopg2.Error):
+                    confirmed.add(psql(node, f"INSERT INTO written VALUES ({next(numbers)}) RETURNING number"))
+        for _ in range(10):
+            herd.candidate()
+            former, is_over = herd.leader(), threading.Event()
+            writer = pool.submit(write, former, is_over)
+            with suppress(AssertionError):  # the agent may stop that server again
+                pg_ctl(former, "restart", "-t", "10")
+            never(writer.done, 2)
+            is_over.set()
+            writer.result(60)
+            assert confirmed <= {number for (number,) in herd.wait_healthy().query("SELECT number FROM written")}
 
 
 def test_the_cluster_is_taken_back_in_time_as_the_manual_says(build):
