@@ -34,6 +34,16 @@ std::string sign_of_another_primary(const Facts& facts, const std::string& candi
                      facts.store_members->other_cluster.front());
 }
 
+std::string primary_without_key(const Facts& facts) {
+  const model::Cluster& cluster = facts.cluster;
+  if (!model::modes_of(cluster).paused || (!cluster.leader && !cluster.sync.active())) return {};
+  const model::MemberName& rightful = cluster.leader ? cluster.leader->name : cluster.sync.leader;
+  for (const MemberFacts& member : facts.members) {
+    if (member.live.runs_as_primary() && member.stored.name != rightful) return member.name;
+  }
+  return {};
+}
+
 std::string caution_before_failover(const Facts& facts) {
   const model::DynamicSettings dynamic = dynamic_of(facts);
   if (facts.cluster.leader || (!dynamic.pause && dynamic.paused_primary.empty())) return {};

@@ -11,6 +11,10 @@ namespace matriarch::checks {
 // In a store without a leader: why a failover to `candidate` might make a second primary. Empty: nothing says so.
 std::string sign_of_another_primary(const Facts& facts, const std::string& candidate);
 
+// A member that runs as a primary and will not get the leader key by itself, as after a promotion by hand in a pause.
+// When the pause ends its agent stops it, and a rewind may delete what was written there. Empty: there is none.
+std::string primary_without_key(const Facts& facts);
+
 // What to make sure of before a failover that nobody can refuse on evidence. Empty: nothing.
 std::string caution_before_failover(const Facts& facts);
 

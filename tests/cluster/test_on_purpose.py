@@ -1,5 +1,6 @@
 """What the operator did on purpose stays."""
 import itertools
+import json
 import signal
 import threading
 import time
@@ -71,6 +72,31 @@ def test_a_former_primary_that_is_started_by_hand_and_shuts_out_its_agent_stops_
         print(f"it took writes for {time.monotonic() - began:.1f} s more")
         assert herd.wait_healthy() is primary
         assert [node.query("SELECT to_regclass('astray')") for node in herd.nodes] == [[(None,)]] * 3
+
+
+@pytest.mark.parametrize("successor", ["synchronous", "asynchronous"])
+def test_a_switchover_by_hand_in_a_pause_keeps_its_writes(build, successor):
+    with Herd(build, dynamic=PATIENT | {"synchronous_mode": True}) as herd:
+        herd.start()
+        former, synchronous = herd.leader(), herd.candidate()
+        [promoted] = [node for node in herd.replicas() if (node is synchronous) == (successor == "synchronous")]
+        command(herd, "pause", "--wait")
+        pg_ctl(former, "stop")
+        pg_ctl(promoted, "promote")
+        psql(promoted, "CREATE TABLE by_hand AS SELECT 1")
+
+        def commands():
+            return [step["action"] for step in json.loads(herd.ctl("status", "--json").stdout)["steps"] if step["command"]]
+        failover = f"failover {herd.scope} --candidate {promoted.name}"
+        system.wait_until(lambda: any(one.endswith(failover) for one in commands()), 20, lambda: herd.ctl("status").stdout)
+        assert not [one for one in commands() if " restart " in one or " resume " in one]
+        for refused in (("resume",), ("restart", herd.scope, former.name, "--force")):
+            done = herd.ctl(*refused)
+            assert done.returncode == 1 and f"failover --candidate {promoted.name}" in done.stderr, done.stdout + done.stderr
+        command(herd, *failover.split(), "--force")
+        command(herd, "resume")
+        assert herd.wait_healthy() is promoted
+        system.wait_until(lambda: [node.query("SELECT * FROM by_hand") for node in herd.nodes] == [[(1,)]] * 3, 20, "all have its row")
 
 
 def test_a_primary_that_is_restarted_by_hand_confirms_no_commit_that_is_lost(build):

@@ -126,6 +126,9 @@ Findings takeover_would_help(const Look& look) {
 Findings failover_is_paused(const Look& look) {
   if (!model::modes_of(look.facts.cluster).paused) return {};
   Finding finding{.text = "automatic failover is off (paused" + to_text(look.dynamic.pause_note) + ")"};
+  if (const std::string stray = primary_without_key(look.facts); !stray.empty())
+    finding.next = Steps{{"{matriarch} resume {cluster}",
+                          fmt::format("once you have copied what was written on {}: a rewind deletes that", stray)}};
   if (look.facts.leader() == nullptr || !look.facts.leader()->live.there) finding.next = Steps{};
   return {finding};
 }

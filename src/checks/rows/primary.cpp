@@ -38,6 +38,14 @@ const Step kWhyNoLeader{"{matriarch} why-no-leader {cluster}"};
 
 Steps steps_without_primary(const Look& look) {
   const Facts& facts = look.facts;
+  if (const std::string promoted = primary_without_key(facts);
+      !facts.cluster.leader && !promoted.empty() && sign_of_another_primary(facts, promoted).empty()) {
+    return {
+        {"{matriarch} failover {cluster} --candidate " + model::shell_word(promoted),
+         "if it was promoted on purpose: its writes are kept; may lose confirmed commits that only other members have"},
+        {fmt::format("on {}: stop PostgreSQL with pg_ctl, then resume", promoted),
+         "if not: first copy what was written there, which may be deleted"}};
+  }
   if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty()) {
     return {{"do not fail over: " + rival, "start or connect its agent, or else stop that PostgreSQL"}, kWhyNoLeader};
   }

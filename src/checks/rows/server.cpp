@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
 #include "checks/rows/steps.hpp"
 #include "checks/words.hpp"
@@ -30,8 +31,9 @@ std::string standby_not_running(const Look& look, const MemberFacts& member) {
       !look.facts.leads(member) && member.live.state != "running" && !member.live.has_no_free_connection();
   return is_down ? state_of(member) + complaint_of(member) : "";
 }
-std::optional<Steps> steps_to_start(const Look&, const MemberFacts& member) {
+std::optional<Steps> steps_to_start(const Look& look, const MemberFacts& member) {
   const Answered& live = member.live;
+  if (!look.facts.cluster.leader && !primary_without_key(look.facts).empty()) return Steps{};  // it might be a second
   if (auto copy = steps_for_a_new_copy(member)) return copy;
   if (live.keeps_agent_out()) return Steps{mend_the_setting()};
   if (has_disk_trouble(member)) return Steps{};  // that comes first

@@ -2,11 +2,13 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/reach.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/configuring/maintenance_note.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/reaching/roles.hpp"
 #include "ctl/tally.hpp"
 #include "model/held.hpp"
@@ -63,10 +65,18 @@ std::string change(const model::Cluster& cluster, bool paused, const std::option
 }
 
 struct ChangeOfPause {
-  bool paused = false, wait = false;
+  bool paused = false, wait = false, force = false;
   bool renews = false;  // a pause that there is gets another end or reason
   std::optional<boost::json::object> note;
 };
+
+// The only primary has the cluster's newest writes.
+void spare_promoted_member(Context& context, const std::string& cluster_name) {
+  const std::string promoted = checks::primary_without_key(gather(context, cluster_name, kProbe));
+  if (promoted.empty()) return;
+  throw Failure{fmt::format("{0} runs as a primary without the leader key. After the pause its agent stops it, and what was written there may be deleted.\n"
+                            "To keep it, first run `{1} failover --candidate {0}`. To give it up, add --force", promoted, context.invocation())};
+}
 
 int set_pause(Context& context, Tally& tally, const std::string& cluster_name, const ChangeOfPause& wanted) {
   const bool paused = wanted.paused;
@@ -75,6 +85,7 @@ int set_pause(Context& context, Tally& tally, const std::string& cluster_name, c
   if (std::ranges::any_of(cluster->members, [](const auto& one) { return model::is_held(one.second); }) && !cluster->leader) {
     throw Failure{fmt::format("a restore or upgrade has stopped the servers, and ends the pause itself: see `{} operation`", context.invocation())};
   }
+  if (!paused && !cluster->leader && !wanted.force) spare_promoted_member(context, cluster_name);
   const std::string body = change(*cluster, paused, wanted.note);
   for (const auto* member : leader_first(*cluster)) {
     const auto sent = tally.send(*member, {.method = "PATCH", .endpoint = "config", .body = body, .timeout = 15s});
@@ -105,6 +116,7 @@ int run_change_of_pause(Context& context, Words words, bool paused) {
   arguments.flag("--wait", wanted.wait, fmt::format("Wait until {} is applied on all nodes", action)).rest(names);
   AnnouncedMaintenance announced;
   if (paused) announced.add_to(arguments);
+  else arguments.flag("--force", wanted.force, "Also if the only primary was promoted by hand, and may lose its writes");
   arguments.parse(std::move(words));
   wanted.renews = announced.duration || announced.reason;
   // Patroni's tool says nothing of its own accord.

@@ -4,11 +4,13 @@
 #include <fmt/ostream.h>
 #include <random>
 
+#include "checks/reach.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/asking/schedule_time.hpp"
+#include "ctl/reaching/facts.hpp"
 #include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
@@ -137,12 +139,23 @@ std::vector<const Member*> narrowed(std::vector<const Member*> members, const Re
   return {members[std::uniform_int_distribution<std::size_t>(0, members.size() - 1)(device)]};
 }
 
+// In a pause the last leader starts as a primary, and takes the free key.
+void refuse_start_beside_primary(Context& context, const model::Cluster& cluster, const std::string& cluster_name, const std::vector<const Member*>& members) {
+  const bool has_last_leader = std::ranges::any_of(members, [&](const Member* member) { return member->name == cluster.sync.leader; });
+  if (cluster.leader || !has_last_leader || !model::modes_of(cluster).paused) return;
+  const std::string promoted = checks::primary_without_key(gather(context, cluster_name, kProbe));
+  if (promoted.empty()) return;
+  throw Failure{fmt::format("{0} would start as a second primary beside {1}. First run `{2} failover --candidate {1}`, or stop PostgreSQL on {1}",
+                            cluster.sync.leader, promoted, context.invocation())};
+}
+
 int restart_members(Context& context, Tally& tally, const std::string& cluster_name, const Selection& selection, const RestartOptions& options) {
   const auto cluster = context.read(cluster_name);
   const auto selected = select_members(context, *cluster, cluster_name, selection);
   if (options.pending && context.strict() && selection.names.empty()) check_that_none_has_failed(selected);
   const auto time = restart_time(context, options);
   const auto members = narrowed(selected, options, time.has_value());
+  refuse_start_beside_primary(context, *cluster, cluster_name, members);
   if (time && members.size() > 1 && context.strict()) {
     fmt::print(context.streams().err, "Warning: {} restart at the same moment, even if one does not come back; rolling-restart takes them in turn\n", names_of(members));
   }

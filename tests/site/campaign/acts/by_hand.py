@@ -69,6 +69,17 @@ def promote_in_a_pause(scene, on, ending):
         scene.type("matriarch resume --wait")
 
 
+@act(Kind.BY_HAND, 1, needs_ok=True, to=STANDBYS)
+def switch_over_by_hand(scene, to):
+    scene.void("writes", "consumers")
+    primary = scene.host("primary")
+    scene.type("matriarch pause --wait")
+    scene.harm()
+    pg_ctl(scene, primary, "stop")
+    scene.sql(to, "SELECT pg_promote()")
+    time.sleep(3)
+
+
 @act(Kind.BY_HAND, 2, on=STANDBYS, do=("stop", "restart", "stop-service"))
 def work_in_maintenance(scene, on, do):
     without(scene, on)
