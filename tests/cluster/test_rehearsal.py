@@ -122,6 +122,36 @@ def test_a_file_that_a_reload_has_refused(herd):
     reconfigure(standby)
 
 
+def test_a_pg_hba_that_was_edited_by_hand(herd):
+    [standby] = herd.replicas()
+    (file := standby.data / "pg_hba.conf").write_text("host all all 10.0.0.0/24 trust\n" + file.read_text())
+    assert f" reload {herd.scope} {standby.name}" in named(herd, "hba_edited")[0]["next"][0]
+    herd.ctl("reload", herd.scope, standby.name, "--force")
+    named(herd, "hba_overwritten")
+    herd.ctl("clear", f"hba_overwritten:{standby.name}")
+
+
+def test_a_key_that_is_open_and_a_certificate_that_was_not_loaded(herd):
+    [standby] = herd.replicas()
+    before = standby.extra["postgresql"]["parameters"]
+    key, certificate = standby.directory / "server.key", standby.directory / "server.crt"
+
+    def renew():
+        done = system.run([*standby.prefix, "openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=db", "-keyout", key, "-out", certificate])
+        assert done.returncode == 0, done.stderr
+    renew()
+    reconfigure(standby, parameters=before | {"ssl": "on", "ssl_key_file": str(key), "ssl_cert_file": str(certificate)})
+    named(herd, "settings_differ")
+    key.chmod(0o644)
+    assert "needs mode 600" in str(named(herd, "settings_differ", "tls_file_unusable"))
+    key.chmod(0o600)
+    renew()
+    [cause] = [one for one in named(herd, "settings_differ", "certificate_not_loaded") if one["code"] != "settings_differ"]
+    follow(herd, cause)
+    named(herd, "settings_differ")
+    reconfigure(standby, parameters=before)
+
+
 def test_a_setting_in_the_file_of_one_member(herd):
     [standby] = herd.replicas()
     before = standby.extra["postgresql"]["parameters"]

@@ -158,7 +158,7 @@ Findings certificates_ended(const Look& look) {
   }
   return findings;
 }
-const Step kRenew{"on {member}: {matriarch} tls renew", "or replace a file of your own, which is read again by itself"};
+const Step kRenew{"on {member}: {matriarch} tls renew", "or replace a file of your own, and reload"};
 
 }  // namespace
 

@@ -10,6 +10,9 @@ namespace matriarch::postgres {
 
 std::string render_hba(const std::vector<std::string>& lines);
 
+// It has the checksum of render_hba(), and its rules no longer fit that.
+bool was_edited(std::string_view present);
+
 struct OverwrittenHba {
   std::size_t lines = 0;    // rules that the new file lacks
   bool is_by_hand = false;  // else the file has no checksum, and the configuration may have had them

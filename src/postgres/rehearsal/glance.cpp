@@ -29,6 +29,9 @@ enum class Glanced {
   kSinceSuccess,
   kArchiverFails,
   kHasCommand,
+  kCertificate,
+  kKey,
+  kLoadedAt,
 };
 
 // Health checks queue behind it, so it waits for no lock. The stamps are made of row versions, not of passwords.
@@ -49,7 +52,10 @@ SELECT left(md5(concat(pg_conf_load_time(),
   extract(epoch FROM now() - (pg_stat_file('pg_wal/archive_status/' || ready.oldest, true)).modification)::bigint,
   extract(epoch FROM now() - COALESCE(last_archived_time, pg_postmaster_start_time()))::bigint,
   last_failed_time > COALESCE(last_archived_time, '-infinity'),
-  concat(current_setting('archive_command'), current_setting('archive_library', true)) <> ''
+  concat(current_setting('archive_command'), current_setting('archive_library', true)) <> '',
+  CASE WHEN current_setting('ssl')::bool THEN current_setting('ssl_cert_file') END,
+  current_setting('ssl_key_file'),
+  ceil(extract(epoch FROM pg_conf_load_time()) * 1000)::bigint
 FROM pg_stat_get_archiver(),
   (SELECT count(*) AS files, min(f COLLATE "C") AS oldest FROM pg_ls_dir('pg_wal/archive_status') f
    WHERE f LIKE '%.ready'
@@ -67,6 +73,10 @@ Glance read_glance(const Row& row, const Site& site, const model::Cluster& clust
   Glance glance{.access_stamp = text(Glanced::kAccess),
                 .inventory_stamp = text(Glanced::kInventory),
                 .can_be_rewound = text(Glanced::kCanBeRewound) == "t"};
+  glance.tls = {
+      .certificate = text(Glanced::kCertificate),
+      .key = text(Glanced::kKey),
+      .loaded_at = std::chrono::system_clock::time_point(std::chrono::milliseconds(number(Glanced::kLoadedAt)))};
   auto& findings = glance.probed.findings;
   if (text(Glanced::kIsFull) == "t") findings["connections_used_up"].push_back({.says = "has no free connection"});
   const ArchiveQueue queue{.files = number(Glanced::kReadyFiles),

@@ -5,19 +5,22 @@
 #include <array>
 
 #include "postgres/formats/probe.hpp"
+#include "postgres/rehearsal/server_files.hpp"
 #include "postgres/site.hpp"
 
 namespace matriarch::postgres {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kChecksAtAGlance{"archive_behind", "slot_holds_wal", "slot_lost",   "health_command",
-                                             "script_missing", "virtual_ip",     "old_program", "file_refused"};
+inline constexpr std::array kChecksAtAGlance{
+    "archive_behind", "slot_holds_wal", "slot_lost",         "health_command",         "script_missing", "virtual_ip",
+    "old_program",    "file_refused",   "tls_file_unusable", "certificate_not_loaded", "hba_edited"};
 
 struct Glance {
   Probed probed;
   std::string access_stamp;     // changes with a reload, and with the cluster's users
   std::string inventory_stamp;  // changes with ALTER SYSTEM, and with databases and their defaults
   bool can_be_rewound = false;
+  TlsInUse tls;
 };
 
 // `in_role_for`: files that are older have not waited for this archiver.

@@ -141,6 +141,10 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     ProbeFindings& of_file = probed.findings["file_refused"] = {};
     for (const std::string& mistake : mistakes_in_file_)
       of_file.push_back({.says = "would not start again: " + mistake});
+    if (glanced) {
+      Probed of_files = co_await look_at_server_files(*site_, glanced->tls);
+      probed.findings.merge(of_files.findings);
+    }
     ProbeFindings of_scripts = co_await look_for_scripts(*site_);
     probed.findings["script_missing"] = std::move(of_scripts);
     ProbeFindings of_program = co_await look_for_newer_program(*site_);
