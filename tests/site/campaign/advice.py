@@ -12,6 +12,7 @@ DOUBT_S = 30  # until a step that has a condition is taken, for lack of another
 STUCK_S = 100
 CONDITION = re.compile(r"^(only )?if |^once |^after ")
 NEVER_TRUE = re.compile(r"for good|not wanted")  # in a story, all hosts and consumers come back
+NAMES_A_LINE = re.compile(r"error: /etc/matriarch/\S+:\d+: ")
 ANNOUNCES_LOSS = re.compile(r"\bmay lose\b(?! (up to )?0 B(?! or more))|\bare lost\b|\bsince is lost\b")
 
 
@@ -19,6 +20,7 @@ class Operator:
     def __init__(self, scene):
         self.scene, self.stage, self.tally = scene, scene.stage, scene.stage.tally
         self.seen_at, self.taken_at, self.taken, self.moved_at = {}, {}, [], time.monotonic()
+        self.explained = set()  # starts that have failed, and whose journal names the line to correct
 
     def mends(self, step):
         """Whether it can be run, and does more than look."""
@@ -41,6 +43,8 @@ class Operator:
         said = self.stage.sql(host, step.sql) if step.sql else self.stage.type(host, step.command, answers=self.answers_to(step))
         if ANNOUNCES_LOSS.search(f"{step.remark} {said.text}"):
             self.scene.void("commits", "consumers", "subscriptions")
+        if said.code and " start " in step.action and NAMES_A_LINE.search(self.stage.type(host, "journalctl -n 20 -u 'matriarch@*'").text):
+            self.explained.add(step)
         self.stage.copied_anew.update(re.findall(r" reinit \S+ (\S+)", step.action))
         self.scene.notes.append(f"advice: {step}" + (" (failed)" if said.code else ""))
         self.taken_at[step] = time.monotonic()
@@ -75,7 +79,7 @@ class Operator:
         if first and self.is_due(first, now):
             return self.take(first) or True
         # A hand that undid the slip now would hide that this command does not help.
-        must_help = first and self.mends(first) and not CONDITION.match(first.remark or "")
+        must_help = first and self.mends(first) and first not in self.explained and not CONDITION.match(first.remark or "")
         if not must_help and now - self.moved_at >= READING_S + 1 and self.do_by_hand(status):
             return True
         due = [step for step in steps if self.is_due(step, now) and not self.stage.remedies]
