@@ -221,7 +221,8 @@ asio::awaitable<void> Observer::refresh() {
 
 asio::awaitable<void> Observer::read_control() {
   auto read = co_await world_.postgres.read_control_data();
-  if (!read) world_.journal.log(ports::Level::kWarning, "pg_controldata: " + read.error().what);
+  const std::string before = std::exchange(control_trouble_, read ? "" : read.error().what);
+  if (!read && control_trouble_ != before) world_.journal.log(ports::Level::kWarning, "pg_controldata: " + control_trouble_);
 }
 
 asio::awaitable<void> Observer::read_history(model::Timeline timeline) {

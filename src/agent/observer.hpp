@@ -67,6 +67,7 @@ class Observer {
   bool peers_complete_ = false;
   std::set<model::MemberName> peers_awaited_;
   std::string leader_when_asked_;
+  std::string control_trouble_;  // as last logged: the file is tried several times a second
   std::optional<model::DivergenceReport> divergence_;
   std::optional<model::FailsafeRound> failsafe_round_;
   std::optional<bool> checkpoint_;

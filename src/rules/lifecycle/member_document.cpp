@@ -140,16 +140,17 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
 }
 
 bool same_apart_from_positions(const boost::json::object& a, const boost::json::object& b) {
-  const auto is_position = [](std::string_view key) { return key == "xlog_location" || key == "replay_lsn" || key == "receive_lsn"; };
-  const auto next = [&](const auto* field, const boost::json::object& document) {
-    return std::find_if_not(field, document.end(), [&](const auto& one) { return is_position(one.key()); });
+  const auto is_position = [](std::string_view key) {
+    return key == "xlog_location" || key == "replay_lsn" || key == "receive_lsn";
   };
-  const auto* x = next(a.begin(), a);
-  const auto* y = next(b.begin(), b);
-  for (; x != a.end() && y != b.end(); x = next(x + 1, a), y = next(y + 1, b)) {
-    if (x->key() != y->key() || x->value() != y->value()) return false;
-  }
-  return x == a.end() && y == b.end();
+  // In any order: the store has Patroni's fields first.
+  const auto says_nothing_beyond = [&](const boost::json::object& one, const boost::json::object& other) {
+    return std::ranges::all_of(one, [&](const auto& field) {
+      const auto* same = other.find(field.key());
+      return is_position(field.key()) || (same != other.end() && same->value() == field.value());
+    });
+  };
+  return says_nothing_beyond(a, b) && says_nothing_beyond(b, a);
 }
 
 }  // namespace matriarch::rules

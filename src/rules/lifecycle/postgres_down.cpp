@@ -94,6 +94,10 @@ constexpr Milliseconds kPatienceWithDisk{10'000};
 bool holder_cannot_read_control(const Situation& s) {
   return control_is_unknown(s) && holds_lease(s) && s.seen.now >= s.seen.postgres.state_since + std::max(ttl(s), kPatienceWithDisk);
 }
+// The file may be gone for good, and a new copy does not need it.
+bool control_is_needed(const Situation& s) {
+  return control_is_unknown(s) && (has_lock(s) || s.seen.is_leader() || !new_copy_is_asked(s));
+}
 Plan read_control(const Situation& s) {
   return {.says = "reading pg_control of the stopped server", .keep_lease = holds_lease(s), .needs = {.control_data = true},
           .wake_at = s.seen.now + loop_wait(s)};
@@ -291,12 +295,18 @@ Table postgres_down_table() {
               {"wishes-during-manual-work", asked_for_during_manual_work, hand_over, "The operator who restores or upgrades the data asked for a restart or a new copy.", "wishes"},
               {"manual-work", stays_down_for_manual_work, leave_to_operator, "The data directory holds a restore that has not ended, or pg_upgrade works on it: touch nothing, and do not lead."},
               {"down-in-pause", stays_down_in_pause, mirror_stopped, "In pause a stopped server stays stopped."},
-              {"postmaster-died", state_is_out_of_date, mark_crashed, "The postmaster is gone without having been stopped by us: note it and read pg_control."},
-              {"pg-control-unreadable", holder_cannot_read_control, give_up_after_failed_start, "The lock holder's server is down and its pg_control cannot be read for a ttl, and for 10 s at least: give the lock back."},
-              {"pg-control-unknown", control_is_unknown, read_control, "Read pg_control first."},
-              {"start-again-after-a-while", waits_to_try_again, await_next_try, "The lock holder's server did not start, and the primary moved too often lately: try again here first."},
-              {"start-failed-as-holder", lost_its_start, give_up_after_failed_start, "The lock holder's server did not start: give the lock back."},
-              {"own-key-while-down", own_key_while_down, bind_it, "The leader key carries our name from an earlier run: bind it to our session."},
+              {"postmaster-died", state_is_out_of_date, mark_crashed,
+               "The postmaster is gone without having been stopped by us: note it and read pg_control."},
+              {"pg-control-unreadable", holder_cannot_read_control, give_up_after_failed_start,
+               "The lock holder's server is down and its pg_control cannot be read for a ttl, and for 10 s at least: "
+               "give the lock back."},
+              {"pg-control-unknown", control_is_needed, read_control, "Read pg_control first."},
+              {"start-again-after-a-while", waits_to_try_again, await_next_try,
+               "The lock holder's server did not start, and the primary moved too often lately: try again here first."},
+              {"start-failed-as-holder", lost_its_start, give_up_after_failed_start,
+               "The lock holder's server did not start: give the lock back."},
+              {"own-key-while-down", own_key_while_down, bind_it,
+               "The leader key carries our name from an earlier run: bind it to our session."},
               {"give-way-after-crash", successor_is_ready, give_way,
                "The lock holder's server died and a standby has everything that was confirmed (or primary_start_timeout is 0): give way at once."},
               {"ask-before-restart", successors_are_asked, ask_successors, "Ask, for half a second at most, whether a standby has everything."},
