@@ -92,7 +92,7 @@ std::vector<Candidate> candidates_of(const Facts& as_they_are) {
     if (facts.leads(member)) continue;
     Candidate& candidate =
         candidates.emplace_back(Candidate{.name = member.name, .gates = first_gates(facts, member, down)});
-    if (member.live.has_positions) candidate.loss_bytes = facts.bytes_behind(member);
+    if (member.live.has_positions && !member.live.has_strayed) candidate.loss_bytes = facts.bytes_behind(member);
     if (!candidate.eligible()) continue;
     const Expectation& its = expected[member.name] = expect(facts, member, down, dynamic);
     candidate.goes_first = its.leads && !its.awaits_absent;

@@ -88,7 +88,7 @@ Expectation expect(const Facts& facts, const MemberFacts& member, const std::set
   model::Observation seen = observation(facts, member, down, dynamic);
   model::Memory memory{.evidence = {.last_locked_view = std::make_shared<const model::Cluster>(facts.cluster), .kept_up_to = seen.postgres.lsn,
                                     .goal = model::LeadersPosition{.is_reached = member.live.is_complete != false}},
-                       .comparison = {.state = model::RewindState::kNotNeeded},
+                       .comparison = {.state = member.live.has_strayed ? model::RewindState::kNeeded : model::RewindState::kNotNeeded},
                        .starts = {.role_event_seen = true},
                        .standby = {.last_lsn = seen.postgres.lsn, .last_timeline = seen.postgres.replica_timeline}};
   model::Decision decision;
@@ -161,7 +161,7 @@ Outlook without_members(const Facts& facts, const std::set<std::string>& down) {
   outlook.runs_fence_command = !dynamic.synchronous() &&
                                succession::changes_too_many(facts.cluster, dynamic, facts.at) == 0 &&
                                facts.find(successor->name)->live.probes_arrive.has_value();
-  outlook.loss_bytes = facts.bytes_behind(*facts.find(successor->name));
+  if (const MemberFacts& next = *facts.find(successor->name); !next.live.has_strayed) outlook.loss_bytes = facts.bytes_behind(next);
   return outlook;
 }
 

@@ -38,6 +38,7 @@ const StateField kStateFields[] = {
     {kInPatroni, "probes_arrive", &MemberState::probes_arrive},
     {kInPatroni, "false_alarms", &MemberState::false_alarms},
     {kInPatroni, "unread_wal", &MemberState::may_have_unread_wal},
+    {kInPatroni, "strayed", &MemberState::has_strayed},
     {kInPatroni, "connecting", &MemberState::is_connecting},
     {"postgres", "synchronous_standby_names_overridden", &MemberState::sync_names_overridden, Written::kAlways},
     {"postgres", "logical_slots", &MemberState::logical_slots},
@@ -214,7 +215,8 @@ PeerStatus peer_status_of(const MemberState& state) {
                     .disk_trouble = state.disk_trouble,
                     .written = state.location,
                     .is_complete = state.is_complete,
-                    .may_have_unread_wal = state.may_have_unread_wal};
+                    .may_have_unread_wal = state.may_have_unread_wal,
+                    .has_strayed = state.has_strayed};
   if (state.in_recovery && state.replayed.known())
     status.replay = Replay{.position = state.replayed, .hold = hold_of(state), .sessions = state.replay_blockers};
   if (state.cut_for) status.cut_for = Revision{*state.cut_for};

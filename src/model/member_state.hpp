@@ -33,6 +33,7 @@ struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in th
   std::optional<std::int64_t> cut_for;  // a version of /sync
   bool may_have_unread_wal = false;
   bool is_connecting = false;  // its receiver calls itself streaming, and gets nothing
+  bool has_strayed = false;    // succession/divergence.hpp
   bool offers_takeover = false;
   std::optional<bool> probes_arrive;  // nothing: it sends none
   std::int64_t false_alarms = 0;      // that lengthen its patience with a silent primary

@@ -27,6 +27,7 @@ struct PeerStatus {
   bool may_have_unread_wal = false;
   bool has_stepped_down = false;    // when not reachable: its agent answers, and does not run it as a primary
   std::optional<Revision> cut_for;  // as Observation::cut_for; `lsn` was measured afterwards
+  bool has_strayed = false;         // succession/divergence.hpp
   bool operator==(const PeerStatus&) const = default;
 };
 

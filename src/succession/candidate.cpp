@@ -1,5 +1,7 @@
 #include "succession/candidate.hpp"
 
+#include "succession/divergence.hpp"
+
 namespace matriarch::succession {
 namespace {
 
@@ -41,10 +43,12 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .lacks_slots = may_say("copies_slots") || may_say("lacks_slots"),
           .saw_store_at = answer.dcs_last_seen,
           .would_lead_as_furthest = answer.is_complete.has_value(),
-          .has_cut = answer.cut_for == cluster.sync.revision};
+          .has_cut = answer.cut_for == cluster.sync.revision,
+          .has_strayed = answer.has_strayed};
 }
 
-Candidate own_candidate(const model::Observation& seen, const model::Evidence& evidence) {
+Candidate own_candidate(const model::Observation& seen, const model::Memory& memory) {
+  const model::Evidence& evidence = memory.evidence;
   const model::PostgresNode& server = seen.postgres;
   // Where nothing was published for this node, and a restart took what its agent saw, it needs all that the leader had.
   const model::Lsn witnessed = evidence.kept_up_to.known() ? evidence.kept_up_to : seen.cluster().status.optime;
@@ -61,7 +65,8 @@ Candidate own_candidate(const model::Observation& seen, const model::Evidence& e
           .site = seen.settings->site,
           .lacks_watchdog = seen.settings->watchdog.mode == model::WatchdogMode::kRequired && !seen.watchdog_healthy,
           .disk_trouble = server.disk_trouble,
-          .has_cut = seen.cut_for == seen.cluster().sync.revision};
+          .has_cut = seen.cut_for == seen.cluster().sync.revision,
+          .has_strayed = has_strayed(memory.comparison, server)};
 }
 
 }  // namespace matriarch::succession

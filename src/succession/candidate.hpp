@@ -37,9 +37,10 @@ struct Candidate {
   std::optional<model::WallTime> saw_store_at;
   bool would_lead_as_furthest = true;  // Patroni and earlier versions do not
   bool has_cut = false;                // for this version of /sync, before `at` was measured
+  bool has_strayed = false;
 };
 
 Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster);
-Candidate own_candidate(const model::Observation& seen, const model::Evidence& evidence);
+Candidate own_candidate(const model::Observation& seen, const model::Memory& memory);
 
 }  // namespace matriarch::succession

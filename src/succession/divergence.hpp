@@ -14,4 +14,10 @@ bool can_be_rewound(const model::PostgresSettings& settings, const model::Postgr
 bool has_diverged(const model::Comparison& comparison, const model::PostgresNode& server,
                   const model::Cluster& cluster);
 
+// It has written as a primary what the last leader did not have. So its position does not say how much it has of that
+// leader's WAL. This stays known when the leader is gone.
+inline bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server) {
+  return comparison.state == model::RewindState::kNeeded && server.may_have_own_wal && !server.is_primary;
+}
+
 }  // namespace matriarch::succession

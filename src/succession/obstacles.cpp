@@ -49,10 +49,22 @@ bool votes_decide(const Candidate& candidate, const Electorate& all) {
   return all.counts_votes() && all.has_waived(kBetterCandidate) && has_votes(candidate, all);
 }
 
+// In a synchronous mode the votes keep such a member from leading. Patroni and earlier versions go by its position
+// alone, and wait for it: so it does not wait for them for ever.
+Obstacle strayed(const Candidate& candidate, const Electorate& all) {
+  if (!candidate.has_strayed || all.is_synchronous() || all.has_waived(kWithoutOwnWal)) return {};
+  const auto* sound = rival(all, [&](const Candidate& other) { return !other.has_strayed && !refusal(other, all); });
+  if (sound == nullptr) return {};
+  return fmt::format("this node has WAL of its own, and {} has followed the primary", sound->name);
+}
+
 // What only the former leader has was never confirmed.
 Obstacle peer_ahead(const Candidate& candidate, const Electorate& all) {
-  const auto* ahead =
-      rival(all, [&](const Candidate& other) { return !all.led_last(other.name) && is_ahead(other, candidate, all); });
+  if (Obstacle yields = strayed(candidate, all)) return yields;
+  const auto* ahead = rival(all, [&](const Candidate& other) {
+    const bool only_seems_so = other.has_strayed && !candidate.has_strayed && !all.is_synchronous();
+    return !all.led_last(other.name) && !only_seems_so && is_ahead(other, candidate, all);
+  });
   if (ahead == nullptr || votes_decide(candidate, all)) return {};
   return fmt::format("Wal position of {} is ahead of my wal position", ahead->name);
 }

@@ -99,6 +99,25 @@ def test_a_switchover_by_hand_in_a_pause_keeps_its_writes(build, successor):
         system.wait_until(lambda: [node.query("SELECT * FROM by_hand") for node in herd.nodes] == [[(1,)]] * 3, 20, "all have its row")
 
 
+def test_a_standby_with_writes_of_its_own_does_not_win_a_failover_by_them(build):
+    with Herd(build, dynamic=PATIENT | {"synchronous_mode": False}) as herd:
+        for node in herd.nodes:
+            node.extra["postgresql"] = {"use_pg_rewind": False}
+        herd.start()
+        primary, (astray, sound) = herd.leader(), herd.replicas()
+        command(herd, "pause", "--wait")
+        pg_ctl(astray, "promote")
+        psql(astray, "CREATE TABLE astray AS SELECT generate_series(1, 20000)")
+        command(herd, "resume")
+        system.wait_until(lambda: astray.get("/health")[0] == 200 and f"{astray.name} cannot follow" in herd.ctl("status").stdout, 40, "it runs, diverged")
+        psql(primary, "CREATE TABLE confirmed AS SELECT 1")
+        system.wait_until(lambda: sound.rows_so_far("SELECT * FROM confirmed"), 20, "the other standby has the row")
+        promised = herd.ctl("status").stdout
+        primary.kill_everything()
+        system.wait_until(lambda: astray.is_leader() or sound.is_leader(), 40, "a failover")
+        assert sound.is_leader() and f"ready: {sound.name} " in promised and f"{astray.name} (0 B" not in promised, promised
+
+
 def test_a_primary_that_is_restarted_by_hand_confirms_no_commit_that_is_lost(build):
     """Its agent gives way within milliseconds, and prepares a standby while pg_ctl starts a primary. Who is quicker is chance."""
     with Herd(build, dynamic=PATIENT | {"synchronous_mode": True}) as herd, ThreadPoolExecutor() as pool:

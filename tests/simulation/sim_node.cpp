@@ -8,6 +8,7 @@
 #include "simulation/sim_operations.hpp"
 #include "simulation/sim_process.hpp"
 #include "succession/candidate.hpp"
+#include "succession/divergence.hpp"
 
 namespace matriarch::simulation {
 
@@ -351,6 +352,7 @@ model::PeerStatus SimNode::status_for_peers() const {
     status.is_complete = succession::is_complete(live, last->decision.memory.evidence);
     status.cut_for = last->seen.cut_for;
   }
+  if (const auto last = snapshot()) status.has_strayed = succession::has_strayed(last->decision.memory.comparison, last->seen.postgres);
   status.tags = process_->settings->tags;
   if (instance.troubles().disk_is_full) status.disk_trouble = "no room is left";
   status.watchdog_failed = !process_->watchdog.is_healthy();

@@ -46,7 +46,7 @@ Names members_for_request(const Situation& s, const succession::Electorate& all)
 
 Contest gather(const Situation& s) {
   const bool is_requested = request_is_in_force(s);
-  Contest it{.me = succession::own_candidate(s.seen, s.memory.evidence),
+  Contest it{.me = succession::own_candidate(s.seen, s.memory),
              .all = {.cluster = cluster(s),
                      .settings = s.seen.dynamic(),
                      .purpose = !is_requested      ? Purpose::kAutomatic
