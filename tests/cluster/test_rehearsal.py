@@ -152,6 +152,14 @@ def test_a_key_that_is_open_and_a_certificate_that_was_not_loaded(herd):
     reconfigure(standby, parameters=before)
 
 
+def test_a_list_of_libraries_that_alter_system_has_emptied(herd):
+    """PostgreSQL writes it as one library with an empty name, and does not start with that."""
+    [standby] = herd.replicas()
+    psql(standby, "ALTER SYSTEM SET shared_preload_libraries = ''", "SELECT pg_reload_conf()")
+    system.wait_until(lambda: "library_missing" in str(status(herd)["because"]), 20, lambda: herd.ctl("status").stdout)
+    follow(herd, next(cause for cause in status(herd)["because"] if cause["code"] == "library_missing"))
+
+
 def test_a_setting_in_the_file_of_one_member(herd):
     [standby] = herd.replicas()
     before = standby.extra["postgresql"]["parameters"]

@@ -82,6 +82,17 @@ void note_libraries(const Rows& rows, Probed& probed) {
   probed.inventory["extensions"] = std::move(versions);
 }
 
+// ALTER SYSTEM writes an empty list as "", which is one library without a name.
+void note_nameless_libraries(const FileSettings& files, Probed& probed) {
+  for (const auto& [name, setting] : files) {
+    if (!name.ends_with("_preload_libraries") || trim(setting.value) != R"("")") continue;
+    probed.findings["library_missing"].push_back(
+        {.says = fmt::format(R"(would fail to load the library "", which {} names)", name),
+         .next = setting.is_altered ? fmt::format("on {{member}}: ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", name)
+                                    : ""});
+  }
+}
+
 }  // namespace
 
 asio::awaitable<QueryResult<void>> look_for_libraries(Connection& connection, const FileSettings& files,
@@ -90,6 +101,7 @@ asio::awaitable<QueryResult<void>> look_for_libraries(Connection& connection, co
                                                   deadline_in(kRehearsalPatience));
   if (!rows) co_return tl::unexpected(rows.error());
   note_libraries(*rows, probed);
+  note_nameless_libraries(files, probed);
   co_return QueryResult<void>();
 }
 
