@@ -163,6 +163,7 @@ def test_status_names_a_pause_and_doctor_prepared_statements(cluster, gate):
     wait_for(cluster, "router_paused")
     gate.type(f"{console} RESUME; {console} 'PAUSE postgres'; systemctl restart waiting")
     until(lambda: "database postgres is paused" in causes(cluster).get("router_paused", ""), 30, lambda: causes(cluster))
+    assert "RESUME postgres" in cluster.type("matriarch status", may_fail=True)
     gate.type(f"{console} 'RESUME postgres'")
     wait_for(cluster)
     assert "invalid command" not in gate.journal()

@@ -153,11 +153,14 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
 
   const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::waits_for_login);
   const bool is_held = co_await is_paused(**console, config.contains("peer_id"), holds_somebody, deadline);
-  std::string paused = is_held ? "it" : "";
+  std::string paused = is_held ? "it" : "", next;
   for (const model::ConsoleRow& database : tables["DATABASES"]) {
-    if (cell_of(database, "paused") == "1") paused = "its database " + cell_of(database, "name");
+    if (cell_of(database, "paused") != "1") continue;
+    paused = "its database " + cell_of(database, "name");
+    next = "in its console: RESUME " + cell_of(database, "name");  // a RESUME without the name does not end that
   }
-  if (!paused.empty()) look.fails("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused));
+  if (!paused.empty())
+    look.fails("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused), next);
   if (paused.empty() && !router.is_outdated()) judge_own_pool(pools, router, look);
   co_return look;
 }
