@@ -47,6 +47,7 @@ class Difference(NamedTuple):
     def is_announced(self, plan):
         # The last is the directory around a tablespace within the data, which the copy makes anew.
         is_of_source = self.how == "new" or self.name.endswith(("/pg_hba.conf", "/pg_ident.conf", "/pg_tablespaces"))
+        is_of_source |= self.how == "gone" and bool(re.search(r"/PG_\d+_\d+[^/]*$", self.name))  # beside a tablespace's own directory
         if self.kind == "file" and f"{self.where} {COPY_OF_PRIMARY}" in plan and is_of_source:
             return True
         # A plan names the kept copy of the data directory, and says "likewise" of the others.
