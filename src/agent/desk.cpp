@@ -5,6 +5,7 @@
 
 #include "agent/keeper.hpp"
 #include "agent/unexpected.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 
 namespace matriarch::agent {
@@ -18,11 +19,6 @@ namespace {
 
 // Wishes that wait for a rule. More would mean that the loop does not run.
 constexpr std::size_t kMaxWishes = 32;
-
-std::string text_of(const boost::json::object& document, std::string_view key) {
-  const auto* value = document.if_contains(key);
-  return value && value->is_string() ? std::string(value->as_string()) : std::string();
-}
 
 Reply failure_reply(const ports::StoreError& error) {
   const bool raced = error.failure == ports::StoreFailure::kConflict;
@@ -107,18 +103,14 @@ void Desk::receive_failsafe(const boost::json::object& document, const Answer& a
   // An acquisition that is under way or won would not be stopped by an agreement given now (K33).
   const auto lease = world_.board.lease();
   if (world_.keeper.is_acquiring() || lease.holds(world_.clock.now())) return answer({.status = 500, .text = "Running as a leader"});
-  model::FailsafeRecord record{.last_update = world_.clock.now(), .name = model::MemberName(text_of(document, "name")),
-                               .conn_url = text_of(document, "conn_url"), .api_url = text_of(document, "api_url"),
+  model::FailsafeRecord record{.last_update = world_.clock.now(), .name = model::MemberName(model::text_at(document, "name")),
+                               .conn_url = model::text_at(document, "conn_url"), .api_url = model::text_at(document, "api_url"),
                                .ttl = settings_->dynamic.timing.ttl};
   if (record.name.empty() || record.conn_url.empty() || record.api_url.empty()) {
     return answer({.status = 400, .text = "name, conn_url and api_url are required"});
   }
   if (const auto view = world_.store.view(); view && view->sync.fenced.contains(record.name)) return answer({.status = 500, .text = "it is fenced"});
-  if (const auto* slots = document.if_contains("slots"); slots && slots->is_object()) {
-    for (const auto& [name, lsn] : slots->as_object()) {
-      if (lsn.is_int64() && lsn.as_int64() >= 0) record.slots[std::string(name)] = model::Lsn{static_cast<std::uint64_t>(lsn.as_int64())};
-    }
-  }
+  for (const auto& [name, lsn] : model::field_at<std::map<std::string, std::uint64_t>>(document, "slots")) record.slots[name] = model::Lsn{lsn};
   failsafe_ = std::move(record);
   Reply reply{.status = 200, .text = "Accepted"};
   if (node->lsn.known()) reply.lsn = node->lsn.value;

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::agent {
 namespace {
@@ -60,8 +60,8 @@ void LastSync::inherit(const boost::json::value& note) {
   const auto* voters = note.is_object() ? note.get_object().if_contains("voters") : nullptr;
   if (voters == nullptr || !voters->is_array()) return;
   auto before = std::make_shared<model::Cluster>();
-  if (auto id = model::text_at(note.get_object(), "initialize"); !id.empty()) before->initialize = std::move(id);
-  before->sync.leader = model::MemberName(model::text_at(note.get_object(), "leader"));
+  if (auto id = model::text_at(note, "initialize"); !id.empty()) before->initialize = std::move(id);
+  before->sync.leader = model::MemberName(model::text_at(note, "leader"));
   for (const auto& voter : voters->get_array()) {
     if (voter.is_string()) before->sync.voters.emplace(std::string(voter.get_string()));
   }

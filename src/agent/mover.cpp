@@ -3,6 +3,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "model/json_fields.hpp"
 #include "model/store_move.hpp"
 
 namespace matriarch::agent {

@@ -182,7 +182,7 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::stop_cleanly(CleanStop ho
     stop.another_archives = [this] {
       const auto view = world_.store.view();
       const model::Member* leader = view ? view->leader_member() : nullptr;
-      return leader != nullptr && leader->name != settings_->name && leader->completes_archive();
+      return leader != nullptr && leader->name != settings_->name && leader->notes.completes_archive;
     };
   }
   ports::PostgresResult<ports::ShutdownPositions> stopped;

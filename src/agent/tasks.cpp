@@ -332,7 +332,7 @@ std::optional<ports::Source> Tasks::source_of(const model::MemberName& name) con
   if (!member || member->conn_url.empty()) return std::nullopt;
   ports::Source source{.name = name, .conn_url = member->conn_url, .is_leader = view->is_led_by(name)};
   const auto archived = view->status.slots.find(model::kArchiveSlot);
-  if (member->completes_archive() && archived != view->status.slots.end()) source.archives_from = archived->second;
+  if (member->notes.completes_archive && archived != view->status.slots.end()) source.archives_from = archived->second;
   return source;
 }
 

@@ -1,30 +1,47 @@
 // What the store's ledger of backups means: for the schedule, and for `status`.
 #pragma once
 
+#include "model/json_fields.hpp"
 #include "model/settings.hpp"
 
 namespace matriarch::checks {
 
-// The ledger's part that follows from a survey of the repository.
-boost::json::object summary_of_backups(const boost::json::array& backups);
+// All are texts, and empty until they are noted. Times are ISO 8601. Each operation writes the few that it has news of.
+struct BackupLedger {
+  std::string last_at, last_full_at;  // of those that can be restored
+  std::string newest_at;              // also of one with damaged pages
+  std::string restorable_from;
+  std::string flaw;     // why the newest backup does not count
+  std::string gap;      // what the archive lacks
+  std::string foreign;  // timelines on which another server has archived
+  std::string failed_at, failure;
+  std::string set_up_at, verified_at, verify_failure;
+  std::string looked_at, occasion, trouble;  // of the last survey of the repository
+  std::string turn_at;                       // the last sign of life of a backup's driver
+  std::string revision;                      // of the tool's configuration
+};
+BOOST_DESCRIBE_STRUCT(BackupLedger, (),
+                      (last_at, last_full_at, newest_at, restorable_from, flaw, gap, foreign, failed_at, failure,
+                       set_up_at, verified_at, verify_failure, looked_at, occasion, trouble, turn_at, revision))
+BackupLedger backups_of(const model::Cluster& cluster);
+// The label of the backup that has found damaged pages on that member. Empty: none has.
+std::string damage_found_on(const model::Cluster& cluster, const std::string& member);
 
 // "full" or "diff".
-std::string type_of_next_backup(const boost::json::object& ledger, const model::BackupSettings& settings,
-                                model::WallTime now);
-bool backup_is_due(const boost::json::object& ledger, const model::BackupSettings& settings, model::WallTime now);
-bool verification_is_due(const boost::json::object& ledger, const model::BackupSettings& settings, model::WallTime now);
+std::string type_of_next_backup(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now);
+bool backup_is_due(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now);
+bool verification_is_due(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now);
 // Since the last trial restore, or else since the setup.
-bool is_unverified_for(const boost::json::object& ledger, model::Milliseconds age, model::WallTime now);
+bool is_unverified_for(const BackupLedger& ledger, model::Milliseconds age, model::WallTime now);
 // Or a setup, and its driver lives.
-bool has_backup_under_way(const boost::json::object& ledger, model::WallTime now);
+bool has_backup_under_way(const BackupLedger& ledger, model::WallTime now);
 // A new member needs the repository's configuration, and a new primary may have left a gap.
 std::string occasion_for_survey(const model::Cluster& cluster);
 bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, model::WallTime now);
 
-// Also true where the ledger has no time under that key.
-bool is_older_than(const boost::json::object& ledger, std::string_view key, model::Milliseconds age,
-                   model::WallTime now);
+// Also true for what is no time.
+bool is_older_than(const std::string& time, model::Milliseconds age, model::WallTime now);
 // Empty without a backup.
-std::string backups_line(const boost::json::object& ledger);
+std::string backups_line(const BackupLedger& ledger);
 
 }  // namespace matriarch::checks

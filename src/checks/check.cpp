@@ -1,6 +1,5 @@
 #include "checks/check.hpp"
 
-#include "model/json_text.hpp"
 #include "model/patience.hpp"
 
 namespace matriarch::checks {
@@ -42,17 +41,15 @@ OfMember as_findings(Trouble trouble) {
   };
 }
 
-Finding read_probe_finding(const Look& look, const MemberFacts& member, const boost::json::value& told) {
-  if (!told.is_object()) return not_known(member, "gave an answer that cannot be read").front();
-  Finding finding{.member = member.name, .text = model::text_at(told.get_object(), "says")};
-  if (std::string next = model::text_at(told.get_object(), "next"); !next.empty())
-    finding.next = Steps{{.action = std::move(next)}};
-  if (told.get_object().contains("unknown")) finding.kind = Finding::Kind::kUnknown;
-  if (told.get_object().contains("excused")) finding.kind = Finding::Kind::kExcused;
-  if (const std::string name = model::text_at(told.get_object(), "if_serving"); !name.empty()) {
-    const MemberFacts* other = look.facts.find(name);
+Finding finding_of_probe(const Look& look, const MemberFacts& member, const model::ProbeResult& told) {
+  Finding finding{.member = member.name, .text = told.says};
+  if (!told.next.empty()) finding.next = Steps{{.action = told.next}};
+  if (told.unknown) finding.kind = Finding::Kind::kUnknown;
+  if (told.excused) finding.kind = Finding::Kind::kExcused;
+  if (!told.if_serving.empty()) {
+    const MemberFacts* other = look.facts.find(told.if_serving);
     if (other == nullptr || other->live.state != "running" || other->live.takes_no_connections_for)
-      return excused(member.name, "cannot rehearse at " + name + ", which does not serve").front();
+      return excused(member.name, "cannot rehearse at " + told.if_serving + ", which does not serve").front();
   }
   return finding;
 }
@@ -119,10 +116,9 @@ Find by_probe(std::string name) {
   return for_all_agents([name = std::move(name)](const Look& look, const MemberFacts& member) {
     if (model::decision_is_overdue(member.live.decision_age, look.dynamic.timing.loop_wait))
       return excused(member.name, "has an agent that hangs");
-    const auto* told = member.live.probes.if_contains(name);
-    if (told == nullptr || !told->is_array()) return excused(member.name, "runs an earlier version of Matriarch");
+    if (!member.live.probes.contains(name)) return excused(member.name, "runs an earlier version of Matriarch");
     Findings findings;
-    for (const auto& one : told->get_array()) findings.push_back(read_probe_finding(look, member, one));
+    for (const auto& one : member.live.found_by(name)) findings.push_back(finding_of_probe(look, member, one));
     return findings;
   });
 }

@@ -4,10 +4,9 @@
 
 #include <algorithm>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/neighbours.hpp"
 #include "model/timestamp.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -15,9 +14,12 @@ namespace {
 namespace json = boost::json;
 
 void read_agent(const json::object& own, Answered& answer) {
-  answer.probes = settings::mapping_at(own, "probes");
+  static_cast<model::Rehearsal&>(answer) = model::decode<model::Rehearsal>(own);
+  answer.own_version = model::text_at(own, "version");
+  answer.locks_commands = model::flag_at(own, "lock_commands");
+  answer.certificates = model::field_at<std::vector<model::CertificateStatus>>(own, "certificates");
   const auto now = model::parse_timestamp(model::text_at(own, "at"));
-  const auto decided = model::parse_timestamp(model::text_at(settings::mapping_at(own, "verdict"), "at"));
+  const auto decided = model::parse_timestamp(model::text_at(model::object_at(own, "verdict"), "at"));
   if (now && decided) answer.decision_age = std::chrono::duration_cast<model::Milliseconds>(*now - *decided);
 }
 
@@ -33,7 +35,10 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   static_cast<model::MemberState&>(answer) = model::read_member_state(patroni, answer.own);
   if (answer.state == "not streaming") answer.state = "running";  // `replication_state` tells the rest
   if (answer.is_connecting) answer.replication_state.clear();
-  answer.version = model::text_at(settings::mapping_at(patroni, "patroni"), "version");
+  answer.version = model::text_at(model::object_at(patroni, "patroni"), "version");
+  answer.receivers = model::field_at<std::vector<Receiver>>(patroni, "replication");
+  for (const auto& reason : model::object_at(patroni, "pending_restart_reason"))
+    answer.settings_that_wait.emplace_back(reason.key());
   read_agent(answer.own, answer);
   return answer;
 }
@@ -72,9 +77,12 @@ const MemberFacts* Facts::refused_writer() const {
   return found == members.end() ? nullptr : &*found;
 }
 
+std::vector<model::ProbeResult> Answered::found_by(const std::string& probe) const {
+  return probes.contains(probe) ? probes.at(probe) : std::vector<model::ProbeResult>();
+}
+
 bool Answered::has_no_free_connection() const {
-  if (const auto* told = probes.if_contains("connections_used_up"); told != nullptr && *told != json::array())
-    return true;
+  if (!found_by("connections_used_up").empty()) return true;
   return complaint.starts_with("the agent is not let in") && complaint.find("too many clients") != std::string::npos;
 }
 
@@ -94,6 +102,10 @@ model::Lsn Facts::leader_position() const {
   model::Lsn furthest = cluster.status.optime;
   for (const MemberFacts& member : members) furthest = std::max(furthest, member.live.position());
   return furthest;
+}
+
+std::optional<model::Census> census_of(const MemberFacts* member) {
+  return member != nullptr ? member->live.inventory.census : std::nullopt;
 }
 
 settings::TimingLimits timing_limits_of(const Facts& facts) {

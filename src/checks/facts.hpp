@@ -9,28 +9,43 @@
 #include <vector>
 
 #include "checks/lost_members.hpp"
+#include "checks/measurements.hpp"
 #include "checks/store_members.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_state.hpp"
 #include "model/member_view.hpp"
 #include "model/postgres.hpp"
+#include "model/rehearsal.hpp"
 #include "settings/dynamic.hpp"
 
 namespace matriarch::checks {
 
+// A row of pg_stat_replication, as GET /patroni shows it.
+struct Receiver {
+  std::string application_name, state, sync_state;
+};
+BOOST_DESCRIBE_STRUCT(Receiver, (), (application_name, state, sync_state))
+
 // A member's answer to GET /patroni, and to /matriarch/status when it is a Matriarch.
-struct Answered : model::MemberState {
+struct Answered : model::MemberState, model::Rehearsal {
   bool there = false;
   std::string error;  // why not
   std::string version;
   bool is_matriarch = false;
   model::Milliseconds decision_age{0};
-  std::string own_error;       // why a Matriarch's own status is missing
-  boost::json::object probes;  // README.md
+  std::string own_error;  // why a Matriarch's own status is missing
+  std::string own_version;
+  bool locks_commands = false;
+  std::vector<model::CertificateStatus> certificates;
+  std::vector<Receiver> receivers;
+  std::vector<std::string> settings_that_wait;  // for a restart
   boost::json::object document, own;
   model::Lsn position() const { return std::max(received, replayed); }  // of a standby
   bool streams() const { return replication_state == "streaming"; }
   // Its agent is in touch with a store, in which somebody leads.
   bool knows_a_leader() const { return there && reaches_store && !leader.empty(); }
+  // Empty also where it has not tried.
+  std::vector<model::ProbeResult> found_by(const std::string& probe) const;
   bool has_no_free_connection() const;
   bool keeps_agent_out() const;  // for another reason
   bool runs_as_primary() const { return there && has_positions && !in_recovery && state == "running"; }
@@ -39,13 +54,14 @@ Answered read_answer(const boost::json::object& patroni, const boost::json::obje
 
 // What `doctor` has learnt of a member's host.
 struct Examination {
-  boost::json::object measured;            // its answer to POST /matriarch/doctor (node/host/examination.hpp)
+  boost::json::object measured;            // its answer to POST /matriarch/doctor, as `doctor --json` shows it
   std::string error = "was not examined";  // empty: it was
   // How far its clock is ahead of ours: somewhere between these, since an answer takes time.
   struct ClockOffset {
     model::Milliseconds least, most;
   };
   std::optional<ClockOffset> clock;
+  Measurements measurements() const { return model::decode<Measurements>(measured); }
 };
 
 struct MemberFacts {
@@ -94,6 +110,9 @@ struct Facts {
     return store_answered() ? cluster.is_led_by(member.stored.name) : member.live.runs_as_primary();
   }
 };
+
+// Nothing: there is no such member, or it has not told.
+std::optional<model::Census> census_of(const MemberFacts* member);
 
 settings::TimingLimits timing_limits_of(const Facts& facts);
 // As the nodes read it; the defaults if they refuse it.

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "checks/times.hpp"
-#include "model/json_text.hpp"
 
 #include "checks/operation.hpp"
 
@@ -33,7 +32,7 @@ Cause cause_of(const Check& check, const Finding& finding, std::string_view prog
 // What a restore or upgrade has stopped on purpose must not be mended by a failover or a new copy.
 void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& causes) {
   const OperationNote note = read_operation(cluster.operation.document);
-  if (note.primary.empty() || !cluster.operation.document.contains("members")) return;
+  if (note.primary.empty() || !note.has_members) return;
   std::erase_if(causes, [&](const Cause& cause) {
     return !cause.member.empty() && cause.weight != Verdict::kSplit &&
            (!cluster.leader || cause.member == note.kept_back || std::ranges::count(note.missing, cause.member) > 0);

@@ -5,8 +5,7 @@
 #include <algorithm>
 
 #include "checks/protection.hpp"
-#include "model/json_text.hpp"
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::checks {
 
@@ -15,8 +14,7 @@ std::string_view to_text(Software software) {
 }
 
 bool runs(const MemberFacts& member, Software software) {
-  const bool is_matriarch =
-      member.live.there ? member.live.is_matriarch : member.stored.data.contains("matriarch_version");
+  const bool is_matriarch = member.live.there ? member.live.is_matriarch : member.stored.runs_matriarch();
   return is_matriarch == (software == Software::kMatriarch);
 }
 
@@ -30,7 +28,7 @@ std::vector<std::string> left_to_move(const Facts& facts, Software to) {
 }
 
 std::string migrating_member(const Facts& facts) {
-  return model::text_at(settings::mapping_at(facts.configuration(), "matriarch"), "migration");
+  return model::text_at(model::object_at(facts.configuration(), "matriarch"), "migration");
 }
 
 std::string why_not_settled(const Facts& facts, const std::string& apart_from) {

@@ -4,26 +4,23 @@
 
 #include <algorithm>
 
-#include "settings/reader.hpp"
-
 namespace matriarch::checks {
 
 std::vector<Offer> offers_for(const Facts& facts, std::string_view program) {
   const auto is_ours = [](const MemberFacts& member) { return member.live.is_matriarch; };
   if (!facts.store_answered() || facts.leader() == nullptr || !std::ranges::all_of(facts.members, is_ours)) return {};
   const model::DynamicSettings dynamic = dynamic_of(facts);
-  const auto& ours = settings::mapping_at(facts.configuration(), "matriarch");
   const bool can_be_synchronous =
       facts.members.size() > 1 && !dynamic.standby_cluster && facts.leader()->live.server_version >= 130000;
   const std::string edit =
       fmt::format("{} edit-config{}", program, dynamic.synchronous() ? "" : " -s synchronous_mode=true");
 
   std::vector<Offer> offers;
-  if (can_be_synchronous && !settings::mapping_at(ours, "failover").contains("takeover"))
+  if (can_be_synchronous && !dynamic.has_setting("matriarch.failover.takeover"))
     offers.push_back({"takeover",
                       "failover in about a second, and no confirmed commit lost (/usr/share/doc/matriarch/takeover.md)",
                       edit + " -s matriarch.failover.takeover=true"});
-  if (can_be_synchronous && !ours.contains("protect_commits"))
+  if (can_be_synchronous && !dynamic.has_setting("matriarch.protect_commits"))
     offers.push_back({"protected_commits",
                       "no cancelled commit counts as confirmed (/usr/share/doc/matriarch/change-capture.md)",
                       fmt::format("{} -s matriarch.protect_commits=true && {} rolling-restart", edit, program)});

@@ -2,11 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "model/json_field.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/shell_word.hpp"
 #include "model/timestamp.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -62,10 +60,11 @@ OperationNote read_operation(const json::object& record) {
                      .goes_back = text_at(record, "way").starts_with("back"),
                      .needs_command = record.contains("needs_command") || !record.contains("format"),
                      .was_seen = record.contains("was_seen"),
-                     .is_dry_run = record.contains("is_dry_run")};
+                     .is_dry_run = record.contains("is_dry_run"),
+                     .has_members = record.contains("members")};
   if (record.contains("began"))
     note.began = model::WallTime(std::chrono::seconds(field_at<std::uint32_t>(record, "began")));
-  const json::object& progress = settings::mapping_at(record, "progress");
+  const json::object& progress = model::object_at(record, "progress");
   for (const auto& entry : progress)
     note.progress.push_back(fmt::format("{}: {}", std::string(entry.key()), text_at(progress, entry.key())));
   return note;

@@ -19,6 +19,7 @@ struct OperationNote {
   std::string primary = {}, kept_back = {};
   std::string command = {}, way_back = {};
   bool goes_back = false, needs_command = false, was_seen = false, is_dry_run = false;
+  bool has_members = false;  // it has chosen those that take part
 
   bool is_under_way() const { return state != State::kNone && state != State::kEnded; }
   // Its driver has been silent for longer than another takes to go on.

@@ -59,11 +59,10 @@ std::vector<std::string> standbys_shut_out(const Facts& facts) {
     const Answered& live = member.live;
     if (&member == leader || !live.has_positions || member.is_late_on_purpose() || member.stored.tags.replicatefrom())
       continue;
-    const auto* login = live.probes.if_contains("replication_login");
-    const std::string tried = login != nullptr ? boost::json::serialize(*login) : "";
     const bool hears_nothing = !live.streams() && tells_of_no_connection(live.complaint + live.cannot_compare);
-    const bool cannot_log_in =
-        tried.find('"' + leader->name + '"') != std::string::npos && tells_of_no_connection(tried);
+    const bool cannot_log_in = std::ranges::any_of(live.found_by("replication_login"), [&](const auto& tried) {
+      return tried.if_serving == leader->name && tells_of_no_connection(tried.says);
+    });
     if (!hears_nothing && !cannot_log_in) return {};
     names.push_back(member.name);
   }

@@ -3,57 +3,30 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <boost/json.hpp>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
+#include "model/store_status.hpp"
 
 namespace matriarch::checks {
 namespace {
 
-namespace json = boost::json;
-
-bool flag_of(const json::object& object, std::string_view key, bool fallback) {
-  const auto* value = object.if_contains(key);
-  return value && value->is_bool() ? value->get_bool() : fallback;
-}
-
-void read_member(const json::object& member, StoreMembers& members) {
-  const bool votes = model::text_at(member, "role") == "voter";
-  if (votes)
+void add_member(const model::StoreMemberStatus& member, StoreMembers& members) {
+  if (member.votes())
     ++members.voters;
   else
-    members.without_vote.push_back(model::text_at(member, "name"));
-  const auto name = model::text_at(member, "name"), address = model::text_at(member, "address");
-  members.all.push_back({.name = name,
-                         .id = model::text_at(member, "id"),
-                         .address = address,
-                         .votes = votes,
-                         .is_witness = flag_of(member, "witness", false),
-                         .is_alive = flag_of(member, "alive", true),
-                         .site = model::text_at(member, "site"),
-                         .disk_trouble = model::text_at(member, "disk_trouble")});
+    members.without_vote.push_back(member.name);
+  members.all.push_back({.name = member.name,
+                         .id = member.id,
+                         .address = member.address,
+                         .votes = member.votes(),
+                         .is_witness = member.witness,
+                         .is_alive = member.alive.value_or(true),
+                         .site = member.site.value_or(""),
+                         .disk_trouble = member.disk_trouble.value_or(""),
+                         .leads = member.leader});
   if (members.all.back().is_alive) return;
-  (votes ? members.silent_voters : members.silent_others)
-      .push_back(name.empty() ? address : fmt::format("{} ({})", name, address));
-}
-
-void read_others(const json::object& status, StoreMembers& members) {
-  if (const auto* seen = status.if_contains("leader_seen"); seen != nullptr && seen->is_object())
-    members.leader_elsewhere = fmt::format("{} reaches its leader, {}", model::text_at(seen->get_object(), "member"),
-                                           model::text_at(seen->get_object(), "leader"));
-  const auto* others = status.if_contains("other_cluster");
-  for (const auto& other : others != nullptr && others->is_array() ? others->get_array() : json::array()) {
-    if (other.is_object()) members.other_cluster.push_back(model::text_at(other.get_object(), "name"));
-  }
-}
-
-// A store that has just joined learns of the others one after the other, and of itself last.
-bool knows_itself(const json::object& status, const json::array& rows) {
-  const auto* node = status.if_contains("node");
-  if (!node || !node->is_object()) return true;
-  const auto id = model::text_at(node->get_object(), "id");
-  return std::any_of(rows.begin(), rows.end(),
-                     [&](const auto& row) { return row.is_object() && model::text_at(row.get_object(), "id") == id; });
+  (member.votes() ? members.silent_voters : members.silent_others)
+      .push_back(member.name.empty() ? member.address : fmt::format("{} ({})", member.name, member.address));
 }
 
 }  // namespace
@@ -66,22 +39,18 @@ const StoreMember* StoreMembers::find(const std::string& name_id_or_address) con
   return nullptr;
 }
 
-StoreMembers read_store_status(const json::value& status) {
-  StoreMembers members;
-  const auto* object = status.if_object();
-  if (!object) return members;
-  members.answered = true;
-  members.has_leader = flag_of(*object, "has_leader", false);
-  members.error = model::text_at(*object, "obstacle");
-  read_others(*object, members);
-  const auto* times = object->if_contains("fsync_ms");
-  const auto* slow = times && times->is_object() ? times->get_object().if_contains("p99") : nullptr;
-  if (slow && slow->is_number()) members.slow_write_ms = slow->to_number<double>();
-  const auto* rows = object->if_contains("members");
-  if (!rows || !rows->is_array() || !knows_itself(*object, rows->get_array())) return members;
-  for (const auto& row : rows->get_array()) {
-    if (row.is_object()) read_member(row.get_object(), members);
-  }
+StoreMembers read_store_status(const boost::json::value& document) {
+  const auto status = model::decode<model::StoreStatus>(document);
+  StoreMembers members{
+      .answered = document.is_object(), .has_leader = status.has_leader, .error = status.obstacle.value_or("")};
+  if (const auto& seen = status.leader_seen)
+    members.leader_elsewhere = fmt::format("{} reaches its leader, {}", seen->member, seen->leader);
+  for (const auto& rival : status.other_cluster) members.other_cluster.push_back(rival.name);
+  if (status.fsync_ms) members.slow_write_ms = status.fsync_ms->p99;
+  // A store that has just joined learns of the others one after the other, and of itself last.
+  if (status.node && std::ranges::count(status.members, status.node->id, &model::StoreMemberStatus::id) == 0)
+    return members;
+  for (const auto& member : status.members) add_member(member, members);
   return members;
 }
 

@@ -12,6 +12,7 @@ struct StoreMember {
   bool votes = false, is_witness = false, is_alive = true;
   std::string site = {};
   std::string disk_trouble = {};  // of its consensus directory
+  bool leads = false;
 };
 
 struct StoreMembers {
@@ -30,7 +31,7 @@ struct StoreMembers {
 };
 
 // Of the document of `store status`.
-StoreMembers read_store_status(const boost::json::value& status);
+StoreMembers read_store_status(const boost::json::value& document);
 
 // "this node reaches no majority of the embedded store: 2 of its 3 voting members do not answer: pg-b (...), pg-c
 // (...)"; for an operator.

@@ -6,7 +6,7 @@
 
 #include "model/harms.hpp"
 #include "model/ignored_slots.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/permanent_slot.hpp"
 #include "model/shell_word.hpp"
 #include "settings/dynamic.hpp"
@@ -31,8 +31,7 @@ bool is_permanent(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
 // Its old names win over `slots`.
 std::string_view key_of_slots(const boost::json::object& document) {
   for (const char* key : {"permanent_replication_slots", "permanent_slots"}) {
-    const auto* slots = document.if_contains(key);
-    if (slots && slots->is_object() && !slots->get_object().empty()) return key;
+    if (!model::object_at(document, key).empty()) return key;
   }
   return "slots";
 }
@@ -65,7 +64,7 @@ bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::D
 }  // namespace
 
 bool says_it_lacks(const MemberFacts& standby, const std::string& slot) {
-  return (", " + model::text_at(standby.stored.data, "lacks_slots") + ",").find(" " + slot + ",") != std::string::npos;
+  return (", " + standby.stored.notes.lacks_slots + ",").find(" " + slot + ",") != std::string::npos;
 }
 
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
@@ -18,6 +19,9 @@
 #include "consensus/raft/directory.hpp"
 #include "consensus/raft/replica.hpp"
 #include "consensus/survivors.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
+#include "model/store_status.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::consensus::admin {
@@ -33,20 +37,7 @@ constexpr std::chrono::milliseconds kBetweenLooks{200};
 constexpr std::size_t kMaxSnapshot = 64u << 20;
 
 std::string error_in(const net::HttpResponse& response) {
-  json::error_code error;
-  const auto body = json::parse(response.body, error);
-  if (!error && body.is_object()) {
-    if (const auto* message = body.as_object().if_contains("message"); message != nullptr && message->is_string()) {
-      return std::string(message->as_string());
-    }
-  }
-  return fmt::format("HTTP status {}", response.status);
-}
-
-bool is_json(const std::string& text) {
-  json::error_code error;
-  const auto value = json::parse(text, error);
-  return !error && value.is_object();
+  return model::field_at(model::read_json(response.body), "message", fmt::format("HTTP status {}", response.status));
 }
 
 asio::awaitable<void> exchange(asio::io_context& loop, const Target& target, net::HttpRequest request,
@@ -65,7 +56,7 @@ asio::awaitable<void> exchange(asio::io_context& loop, const Target& target, net
   }
   auto answered = co_await client.request(std::move(request), target.patience);
   if (!answered) result = tl::unexpected("the store does not answer: " + answered.error().what);
-  else if (answered->status == 404 && !is_json(answered->body)) result = tl::unexpected(std::string("what listens there is no embedded store of Matriarch"));
+  else if (answered->status == 404 && !model::read_json(answered->body).value_or(nullptr).is_object()) result = tl::unexpected(std::string("what listens there is no embedded store of Matriarch"));
   else if (answered->status != 200) result = tl::unexpected(error_in(*answered));
   else result = std::move(answered->body);
 }
@@ -105,30 +96,19 @@ asio::awaitable<void> knock(asio::io_context& loop, const Target& target, Result
   else result = {};
 }
 
-std::string text_of(const json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  if (value == nullptr) return "";
-  return value->is_string() ? std::string(value->as_string()) : json::serialize(*value);
-}
-
 bool has_member(const json::value& status, const std::string& address) {
-  for (const auto& member : status.at("members").as_array()) {
-    if (text_of(member.as_object(), "address") == address) return true;
-  }
-  return false;
+  return std::ranges::count(model::decode<model::StoreStatus>(status).members, address, &model::StoreMemberStatus::address) > 0;
 }
 
-std::string remarks_of(const json::object& member) {
-  std::string remarks;
-  const auto add = [&](const char* remark) { remarks += remarks.empty() ? remark : std::string(", ") + remark; };
-  if (text_of(member, "leader") == "true") add("leader");
-  if (text_of(member, "witness") == "true") add("witness");
-  if (const auto site = text_of(member, "site"); !site.empty()) add(("site " + site).c_str());
-  if (const auto trouble = text_of(member, "trouble"); !trouble.empty()) add(trouble.c_str());
-  else if (text_of(member, "alive") == "false") add("does not answer");
-  if (const auto trouble = text_of(member, "disk_trouble"); !trouble.empty()) add(trouble.c_str());
-  if (text_of(member, "alive") == "true" && text_of(member, "caught_up") == "false") add("catching up");
-  return remarks;
+std::string remarks_of(const model::StoreMemberStatus& member) {
+  std::vector<std::string> remarks;
+  if (member.leader) remarks.emplace_back("leader");
+  if (member.witness) remarks.emplace_back("witness");
+  if (member.site) remarks.push_back("site " + *member.site);
+  if (member.trouble || member.alive == false) remarks.push_back(member.trouble.value_or("does not answer"));
+  if (member.disk_trouble) remarks.push_back(*member.disk_trouble);
+  if (member.alive == true && member.caught_up == false) remarks.emplace_back("catching up");
+  return fmt::format("{}", fmt::join(remarks, ", "));
 }
 
 }  // namespace
@@ -155,47 +135,29 @@ Result<json::value> status(const Target& target) {
   return value;
 }
 
-namespace {
-// Of the node that was asked.
-std::string render_disk(const json::object& status) {
-  const auto* times = status.if_contains("fsync_ms");
-  if (times == nullptr || !times->is_object()) return "";
-  const auto ms = [&](std::string_view name) {
-    const auto* value = times->get_object().if_contains(name);
-    return value != nullptr && value->is_number() ? value->to_number<double>() : 0.0;
-  };
-  return fmt::format("fsync here: median {:.1f} ms, 99 of 100 within {:.1f} ms, longest {:.1f} ms\n", ms("median"), ms("p99"), ms("longest"));
-}
-}  // namespace
-
-std::string render_status(const json::value& status) {
-  const auto& object = status.as_object();
-  const auto obstacle = text_of(object, "obstacle");
-  if (!obstacle.empty() && object.at("members").as_array().empty()) return fmt::format("NO MEMBER of a cluster yet: {}\n", obstacle);
-  std::string text = obstacle.empty() ? "" : fmt::format("TAKES NO PART: {}\n", obstacle);
+std::string render_status(const json::value& document) {
+  const auto status = model::decode<model::StoreStatus>(document);
+  if (status.obstacle && status.members.empty()) return fmt::format("NO MEMBER of a cluster yet: {}\n", *status.obstacle);
+  std::string text = status.obstacle ? fmt::format("TAKES NO PART: {}\n", *status.obstacle) : "";
   text += fmt::format("cluster {}  term {}  revision {}  keys {} ({} bytes)  leases {}\n",
-                                 text_of(object, "cluster_id"), text_of(object, "term"), text_of(object, "revision"),
-                                 text_of(object, "keys"), text_of(object, "bytes"), text_of(object, "leases"));
-  text += render_disk(object);
-  const auto* rivals = object.if_contains("other_cluster");
-  for (const auto& rival : rivals != nullptr ? rivals->as_array() : json::array()) {
+                      status.cluster_id, status.term, status.revision, status.keys, status.bytes, status.leases);
+  if (const auto& ms = status.fsync_ms) text += fmt::format("fsync here: median {:.1f} ms, 99 of 100 within {:.1f} ms, longest {:.1f} ms\n", ms->median, ms->p99, ms->longest);
+  for (const auto& rival : status.other_cluster) {
     text += fmt::format("TWO CLUSTERS: {} at {} belongs to another store of the same name, as after 'store recover'. See 'matriarch status'.\n",
-                        text_of(rival.as_object(), "name"), text_of(rival.as_object(), "address"));
+                        rival.name, rival.address);
   }
-  if (const auto* seen = object.if_contains("leader_seen"); seen != nullptr && seen->is_object()) {
+  if (status.leader_seen) {
     text += fmt::format("CUT OFF: this node does not reach {1}, which leads the store; {0} does. The cluster goes on without this node: mend the "
-                        "network between it and {1}.\n", text_of(seen->get_object(), "member"), text_of(seen->get_object(), "leader"));
-  } else if (text_of(object, "has_leader") != "true") {
+                        "network between it and {1}.\n", status.leader_seen->member, status.leader_seen->leader);
+  } else if (!status.has_leader) {
     text += "NO LEADER: no member that answers here has one; those that do not may have, behind a broken network. Start them; the log of this node's store says what keeps "
             "it from the others (another secret, the network). Only when most of them are lost for good: 'matriarch store recover' on the "
             "one that was in use last.\n";
   }
-  if (text_of(object, "changing") == "true") text += "A change of the members is under way.\n";
+  if (status.changing) text += "A change of the members is under way.\n";
   text += fmt::format("{:<20} {:<24} {:<8} {:<16} {}\n", "name", "address", "role", "id", "");
-  for (const auto& item : object.at("members").as_array()) {
-    const auto& member = item.as_object();
-    text += fmt::format("{:<20} {:<24} {:<8} {:<16} {}\n", text_of(member, "name"), text_of(member, "address"),
-                        text_of(member, "role"), text_of(member, "id"), remarks_of(member));
+  for (const auto& member : status.members) {
+    text += fmt::format("{:<20} {:<24} {:<8} {:<16} {}\n", member.name, member.address, member.role, member.id, remarks_of(member));
   }
   return text;
 }

@@ -11,13 +11,13 @@
 
 #include "ctl/reaching/api_view.hpp"
 #include "ctl/failure.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "model/shell_word.hpp"
 #include "model/store_move.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
-#include "settings/reader.hpp"
 #include "store/layout/public_view.hpp"
 #include "store/layout/read.hpp"
 
@@ -36,13 +36,9 @@ bool is_set(const std::map<std::string, std::string>& environment, const char* n
   return found != environment.end() && model::parse_boolean(found->second).value_or(false);
 }
 
-// Empty for anything else than such a document.
-template <typename T>
-T document_in(const CallResult& answer) {
+boost::json::array array_in(const CallResult& answer) {
   const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  if (!document) return {};
-  auto found = boost::json::try_value_to<T>(*document);
-  return found ? std::move(*found) : T();
+  return document && document->is_array() ? document->get_array() : boost::json::array();
 }
 
 }  // namespace
@@ -183,10 +179,10 @@ std::string Context::why_node_ended() const {
 
 std::string Context::scope_told_by_member() {
   const auto answer = call({.api_url = api_url_, .endpoint = "cluster", .timeout = store_timeout()});
-  std::string scope = model::text_at(document_in<boost::json::object>(answer), "scope");
+  std::string scope = model::text_at(object_in(answer), "scope");
   if (scope.empty() && answer) {  // it has no store
-    const auto status = document_in<boost::json::object>(call({.api_url = api_url_, .endpoint = "patroni", .timeout = store_timeout()}));
-    scope = model::text_at(settings::mapping_at(status, "patroni"), "scope");
+    const auto status = object_in(call({.api_url = api_url_, .endpoint = "patroni", .timeout = store_timeout()}));
+    scope = model::text_at(model::object_at(status, "patroni"), "scope");
   }
   if (scope.empty()) throw Failure{fmt::format("{} does not say which cluster it is of: {}", api_url_, describe(answer))};
   return scope;
@@ -203,7 +199,7 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::ask_member(co
   };
   const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout()});
   if (!whole) return no_answer(whole);
-  const auto told = document_in<boost::json::object>(whole);
+  const auto told = object_in(whole);
   auto view = store::layout::read_public_view(told);
   sees_only_part_ = !view;
   if (view) return check_scope(told), std::make_shared<const model::Cluster>(std::move(*view));
@@ -213,10 +209,10 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::ask_member(co
   for (const auto& answer : answers) {
     if (!answer || answer->status != 200) return no_answer(answer);
   }
-  const ApiDocuments documents{.patroni = document_in<boost::json::object>(answers[0]),
-                               .cluster = document_in<boost::json::object>(answers[1]),
-                               .config = document_in<boost::json::object>(answers[2]),
-                               .history = document_in<boost::json::array>(answers[3])};
+  const ApiDocuments documents{.patroni = object_in(answers[0]),
+                               .cluster = object_in(answers[1]),
+                               .config = object_in(answers[2]),
+                               .history = array_in(answers[3])};
   check_scope(documents.cluster);
   return std::make_shared<const model::Cluster>(store::layout::read_cluster(records_of(documents), model::Revision{1}));
 }

@@ -19,8 +19,6 @@
 
 namespace matriarch::ctl {
 
-using CallResult = net::NetResult<net::HttpResponse>;
-
 class Context {
  public:
   Context(std::string program, const World& world, Streams streams, GlobalOptions options);

@@ -6,6 +6,7 @@
 
 #include "ctl/failure.hpp"
 #include "ctl/showing/output.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {
@@ -121,11 +122,9 @@ std::string require_cluster(Context& context, const Arguments& arguments, std::v
 }
 
 bool has_scheduled_restart(Context& context, const Member& member) {
-  const auto* value = member.data.if_contains("scheduled_restart");
-  if (value && value->is_object() && !value->get_object().empty()) return true;
+  if (!model::object_at(member.data, "scheduled_restart").empty()) return true;
   const auto answer = context.call({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe});
-  const auto status = answer ? model::read_json(answer->body) : std::nullopt;
-  return status && status->is_object() && status->get_object().contains("scheduled_restart");
+  return object_in(answer).contains("scheduled_restart");
 }
 
 }  // namespace matriarch::ctl

@@ -3,6 +3,7 @@
 
 #include "ctl/reaching/member_calls.hpp"
 #include "main/programs.hpp"
+#include "model/json_fields.hpp"
 #include "node/host/configuration.hpp"
 #include "node/requests/logins.hpp"
 #include "operations/steps/steps.hpp"

@@ -5,6 +5,7 @@
 #include <boost/crc.hpp>
 #include <map>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::model {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
 
 namespace matriarch::model {
@@ -37,10 +37,7 @@ std::optional<int> to_int(const boost::json::value& value) {
   }
 }
 
-bool tag_is_set(const boost::json::object& tags, std::string_view name) {
-  const auto* value = tags.if_contains(name);
-  return value && is_truthy(*value);
-}
+bool tag_is_set(const boost::json::object& tags, std::string_view name) { return is_truthy(value_at(tags, name)); }
 
 int priority_of(const boost::json::object& tags, std::string_view name) {
   const auto* value = tags.if_contains(name);
@@ -50,7 +47,7 @@ int priority_of(const boost::json::object& tags, std::string_view name) {
 
 // The boolean wins over the number; without it a number of 0 or less means "never".
 bool is_excluded(const boost::json::object& tags, std::string_view flag, std::string_view priority) {
-  if (const auto* value = tags.if_contains(flag); value && !value->is_null()) return is_truthy(*value);
+  if (const auto& value = value_at(tags, flag); !value.is_null()) return is_truthy(value);
   return priority_of(tags, priority) <= 0;
 }
 
@@ -64,10 +61,17 @@ bool Tags::noloadbalance() const { return tag_is_set(custom, "noloadbalance"); }
 bool Tags::clonefrom() const { return tag_is_set(custom, "clonefrom"); }
 bool Tags::nostream() const { return tag_is_set(custom, "nostream"); }
 
+std::string Tags::text(std::string_view tag) const { return text_at(custom, tag); }
+
+void Member::set_document(boost::json::object document) {
+  data = std::move(document);
+  replication_state = text_at(data, "replication_state");
+  notes = decode<MemberNotes>(data);
+}
+
 std::optional<MemberName> Tags::replicatefrom() const {
-  const auto* value = custom.if_contains("replicatefrom");
-  if (!value || !value->is_string() || value->as_string().empty()) return std::nullopt;
-  return MemberName(std::string(value->as_string()));
+  std::string name = text_at(custom, "replicatefrom");
+  return name.empty() ? std::nullopt : std::optional(MemberName(std::move(name)));
 }
 
 bool SyncKey::is_voter(const MemberName& name) const {

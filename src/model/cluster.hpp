@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "model/lsn.hpp"
+#include "model/member_notes.hpp"
 #include "model/names.hpp"
 #include "model/roster.hpp"
 #include "model/time.hpp"
@@ -29,6 +30,7 @@ struct Tags {
   bool clonefrom() const;
   bool nostream() const;
   std::optional<MemberName> replicatefrom() const;
+  std::string text(std::string_view tag) const;  // of one that the site has made up; empty without it
   bool operator==(const Tags&) const = default;
 };
 
@@ -47,9 +49,12 @@ struct Member {
   bool checkpoint_after_promote_done = true;  // false only while "checkpoint_after_promote": false is published
   bool paused = false;
   boost::json::object data;   // the whole document
+  std::string replication_state;
+  MemberNotes notes;
+  void set_document(boost::json::object document);  // sets those three
+  bool runs_matriarch() const { return !notes.matriarch_version.empty(); }
   bool is_running() const { return state == "running"; }
   std::string site() const;   // empty: it names none
-  bool completes_archive() const { return data.contains("completes_archive"); }  // ArchiveState::has_the_rest
   bool operator==(const Member&) const = default;
 };
 

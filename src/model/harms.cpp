@@ -3,19 +3,13 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::model {
 namespace {
 
 constexpr std::size_t kMostHarms = 100;  // a tool may leave slots of ever new names; members and lasting slots are few
-
-std::uint64_t harm_number(const boost::json::object& details, std::string_view key) {
-  const auto* value = details.if_contains(key);
-  const auto number = boost::json::try_value_to<std::uint64_t>(value != nullptr ? *value : boost::json::value());
-  return number ? *number : 0;
-}
 
 // Nothing: the event tells of none.
 std::optional<Harm> harm_told_by(const RecordedEvent& event, const MemberName& witness) {
@@ -32,10 +26,10 @@ std::vector<Harm> harms_in(const boost::json::object& record) {
   for (const auto& entry : record) {
     const std::string_view key = entry.key();
     const auto colon = key.find(':');
-    const auto* details = entry.value().if_object();
-    if (colon == std::string_view::npos || details == nullptr) continue;
-    harms.push_back(
-        {std::string(key.substr(0, colon)), std::string(key.substr(colon + 1)), text_at(*details, "at"), *details});
+    if (colon == std::string_view::npos || !entry.value().is_object()) continue;
+    Harm& harm = harms.emplace_back(decode<Harm>(entry.value()));
+    harm.check = key.substr(0, colon);
+    harm.subject = key.substr(colon + 1);
   }
   return harms;
 }
@@ -49,14 +43,13 @@ bool clear_harm(boost::json::object& record, const std::string& key) {
 }
 
 std::optional<ChangeOfPrimary> last_change_in(const boost::json::object& record) {
-  const auto* value = record.if_contains("change");
-  if (value == nullptr || !value->is_object()) return std::nullopt;
-  const boost::json::object& change = value->get_object();
+  if (!value_at(record, "change").is_object()) return std::nullopt;
+  const boost::json::object& change = object_at(record, "change");
   return ChangeOfPrimary{.how = text_at(change, "how"),
                          .to = text_at(change, "to"),
-                         .timeline = {static_cast<std::uint32_t>(harm_number(change, "timeline"))},
+                         .timeline = {field_at<std::uint32_t>(change, "timeline")},
                          .may_have_lost = change.contains("may_have_lost"),
-                         .lost_bytes = harm_number(change, "lost_bytes")};
+                         .lost_bytes = field_at<std::uint64_t>(change, "lost_bytes")};
 }
 
 bool belongs_on_record(const RecordedEvent& event) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "model/json_codec.hpp"
 #include "model/lsn.hpp"
 #include "model/names.hpp"
 #include "model/recorded_event.hpp"
@@ -22,11 +23,14 @@ inline constexpr const char* kFindingEnded = "finding_ended";
 // One that somebody must still act on.
 struct Harm {
   std::string check;
-  std::string subject;  // a slot, or a member
-  std::string at = {};  // ISO 8601
-  boost::json::object details = {};
+  std::string subject;         // a slot, or a member
+  std::string at = {};         // ISO 8601
+  std::string reason = {};     // why a slot was lost or dropped
+  std::string came_from = {};  // the position of a consumer that is ahead
+  std::string copy = {};       // the file that keeps an overwritten pg_hba.conf
   std::string key() const { return check + ":" + subject; }
 };
+BOOST_DESCRIBE_STRUCT(Harm, (), (at, reason, came_from, copy))  // the others are its key
 std::vector<Harm> harms_in(const boost::json::object& record);
 bool has_harm(const boost::json::object& record, const Harm& harm);
 // False if there is none with that key.

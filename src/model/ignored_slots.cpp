@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::model {
 
@@ -10,7 +10,7 @@ bool is_ignored(const PhysicalOrLogicalSlot& slot, const DynamicSettings& dynami
   return std::any_of(dynamic.ignore_slots.begin(), dynamic.ignore_slots.end(), [&](const boost::json::value& matcher) {
     if (!matcher.is_object()) return false;
     const auto fits = [&](std::string_view key, std::string_view value) {
-      const std::string wanted = text_at(matcher.get_object(), key);
+      const std::string wanted = text_at(matcher, key);
       return wanted.empty() || wanted == value;
     };
     return fits("name", slot.name) && fits("database", slot.database) && fits("plugin", slot.plugin) &&

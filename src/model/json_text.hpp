@@ -20,8 +20,7 @@ std::string write_json(const boost::json::value& value, JsonSpacing spacing = Js
 // Never throws for any bytes.
 inline constexpr std::size_t kMaxJsonDepth = 32;
 std::optional<boost::json::value> read_json(std::string_view text, std::size_t max_size = 2u << 20);
-
-// The text under a key; empty where there is none, or something else.
-std::string text_at(const boost::json::object& object, std::string_view key);
+// Empty also for a document that is no object.
+boost::json::object read_json_object(std::string_view text, std::size_t max_size = 2u << 20);
 
 }  // namespace matriarch::model

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::model {
 namespace {
@@ -93,48 +93,23 @@ json::value written_form(const std::optional<T>& value) {
 
 // False, and `into` stays as it is, for a value of another kind.
 template <typename T>
-bool read_value(const json::value& value, T& into) {
-  const auto read = json::try_value_to<T>(value);
-  if (read) into = *read;
-  return read.has_value();
-}
-template <typename T>
-bool read_at(const json::object& object, std::string_view key, T& into);
-bool read_value(const json::value& value, LogicalSlots& into) {
-  if (!value.is_array()) return false;
-  for (const auto& row : value.get_array()) {
-    const auto* slot = row.if_object();
-    if (slot == nullptr) continue;
-    const auto is_set = [&](const char* key) { return slot->contains(key) && slot->at(key) == true; };
-    into.push_back({.name = text_at(*slot, "name"),
-                    .logical = true,
-                    .database = text_at(*slot, "database"),
-                    .plugin = text_at(*slot, "plugin"),
-                    .active = is_set("active"),
-                    .failover = is_set("failover")});
-    read_at(*slot, "lasting", into.back().is_lasting);
-    read_at(*slot, "confirmed_flush_lsn", into.back().confirmed_flush_lsn.value);
-    read_at(*slot, "resumed_from", into.back().resumed_from.value);
-  }
-  return true;
-}
-template <typename T>
-bool read_value(const json::value& value, std::optional<T>& into) {
-  T read{};
-  if (!read_value(value, read)) return false;
-  into = std::move(read);
-  return true;
-}
-template <typename T>
 bool read_at(const json::object& object, std::string_view key, T& into) {
-  const auto* value = object.if_contains(key);
-  return value != nullptr && read_value(*value, into);
+  return codec::Reader().read(value_at(object, key), into);
 }
-
-const json::object& object_in(const json::object& document, std::string_view key) {
-  static const json::object kNone;
-  const auto* value = document.if_contains(key);
-  return value != nullptr && value->is_object() ? value->get_object() : kNone;
+bool read_at(const json::object& object, std::string_view key, std::optional<LogicalSlots>& into) {
+  if (value_at(object, key).is_array()) into.emplace();
+  for (const auto& slot : field_at<std::vector<json::object>>(object, key)) {
+    into->push_back({.name = text_at(slot, "name"),
+                     .logical = true,
+                     .database = text_at(slot, "database"),
+                     .plugin = text_at(slot, "plugin"),
+                     .active = flag_at(slot, "active"),
+                     .failover = flag_at(slot, "failover")});
+    read_at(slot, "lasting", into->back().is_lasting);
+    read_at(slot, "confirmed_flush_lsn", into->back().confirmed_flush_lsn.value);
+    read_at(slot, "resumed_from", into->back().resumed_from.value);
+  }
+  return into.has_value();
 }
 
 // ---- documents -----------------------------------------------------------------------------------------------------
@@ -154,7 +129,7 @@ void write_fields(const MemberState& state, bool is_patroni, json::object& docum
 }
 
 void read_positions(const json::object& patroni, MemberState& state) {
-  const json::object& wal = object_in(patroni, object_in(patroni, "wal").empty() ? "xlog" : "wal");
+  const json::object& wal = object_at(patroni, object_at(patroni, "wal").empty() ? "xlog" : "wal");
   if (wal.empty()) return;
   read_at(wal, "location", state.location.value);
   const bool has_received = read_at(wal, "received_location", state.received.value);
@@ -193,9 +168,9 @@ MemberState read_member_state(const json::object& patroni, const json::object& s
   read_at(patroni, "watchdog_failed", state.watchdog_failed);
   read_at(patroni, "pending_restart", state.pending_restart);
   read_at(patroni, "failsafe_mode_is_active", state.failsafe);
-  state.tags.custom = object_in(patroni, "tags");
+  state.tags.custom = object_at(patroni, "tags");
   for (const StateField& row : kStateFields) {
-    const json::object& section = object_in(row.section == kInPatroni ? patroni : status, row.section);
+    const json::object& section = object_at(row.section == kInPatroni ? patroni : status, row.section);
     std::visit([&](auto field) { read_at(section, row.key, state.*field); }, row.field);
   }
   return state;

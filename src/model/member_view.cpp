@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
-#include "model/json_text.hpp"
 #include "model/quantity.hpp"
 
 namespace matriarch::model {
@@ -20,9 +20,7 @@ bool is_empty(const boost::json::value& value) {
 }
 
 bool is_standby_cluster(const boost::json::object& document) {
-  const auto* section = document.if_contains("standby_cluster");
-  if (!section || !section->is_object()) return false;
-  const auto& keys = section->get_object();
+  const auto& keys = object_at(document, "standby_cluster");
   return std::any_of(keys.begin(), keys.end(), [](const auto& member) {
     const std::string_view key(member.key());
     return (key == "host" || key == "port" || key == "restore_command") && !is_empty(member.value());
@@ -46,14 +44,6 @@ Milliseconds loop_wait(const boost::json::object& document) {
   return Milliseconds{static_cast<std::int64_t>(*seconds * 1000)};
 }
 
-std::optional<std::uint64_t> number_of(const boost::json::object& data, std::string_view key) {
-  const auto* value = data.if_contains(key);
-  if (!value) return std::nullopt;
-  if (value->is_uint64()) return value->get_uint64();
-  if (value->is_int64() && value->get_int64() >= 0) return static_cast<std::uint64_t>(value->get_int64());
-  return std::nullopt;
-}
-
 std::optional<std::uint16_t> to_port(std::string_view text) {
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
@@ -62,16 +52,14 @@ std::optional<std::uint16_t> to_port(std::string_view text) {
 }
 
 std::optional<HostPort> address_of(const Member& member) {
-  const auto* kwargs = member.data.if_contains("conn_kwargs");
-  if (!kwargs || !kwargs->is_object()) return address_of_conn_url(member.conn_url);
-  const auto host = text_at(kwargs->get_object(), "host");
+  const auto& kwargs = object_at(member.data, "conn_kwargs");
+  const auto host = text_at(kwargs, "host");
   if (host.empty()) return address_of_conn_url(member.conn_url);
-  const auto* port = kwargs->get_object().if_contains("port");
-  return HostPort{host, port ? to_port(comparison_text(*port)).value_or(std::uint16_t{5432}) : std::uint16_t{5432}};
+  return HostPort{host, to_port(comparison_text(value_at(kwargs, "port"))).value_or(std::uint16_t{5432})};
 }
 
 std::optional<PublishedPosition> position(const Member& member, std::string_view key, Lsn leader) {
-  const Lsn lsn{number_of(member.data, key).value_or(0)};
+  const Lsn lsn{field_at<std::optional<std::uint64_t>>(member.data, key).value_or(0)};
   if (!lsn.known()) return std::nullopt;
   return PublishedPosition{lsn, bytes_behind(lsn, leader)};
 }
@@ -84,10 +72,10 @@ MemberRole role_of(const Cluster& cluster, const ClusterModes& modes, const Memb
 
 MemberView describe(const Cluster& cluster, const ClusterModes& modes, const Member& member) {
   MemberView view{.member = &member, .role = role_of(cluster, modes, member.name), .holds_leader_key = cluster.is_led_by(member.name)};
-  if (view.role != MemberRole::kLeader) view.state = text_at(member.data, "replication_state");
+  if (view.role != MemberRole::kLeader) view.state = member.replication_state;
   if (view.state.empty()) view.state = text_at(member.data, "state");
   view.address = address_of(member);
-  if (const auto timeline = number_of(member.data, "timeline")) view.timeline = static_cast<std::int64_t>(*timeline);
+  if (const auto timeline = field_at<std::optional<std::uint64_t>>(member.data, "timeline")) view.timeline = static_cast<std::int64_t>(*timeline);
   if (view.holds_leader_key) return view;
   // Its key outlasts it by up to a ttl, and tells of the time when it led.
   if (cluster.sync.has_deposed(member.name) && member.role == "primary") {

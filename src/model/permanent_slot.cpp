@@ -1,6 +1,6 @@
 #include "model/permanent_slot.hpp"
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::model {
 namespace {

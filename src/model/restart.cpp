@@ -4,7 +4,7 @@
 
 #include <charconv>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::model {
@@ -33,10 +33,8 @@ RestartConditions restart_conditions_in(const boost::json::object& written) {
   for (const auto role : {PostgresRole::kPrimary, PostgresRole::kReplica, PostgresRole::kStandbyLeader}) {
     if (text_at(written, "role") == to_text(role)) conditions.role = role;
   }
-  const auto* timeout = written.if_contains("timeout");
-  if (timeout != nullptr && timeout->is_int64() && timeout->get_int64() >= 0 && timeout->get_int64() <= INT32_MAX) {
-    conditions.timeout = std::chrono::seconds(timeout->get_int64());
-  }
+  if (const auto timeout = field_at<std::int32_t>(written, "timeout", -1); timeout >= 0)
+    conditions.timeout = std::chrono::seconds(timeout);
   return conditions;
 }
 

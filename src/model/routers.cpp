@@ -4,9 +4,8 @@
 
 #include <boost/json/value_from.hpp>
 
-#include "model/json_field.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
-#include "model/json_text.hpp"
 
 namespace matriarch::model {
 
@@ -40,11 +39,8 @@ std::string Router::title() const {
 }
 
 std::vector<Router> routers_in(const boost::json::object& dynamic) {
-  const auto* own = dynamic.if_contains("matriarch");
-  const auto* listed = own != nullptr && own->is_object() ? own->get_object().if_contains("routers") : nullptr;
   std::vector<Router> routers;
-  if (listed == nullptr || !listed->is_object()) return routers;
-  for (const auto& [name, value] : listed->get_object()) {
+  for (const auto& [name, value] : object_at(object_at(dynamic, "matriarch"), "routers")) {
     const auto* entry = value.if_object();
     if (entry == nullptr) continue;
     Router router{.name = name,
@@ -54,7 +50,7 @@ std::vector<Router> routers_in(const boost::json::object& dynamic) {
                   .beside = text_at(*entry, "beside"),
                   .trusted_lines = field_at<std::vector<std::string>>(*entry, "trusted_lines"),
                   .lag = text_at(*entry, "lag"),
-                  .has_tls = field_at<bool>(*entry, "tls")};
+                  .has_tls = flag_at(*entry, "tls")};
     const auto sources = field_at<boost::json::object>(*entry, "sources");
     for (const auto& source : sources) router.sources[source.key()] = text_at(sources, source.key());
     if (!router.address.host.empty() && (router.address.port != 0 || router.kind == RouterKind::kDirect))

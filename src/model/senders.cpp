@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "model/json_text.hpp"
 #include "model/letter_case.hpp"
 
 namespace matriarch::model {
@@ -19,8 +18,8 @@ SendersByName senders_named(const MemberName& name, const PostgresNode& node, co
   }
   if (senders.own != nullptr && senders.own->slot != slot && dynamic.use_slots) {
     const Member* member = cluster.find(name);
-    const bool is_away = member == nullptr ||
-                         (member->data.contains("state") && text_at(member->data, "replication_state") != "streaming");
+    const bool is_away =
+        member == nullptr || (member->data.contains("state") && member->replication_state != "streaming");
     const auto is_its_idle_slot = [&](const PhysicalOrLogicalSlot& one) { return one.name == slot && !one.active; };
     if (is_away && std::ranges::any_of(node.slots, is_its_idle_slot)) senders.own = nullptr;
   }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "model/cluster.hpp"
+#include "model/json_fields.hpp"
 #include "model/names.hpp"
 #include "model/time.hpp"
 
@@ -97,6 +98,7 @@ struct DynamicSettings {
   boost::json::array ignore_slots;
   bool use_slots = true;
   boost::json::object document;                    // the accepted document, as in the store
+  bool has_setting(std::string_view path) const { return find_by_path(document, path) != nullptr; }  // whatever its value
   bool synchronous() const { return synchronous_mode != SynchronousMode::kOff && !standby_cluster; }
   bool manages_standby_slots() const { return manage_synchronized_standby_slots && synchronous() && use_slots; }
   bool operator==(const DynamicSettings&) const = default;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "model/cluster.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::model {

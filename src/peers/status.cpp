@@ -2,7 +2,7 @@
 
 #include <boost/json.hpp>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_state.hpp"
 #include "model/timestamp.hpp"
 
@@ -22,12 +22,6 @@ std::optional<json::object> read_document(std::string_view body) {
   return std::move(parsed.as_object());
 }
 
-const json::object& section(const json::object& document, std::string_view name) {
-  static const json::object none;
-  const auto* value = document.if_contains(name);
-  return value && value->is_object() ? value->as_object() : none;
-}
-
 }  // namespace
 
 model::PeerStatus parse_status(std::string_view body) {
@@ -44,9 +38,9 @@ model::PeerStatus parse_status(std::string_view body) {
 std::optional<Identity> parse_identity(std::string_view body) {
   const auto document = read_document(body);
   if (!document) return std::nullopt;
-  const json::object& node = section(*document, "patroni");
+  const json::object& node = model::object_at(*document, "patroni");
   Identity identity{.scope = model::text_at(node, "scope"), .name = model::MemberName(model::text_at(node, "name")),
-                    .process = model::text_at(section(*document, "matriarch"), "process")};
+                    .process = model::text_at(model::object_at(*document, "matriarch"), "process")};
   if (identity.name.empty()) return std::nullopt;
   return identity;
 }

@@ -186,7 +186,7 @@ asio::awaitable<void> keep_from_expiring(Site& site, const Wanted& wanted, SlotP
 // the running transactions, which come every 15 s at most, and a look of the standby's worker, which sleeps for up to 30 s.
 asio::awaitable<void> hasten_synchronised_copies(Site& site, const model::Cluster& cluster) {
   const auto& node = site.board.now();
-  const auto lacks_slots = [&](const auto& member) { return member.second.data.contains("lacks_slots") && (node.is_primary || member.first == site.settings->name); };
+  const auto lacks_slots = [&](const auto& member) { return !member.second.notes.lacks_slots.empty() && (node.is_primary || member.first == site.settings->name); };
   if (std::ranges::none_of(cluster.members, lacks_slots)) co_return;
   const bool is_read = std::ranges::any_of(node.slots, [](const auto& slot) { return slot.failover && slot.active; });
   if (node.is_primary && is_read) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <vector>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
@@ -172,10 +173,7 @@ Checked<HandoverOrder> check_handover(const json::object& body, bool asked_as_sw
 }
 
 ReinitializeOrder read_reinitialize(const json::object& body) {
-  const auto flag = [&](std::string_view key) {
-    const auto* value = body.if_contains(key);
-    return value && model::to_boolean(*value).value_or(false);
-  };
+  const auto flag = [&](std::string_view key) { return model::to_boolean(model::value_at(body, key)).value_or(false); };
   return {.force = flag("force"), .from_leader = flag("from_leader")};
 }
 
@@ -184,10 +182,8 @@ Checked<json::object> check_failsafe(const json::object& body) {
   for (const std::string_view key : {"name", "conn_url", "api_url"}) {
     if (model::text_at(body, key).empty()) return unexpected(text(400, fmt::format("\"{}\" is missing or not a text", key)));
   }
-  json::object slots;
-  if (const auto* given = body.if_contains("slots"); given && given->is_object()) slots = given->get_object();
   json::object usable;
-  for (const auto& slot : slots) {
+  for (const auto& slot : model::object_at(body, "slots")) {
     if (is_position(slot.value())) usable.insert(slot);
   }
   json::object checked = body;

@@ -3,6 +3,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::rest {
@@ -11,19 +12,10 @@ namespace {
 // A run ends before the next one is due.
 constexpr model::Milliseconds kResultsLast{10'000}, kStatusEndsWithin{9'000}, kScrapeWaits{500};
 
-std::vector<boost::json::object> rows_of_status(const boost::json::value& document, std::string_view key) {
-  std::vector<boost::json::object> found;
-  const auto* rows = document.is_object() ? document.get_object().if_contains(key) : nullptr;
-  for (const auto& row : rows != nullptr && rows->is_array() ? rows->get_array() : boost::json::array()) {
-    if (row.is_object()) found.push_back(row.get_object());
-  }
-  return found;
-}
-
 StatusResults results_in(const std::string& status) {
   StatusResults results;
   const boost::json::value document = model::read_json(status).value_or(nullptr);
-  for (const auto& row : rows_of_status(document, "checks")) {
+  for (const auto& row : model::array_at(document, "checks")) {
     const std::string state = model::text_at(row, "state");
     results.checks.push_back({.name = model::text_at(row, "name"),
                               .severity = model::text_at(row, "severity"),
@@ -31,7 +23,7 @@ StatusResults results_in(const std::string& status) {
                                        : state == "failed" ? CheckResult::kFailed
                                                            : CheckResult::kUnknown});
   }
-  for (const auto& row : rows_of_status(document, "promises")) {
+  for (const auto& row : model::array_at(document, "promises")) {
     const std::string state = model::text_at(row, "state");
     results.promises.push_back({.name = model::text_at(row, "name"),
                                 .state = state == "kept"            ? PromiseResult::kKept

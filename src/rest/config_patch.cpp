@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
 
 namespace matriarch::rest {
@@ -23,12 +24,10 @@ void remove_other_spellings(boost::json::object& patch, const boost::json::objec
 
 boost::json::object normalised_patch(boost::json::object patch, const boost::json::object& document) {
   auto* section = patch.if_contains("postgresql");
-  const auto* present = document.if_contains("postgresql");
-  if (!section || !section->is_object() || !present || !present->is_object()) return patch;
+  if (!section || !section->is_object()) return patch;
   for (auto& [key, parameters] : section->get_object()) {
-    const auto* before = present->get_object().if_contains(key);
-    if (key.starts_with("parameters") && parameters.is_object() && before && before->is_object())
-      remove_other_spellings(parameters.get_object(), before->get_object());
+    if (key.starts_with("parameters") && parameters.is_object())
+      remove_other_spellings(parameters.get_object(), model::object_at(model::object_at(document, "postgresql"), key));
   }
   return patch;
 }

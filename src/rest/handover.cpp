@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
-
 namespace matriarch::rest {
 namespace {
 
@@ -37,7 +35,7 @@ std::optional<Answer> refuse_without_slots(const HandoverOrder& order, const mod
   for (const auto& [name, api_url] : members) {
     const model::Member& member = *cluster.find(name);
     if (member.tags.nofailover()) continue;
-    const std::string missing = model::text_at(member.data, "lacks_slots");
+    const std::string missing = member.notes.lacks_slots;
     if (missing.empty()) return std::nullopt;
     refusal = text(412, fmt::format("switchover is not possible: {} has no copy of the logical slots [{}] yet, so their consumers would miss changes. "
                                     "`status` says what the copy waits for; a failover goes ahead without it", name, missing));

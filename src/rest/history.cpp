@@ -1,7 +1,7 @@
 #include "rest/history.hpp"
 
 #include "model/event_book.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/quantity.hpp"
 #include "rest/bodies.hpp"
 

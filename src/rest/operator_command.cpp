@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::rest {
 namespace {
@@ -34,11 +34,6 @@ bool is_member(const model::Cluster& cluster, const std::string& name) {
   return !name.starts_with('-') && cluster.find(model::MemberName(name)) != nullptr;
 }
 
-bool is_on(const json::object& body, std::string_view key) {
-  const auto* value = body.if_contains(key);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
 }  // namespace
 
 Checked<std::vector<std::string>> command_words(const json::object& body, const std::string& scope,
@@ -53,13 +48,13 @@ Checked<std::vector<std::string>> command_words(const json::object& body, const 
     if (!is_member(cluster, member)) return tl::unexpected(text(404, fmt::format("there is no member '{}'", member)));
     words.push_back(member);
   }
-  if (name == "maintenance") words.emplace_back(is_on(body, "on") ? "on" : "off");
+  if (name == "maintenance") words.emplace_back(model::flag_at(body, "on") ? "on" : "off");
   for (const auto option : command->options) {
     const std::string value = option.empty() ? std::string() : model::text_at(body, option);
     if (!value.empty()) words.push_back(fmt::format("--{}={}", option, value));
   }
   if (command->asks_first) words.emplace_back("--force");
-  if (is_on(body, "dry_run")) words.emplace_back("--dry-run");
+  if (model::flag_at(body, "dry_run")) words.emplace_back("--dry-run");
   words.emplace_back("--json");
   return words;
 }

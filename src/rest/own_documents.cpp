@@ -1,5 +1,6 @@
 #include "rest/own_documents.hpp"
 
+#include "model/rehearsal.hpp"
 #include "model/timestamp.hpp"
 #include "model/version.hpp"
 #include "rest/certificates.hpp"
@@ -112,8 +113,8 @@ json::array peer_rows(const Reading& reading) {
 json::array certificate_rows(const Reading& reading) {
   json::array rows;
   for (const auto& certificate : certificates_of(*reading.settings)) {
-    rows.push_back(json::object{{"use", certificate.use}, {"file", certificate.file}, {"ends", model::format_timestamp(certificate.ends)},
-                                {"seconds_left", seconds(certificate.ends - reading.wall_now)}, {"due", certificate.is_due(reading.wall_now)}});
+    rows.push_back(model::encode(model::CertificateStatus{certificate.use, certificate.file, model::format_timestamp(certificate.ends),
+                                                          seconds(certificate.ends - reading.wall_now), certificate.is_due(reading.wall_now)}));
   }
   return rows;
 }

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::runtime {
 namespace {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <tuple>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/permanent_slot.hpp"
 #include "model/timestamp.hpp"
@@ -158,13 +159,6 @@ void read_own_section(const json::object& object, Accepted& accepted) {
   }
 }
 
-const json::value* value_at(const json::object& tree, std::string_view path) {
-  const std::size_t dot = path.find('.');
-  const json::value* value = tree.if_contains(path.substr(0, dot));
-  if (dot == std::string_view::npos || value == nullptr) return value;
-  return value->is_object() ? value_at(value->get_object(), path.substr(dot + 1)) : nullptr;
-}
-
 // The keys of the table that have a field, and that only this document may have.
 void read_fields(const json::object& document, model::Settings& settings, Complaints& fallbacks) {
   static const std::vector<Key> keys = [] {
@@ -176,7 +170,7 @@ void read_fields(const json::object& document, model::Settings& settings, Compla
   Reader root(document, "", mistakes);
   fill(root, keys, settings);
   for (const char* path : {"postgresql", "matriarch", "matriarch.backup", "matriarch.failover", "matriarch.health"}) {
-    Reader section(value_at(document, path), path, mistakes);
+    Reader section(model::find_by_path(document, path), path, mistakes);
     fill(section, keys, settings);
   }
   for (Complaint& mistake : mistakes) {
@@ -242,8 +236,7 @@ void refuse_infinite(const json::value& value, const std::string& path, Complain
 }
 
 void check_names(const json::object& document, Accepted& accepted, Complaints& errors) {
-  const json::value* section = document.if_contains("postgresql");
-  const auto methods = section != nullptr && section->is_object() ? replica_methods_of(section->get_object()) : std::set<std::string>{};
+  const auto methods = replica_methods_of(model::object_at(document, "postgresql"));
   const auto is_method = [&](std::string_view path) {
     constexpr std::string_view kPrefix = "postgresql.";
     return path.starts_with(kPrefix) && methods.contains(std::string(path.substr(kPrefix.size())));
@@ -260,13 +253,13 @@ Complaints without_effect(const json::object& document, const Accepted& accepted
     complaint.right.clear();  // what is used instead
     found.push_back(std::move(complaint));
   }
-  check_settings_for_postgresql(mapping_at(document, "postgresql"), "postgresql", found);
+  check_settings_for_postgresql(model::object_at(document, "postgresql"), "postgresql", found);
   for (const auto& [name, definition] : accepted.settings.slots) {
     if (model::read_permanent_slot(definition)) continue;
     const std::string path = fmt::format("slots.{}", std::string_view(name));
     found.push_back({.path = path, .value = shown_value(path, definition), .wrong = "describes no slot", .right = "expected type: physical, or type: logical with database and plugin"});
   }
-  const json::object ours{{"matriarch", mapping_at(document, "matriarch")}};
+  const json::object ours{{"matriarch", model::object_at(document, "matriarch")}};
   check_keys(ours, {.keys = dynamic_keys(), .strict = true}, found);
   return found;
 }

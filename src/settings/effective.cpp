@@ -4,7 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "settings/locked_commands.hpp"
 #include "settings/own_section.hpp"
 #include "settings/parameters.hpp"
@@ -34,7 +34,7 @@ json::object modernised(json::object local) {
     const json::value* name = postgresql->get_object().if_contains("name");
     if (name != nullptr && !local.contains("name")) local["name"] = *name;
   }
-  const json::value* exhibitor = mapping_at(local, "zookeeper").if_contains("exhibitor");
+  const json::value* exhibitor = model::object_at(local, "zookeeper").if_contains("exhibitor");
   if (exhibitor != nullptr) {
     local["exhibitor"] = json::value(*exhibitor);
     local.erase("zookeeper");
@@ -45,10 +45,10 @@ json::object modernised(json::object local) {
 // A method the user wrote has a section of its own name.
 std::function<bool(std::string_view)> own_sections(const json::object& local, const json::object& dynamic_postgresql) {
   std::set<std::string> paths;
-  for (const json::object* section : {&mapping_at(local, "postgresql"), &dynamic_postgresql}) {
+  for (const json::object* section : {&model::object_at(local, "postgresql"), &dynamic_postgresql}) {
     for (const std::string& method : replica_methods_of(*section)) paths.insert("postgresql." + method);
   }
-  const json::object& bootstrap = mapping_at(local, "bootstrap");
+  const json::object& bootstrap = model::object_at(local, "bootstrap");
   for (const auto& [key, value] : bootstrap) {
     const bool is_named = bootstrap.contains("method") && bootstrap.at("method") == json::value(key);
     if (is_named || (value.is_object() && value.get_object().contains("command"))) paths.insert(fmt::format("bootstrap.{}", std::string_view(key)));
@@ -90,7 +90,7 @@ class Maker {
     const TimingLimits limits = limits_for(local_, circumstances_.neighbours);
     if (try_document(sources_.store, "dynamic configuration", limits)) return;
     if (try_document(sources_.cached, "cached dynamic configuration", limits)) return;
-    const json::object& initial = mapping_at(mapping_at(local_, "bootstrap"), "dcs");
+    const json::object& initial = model::object_at(model::object_at(local_, "bootstrap"), "dcs");
     if (auto accepted = accept_dynamic(initial, limits)) result_.settings.dynamic = std::move(accepted->settings);
   }
 
@@ -115,7 +115,7 @@ class Maker {
     }
   }
 
-  const json::object& dynamic_postgresql() const { return mapping_at(result_.settings.dynamic.document, "postgresql"); }
+  const json::object& dynamic_postgresql() const { return model::object_at(result_.settings.dynamic.document, "postgresql"); }
 
   void check_local_keys() {
     // The tool of an operator must work with a file that the service would refuse.
@@ -131,7 +131,7 @@ class Maker {
   // What a new cluster would begin with must be right; where a cluster exists already it is read no more, and a mistake
   // in it is no reason not to start.
   void check_bootstrap_document() {
-    const json::object& bootstrap = mapping_at(local_, "bootstrap");
+    const json::object& bootstrap = model::object_at(local_, "bootstrap");
     const json::value* document = bootstrap.if_contains("dcs");
     if (document == nullptr || document->is_null()) return;
     Reader typed(document, "bootstrap.dcs", result_.complaints);
@@ -204,21 +204,21 @@ class Maker {
   json::object dynamic_postgresql_without_commands() {
     model::DynamicSettings& dynamic = result_.settings.dynamic;
     if (auto& remote = dynamic.standby_cluster) {
-      const json::object& own = mapping_at(mapping_at(local_, "postgresql"), "recovery_conf");
+      const json::object& own = model::object_at(model::object_at(local_, "postgresql"), "recovery_conf");
       remote->restore_command = model::text_at(own, "restore_command");
       remote->archive_cleanup_command = model::text_at(own, "archive_cleanup_command");
       if (remote->create_replica_methods != std::vector<std::string>{"basebackup"}) remote->create_replica_methods.clear();
     }
-    return mapping_at(without_commands(dynamic.document, result_.complaints), "postgresql");
+    return model::object_at(without_commands(dynamic.document, result_.complaints), "postgresql");
   }
 
   void read_postgresql_section() {
     check_local_postgresql(local_.if_contains("postgresql"), "postgresql", result_.complaints);
-    const json::object& local = mapping_at(local_, "postgresql");
+    const json::object& local = model::object_at(local_, "postgresql");
     const json::object shared = result_.settings.lock_commands ? dynamic_postgresql_without_commands() : dynamic_postgresql();
     json::object merged = merge_postgresql(local, shared);
     // A node's recovery_conf replaces the shared one. But a standby out of our backups starts only with the archive.
-    const json::value* command = mapping_at(shared, "recovery_conf").if_contains("restore_command");
+    const json::value* command = model::object_at(shared, "recovery_conf").if_contains("restore_command");
     if (command != nullptr && !result_.settings.dynamic.backup.stanza.empty() && merged["recovery_conf"].is_object())
       merged["recovery_conf"].get_object().emplace("restore_command", *command);
     read_postgresql(merged, is_node(), result_.settings, result_.complaints);

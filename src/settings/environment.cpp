@@ -7,6 +7,7 @@
 #include <set>
 #include <string_view>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "settings/support.hpp"
 #include "settings/values.hpp"
@@ -291,10 +292,7 @@ class Collector {
   std::set<std::string> known_;
 };
 
-bool has_section(const json::object& tree, std::string_view name) {
-  const json::value* section = tree.if_contains(name);
-  return section != nullptr && !section->is_null();
-}
+bool has_section(const json::object& tree, std::string_view name) { return !model::value_at(tree, name).is_null(); }
 
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "model/guc_table.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/shared_parameters.hpp"
 #include "settings/effective.hpp"
@@ -108,10 +109,10 @@ class Explainer {
     Complaints told_already;
     json::object shared =
         effective_.settings.lock_commands ? without_commands(layers.dynamic, told_already) : layers.dynamic;
-    json::object hiding = mapping_at(layers.local.raw, "postgresql");
+    json::object hiding = model::object_at(layers.local.raw, "postgresql");
     for (auto& entry : hiding) entry.value() = json::object();
-    json::object left = merge_postgresql(hiding, mapping_at(shared, "postgresql"));
-    left["parameters"] = mapping_at(mapping_at(shared, "postgresql"), "parameters");
+    json::object left = merge_postgresql(hiding, model::object_at(shared, "postgresql"));
+    left["parameters"] = model::object_at(model::object_at(shared, "postgresql"), "parameters");
     shared["postgresql"] = std::move(left);
     note_given(shared, "", {}, {}, counting_);
   }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fstream>
 
+#include "model/json_fields.hpp"
 #include "settings/path.hpp"
 
 namespace matriarch::settings {
@@ -18,23 +19,7 @@ namespace json = boost::json;
 
 constexpr std::array kPrograms{"pg_ctl", "initdb", "pg_controldata", "pg_basebackup", "postgres", "pg_isready"};
 
-const json::value* at_path(const json::object& root, std::initializer_list<const char*> path) {
-  const json::object* object = &root;
-  const json::value* value = nullptr;
-  for (const char* key : path) {
-    value = object->if_contains(key);
-    if (value == nullptr) return nullptr;
-    if (value->is_object()) object = &value->get_object();
-  }
-  return value;
-}
-
-std::string text_at(const json::object& root, std::initializer_list<const char*> path, std::string fallback = {}) {
-  const json::value* value = at_path(root, path);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::move(fallback);
-}
-
-std::string program_of(const json::object& root, const char* name) { return text_at(root, {"postgresql", "bin_name", name}, name); }
+std::string program_of(const json::object& root, const char* name) { return model::field_at<std::string>(model::object_at(model::object_at(root, "postgresql"), "bin_name"), name, name); }
 
 bool is_executable(const fs::path& path) {
   std::error_code error;
@@ -85,7 +70,7 @@ std::string problem_of_data_directory(const CheckContext& context, const fs::pat
   if (!fs::is_directory(path / "pg_wal", error)) return "data dir for the cluster is not empty, but doesn't contain \"pg_wal\" directory";
   if (!context.probes.postgres_major_version) return {};
   const std::string of_data = first_line(path / "PG_VERSION");
-  const auto of_program = context.probes.postgres_major_version(whole_path(text_at(context.root, {"postgresql", "bin_dir"})), program_of(context.root, "postgres"));
+  const auto of_program = context.probes.postgres_major_version(whole_path(model::text_at(model::object_at(context.root, "postgresql"), "bin_dir")), program_of(context.root, "postgres"));
   if (!of_program || *of_program == of_data) return {};
   return fmt::format("data_dir directory postgresql version ({}) doesn't match with 'postgres --version' output ({})", of_data, *of_program);
 }
@@ -125,7 +110,7 @@ Check program_name() {
   return [](const CheckContext& context, const std::string& path, const json::value& value) {
     if (!value.is_string()) return context.fail(path, value, "is not a string");
     if (value.get_string().empty()) return context.fail(path, value, "is an empty string");
-    const std::string directory = whole_path(text_at(context.root, {"postgresql", "bin_dir"}));
+    const std::string directory = whole_path(model::text_at(model::object_at(context.root, "postgresql"), "bin_dir"));
     const std::string program(value.get_string());
     if (context.rules.check_files && !is_found(directory, program)) context.fail(path, value, not_found(directory, program));
   };

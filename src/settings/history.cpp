@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "model/authorship.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "settings/complaint.hpp"
@@ -67,7 +68,7 @@ void copy_key(std::string_view key, const json::object& from, json::object& to) 
 }
 
 bool names_a_source(const json::object& document) {
-  const auto& section = mapping_at(document, "standby_cluster");
+  const auto& section = model::object_at(document, "standby_cluster");
   const auto is_set = [&](const char* key) { return section.contains(key) && is_truthy(section.at(key)); };
   return is_set("host") || is_set("port") || is_set("restore_command");
 }
@@ -75,7 +76,7 @@ bool names_a_source(const json::object& document) {
 }  // namespace
 
 std::vector<std::string> history_directories(const json::object& local, const model::Settings& settings) {
-  const std::string named = model::text_at(mapping_at(local, "matriarch"), "history_dir");
+  const std::string named = model::text_at(model::object_at(local, "matriarch"), "history_dir");
   if (!named.empty()) return {whole_path(named)};
   std::vector<std::string> directories{settings.postgresql.data_dir + ".history"};
   // Where PGDATA is a mount point, its parent is root's. These are our package's, Debian's and Red Hat's.
@@ -121,10 +122,10 @@ json::object members_in(const std::vector<model::RecordedEvent>& records) {
 json::object with_state_of(const json::object& present, json::object old) {
   copy_key("pause", present, old);
   if (names_a_source(present) != names_a_source(old)) copy_key("standby_cluster", present, old);
-  json::object own = mapping_at(old, "matriarch");
+  json::object own = model::object_at(old, "matriarch");
   for (const char* key : {"pause", "maintenance", "paused_primary"})
-    copy_key(key, mapping_at(present, "matriarch"), own);
-  if (own == mapping_at(present, "matriarch"))
+    copy_key(key, model::object_at(present, "matriarch"), own);
+  if (own == model::object_at(present, "matriarch"))
     copy_key("matriarch", present, old);
   else if (own.empty())
     old.erase("matriarch");

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "settings/reader.hpp"
 #include "settings/yaml.hpp"
 
@@ -14,11 +14,9 @@ namespace json = boost::json;
 // "clusters: [{name: NAME, cluster: {...}}]": the mapping under `what`; null when none has that name.
 const json::object* named(const json::object& document, std::string_view list, std::string_view what,
                           const std::string& name) {
-  const auto* entries = document.if_contains(list);
-  if (!entries || !entries->is_array()) return nullptr;
-  for (const auto& one : entries->get_array()) {
+  for (const auto& one : model::array_at(document, list)) {
     const auto* entry = one.if_object();
-    if (entry && model::text_at(*entry, "name") == name) return &mapping_at(*entry, what);
+    if (entry && model::text_at(*entry, "name") == name) return &model::object_at(*entry, what);
   }
   return nullptr;
 }
@@ -30,11 +28,6 @@ std::string path_at(const json::object& section, std::string_view key, const std
 
 PemSource pem_at(const json::object& section, const std::string& key, const std::string& directory) {
   return {.file = path_at(section, key, directory), .data = model::text_at(section, key + "-data")};
-}
-
-bool is_set(const json::object& section, std::string_view key) {
-  const auto* value = section.if_contains(key);
-  return value && *value == json::value(true);
 }
 
 }  // namespace
@@ -60,7 +53,7 @@ tl::expected<Kubeconfig, std::string> read_kubeconfig(std::string_view text, con
         fmt::format("lets a program log in as {}, which is not supported: use a token or a certificate", user_name));
   }
   return Kubeconfig{.server = model::text_at(*cluster, "server"),
-                    .verify = !is_set(*cluster, "insecure-skip-tls-verify"),
+                    .verify = !model::flag_at(*cluster, "insecure-skip-tls-verify"),
                     .authority = pem_at(*cluster, "certificate-authority", directory),
                     .certificate = pem_at(*user, "client-certificate", directory),
                     .key = pem_at(*user, "client-key", directory),

@@ -11,8 +11,8 @@
 #include <fstream>
 #include <functional>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
-#include "model/json_text.hpp"
 #include "settings/environment.hpp"
 #include "settings/values.hpp"
 #include "settings/store_section.hpp"

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <charconv>
 
+#include "model/json_fields.hpp"
 #include "settings/address.hpp"
 #include "settings/key.hpp"
 #include "settings/reader.hpp"
@@ -91,7 +92,7 @@ void read_vip(Reader section, model::Settings& settings) {
 }  // namespace
 
 void read_own_section(const boost::json::object& local, model::Settings& settings, Complaints& complaints) {
-  Reader own(mapping_at(local, "matriarch"), "matriarch", complaints);
+  Reader own(model::object_at(local, "matriarch"), "matriarch", complaints);
   read_api_users(own.section("users"), settings.restapi);
   if (own.has("insecure_api")) settings.restapi.insecure = own.flag("insecure_api");
   if (own.has("pgbouncer")) read_pgbouncer(own.section("pgbouncer"), settings);

@@ -4,6 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "settings/address.hpp"
 #include "settings/key.hpp"
@@ -194,8 +195,8 @@ json::object merge_postgresql(const json::object& local, const json::object& dyn
 std::map<std::string, std::string> merge_parameters(const json::object& local, const json::object& dynamic) {
   Complaints already_made;
   Parameters parameters = default_parameters();
-  overlay_dynamic(parameters, mapping_at(dynamic, "parameters"), {}, already_made);
-  overlay_local(parameters, mapping_at(local, "parameters"), {}, already_made);
+  overlay_dynamic(parameters, model::object_at(dynamic, "parameters"), {}, already_made);
+  overlay_local(parameters, model::object_at(local, "parameters"), {}, already_made);
   return parameters.by_name();
 }
 
@@ -226,10 +227,10 @@ void check_local_postgresql(const json::value* section, const std::string& path,
 }
 
 void check_settings_for_postgresql(const json::object& section, const std::string& path, Complaints& complaints) {
-  check_for_postgresql(mapping_at(section, "parameters"), path + ".parameters", complaints);
+  check_for_postgresql(model::object_at(section, "parameters"), path + ".parameters", complaints);
   for (const std::string_view role : kRoles) {
     const std::string key = fmt::format("parameters_{}", role);
-    check_for_postgresql(mapping_at(section, key), fmt::format("{}.{}", path, key), complaints);
+    check_for_postgresql(model::object_at(section, key), fmt::format("{}.{}", path, key), complaints);
   }
 }
 
@@ -252,11 +253,7 @@ void read_postgresql(const json::object& merged, bool required, model::Settings&
 std::set<std::string> replica_methods_of(const json::object& postgresql) {
   std::set<std::string> names;
   for (const char* key : {"create_replica_methods", "create_replica_method"}) {
-    const json::value* list = postgresql.if_contains(key);
-    if (list == nullptr || !list->is_array()) continue;
-    for (const auto& item : list->get_array()) {
-      if (item.is_string()) names.emplace(item.get_string());
-    }
+    names.merge(model::field_at<std::set<std::string>>(postgresql, key));
   }
   // A section with a command is a method that is not in use at present.
   for (const auto& [key, value] : postgresql) {

@@ -20,11 +20,6 @@ std::string seconds_text(model::Milliseconds duration) { return fmt::format("{} 
 
 }  // namespace
 
-const json::object& mapping_at(const json::object& tree, std::string_view key) {
-  const json::value* value = tree.if_contains(key);
-  return value != nullptr && value->is_object() ? value->get_object() : kNothing;
-}
-
 Reader::Reader(const json::value* section, std::string path, Complaints& complaints)
     : object_(&kNothing), path_(std::move(path)), complaints_(&complaints) {
   if (section == nullptr || !is_truthy(*section)) return;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/quantity.hpp"
 #include "settings/postgresql_section.hpp"
@@ -79,10 +80,10 @@ constexpr std::string_view kReadAtStart[] = {"archive_mode",
                                              "wal_log_hints"};
 
 std::map<std::string, std::string> parameters_of_role(const boost::json::object& document, const char* role_section) {
-  const auto& section = mapping_at(document, "postgresql");
+  const auto& section = model::object_at(document, "postgresql");
   std::map<std::string, std::string> values;
   for (const auto& [name, value] : merge_parameters({}, section)) values[lower_case(name)] = value;
-  for (const auto& [name, value] : mapping_at(section, role_section))
+  for (const auto& [name, value] : model::object_at(section, role_section))
     values[lower_case(name)] = model::comparison_text(value);
   return values;
 }
@@ -110,7 +111,7 @@ std::map<std::string, std::string> restart_needs(const boost::json::object& befo
     if (auto condition = restart_condition(name)) needs[name] = std::move(*condition);
   }
   const auto protects = [](const boost::json::object& document) {
-    const auto* value = mapping_at(document, "matriarch").if_contains("protect_commits");
+    const auto* value = model::object_at(document, "matriarch").if_contains("protect_commits");
     return value != nullptr && model::parse_boolean(model::comparison_text(*value)).value_or(false);
   };
   if (protects(before) != protects(after)) needs["matriarch.protect_commits"] = "";

@@ -4,6 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "settings/address.hpp"
 #include "settings/key.hpp"
@@ -308,7 +309,7 @@ std::string store_section_of(const json::object& local) {
 }
 
 std::optional<model::KubernetesSettings> read_signpost(const json::object& local, Complaints& complaints) {
-  const json::value* section = mapping_at(local, "matriarch").if_contains("kubernetes");
+  const json::value* section = model::object_at(local, "matriarch").if_contains("kubernetes");
   if (section == nullptr || section->is_null()) return std::nullopt;
   const json::object as_store{{"kubernetes", *section}};
   constexpr std::array kStrict{std::string_view("kubernetes")};
@@ -321,7 +322,7 @@ std::optional<model::KubernetesSettings> read_signpost(const json::object& local
     complaints.push_back(std::move(complaint));
   }
   auto& signpost = std::get<model::KubernetesSettings>(read.store);
-  if (!mapping_at(as_store, "kubernetes").contains("namespace")) signpost.name_space.clear();  // the Pod's own
+  if (!model::object_at(as_store, "kubernetes").contains("namespace")) signpost.name_space.clear();  // the Pod's own
   return std::move(signpost);
 }
 

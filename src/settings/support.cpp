@@ -5,6 +5,7 @@
 #include <set>
 
 #include "model/guc_table.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 
 namespace matriarch::settings {
@@ -162,13 +163,6 @@ class Checker {
 
 // ---- what only a restart changes ------------------------------------------------------------------------------------
 
-const json::value* find(const json::object& tree, std::string_view path) {
-  const json::value* value = tree.if_contains(first_part(path));
-  const std::string_view rest = after_first(path);
-  if (!value || rest.empty()) return value;
-  return value->is_object() ? find(value->get_object(), rest) : nullptr;
-}
-
 // Nothing: removed, with whatever becomes empty by that.
 void put(json::object& tree, std::string_view path, const json::value* value) {
   const std::string_view name = first_part(path), rest = after_first(path);
@@ -177,7 +171,7 @@ void put(json::object& tree, std::string_view path, const json::value* value) {
     else tree.erase(name);
     return;
   }
-  if (!value && !find(tree, path)) return;
+  if (!value && !model::find_by_path(tree, path)) return;
   json::value& section = tree[name];
   if (!section.is_object()) section.emplace_object();
   put(section.get_object(), rest, value);
@@ -198,8 +192,8 @@ void check_keys(const json::object& tree, const KeyCheck& check, Complaints& com
 void keep_until_restart(const json::object& running, json::object& read_again, Complaints& complaints) {
   for (const Key& key : local_keys()) {
     if (key.apply != Apply::kAgentRestart || key.more.support == Support::kNoEffect || key.more.support == Support::kRefused) continue;
-    const json::value* before = find(running, key.name());
-    const json::value* after = find(read_again, key.name());
+    const json::value* before = model::find_by_path(running, key.name());
+    const json::value* after = model::find_by_path(read_again, key.name());
     if (before && after ? model::same_configuration(*before, *after) : before == after) continue;
     put(read_again, key.name(), before);
     complaints.push_back({.severity = Severity::kWarning, .path = std::string(key.name()), .wrong = "has changed", .right = std::string(kWaitsForRestart)});

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <set>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "settings/effective.hpp"
 #include "settings/key.hpp"
@@ -155,9 +156,9 @@ void add_other_complaints(Complaints of_settings, Complaints& complaints) {
 }
 
 void add_settings_for_postgresql(const json::object& local, Complaints& complaints) {
-  const json::object& initial = mapping_at(mapping_at(local, "bootstrap"), "dcs");
-  check_settings_for_postgresql(mapping_at(initial, "postgresql"), "bootstrap.dcs.postgresql", complaints);
-  check_settings_for_postgresql(mapping_at(local, "postgresql"), "postgresql", complaints);
+  const json::object& initial = model::object_at(model::object_at(local, "bootstrap"), "dcs");
+  check_settings_for_postgresql(model::object_at(initial, "postgresql"), "bootstrap.dcs.postgresql", complaints);
+  check_settings_for_postgresql(model::object_at(local, "postgresql"), "postgresql", complaints);
 }
 
 }  // namespace

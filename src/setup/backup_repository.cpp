@@ -8,8 +8,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
-#include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "settings/environment.hpp"
 #include "setup/machine.hpp"

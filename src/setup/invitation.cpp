@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "net/base64.hpp"
 #include "settings/values.hpp"
 
@@ -45,8 +45,7 @@ std::int64_t in_seconds(model::WallTime time) {
 }
 
 std::int64_t end_of(const boost::json::value& entry) {
-  const auto* end = entry.is_object() ? entry.get_object().if_contains("expires_at") : nullptr;
-  return end != nullptr && end->is_int64() ? end->get_int64() : 0;
+  return model::field_at<std::int64_t>(entry, "expires_at");
 }
 
 boost::json::object remembered(const boost::json::object& kept, model::WallTime now) {
@@ -100,8 +99,7 @@ Result<boost::json::object> with_invitation(boost::json::object kept, const Invi
 Result<boost::json::object> with_guest(boost::json::object kept, const Invitation& invitation,
                                        const std::string& member, model::WallTime now) {
   auto* value = kept.if_contains(net::base64_encode(invitation.id));
-  const std::string expected =
-      value != nullptr && value->is_object() ? model::text_at(value->get_object(), "secret_sha256") : std::string();
+  const std::string expected = value != nullptr ? model::text_at(*value, "secret_sha256") : "";
   const std::string given = net::base64_encode(sha256(invitation.secret));
   if (expected.size() != given.size() || ::CRYPTO_memcmp(expected.data(), given.data(), given.size()) != 0)
     return tl::unexpected(std::string("this cluster gave no such token, or it ended more than a day ago"));

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "setup/machine.hpp"
 #include "setup/sorted_entries.hpp"
 

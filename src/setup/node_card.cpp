@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "system/file.hpp"
 

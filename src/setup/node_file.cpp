@@ -7,6 +7,7 @@
 #include <array>
 #include <optional>
 
+#include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
 #include "settings/address.hpp"
 #include "setup/layout.hpp"
@@ -93,19 +94,14 @@ json::object* section_of(json::object& tree, std::string_view name) {
   return value != nullptr && value->is_object() ? &value->get_object() : nullptr;
 }
 
-std::string text_in(const json::object* section, std::string_view key) {
-  const auto* value = section != nullptr ? section->if_contains(key) : nullptr;
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 std::string host_in(const json::object* section, std::string_view key) {
-  const auto address = settings::parse_host_port(text_in(section, key), 1);
+  const auto address = settings::parse_host_port(model::text_at(section, key), 1);
   return address ? address->host : std::string();
 }
 
 // `from` is this node's host; a name or wildcard that all nodes have in common stays.
 void move_address(json::object* section, std::string_view key, const std::string& from, const std::string& to) {
-  const auto address = settings::parse_host_port(text_in(section, key), 1);
+  const auto address = settings::parse_host_port(model::text_at(section, key), 1);
   if (address && address->host == from) (*section)[key] = with_port(to, address->port);
 }
 
@@ -214,7 +210,7 @@ json::object witness(const json::object& own, const Place& place, const json::ar
     if (const auto* value = all.if_contains(key)) tree[key] = *value;
   }
   // For `status` and `list` on its host.
-  if (const std::string authority = text_in(section_of(tree, "embedded"), "cafile"); !authority.empty())
+  if (const std::string authority = model::text_at(section_of(tree, "embedded"), "cafile"); !authority.empty())
     tree["ctl"] = json::object{{"cacert", authority}};
   return tree;
 }
@@ -229,16 +225,16 @@ std::map<std::string, std::string> credential_files(const json::object& configur
   const std::string chain = credentials.certificate + credentials.authority.certificate;
   for (const char* name : {"restapi", "embedded"}) {
     const auto* section = section_of(tree, name);
-    put(text_in(section, "certfile"), chain);
-    put(text_in(section, "keyfile"), credentials.key);
-    put(text_in(section, "cafile"), credentials.authority.certificate);
+    put(model::text_at(section, "certfile"), chain);
+    put(model::text_at(section, "keyfile"), credentials.key);
+    put(model::text_at(section, "cafile"), credentials.authority.certificate);
   }
   auto* postgresql = section_of(tree, "postgresql");
   const auto* parameters = postgresql != nullptr ? section_of(*postgresql, "parameters") : nullptr;
-  put(text_in(parameters, "ssl_cert_file"), chain);
-  put(text_in(parameters, "ssl_key_file"), credentials.key);
-  put(text_in(parameters, "ssl_ca_file"), credentials.authority.certificate);
-  put(text_in(section_of(tree, "matriarch"), "authority_keyfile"), credentials.authority.key);
+  put(model::text_at(parameters, "ssl_cert_file"), chain);
+  put(model::text_at(parameters, "ssl_key_file"), credentials.key);
+  put(model::text_at(parameters, "ssl_ca_file"), credentials.authority.certificate);
+  put(model::text_at(section_of(tree, "matriarch"), "authority_keyfile"), credentials.authority.key);
   return files;
 }
 

@@ -1,14 +1,14 @@
 #include "setup/noted_programs.hpp"
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
-#include "settings/reader.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::setup {
 namespace {
 
 std::string configured_programs(const boost::json::object& local) {
-  return model::text_at(settings::mapping_at(local, "postgresql"), "bin_dir");
+  return model::text_at(model::object_at(local, "postgresql"), "bin_dir");
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <sstream>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/secrets.hpp"
 #include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
@@ -76,9 +76,8 @@ Result<json::object> own_hba_lists(const settings::LocalSource& source, const mo
   // Why it cannot be read is told by its obstacle.
   lists["pg_hba.conf"] = hba_list(path, json::value_from(hba_lines_in(system::read_file(path, 1 << 20).value_or(""))),
                                   read_own_file(path), sought);
-  const auto* section = loaded.raw.if_contains("postgresql");
   for (const std::string key : {"pg_hba", "pg_hba_primary", "pg_hba_replica", "pg_hba_standby_leader"}) {
-    const auto* lines = section != nullptr && section->is_object() ? section->get_object().if_contains(key) : nullptr;
+    const auto* lines = model::find_by_path(loaded.raw, "postgresql." + key);
     if (lines == nullptr) continue;
     const std::string file = home_of(source, loaded, "postgresql." + key);
     lists[key] = hba_list(file, *lines, read_own_configuration(source, file), sought);

@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "setup/machine.hpp"
 #include "setup/sorted_entries.hpp"
@@ -69,8 +70,7 @@ void read_drop_in(PatroniUnit& unit) {
         line.starts_with(kOriginMark) ? model::read_json(line.substr(kOriginMark.size())) : std::nullopt;
     if (!origin || !origin->is_object()) continue;
     unit.has_drop_in = true;
-    const auto* says_master = origin->get_object().if_contains("says_master");
-    unit.says_master = says_master != nullptr && *says_master == true;
+    unit.says_master = model::flag_at(origin, "says_master");
     unit.program = model::text_at(origin->get_object(), "program");
     unit.source.path = model::text_at(origin->get_object(), "file");
   }

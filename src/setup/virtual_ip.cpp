@@ -11,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/quantity.hpp"
 #include "setup/machine.hpp"
 #include "system/interface_address.hpp"

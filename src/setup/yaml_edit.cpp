@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 #include "settings/yaml.hpp"
 
 namespace matriarch::setup {
@@ -188,7 +188,7 @@ std::optional<std::string> with_own_section(const std::string& yaml, const std::
                                             const json::object& section) {
   const auto read = settings::parse_yaml(yaml, "");
   if (!read || !read->value.is_object()) return {};
-  json::object own = settings::mapping_at(read->value.get_object(), "matriarch");
+  json::object own = model::object_at(read->value.get_object(), "matriarch");
   const bool is_there = own.erase(name) > 0;
   if (!own.empty()) {
     auto changed = is_there ? without_section(yaml, "matriarch." + name) : yaml;

@@ -25,7 +25,6 @@ std::optional<model::Lsn> end_of_primary(const model::PeerStatus& answer, model:
 
 Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& answer, const model::Cluster& cluster) {
   const model::Member* key = cluster.find(name);
-  const auto may_say = [&](std::string_view field) { return key == nullptr || key->data.contains(field); };
   const model::Lsn had = model::published_position(cluster, name).value_or(model::Lsn{});
   return {.name = name,
           .at = position_of(answer),
@@ -34,13 +33,13 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .had = had,
           .has = completeness(answer.lsn, had, answer.is_complete.value_or(true), answer.may_have_unread_wal),
           .is_replaying = answer.may_have_unread_wal && !answer.is_complete.value_or(true),
-          .may_have_own_wal = key != nullptr && may_say("own_wal"),
+          .may_have_own_wal = key != nullptr && key->notes.own_wal,
           .is_standby = answer.in_recovery.value_or(false),
           .tags = answer.tags,
           .site = key != nullptr ? key->site() : "",
           .lacks_watchdog = answer.watchdog_failed,
           .disk_trouble = answer.disk_trouble,
-          .lacks_slots = may_say("copies_slots") || may_say("lacks_slots"),
+          .lacks_slots = key == nullptr || key->notes.copies_slots || !key->notes.lacks_slots.empty(),
           .saw_store_at = answer.dcs_last_seen,
           .would_lead_as_furthest = answer.is_complete.has_value(),
           .has_cut = answer.cut_for == cluster.sync.revision,

@@ -7,6 +7,7 @@
 #include <functional>
 #include <random>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "tools/arguments.hpp"
 #include "tools/ec2.hpp"
@@ -72,8 +73,7 @@ asio::awaitable<int> tag_all(std::string role, std::string volume_name, Log& log
     log.error("cannot query AWS meta-data: " + document.error());
     co_return 0;
   }
-  const auto read = model::read_json(*document);
-  const auto identity = read && read->is_object() ? read->get_object() : boost::json::object();
+  const auto identity = model::read_json(*document);
   const std::string instance = model::text_at(identity, "instanceId"), region = model::text_at(identity, "region");
   if (instance.empty() || region.empty()) {
     log.error("unable to fetch instance id and region from AWS meta-data");

@@ -5,21 +5,11 @@
 #include <optional>
 #include <vector>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::tools {
-namespace {
-
-std::optional<std::uint64_t> number_at(const boost::json::object& object, std::string_view key) {
-  const auto* value = object.if_contains(key);
-  if (value == nullptr) return std::nullopt;
-  boost::system::error_code error;
-  const auto number = value->to_number<std::uint64_t>(error);
-  return error ? std::nullopt : std::optional(number);
-}
-
-}  // namespace
 
 std::optional<model::Lsn> start_position(std::string_view segment, std::uint64_t offset) {
   if (segment.size() != 24) return std::nullopt;
@@ -56,7 +46,7 @@ model::Result<Backup, ListFault> parse_wal_g_list(std::string_view output) {
     if (newest == nullptr || model::text_at(backup, "finish_time") >= model::text_at(*newest, "finish_time")) newest = &backup;
   }
   if (newest == nullptr) return tl::unexpected(ListFault::kNotOne);
-  const auto size = number_at(*newest, "uncompressed_size"), start = number_at(*newest, "start_lsn");
+  const auto size = model::field_at<std::optional<std::uint64_t>>(*newest, "uncompressed_size"), start = model::field_at<std::optional<std::uint64_t>>(*newest, "start_lsn");
   if (!size || !start) return tl::unexpected(ListFault::kUnreadable);
   return Backup{.size = *size, .start = {*start}};
 }

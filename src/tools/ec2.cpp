@@ -10,6 +10,7 @@
 #include <optional>
 #include <sstream>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "net/percent.hpp"
 #include "net/printable.hpp"

@@ -1,7 +1,7 @@
 // A run with a long operation: faults strike at its rows, an operator has a word in it, and O1 to O5 of
 // docs/reference/invariants.md are checked besides all others.
 #include "checks/operation.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "simulation/faults.hpp"
 #include "simulation/healing.hpp"
 #include "simulation/performance.hpp"

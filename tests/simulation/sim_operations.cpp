@@ -3,7 +3,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include "agent/unexpected.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
 #include "operations/driver/held_key.hpp"
 #include "simulation/sim_node.hpp"

@@ -4,22 +4,20 @@
 #include <algorithm>
 
 #include "checks/backups.hpp"
-#include "checks/census.hpp"
 #include "checks/consumers.hpp"
 #include "checks/promises/promises.hpp"
 #include "checks/times.hpp"
 #include "model/harms.hpp"
 #include "model/ignored_slots.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
 #include "model/permanent_slot.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
 
-Census census_of_primary(const Look& look) {
-  return census_of(look.facts.leader()).value_or(Census());
+model::Census census_of_primary(const Look& look) {
+  return census_of(look.facts.leader()).value_or(model::Census());
 }
 
 // A few by name: the line has to fit the screen.
@@ -57,13 +55,10 @@ int confirmations_needed(const Look& look) {
 }
 
 bool is_waited_for(const MemberFacts& standby, const MemberFacts& primary) {
-  const auto* senders = primary.live.document.if_contains("replication");
-  return senders != nullptr && senders->is_array() && std::ranges::any_of(senders->get_array(), [&](const auto& row) {
-           if (!row.is_object()) return false;
-           const std::string state = model::text_at(row.get_object(), "sync_state");
-           return (state == "sync" || state == "quorum") &&
-                  model::equal_without_case(model::text_at(row.get_object(), "application_name"), standby.name);
-         });
+  return std::ranges::any_of(primary.live.receivers, [&](const Receiver& receiver) {
+    return (receiver.sync_state == "sync" || receiver.sync_state == "quorum") &&
+           model::equal_without_case(receiver.application_name, standby.name);
+  });
 }
 
 std::string standbys_are_not_seen(const Look& look) {
@@ -105,7 +100,7 @@ const Evidence kSettingsAreKnown{"They and the primary run with `fsync`.", "thei
 std::string synchronous_commit_of(const Facts& facts) {
   if (const MemberFacts* leader = facts.leader(); leader != nullptr && !leader->live.synchronous_commit.empty())
     return leader->live.synchronous_commit;
-  return model::text_at(settings::mapping_at(settings::mapping_at(facts.configuration(), "postgresql"), "parameters"),
+  return model::text_at(model::object_at(model::object_at(facts.configuration(), "postgresql"), "parameters"),
                         "synchronous_commit");
 }
 
@@ -149,7 +144,7 @@ std::string who_had_the_commits(const Look& look) {
 }
 
 std::vector<std::string> beside_the_commits(const Look& look) {
-  const Census census = census_of_primary(look);
+  const model::Census census = census_of_primary(look);
   std::vector<std::string> notes;
   if (!look.dynamic.synchronous()) return notes;
   if (!census.weak_commits.empty())
@@ -221,7 +216,7 @@ std::string which_subscriptions_run(const Look& look) {
 }
 
 std::vector<std::string> subscriptions_left_out(const Look& look) {
-  const Census census = census_of_primary(look);
+  const model::Census census = census_of_primary(look);
   if (census.disabled_subscriptions.empty()) return {};
   return {"disabled: " + some_of(census.disabled_subscriptions)};
 }
@@ -235,19 +230,18 @@ std::optional<std::string> has_no_backups(const Look& look) {
 
 std::string repository_is_not_seen(const Look& look) {
   constexpr std::chrono::minutes kThreeLooks{30};
-  const boost::json::object& ledger = look.facts.cluster.backups.document;
-  if (model::text_at(ledger, "restorable_from").empty()) return "no backup is known that could be restored";
-  return is_older_than(ledger, "looked_at", kThreeLooks, look.facts.at) ? "the repository was not looked at lately"
-                                                                        : "";
+  const BackupLedger ledger = backups_of(look.facts.cluster);
+  if (ledger.restorable_from.empty()) return "no backup is known that could be restored";
+  return is_older_than(ledger.looked_at, kThreeLooks, look.facts.at) ? "the repository was not looked at lately" : "";
 }
 
 std::string what_can_be_restored(const Look& look) {
-  const boost::json::object& ledger = look.facts.cluster.backups.document;
-  return fmt::format("restorable from {} to the newest archived WAL", model::text_at(ledger, "restorable_from"));
+  const BackupLedger ledger = backups_of(look.facts.cluster);
+  return fmt::format("restorable from {} to the newest archived WAL", ledger.restorable_from);
 }
 
 std::vector<std::string> the_last_backup(const Look& look) {
-  const std::string line = backups_line(look.facts.cluster.backups.document);
+  const std::string line = backups_line(backups_of(look.facts.cluster));
   return line.empty() ? std::vector<std::string>() : std::vector{with_plain_times(line)};
 }
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "checks/census.hpp"
 #include "checks/outlook.hpp"
 #include "checks/promises/promises.hpp"
 #include "checks/reach.hpp"
@@ -103,7 +102,9 @@ std::string why_nobody_takes_over(const Look& look) {
 // ---- ways in -------------------------------------------------------------------------------------------------------
 
 std::optional<std::string> has_no_way_in(const Look& look) {
-  const auto has_one = [](const MemberFacts& member) { return !census_of(&member).value_or(Census()).ways_in.empty(); };
+  const auto has_one = [](const MemberFacts& member) {
+    return !census_of(&member).value_or(model::Census()).ways_in.empty();
+  };
   if (std::ranges::any_of(look.facts.members, has_one) || !model::routers_in(look.dynamic.document).empty())
     return std::nullopt;
   if (look.dynamic.standby_cluster || census_of(look.facts.leader())) return "";
@@ -112,12 +113,12 @@ std::optional<std::string> has_no_way_in(const Look& look) {
 
 std::string ways_in_are_not_seen(const Look& look) {
   if (look.dynamic.standby_cluster) return "a standby cluster does not ask its routers";
-  return census_of(look.facts.leader()).value_or(Census()).ways_in.empty() ? "the primary names none" : "";
+  return census_of(look.facts.leader()).value_or(model::Census()).ways_in.empty() ? "the primary names none" : "";
 }
 
 std::string where_ways_in_lead(const Look& look) {
   return fmt::format("to {}: {}", look.facts.leader()->name,
-                     fmt::join(census_of(look.facts.leader()).value_or(Census()).ways_in, ", "));
+                     fmt::join(census_of(look.facts.leader()).value_or(model::Census()).ways_in, ", "));
 }
 
 }  // namespace

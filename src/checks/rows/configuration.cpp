@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "checks/rows/rows.hpp"
-#include "model/json_text.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/locked_commands.hpp"
 
@@ -31,8 +30,7 @@ Findings configuration_doubtful(const Look& look) {
 // An archive_command that is ignored archives nothing.
 Findings commands_ignored(const Look& look) {
   Findings findings;
-  if (std::ranges::none_of(look.facts.members,
-                           [](const MemberFacts& member) { return member.live.own.contains("lock_commands"); }))
+  if (std::ranges::none_of(look.facts.members, [](const MemberFacts& member) { return member.live.locks_commands; }))
     return findings;
   for (const auto& complaint : settings::refuse_commands({}, look.facts.configuration()))
     findings.push_back({.text = settings::to_sentence(complaint)});
@@ -76,7 +74,7 @@ Findings versions_differ(const Look& look) {
 
 Findings agents_differ(const Look& look) {
   const std::string which = differing(look, [](const Answered& live) {
-    return !live.there ? "" : live.is_matriarch ? model::text_at(live.own, "version") : "Patroni " + live.version;
+    return !live.there ? "" : live.is_matriarch ? live.own_version : "Patroni " + live.version;
   });
   return finding_if(!which.empty(), "members run different versions of Matriarch: " + which);
 }

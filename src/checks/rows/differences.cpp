@@ -6,17 +6,12 @@
 #include <set>
 
 #include "checks/rows/rows.hpp"
-#include "model/json_text.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::checks {
 namespace {
 
+using model::Inventory;
 using ValueByMember = std::map<std::string, std::string>;
-
-const boost::json::object& inventory_of(const MemberFacts& member) {
-  return settings::mapping_at(member.live.own, "inventory");
-}
 
 // "4MB on n1, n2; 8MB on n3"; empty if all have the same.
 std::string who_has_what(const ValueByMember& values) {
@@ -29,10 +24,11 @@ std::string who_has_what(const ValueByMember& values) {
 }
 
 // Those who tell this part of their inventory. One that never leads may be set up for another job.
-std::vector<const MemberFacts*> possible_leaders(const Look& look, std::string_view part) {
+template <typename Part>
+std::vector<const MemberFacts*> possible_leaders(const Look& look, Part Inventory::*part) {
   std::vector<const MemberFacts*> members;
   for (const MemberFacts& member : look.facts.members) {
-    if (inventory_of(member).contains(part) && (look.facts.leads(member) || !member.stored.tags.nofailover()))
+    if (member.live.inventory.*part && (look.facts.leads(member) || !member.stored.tags.nofailover()))
       members.push_back(&member);
   }
   return members;
@@ -44,10 +40,11 @@ std::optional<Finding> difference_in(const std::string& name, const std::vector<
   Steps resets;
   bool is_local = false;
   for (const MemberFacts* member : members) {
-    const auto& setting = settings::mapping_at(settings::mapping_at(inventory_of(*member), "settings"), name);
-    values[member->name] = setting.contains("value") ? model::text_at(setting, "value") : "the default";
-    is_local = is_local || setting.contains("local");
-    if (!setting.contains("altered")) continue;
+    const model::ComparedSettings& told = *member->live.inventory.settings;
+    const model::ComparedSetting setting = told.contains(name) ? told.at(name) : model::ComparedSetting();
+    values[member->name] = setting.value.empty() ? "the default" : setting.value;
+    is_local = is_local || setting.local;
+    if (!setting.altered) continue;
     altered_on.push_back(member->name);
     resets.push_back({fmt::format("on {}: ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", member->name, name),
                       "to keep the value, first set it for all with edit-config"});
@@ -60,10 +57,10 @@ std::optional<Finding> difference_in(const std::string& name, const std::vector<
 }
 
 Findings settings_differ(const Look& look) {
-  const auto members = possible_leaders(look, "settings");
+  const auto members = possible_leaders(look, &Inventory::settings);
   std::set<std::string> names;
   for (const MemberFacts* member : members) {
-    for (const auto& setting : settings::mapping_at(inventory_of(*member), "settings")) names.emplace(setting.key());
+    for (const auto& setting : *member->live.inventory.settings) names.insert(setting.first);
   }
   Findings findings;
   for (const std::string& name : names) {
@@ -72,14 +69,15 @@ Findings settings_differ(const Look& look) {
   return findings;
 }
 
-// Among those who name the thing, which a delayed member may not do yet, and who are `alike_in` that part.
-Findings things_differ(const Look& look, std::string_view part, std::string_view what, std::string_view alike_in = {}) {
+// Among those who name the thing, which a delayed member may not do yet.
+Findings things_differ(const Look& look, std::optional<Inventory::Versions> Inventory::*part, std::string_view what) {
   std::map<std::pair<std::string, std::string>, ValueByMember> things;
   for (const MemberFacts& member : look.facts.members) {
-    const auto& told = settings::mapping_at(inventory_of(member), part);
-    const std::string group = model::text_at(inventory_of(member), alike_in);
-    for (const auto& thing : told)
-      things[{std::string(thing.key()), group}][member.name] = model::text_at(told, thing.key());
+    const Inventory& told = member.live.inventory;
+    // Libraries have no version. Their sizes tell, where the servers themselves are of one build.
+    const std::string group = part == &Inventory::libraries ? told.build.value_or("") : "";
+    for (const auto& [name, version] : (told.*part).value_or(Inventory::Versions()))
+      things[{name, group}][member.name] = version;
   }
   Findings findings;
   for (const auto& [thing, values] : things) {
@@ -89,22 +87,21 @@ Findings things_differ(const Look& look, std::string_view part, std::string_view
   return findings;
 }
 
-// Libraries have no version. Their sizes tell, where the servers themselves are of one build.
 Findings libraries_differ(const Look& look) {
-  Findings findings = things_differ(look, "extensions", "the available version of the extension");
-  return findings.empty() ? things_differ(look, "libraries", "the library", "build") : findings;
+  Findings findings = things_differ(look, &Inventory::extensions, "the available version of the extension");
+  return findings.empty() ? things_differ(look, &Inventory::libraries, "the library") : findings;
 }
 
 Findings collations_differ(const Look& look) {
-  return things_differ(look, "collations", "the version of the collation");
+  return things_differ(look, &Inventory::collations, "the version of the collation");
 }
 
 // Members in different networks have different ones.
 Findings virtual_ip_not_everywhere(const Look& look) {
-  const auto members = possible_leaders(look, "virtual_ip");
+  const auto members = possible_leaders(look, &Inventory::virtual_ip);
   Findings findings;
   for (const MemberFacts* member : members) {
-    if (!model::text_at(inventory_of(*member), "virtual_ip").empty()) continue;
+    if (!member->live.inventory.virtual_ip->empty()) continue;
     findings.push_back(
         {.member = member->name,
          .text = "has no virtual IP to set as the leader, and other members have one",

@@ -8,7 +8,6 @@
 #include "checks/rows/rows.hpp"
 #include "checks/takeover_time.hpp"
 #include "checks/times.hpp"
-#include "settings/reader.hpp"
 #include "succession/fence.hpp"
 
 namespace matriarch::checks {
@@ -110,15 +109,13 @@ Findings no_takeover(const Look& look) {
 }
 
 Findings takeover_would_help(const Look& look) {
-  const auto& failover =
-      settings::mapping_at(settings::mapping_at(look.facts.configuration(), "matriarch"), "failover");
   const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(look.dynamic.timing.ttl).count();
   const auto could = [](const MemberFacts& member) {
     return member.live.is_matriarch && member.live.server_version >= 130000;
   };
   return finding_if(
-      !failover.contains("takeover") && commits_are_synchronous(look) && ttl >= 10 && look.facts.members.size() > 1 &&
-          std::ranges::all_of(look.facts.members, could),
+      !look.dynamic.has_setting("matriarch.failover.takeover") && commits_are_synchronous(look) && ttl >= 10 &&
+          look.facts.members.size() > 1 && std::ranges::all_of(look.facts.members, could),
       fmt::format("a lost primary stops writes for up to {} s; with a take-over it would be under a second", ttl));
 }
 

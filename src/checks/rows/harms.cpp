@@ -7,7 +7,6 @@
 
 #include "checks/consumers.hpp"
 #include "checks/rows/rows.hpp"
-#include "model/json_text.hpp"
 #include "model/shell_word.hpp"
 
 namespace matriarch::checks {
@@ -35,7 +34,7 @@ Findings slots_lost(const Look& look) {
       continue;
     findings.push_back(
         {.text = fmt::format("the slot {} was lost at {} ({}): its consumer cannot go on, and no member makes it anew",
-                             harm.subject, harm.at, model::text_at(harm.details, "reason")),
+                             harm.subject, harm.at, harm.reason),
          .next = Steps{{"stop the consumer of " + harm.subject, "it has to be synchronised anew"},
                        step_to_clear(harm, "a permanent slot is then made anew")}});
   }
@@ -47,7 +46,7 @@ Findings slots_dropped(const Look& look) {
   for (const model::Harm& harm : harms_of_kind(look, model::kSlotDropped)) {
     findings.push_back(
         {.text = fmt::format("the slot {} was dropped at {} ({}): its consumer cannot go on", harm.subject, harm.at,
-                             model::text_at(harm.details, "reason")),
+                             harm.reason),
          .next = Steps{
              {fmt::format("stop the consumer of {}, then synchronise it anew with a permanent slot", harm.subject),
               kHowToSynchronise},
@@ -68,7 +67,7 @@ Findings consumers_ahead(const Look& look) {
   };
   Findings findings;
   for (const model::Harm& harm : harms_of_kind(look, model::kConsumerAhead)) {
-    findings.push_back({.text = text(harm.subject, model::text_at(harm.details, "came_from")),
+    findings.push_back({.text = text(harm.subject, harm.came_from),
                         .next = Steps{kSynchroniseAnew, step_to_clear(harm, "if the finding outlasts that")}});
   }
   for (const Consumer& consumer : consumers_of(look.facts)) {
@@ -87,7 +86,7 @@ Findings hba_overwritten(const Look& look) {
         {.member = harm.subject,
          .text =
              fmt::format("had rules in pg_hba.conf that were added by hand, and overwritten at {}; the old file is {}",
-                         harm.at, model::text_at(harm.details, "copy")),
+                         harm.at, harm.copy),
          .next = Steps{{"{matriarch} hba add RULE", "for each that is still needed"}, step_to_clear(harm, "")}});
   }
   return findings;

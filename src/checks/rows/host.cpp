@@ -1,24 +1,17 @@
-// Are the hosts fit for production? The members measure (node/host/examination.hpp), and these rows judge.
+// Are the hosts fit for production? The members measure (checks/measurements.hpp), and these rows judge.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
 
+#include "checks/measurements.hpp"
 #include "checks/operation.hpp"
 #include "checks/rows/rows.hpp"
 #include "checks/words.hpp"
-#include "model/json_field.hpp"
-#include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::checks {
 namespace {
-
-using Measurement = boost::json::object;
-using model::text_at;
-
-// Each probe has a list of measurements. `trouble` returns the text of a finding, or an empty one.
-using MeasuredTrouble = std::string (*)(const Look&, const MemberFacts&, const Measurement&);
 
 Finding unexamined(const MemberFacts& member, std::string why) {
   if (!member.live.there) return {.member = member.name, .text = "does not answer", .kind = Finding::Kind::kExcused};
@@ -27,44 +20,41 @@ Finding unexamined(const MemberFacts& member, std::string why) {
   return {.member = member.name, .text = std::move(why), .kind = Finding::Kind::kUnknown};
 }
 
-Findings judge_measurements(const Look& look, const MemberFacts& member, std::string_view probe,
-                            MeasuredTrouble trouble) {
-  if (!member.examination.error.empty()) return {unexamined(member, member.examination.error)};
-  const auto* list = member.examination.measured.if_contains(probe);
-  if (list == nullptr || !list->is_array() || !std::ranges::all_of(list->get_array(), &boost::json::value::is_object))
-    return {unexamined(member, "did not measure it")};
-  Findings findings;
-  for (const auto& one : list->get_array()) {
-    if (std::string error = text_at(one.get_object(), "error"); !error.empty())
-      findings.push_back(unexamined(member, std::move(error)));
-    else if (std::string text = trouble(look, member, one.get_object()); !text.empty())
-      findings.push_back({member.name, std::move(text)});
-  }
-  return findings;
-}
-
-Find by_measurement(std::string_view probe, MeasuredTrouble trouble) {
+// `trouble` returns the text of a finding, or an empty one.
+template <typename T>
+Find by_measurement(Measured<T> Measurements::*part,
+                    std::string (*trouble)(const Look&, const MemberFacts&, const T&)) {
   return [=](const Look& look) {
     Findings all;
     if (look.facts.members.empty() || !look.facts.store_answered())
       all.push_back({.text = "the members are not known", .kind = Finding::Kind::kExcused});
-    for (const MemberFacts& member : look.facts.members)
-      std::ranges::move(judge_measurements(look, member, probe, trouble), std::back_inserter(all));
+    for (const MemberFacts& member : look.facts.members) {
+      const Measured<T> measured = member.examination.measurements().*part;
+      if (const std::string& error = member.examination.error; !error.empty() || !measured) {
+        all.push_back(unexamined(member, error.empty() ? "did not measure it" : error));
+        continue;
+      }
+      for (const T& one : *measured) {
+        if (one.error)
+          all.push_back(unexamined(member, *one.error));
+        else if (std::string text = trouble(look, member, one); !text.empty())
+          all.push_back({member.name, std::move(text)});
+      }
+    }
     return all;
   };
 }
 
-std::string told_trouble(const Look&, const MemberFacts&, const Measurement& measured) {
-  return text_at(measured, "trouble");
+std::string told_trouble(const Look&, const MemberFacts&, const HostTrouble& measured) {
+  return measured.trouble;
 }
 
 // An election and a promotion wait for several, one after the other.
-std::string fsync_is_slow(const Look& look, const MemberFacts&, const Measurement& disk) {
-  const auto* longest = disk.if_contains("longest_ms");
+std::string fsync_is_slow(const Look& look, const MemberFacts&, const FsyncTime& disk) {
   const auto ttl = static_cast<double>(look.dynamic.timing.ttl.count());
-  if (longest == nullptr || !longest->is_number() || longest->to_number<double>() <= ttl / 4) return {};
+  if (disk.longest_ms <= ttl / 4) return {};
   return fmt::format("needs up to {:.0f} ms for an fsync in {}: more than a quarter of the ttl of {:g} s",
-                     longest->to_number<double>(), text_at(disk, "directory"), ttl / 1000);
+                     disk.longest_ms, disk.directory, ttl / 1000);
 }
 
 Findings clocks_differ(const Look& look) {
@@ -91,19 +81,18 @@ Findings clocks_differ(const Look& look) {
 }
 
 // One with a short life is renewed by a program, usually after two thirds of it.
-std::string certificate_needs_renewal(const Look& look, const MemberFacts&, const Measurement& certificate) {
-  const std::string file = text_at(certificate, "file");
-  const auto begins = model::parse_timestamp(text_at(certificate, "begins")),
-             ends = model::parse_timestamp(text_at(certificate, "ends"));
-  if (!begins || !ends) return "cannot read a certificate in " + file;
+std::string certificate_needs_renewal(const Look& look, const MemberFacts&, const CertificateFile& certificate) {
+  const auto begins = model::parse_timestamp(certificate.begins.value_or("")),
+             ends = model::parse_timestamp(certificate.ends.value_or(""));
+  if (!begins || !ends) return "cannot read a certificate in " + certificate.file;
   const auto notice = std::min<model::WallTime::duration>(std::chrono::days{30}, (*ends - *begins) / 4);
   if (*begins <= look.facts.at && look.facts.at < *ends - notice) return {};
-  return fmt::format("has a certificate ({}) that is valid only from {} to {}", file, text_at(certificate, "begins"),
-                     text_at(certificate, "ends"));
+  return fmt::format("has a certificate ({}) that is valid only from {} to {}", certificate.file,
+                     certificate.begins.value_or(""), certificate.ends.value_or(""));
 }
 
-std::string overcommits_memory(const Look&, const MemberFacts&, const Measurement& kernel) {
-  const std::string mode = text_at(kernel, "overcommit_memory");
+std::string overcommits_memory(const Look&, const MemberFacts&, const KernelMemory& kernel) {
+  const std::string& mode = kernel.overcommit_memory;
   return mode == "2"
              ? ""
              : fmt::format(
@@ -111,8 +100,8 @@ std::string overcommits_memory(const Look&, const MemberFacts&, const Measuremen
                    mode);
 }
 
-std::string hba_line_is_open(const Look&, const MemberFacts&, const Measurement& line) {
-  const std::string type = text_at(line, "type"), address = text_at(line, "address"), method = text_at(line, "method");
+std::string hba_line_is_open(const Look&, const MemberFacts&, const HbaLine& line) {
+  const std::string &type = line.type, &address = line.address, &method = line.method;
   const bool is_anywhere =
       address == "all" || address.ends_with("/0") || address.ends_with("/0.0.0.0") || address.ends_with("/::");
   const bool is_this_host =
@@ -120,40 +109,35 @@ std::string hba_line_is_open(const Look&, const MemberFacts&, const Measurement&
   if (!type.starts_with("host") || method == "reject" || (is_this_host && !is_anywhere)) return {};
   const bool is_encrypted = type == "hostssl" || type == "hostgssenc";
   const auto lets_in = [&](std::string_view how) {
-    return fmt::format("lets {} in {} (pg_hba, line {})", is_anywhere ? "any address" : address, how,
-                       text_at(line, "line"));
+    return fmt::format("lets {} in {} (pg_hba, line {})", is_anywhere ? "any address" : address, how, line.line);
   };
-  if (method == "trust" && text_at(line, "options").find("clientcert=") == std::string::npos)
-    return lets_in("without a password");
+  if (method == "trust" && line.options.find("clientcert=") == std::string::npos) return lets_in("without a password");
   if (method == "password" && !is_encrypted) return lets_in("with a password in clear text");
   return is_anywhere && !is_encrypted ? lets_in("without TLS") : "";
 }
 
-std::string keeps_no_wal(const Look& look, const MemberFacts& member, const Measurement& archive) {
+std::string keeps_no_wal(const Look& look, const MemberFacts& member, const WalKeeping& archive) {
   if (look.facts.leader() != nullptr && !look.facts.leads(member)) return {};
-  const auto is_so = [&](std::string_view key) { return archive.contains(key) && archive.at(key) == true; };
-  return is_so("archives") || is_so("streams")
-             ? ""
-             : "archives no WAL: a standby repeats every DROP TABLE, and is no backup";
+  return archive.archives || archive.streams ? ""
+                                             : "archives no WAL: a standby repeats every DROP TABLE, and is no backup";
 }
 
 // An operation that is under way needs its directories.
-std::string is_left_over(const Look& look, const MemberFacts&, const Measurement& left) {
+std::string is_left_over(const Look& look, const MemberFacts&, const Leftover& left) {
   if (read_operation(look.facts.cluster.operation.document).is_under_way()) return {};
-  if (model::field_at<std::uint64_t>(left, "bytes") == 0 && !model::field_at<bool>(left, "is_partial")) return {};
-  return fmt::format("keeps {}{} in {}", model::field_at<bool>(left, "is_partial") ? "at least " : "",
-                     bytes_text(model::field_at<std::uint64_t>(left, "bytes")), text_at(left, "path"));
+  if (left.bytes == 0 && !left.is_partial) return {};
+  return fmt::format("keeps {}{} in {}", left.is_partial ? "at least " : "", bytes_text(left.bytes), left.path);
 }
 
-std::string machine_of(const Look&, const MemberFacts&, const Measurement& machine) {
-  return text_at(machine, "boot_id");
+std::string machine_of(const Look&, const MemberFacts&, const KernelBoot& machine) {
+  return machine.boot_id;
 }
 
 Findings share_a_failure_domain(const Look& look) {
   const auto& members = look.facts.members;
   Findings findings;
   std::map<std::string, std::vector<std::string>> machines;
-  for (Finding& one : by_measurement("machine", machine_of)(look)) {
+  for (Finding& one : by_measurement(&Measurements::machine, machine_of)(look)) {
     if (one.kind == Finding::Kind::kFailed)
       machines[one.text].push_back(one.member);
     else
@@ -167,7 +151,7 @@ Findings share_a_failure_domain(const Look& look) {
   // By the finest tag that there is: a site may have several zones.
   for (const char* tag : {"zone", "site"}) {
     std::set<std::string> places;
-    for (const MemberFacts& member : members) places.insert(text_at(member.stored.tags.custom, tag));
+    for (const MemberFacts& member : members) places.insert(member.stored.tags.text(tag));
     if (places.contains("")) continue;
     if (places.size() == 1) findings.push_back({.text = fmt::format("all members are in {} {}", tag, *places.begin())});
     break;
@@ -184,37 +168,37 @@ std::vector<Check> host_rows() {
        "each node's file, programs, data directory and ports",
        "A node would not start.",
        {"on {member}: mend it before its next start"},
-       by_measurement("start", told_trouble)},
+       by_measurement(&Measurements::start, told_trouble)},
       {"port_closed",
        Verdict::kRisk,
        "connections from each member to the others",
        "A member cannot reach a port of another.",
        {"if that host runs, open the port to {member}", "look at the firewall, listen and connect_address"},
-       by_measurement("ports", told_trouble)},
+       by_measurement(&Measurements::ports, told_trouble)},
       {"api_unguarded",
        Verdict::kRisk,
        "access to each REST API",
        "Whoever reaches an API can change the cluster.",
        {"set restapi.authentication in the file of every node, and reload"},
-       by_measurement("api", told_trouble)},
+       by_measurement(&Measurements::api, told_trouble)},
       {"hba_open",
        Verdict::kWarn,
        "each server's pg_hba",
        "Other hosts get in without a password, or without TLS.",
        {"change that line to hostssl and scram-sha-256, for your own networks"},
-       by_measurement("hba", hba_line_is_open)},
+       by_measurement(&Measurements::hba, hba_line_is_open)},
       {"parameter_ignored",
        Verdict::kWarn,
        "names and values of each node's parameters",
        "PostgreSQL does not take a configured parameter.",
        {"on {member}: mend it in the node's file and reload", "or with edit-config, if it stands there"},
-       by_measurement("parameters", told_trouble)},
+       by_measurement(&Measurements::parameters, told_trouble)},
       {"fsync_slow",
        Verdict::kWarn,
        "timed writes beside WAL and store",
        "An fsync takes more than a quarter of the ttl.",
        {"give {member} a faster disk, or raise ttl"},
-       by_measurement("fsync", fsync_is_slow)},
+       by_measurement(&Measurements::fsync, fsync_is_slow)},
       {"clocks_differ",
        Verdict::kWarn,
        "each member's clock",
@@ -226,32 +210,32 @@ std::vector<Check> host_rows() {
        "the certificates of API, store and PostgreSQL",
        "A certificate ends within a month, or is not valid.",
        {"on {member}: {matriarch} tls renew", "or replace a certificate of your own"},
-       by_measurement("certificates", certificate_needs_renewal)},
+       by_measurement(&Measurements::certificates, certificate_needs_renewal)},
       {"no_watchdog",
        Verdict::kWarn,
        "each host's watchdog device",
        "Nothing resets a primary whose host hangs.",
        {"give the service a watchdog device on every host", "/usr/share/doc/matriarch/watchdog.md"},
-       by_measurement("watchdog", told_trouble)},
+       by_measurement(&Measurements::watchdog, told_trouble)},
       {"memory_overcommit",
        Verdict::kWarn,
        "vm.overcommit_memory",
        "The kernel may kill PostgreSQL's processes.",
        {"set vm.overcommit_memory = 2 in /etc/sysctl.d", "with a vm.overcommit_ratio that suits memory and swap"},
-       by_measurement("memory", overcommits_memory)},
+       by_measurement(&Measurements::memory, overcommits_memory)},
       {"no_backup",
        Verdict::kWarn,
        "the primary's archiver and WAL receivers",
        "No WAL is kept for a backup.",
        {"{matriarch} backup setup --help", "/usr/share/doc/matriarch/backups.md"},
-       by_measurement("backup", keeps_no_wal)},
+       by_measurement(&Measurements::backup, keeps_no_wal)},
       {"leftover_data",
        Verdict::kWarn,
        "the directories beside each member's data",
        "A restore, upgrade or copy has left files behind.",
        {"on {member}: remove it once you no longer need it",
         "not during a reinit or a trial restore; see /usr/share/doc/matriarch/reference/recovery.md"},
-       by_measurement("leftovers", is_left_over)},
+       by_measurement(&Measurements::leftovers, is_left_over)},
       {"one_failure_domain",
        Verdict::kWarn,
        "each member's machine, and the tags zone and site",

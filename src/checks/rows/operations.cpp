@@ -2,7 +2,7 @@
 #include "checks/backups.hpp"
 #include "checks/operation.hpp"
 #include "checks/rows/rows.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/shell_word.hpp"
 
 namespace matriarch::checks {
@@ -34,47 +34,45 @@ Findings operation_failed(const Look& look) {
 }
 
 // Where Matriarch looks after backups. `trouble` returns the text of a finding, or an empty one.
-Find of_backups(std::string (*trouble)(const boost::json::object&, const model::BackupSettings&, model::WallTime)) {
+Find of_backups(std::string (*trouble)(const BackupLedger&, const model::BackupSettings&, model::WallTime)) {
   return with_store([trouble](const Look& look) -> Findings {
     if (look.facts.lacks_records && !look.dynamic.backup.stanza.empty()) return not_shown();
-    const std::string text = trouble(look.facts.cluster.backups.document, look.dynamic.backup, look.facts.at);
+    const std::string text = trouble(backups_of(look.facts.cluster), look.dynamic.backup, look.facts.at);
     return finding_if(!look.dynamic.backup.stanza.empty() && !text.empty(), text);
   });
 }
 
-std::string repository_trouble(const boost::json::object& ledger, const model::BackupSettings& /*settings*/,
+std::string repository_trouble(const BackupLedger& ledger, const model::BackupSettings& /*settings*/,
                                model::WallTime /*now*/) {
-  return text_at(ledger, "trouble");
+  return ledger.trouble;
 }
 
-std::string backup_overdue(const boost::json::object& ledger, const model::BackupSettings& settings,
-                           model::WallTime now) {
-  const std::string last = text_at(ledger, "last_at");
-  if (text_at(ledger, "failed_at") > last) return "the last backup has failed: " + text_at(ledger, "failure");
-  if (std::string flaw = text_at(ledger, "flaw"); !flaw.empty()) return flaw;
+std::string backup_overdue(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now) {
+  const std::string& last = ledger.last_at;
+  if (ledger.failed_at > last) return "the last backup has failed: " + ledger.failure;
+  if (!ledger.flaw.empty()) return ledger.flaw;
   if (last.empty()) return "there is no backup of this cluster";
   const auto limit = settings.every.count() > 0 ? 2 * settings.every : 2 * settings.full_every;
-  return is_older_than(ledger, "last_at", limit, now) ? "the last backup ended " + last : "";
+  return is_older_than(ledger.last_at, limit, now) ? "the last backup ended " + last : "";
 }
 
-std::string backup_unverified(const boost::json::object& ledger, const model::BackupSettings& settings,
-                              model::WallTime now) {
-  if (const std::string failure = text_at(ledger, "verify_failure"); !failure.empty())
+std::string backup_unverified(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now) {
+  if (const std::string& failure = ledger.verify_failure; !failure.empty())
     return "the last trial restore has failed: " + failure;
   return settings.verify_every.count() > 0 && is_unverified_for(ledger, 2 * settings.verify_every, now)
              ? "a trial restore is overdue"
              : "";
 }
 
-std::string archive_gap(const boost::json::object& ledger, const model::BackupSettings& /*settings*/,
+std::string archive_gap(const BackupLedger& ledger, const model::BackupSettings& /*settings*/,
                         model::WallTime /*now*/) {
-  const std::string gap = text_at(ledger, "gap");
+  const std::string& gap = ledger.gap;
   return gap.empty() ? "" : "the archive lacks " + gap + ": nothing after that can be restored";
 }
 
-std::string foreign_timeline(const boost::json::object& ledger, const model::BackupSettings& /*settings*/,
+std::string foreign_timeline(const BackupLedger& ledger, const model::BackupSettings& /*settings*/,
                              model::WallTime /*now*/) {
-  const std::string foreign = text_at(ledger, "foreign");
+  const std::string& foreign = ledger.foreign;
   return foreign.empty() ? "" : "another server has archived into this cluster's repository, on timeline " + foreign;
 }
 
@@ -82,7 +80,7 @@ Findings damaged_pages(const Look& look) {
   if (look.facts.lacks_records && !look.dynamic.backup.stanza.empty()) return not_shown();
   Findings findings;
   for (const auto& [name, member] : look.facts.cluster.members) {
-    const std::string label = text_at(look.facts.cluster.backups.document, "damaged:" + name.text);
+    const std::string label = damage_found_on(look.facts.cluster, name.text);
     if (label.empty() || look.dynamic.backup.stanza.empty()) continue;
     findings.push_back({.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
                         .next = Steps{{"{matriarch} reinit {cluster} " + model::shell_word(name.text) + " --wait",

@@ -8,7 +8,6 @@
 #include "checks/rows/steps.hpp"
 #include "checks/unkept_slots.hpp"
 #include "checks/words.hpp"
-#include "model/json_text.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -94,7 +93,7 @@ std::string is_far_behind(const Look& look, const MemberFacts& member) {
 }
 
 std::string lacks_logical_slots(const Look& look, const MemberFacts& member) {
-  const std::string missing = model::text_at(member.stored.data, "lacks_slots");
+  const std::string missing = member.stored.notes.lacks_slots;
   if (missing.empty() || look.facts.leads(member)) return {};
   return fmt::format("has no copy of the logical slots [{}]: if it takes over, their consumers miss changes", missing);
 }

@@ -7,7 +7,6 @@
 #include "checks/rows/rows.hpp"
 #include "checks/rows/steps.hpp"
 #include "checks/words.hpp"
-#include "model/json_text.hpp"
 #include "model/patience.hpp"
 
 namespace matriarch::checks {
@@ -68,11 +67,7 @@ std::string refuses_a_setting(const Look&, const MemberFacts& member) {
 
 std::string waits_for_restart(const Look&, const MemberFacts& member) {
   if (!member.live.pending_restart) return {};
-  std::vector<std::string> names;
-  if (const auto* reasons = member.live.document.if_contains("pending_restart_reason");
-      reasons != nullptr && reasons->is_object()) {
-    for (const auto& reason : reasons->get_object()) names.emplace_back(reason.key());
-  }
+  const std::vector<std::string>& names = member.live.settings_that_wait;
   return fmt::format("needs a restart to take changed settings over{}{}", names.empty() ? "" : ": ",
                      fmt::join(names, ", "));
 }
@@ -133,19 +128,12 @@ std::string owes_the_archive(const Look&, const MemberFacts& member) {
 
 template <bool kHasEnded>
 std::string certificates_due(const Look&, const MemberFacts& member) {
-  const auto* rows = member.live.own.if_contains("certificates");
-  if (rows == nullptr || !rows->is_array()) return {};
   std::vector<std::string> texts;
-  for (const auto& row : rows->get_array()) {
-    const auto* certificate = row.if_object();
-    const auto* due = certificate != nullptr ? certificate->if_contains("due") : nullptr;
-    if (due == nullptr || *due != true) continue;
-    const auto* left = certificate->if_contains("seconds_left");
-    if (kHasEnded != (left != nullptr && left->is_double() && left->get_double() <= 0)) continue;
+  for (const model::CertificateStatus& certificate : member.live.certificates) {
+    if (!certificate.due || kHasEnded != (certificate.seconds_left <= 0)) continue;
     texts.push_back(fmt::format("its certificate for the {} ({}) {} {}",
-                                model::text_at(*certificate, "use") == "api" ? "REST API" : "store",
-                                model::text_at(*certificate, "file"), kHasEnded ? "ended on" : "ends on",
-                                model::text_at(*certificate, "ends")));
+                                certificate.use == "api" ? "REST API" : "store", certificate.file,
+                                kHasEnded ? "ended on" : "ends on", certificate.ends));
   }
   return fmt::format("{}", fmt::join(texts, "; "));
 }

@@ -9,6 +9,7 @@
 #include "consensus/server/api.hpp"
 #include "consensus/server/call.hpp"
 #include "consensus/server/translate.hpp"
+#include "model/store_status.hpp"
 
 namespace matriarch::consensus::server {
 
@@ -48,85 +49,80 @@ const MemberReport* find_member(const std::vector<MemberReport>& members, const 
 
 namespace {
 
+std::optional<std::string> unless_empty(const std::string& text) { return text.empty() ? std::nullopt : std::optional(text); }
+
 // Of a node that still looks for its cluster.
-json::object status_of_newcomer(const consensus::Node& node) {
-  const auto obstacle = node.obstacle();
-  return {{"cluster_id", "0"},
-          {"node", {{"id", fmt::format("{:x}", node.id())}, {"name", node.settings().name}, {"state", "no member yet"}}},
-          {"has_leader", false},
-          {"obstacle", obstacle.empty() ? "it is starting" : obstacle},
-          {"members", json::array()}};
+model::StoreStanding status_of_newcomer(const consensus::Node& node) {
+  return {.cluster_id = "0",
+          .node = {{fmt::format("{:x}", node.id()), node.settings().name, "no member yet"}},
+          .obstacle = unless_empty(node.obstacle()).value_or("it is starting")};
 }
 
 // A node that is cut off sees no leader, though the others have one. A member without a vote would never notice its loss.
-json::value leader_seen_by_another(const consensus::Node& node, const std::map<std::uint64_t, Presence>& answers) {
+std::optional<model::LeaderSeen> leader_seen_by_another(const consensus::Node& node, const std::map<std::uint64_t, Presence>& answers) {
   const auto members = node.members();
   for (const auto& report : members) {
     const auto answer = answers.find(report.member.id);
     if (answer == answers.end() || report.member.role != raft::Role::kVoter || answer->second.leader_address.empty()) continue;
     const auto* leader = find_member(members, answer->second.leader_address);
     if (leader != nullptr && leader->member.id == node.id()) continue;
-    return {{"member", report.name}, {"leader", leader != nullptr ? leader->name : answer->second.leader_address}};
+    return model::LeaderSeen{report.name, leader != nullptr ? leader->name : answer->second.leader_address};
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 }  // namespace
 
 // With "look": true it asks the others whether they are there, which takes a moment.
 Api::Handled Api::store_status(Call& call) {
-  if (!node_.is_member()) co_return ok(status_of_newcomer(node_));
+  if (!node_.is_member()) co_return ok(model::encode(status_of_newcomer(node_)));
   std::optional<std::map<std::uint64_t, Presence>> reachable;
   if (call.fields().flag("look")) reachable = co_await node_.reachable_members(kLookTime);
   const auto status = node_.status();
   const auto seen = status.state == raft::State::kLeader ? node_.seen() : std::vector<membership::Seen>();
-  json::array members;
+  const auto& machine = node_.machine();
+  model::StoreStatus told;
   for (const auto& report : node_.members()) {
-    json::object member{{"id", fmt::format("{:x}", report.member.id)},
-                        {"name", report.name},
-                        {"address", report.member.address},
-                        {"role", raft::to_string(report.member.role)},
-                        {"leader", report.is_leader},
-                        {"witness", report.is_witness}};
-    if (const auto site = membership::site_of(node_.machine(), report.member.id); !site.empty()) member["site"] = site;
-    if (reachable) member["alive"] = reachable->contains(report.member.id);
-    if (reachable && reachable->contains(report.member.id) && !reachable->at(report.member.id).disk_trouble.empty()) member["disk_trouble"] = reachable->at(report.member.id).disk_trouble;
+    model::StoreMemberStatus member{.id = fmt::format("{:x}", report.member.id),
+                                    .name = report.name,
+                                    .address = report.member.address,
+                                    .role = std::string(raft::to_string(report.member.role)),
+                                    .leader = report.is_leader,
+                                    .witness = report.is_witness,
+                                    .site = unless_empty(membership::site_of(machine, report.member.id))};
+    if (reachable) member.alive = reachable->contains(report.member.id);
+    if (member.alive == true) member.disk_trouble = unless_empty(reachable->at(report.member.id).disk_trouble);
     for (const auto& one : seen) {
       if (one.member.id != report.member.id) continue;
-      member["alive"] = one.is_alive;
-      member["caught_up"] = one.is_caught_up;
-      member["behind"] = one.behind;
-      if (!one.trouble.empty()) member["trouble"] = one.trouble;
+      member.alive = one.is_alive;
+      member.caught_up = one.is_caught_up;
+      member.behind = one.behind;
+      member.trouble = unless_empty(one.trouble);
     }
-    members.push_back(std::move(member));
+    told.members.push_back(std::move(member));
   }
-  const auto& machine = node_.machine();
-  json::object body{{"cluster_id", fmt::format("{:x}", node_.cluster_id())},
-                          {"node", {{"id", fmt::format("{:x}", node_.id())},
-                                    {"name", node_.settings().name},
-                                    {"state", raft::to_string(status.state)}}},
-                          {"term", status.term},
-                          {"has_leader", status.leader_id != 0},
-                          {"changing", status.is_changing_members},
-                          {"election_timeout_ms", node_.pace().election_timeout.count()},
-                          {"heartbeat_ms", node_.pace().heartbeat.count()},
-                          {"commit_index", status.commit_index},
-                          {"applied_index", status.applied_index},
-                          {"revision", machine.revision()},
-                          {"keys", machine.key_count()},
-                          {"bytes", machine.bytes()},
-                          {"leases", machine.leases().size()},
-                          {"feature_level", machine.feature_level()},
-                          {"members", std::move(members)}};
+  told.cluster_id = fmt::format("{:x}", node_.cluster_id());
+  told.node = {fmt::format("{:x}", node_.id()), node_.settings().name, std::string(raft::to_string(status.state))};
+  told.has_leader = status.leader_id != 0;
+  told.obstacle = unless_empty(node_.obstacle());
+  told.term = status.term;
+  told.changing = status.is_changing_members;
+  told.election_timeout_ms = node_.pace().election_timeout.count();
+  told.heartbeat_ms = node_.pace().heartbeat.count();
+  told.commit_index = status.commit_index;
+  told.applied_index = status.applied_index;
+  told.revision = machine.revision();
+  told.keys = machine.key_count();
+  told.bytes = machine.bytes();
+  told.leases = machine.leases().size();
+  told.feature_level = machine.feature_level();
   if (const auto disk = node_.disk_times(); disk.writes > 0) {
     const auto in_ms = [](auto time) { return std::chrono::duration<double, std::milli>(time).count(); };
-    body["fsync_ms"] = {{"writes", disk.writes}, {"median", in_ms(disk.median)}, {"p99", in_ms(disk.p99)}, {"longest", in_ms(disk.longest)}};
+    told.fsync_ms = {disk.writes, in_ms(disk.median), in_ms(disk.p99), in_ms(disk.longest)};
   }
-  if (reachable && status.leader_id == 0) body["leader_seen"] = leader_seen_by_another(node_, *reachable);
-  json::array& rivals = body["other_cluster"].emplace_array();
-  for (const auto& rival : node_.rivals()) rivals.push_back({{"name", rival.name}, {"address", rival.address}});
-  if (const auto obstacle = node_.obstacle(); !obstacle.empty()) body["obstacle"] = obstacle;
-  co_return ok(body);
+  if (reachable && status.leader_id == 0) told.leader_seen = leader_seen_by_another(node_, *reachable);
+  for (const auto& rival : node_.rivals()) told.other_cluster.push_back({rival.name, rival.address});
+  co_return ok(model::encode(told));
 }
 
 Api::Handled Api::store_remove(Call& call) {

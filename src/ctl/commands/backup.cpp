@@ -5,7 +5,7 @@
 #include "ctl/operations/console.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/table.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "operations/tables/repository.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/slips.hpp"
@@ -142,13 +142,13 @@ int run_backup_due(Context& context, Words words) {
   context.answer_in_json(arguments.wrong("backup due asks nothing"));
   Console console = console_of_backups(context);
   run_backup_for(context, console, BackupPurpose::kList);
-  const auto ledger = [&] { return context.read(context.cluster_name(std::nullopt))->backups.document; };
+  const auto read = [&] { return context.read(context.cluster_name(std::nullopt)); };
   const model::BackupSettings settings = backup_settings(context);
-  if (checks::backup_is_due(ledger(), settings, context.wall_now()))
+  if (checks::backup_is_due(checks::backups_of(*read()), settings, context.wall_now()))
     run_backup_for(context, console, BackupPurpose::kTakeIfDue);
-  if (checks::verification_is_due(ledger(), settings, context.wall_now()))
+  if (checks::verification_is_due(checks::backups_of(*read()), settings, context.wall_now()))
     run_backup_for(context, console, BackupPurpose::kVerify);
-  context.print_json(ledger());
+  context.print_json(read()->backups.document);
   return 0;
 }
 

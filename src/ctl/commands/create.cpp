@@ -14,8 +14,8 @@
 #include "ctl/nodes/vacancy.hpp"
 #include "ctl/operations/console.hpp"
 #include "ctl/operations/target_options.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
-#include "settings/reader.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/former_server.hpp"
 #include "setup/layout.hpp"
@@ -62,8 +62,8 @@ void limit_wal_of_slots(boost::json::object& configuration, std::filesystem::pat
 }
 
 bool leads(const boost::json::object& status) {
-  const auto *state = status.if_contains("state"), *role = status.if_contains("role");
-  return state != nullptr && *state == "running" && role != nullptr && (*role == "primary" || *role == "master");
+  const std::string role = model::text_at(status, "role");
+  return model::text_at(status, "state") == "running" && (role == "primary" || role == "master");
 }
 
 struct CreateOptions {
@@ -310,7 +310,7 @@ int continue_from_backup(Context& context, const CreateOptions& options, const s
 
 // What only counts when a cluster is made is compared with the file, in which a node that has joined has none of it.
 void compare_bootstrap(const RepeatedNode& node, const CreateOptions& options, const boost::json::object& file) {
-  const boost::json::value present = settings::mapping_at(file, "bootstrap");
+  const boost::json::value present = model::object_at(file, "bootstrap");
   const auto compare = [&](std::string_view option, const boost::json::value& wanted, std::string_view pointer) {
     boost::system::error_code lacks;
     if (const auto* found = present.find_pointer(pointer, lacks))
@@ -328,9 +328,8 @@ int create_again(Context& context, const CreateOptions& options, const std::stri
   node.require_same("its cluster", options.cluster, context.settings().scope);
   node.require_same("its kind", "member", node.is_witness() ? "witness" : "member");
   if (!options.vip.empty())
-    node.require_same(
-        "--vip", model::text_at(options.vip, "address"),
-        model::text_at(settings::mapping_at(settings::mapping_at(configuration, "matriarch"), "vip"), "address"));
+    node.require_same("--vip", model::text_at(options.vip, "address"),
+                      model::text_at(model::object_at(model::object_at(configuration, "matriarch"), "vip"), "address"));
   compare_bootstrap(node, options, configuration);
   bool has_changed = node.start();
   if (options.repository) {

@@ -11,18 +11,13 @@
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/screen.hpp"
 #include "ctl/showing/status_report.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
 constexpr std::chrono::seconds kPatienceWithExamination{20};
-
-std::optional<boost::json::object> told_in(const CallResult& answer) {
-  const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
-  return document && document->is_object() ? std::optional(document->get_object()) : std::nullopt;
-}
 
 std::string why_not_examined(const CallResult& answer) {
   if (answer && answer->status == 501) return "runs an earlier version of Matriarch";
@@ -33,7 +28,7 @@ std::string why_not_examined(const CallResult& answer) {
 std::optional<checks::Examination::ClockOffset> clock_offset_of(Context& context, const MemberFacts& member) {
   const auto asked = context.wall_now();
   const auto told =
-      told_in(context.call({.api_url = member.stored.api_url, .endpoint = "matriarch/status", .timeout = kProbe}));
+      object_if_ok(context.call({.api_url = member.stored.api_url, .endpoint = "matriarch/status", .timeout = kProbe}));
   const auto at = told ? model::parse_timestamp(model::text_at(*told, "at")) : std::nullopt;
   if (!at) return std::nullopt;
   return {{.least = std::chrono::floor<model::Milliseconds>(*at - context.wall_now()),
@@ -55,7 +50,7 @@ Judgement examine_members(Context& context, Facts& facts) {
   }
   const auto answers = context.call_all(std::move(calls));
   for (std::size_t i = 0; i < asked.size(); ++i) {
-    const auto told = told_in(answers[i]);
+    const auto told = object_if_ok(answers[i]);
     asked[i]->error = told ? "" : why_not_examined(answers[i]);
     if (told) asked[i]->measured = *told;
   }
@@ -67,8 +62,8 @@ Judgement examine_this_host(Context& context, Facts& facts, const std::string& f
   MemberFacts own{.name = context.settings().name.text};
   own.live.there = own.live.is_matriarch = true;
   own.examination = {.measured = context.local_servers().examine(file, facts.cluster), .error = ""};
-  if (const auto* dynamic = own.examination.measured.if_contains("timing"); dynamic != nullptr && !facts.cluster.config)
-    facts.cluster.config = model::ConfigKey{.document = dynamic->as_object(), .valid = true};
+  if (const auto timing = own.examination.measurements().timing; timing && !facts.cluster.config)
+    facts.cluster.config = model::ConfigKey{.document = *timing, .valid = true};
   facts.members = {own};
   const bool has_own_store = context.settings().uses_embedded_store();
   if (has_own_store) facts.store_error.clear();

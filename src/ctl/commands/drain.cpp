@@ -15,9 +15,9 @@
 #include "ctl/configuring/maintenance_note.hpp"
 #include "ctl/reaching/facts.hpp"
 #include "ctl/reaching/hand_over.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/timestamp.hpp"
-#include "settings/reader.hpp"
 #include "system/clock.hpp"
 
 namespace matriarch::ctl {
@@ -76,8 +76,7 @@ class Drain {
 
   boost::json::object own_note(const model::Cluster& view) const {
     const auto document = view.config.value_or(model::ConfigKey()).document;
-    return settings::mapping_at(settings::mapping_at(settings::mapping_at(document, "matriarch"), "maintenance"),
-                                name_);
+    return model::object_at(model::object_at(model::object_at(document, "matriarch"), "maintenance"), name_);
   }
 
   boost::json::object with_note(const model::Cluster& view, const std::optional<boost::json::object>& note) const {
@@ -146,12 +145,9 @@ class Drain {
     constexpr auto kFollowsWithin = 5s;
     if (!context_.settings().uses_embedded_store()) return false;
     if (!store_is_awaited_since_) store_is_awaited_since_ = now();
-    const auto status = context_.embedded_store().status();
-    const auto* members = status && status->is_object() ? status->get_object().if_contains("members") : nullptr;
-    const bool leads =
-        members != nullptr && std::ranges::any_of(members->as_array(), [&](const boost::json::value& member) {
-          return model::text_at(member.as_object(), "name") == name_ && member.at("leader") == true;
-        });
+    const auto members = context_.store_members();
+    const checks::StoreMember* own = members ? members->find(name_) : nullptr;
+    const bool leads = own != nullptr && own->leads;
     if (!leads || now() < *store_is_awaited_since_ + kFollowsWithin) return leads;
     say("This member still leads the store, and hands that over when its service stops.");
     return false;

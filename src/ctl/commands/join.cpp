@@ -12,10 +12,11 @@
 #include "ctl/reaching/roster.hpp"
 #include "ctl/showing/output.hpp"
 #include "model/archive.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/store_status.hpp"
 #include "net/http_client.hpp"
 #include "settings/address.hpp"
-#include "settings/reader.hpp"
 #include "setup/debian_cluster.hpp"
 #include "setup/invitation.hpp"
 #include "setup/layout.hpp"
@@ -62,9 +63,9 @@ boost::json::object ask_to_join(Context& context, const std::string& member, con
         fmt::format("{} is no node of the cluster that gave this token, or the token was not copied whole: {}", member,
                     answer.error().what)};
   if (!answer) throw Failure{fmt::format("{} cannot be asked: {}", member, answer.error().what)};
-  const auto document = answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
-  if (!document || !document->is_object()) throw Failure{fmt::format("{} refuses: {}", member, answer->body)};
-  return document->get_object();
+  const auto document = object_if_ok(answer);
+  if (!document) throw Failure{fmt::format("{} refuses: {}", member, answer->body)};
+  return *document;
 }
 
 boost::json::array installed_versions(const setup::Place& place) {
@@ -76,9 +77,7 @@ boost::json::array installed_versions(const setup::Place& place) {
 
 // Where PostgreSQL is to run here.
 setup::Place place_in(const boost::json::object& configuration) {
-  const auto* section = configuration.if_contains("postgresql");
-  const boost::json::object postgresql =
-      section != nullptr && section->is_object() ? section->get_object() : boost::json::object();
+  const auto& postgresql = model::object_at(configuration, "postgresql");
   const auto address = settings::parse_host_port(model::text_at(postgresql, "connect_address"), 5432);
   return {.data_dir = value_of(setup::read_directory(model::text_at(postgresql, "data_dir"))),
           .port = address ? address->port : std::uint16_t{5432}};
@@ -90,14 +89,13 @@ void fit_to_host(boost::json::object& configuration, const boost::json::object& 
   if (section == nullptr || !section->is_object()) return;
   setup::move_to_own_home(section->get_object(), "pgpass");
   if (chosen.data_dir.empty()) setup::move_to_own_home(section->get_object(), "data_dir");
-  const auto* major = answer.if_contains("postgresql");
-  if (chosen.bin_dir.empty() && major != nullptr && major->is_int64())
-    setup::use_own_programs(section->get_object(), static_cast<int>(major->get_int64()));
+  if (const auto major = model::field_at<std::optional<int>>(answer, "postgresql"); major && chosen.bin_dir.empty())
+    setup::use_own_programs(section->get_object(), *major);
 }
 
 // Interfaces have other names here. A host in another network goes without; returns why.
 std::string fit_virtual_ip(boost::json::object& configuration) {
-  const auto vip = settings::mapping_at(settings::mapping_at(configuration, "matriarch"), "vip");
+  const auto vip = model::object_at(model::object_at(configuration, "matriarch"), "vip");
   if (vip.empty()) return {};
   const auto placed = setup::place_virtual_ip(model::text_at(vip, "address"));
   auto& own = configuration.at("matriarch").as_object();
@@ -143,10 +141,9 @@ model::Member inviting_member(Context& context) {
 std::string invite(Context& context) {
   const model::Member leader = inviting_member(context);
   const auto answer = context.call({.api_url = leader.api_url, .method = "POST", .endpoint = "matriarch/invitations"});
-  const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
-  if (!document || !document->is_object())
-    throw Failure{fmt::format("{} gives no token: {}", leader.name, describe(answer))};
-  const auto& given = document->get_object();
+  const auto document = object_if_ok(answer);
+  if (!document) throw Failure{fmt::format("{} gives no token: {}", leader.name, describe(answer))};
+  const auto& given = *document;
   const auto* port = given.if_contains("port");
   // The end of an IPv6 address would be taken for a port.
   const bool is_usual =
@@ -267,12 +264,8 @@ namespace {
 // Those that are down included.
 std::vector<std::string> names_in_store(const Context& context) {
   std::vector<std::string> names;
-  const auto status = context.embedded_store().status();
-  const auto* members = status && status->is_object() ? status->get_object().if_contains("members") : nullptr;
-  if (members == nullptr || !members->is_array()) return names;
-  for (const auto& member : members->get_array()) {
-    if (member.is_object()) names.push_back(model::text_at(member.get_object(), "name"));
-  }
+  const auto status = context.embedded_store().status().value_or(nullptr);
+  for (const auto& member : model::decode<model::StoreStatus>(status).members) names.push_back(member.name);
   return names;
 }
 
@@ -294,16 +287,11 @@ void give_up_vote(Context& context, bool force) {
 // Before anything has changed.
 void check_vote(const Context& context) {
   const auto members = context.store_members();
-  const auto status =
-      members && members->voters == 1 ? context.embedded_store().status() : StoreAnswer<boost::json::value>();
-  const auto* rows = status && status->is_object() ? status->get_object().if_contains("members") : nullptr;
-  for (const auto& row : rows != nullptr && rows->is_array() ? rows->get_array() : boost::json::array()) {
-    const bool is_mine = row.is_object() && model::text_at(row.get_object(), "name") == context.settings().name.text;
-    if (is_mine && model::text_at(row.get_object(), "role") == "voter")
-      throw Failure{
-          "this node has the only vote of the store: without it the others would stop. Let a third one in first: "
-          "matriarch invite. Nothing was changed"};
-  }
+  const checks::StoreMember* own = members ? members->find(context.settings().name.text) : nullptr;
+  if (own != nullptr && own->votes && members->voters == 1)
+    throw Failure{
+        "this node has the only vote of the store: without it the others would stop. Let a third one in first: "
+        "matriarch invite. Nothing was changed"};
 }
 
 void hand_over_first(Context& context, const model::Cluster& cluster) {

@@ -15,10 +15,9 @@
 #include "ctl/routing/connection_strings.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/showing/watch.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/version.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -66,28 +65,24 @@ json::object topology_document(const Context& context, const model::Cluster& clu
 
 // What a member says of its versions; null for what it does not say.
 json::object version_row(const std::string& name, const CallResult& answer) {
-  const auto body = answer ? model::read_json(answer->body) : std::nullopt;
-  const auto document = body && body->is_object() ? body->get_object() : json::object();
+  const auto document = object_in(answer);
   const auto said = read_answer(document, {});
   json::object row{{"name", name}, {"agent", nullptr}, {"agent_version", or_null(said.version)}, {"postgres_version", nullptr}, {"error", nullptr}};
   if (said.there) row["agent"] = said.is_matriarch ? "matriarch" : "patroni";
   else row["error"] = answer ? "the answer is not a status document" : answer.error().what;
   if (said.server_version > 0) row["postgres_version"] = postgres_version(said.server_version);
-  row["matriarch_version"] = or_null(model::text_at(settings::mapping_at(document, "matriarch"), "version"));
+  row["matriarch_version"] = or_null(model::text_at(model::object_at(document, "matriarch"), "version"));
   return row;
 }
 
 std::string version_line(const std::string& name, const CallResult& answer, bool shows_own) {
   if (!answer) return fmt::format("{}: failed to get version: {}", name, answer.error().what);
-  const auto document = model::read_json(answer->body);
-  const auto* patroni = document && document->is_object() ? document->get_object().if_contains("patroni") : nullptr;
-  const auto* version = patroni && patroni->is_object() ? patroni->get_object().if_contains("version") : nullptr;
+  const auto document = object_in(answer);
+  const auto* version = model::find_by_path(document, "patroni.version");
   if (!version) return fmt::format("{}: failed to get version: the answer names none", name);
-  const auto* own = shows_own ? document->get_object().if_contains("matriarch") : nullptr;
-  const std::string ours = own && own->is_object() ? model::text_at(own->get_object(), "version") : std::string();
+  const std::string ours = shows_own ? model::text_at(model::object_at(document, "matriarch"), "version") : "";
   std::string line = ours.empty() ? fmt::format("{}: Patroni {}", name, cell_text(*version)) : fmt::format("{}: Matriarch {}", name, ours);
-  const auto* server = document->get_object().if_contains("server_version");
-  if (server && server->is_int64() && server->get_int64() > 0) line += " PostgreSQL " + postgres_version(server->get_int64());
+  if (const auto server = model::field_at<std::int64_t>(document, "server_version"); server > 0) line += " PostgreSQL " + postgres_version(server);
   return line;
 }
 

@@ -9,7 +9,6 @@
 #include "ctl/configuring/maintenance_note.hpp"
 #include "ctl/reaching/roles.hpp"
 #include "ctl/tally.hpp"
-#include "model/json_text.hpp"
 #include "settings/dynamic.hpp"
 
 namespace matriarch::ctl {
@@ -38,9 +37,8 @@ int show(Context& context, Tally& tally, const model::Cluster& cluster) {
 // A Patroni node would go on looking after its server.
 void require_matriarch(Context& context, const model::Member& member) {
   const auto answer = context.call({.api_url = member.api_url, .endpoint = "patroni", .timeout = kProbe});
-  const auto said = answer ? model::read_json(answer->body) : std::nullopt;
   if (!answer) throw Failure{fmt::format("{} does not answer ({}): nobody there would leave its PostgreSQL alone, or touch it", member.name, answer.error().what)};
-  if (!said || !said->is_object() || !said->get_object().contains("matriarch")) throw Failure{fmt::format("{} runs Patroni, which knows no maintenance of one member", member.name)};
+  if (!object_in(answer).contains("matriarch")) throw Failure{fmt::format("{} runs Patroni, which knows no maintenance of one member", member.name)};
 }
 
 int set_maintenance(Context& context, Tally& tally, const std::string& cluster_name, const std::string& name, const std::optional<json::object>& note) {

@@ -9,9 +9,8 @@
 #include "ctl/configuring/maintenance_note.hpp"
 #include "ctl/reaching/roster.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
-#include "model/json_text.hpp"
-#include "settings/reader.hpp"
 #include "store/layout/records.hpp"
 
 namespace matriarch::ctl {
@@ -26,9 +25,7 @@ Failure is_living(const model::MemberName& name, std::string_view sign) {
 // Its address may be another member's by now.
 bool answers_as(Context& context, const std::string& api_url, const model::MemberName& name) {
   const auto answer = context.call({.api_url = api_url, .endpoint = "patroni", .timeout = kProbe});
-  const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  const auto* agent = document && document->is_object() ? document->get_object().if_contains("patroni") : nullptr;
-  return agent != nullptr && agent->is_object() && model::text_at(agent->get_object(), "name") == name.text;
+  return model::text_at(model::object_at(object_in(answer), "patroni"), "name") == name.text;
 }
 
 void require_absence(const model::Cluster& cluster, const model::MemberName& name) {
@@ -73,8 +70,7 @@ void say_what_goes(Context& context, const model::Cluster& cluster, const model:
   if (remains.slot) parts.emplace_back("its replication slot");
   if (remains.row) parts.emplace_back("its row in status");
   fmt::print(context.out(), "{} loses {}. Its data are not touched.\n", name, fmt::join(parts, ", "));
-  const auto* permanent = cluster.config ? cluster.config->document.if_contains("slots") : nullptr;
-  if (permanent != nullptr && permanent->is_object() && permanent->get_object().contains(model::slot_name_of(name)))
+  if (cluster.config && model::object_at(cluster.config->document, "slots").contains(model::slot_name_of(name)))
     fmt::print(context.progress(), "Its slot is permanent, and keeps WAL until: {} edit-config -s slots.{}=null\n",
                context.invocation(), model::slot_name_of(name));
 }
@@ -87,7 +83,7 @@ void require_done(const StoreAnswer<void>& done, std::string_view what) {
 void end_maintenance(Context& context, const std::string& cluster_name, const model::MemberName& name) {
   const auto cluster = context.read(cluster_name);
   boost::json::object document = cluster->config.value_or(model::ConfigKey()).document;
-  if (!settings::mapping_at(settings::mapping_at(document, "matriarch"), "maintenance").contains(name.text)) return;
+  if (!model::object_at(model::object_at(document, "matriarch"), "maintenance").contains(name.text)) return;
   model::merge_patch(document, maintenance_patch(*cluster, name.text, std::nullopt));
   const std::string failure = failure_in([&] { write_configuration(context, cluster_name, *cluster, document); });
   if (!failure.empty())

@@ -19,7 +19,7 @@
 #include "ctl/reaching/hand_over.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/showing/output.hpp"
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -135,7 +135,7 @@ class Migration {
   std::string write_turn(const Facts& facts, bool is_taken) {
     if (!facts.store_answered()) return "the store cannot be read: " + facts.store_error;
     if ((checks::migrating_member(facts) == name_) == is_taken) return {};
-    boost::json::object document = facts.configuration(), ours = settings::mapping_at(document, "matriarch");
+    boost::json::object document = facts.configuration(), ours = model::object_at(document, "matriarch");
     ours.erase("migration");
     if (is_taken) ours["migration"] = name_;
     document.erase("matriarch");

@@ -2,7 +2,7 @@
 #include "checks/operation.hpp"
 #include "checks/advice.hpp"
 #include "ctl/operations/console.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
 #include "operations/tables/manual.hpp"
 
@@ -50,8 +50,8 @@ std::string await_end_of_step(Context& context, Console& console, const std::str
                                       .endpoint = "matriarch/steps/progress",
                                       .body = fmt::format(R"({{"id":"{}"}})", operations::kStepUnderWay)});
     if (answer && (answer->status == 404 || answer->status == 501)) return "only this version of Matriarch ends a step";
-    const auto news = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
-    std::string doing = news && news->is_object() ? model::text_at(news->get_object(), "progress") : describe(answer);
+    const auto news = object_if_ok(answer);
+    std::string doing = news ? model::text_at(*news, "progress") : describe(answer);
     if (doing.empty() || std::chrono::steady_clock::now() > deadline) return doing;
     if (std::exchange(told, doing) != doing) console.say(fmt::format("    {}: {}", name, doing));
   }

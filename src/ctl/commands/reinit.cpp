@@ -13,6 +13,7 @@
 #include "ctl/showing/output.hpp"
 #include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {
@@ -31,20 +32,17 @@ struct Rebuild {
 Rebuild look_at(Context& context, const Member& member) {
   Rebuild seen;
   const auto answer = context.call({.api_url = member.api_url, .endpoint = "patroni"});
-  const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  if (!document) return seen;
-  const json::object said = document->is_object() ? document->get_object() : json::object();
+  const json::object said = object_in(answer);
+  if (said.empty()) return seen;
   seen.answered = true;
   seen.state = model::text_at(said, "state");
   seen.over = seen.state != "creating replica";
   seen.failed = seen.state.ends_with("failed") || seen.state == "crashed";
   if (!said.contains("matriarch")) return seen;
   const auto own = context.call({.api_url = member.api_url, .endpoint = "matriarch/status"});
-  const auto status = own ? model::read_json(own->body) : std::nullopt;
-  const auto* task = status && status->is_object() ? status->get_object().if_contains("task") : nullptr;
-  if (task && task->is_object()) {
-    seen.progress = model::text_at(task->get_object(), "progress");
-    const auto kind = model::text_at(task->get_object(), "kind");
+  if (const json::object task = model::object_at(object_in(own), "task"); !task.empty()) {
+    seen.progress = model::text_at(task, "progress");
+    const auto kind = model::text_at(task, "kind");
     if (kind == "clone" || kind == "reinitialize") seen.over = false;
   }
   return seen;

@@ -7,7 +7,7 @@
 #include "ctl/reaching/member_events.hpp"
 #include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 
 namespace matriarch::ctl {

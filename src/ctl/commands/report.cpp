@@ -10,11 +10,11 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/reaching/history_sources.hpp"
 #include "ctl/showing/report_archive.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"
 #include "settings/history.hpp"
-#include "settings/reader.hpp"
 #include "setup/node_card.hpp"
 #include "setup/sorted_entries.hpp"
 #include "system/file.hpp"
@@ -130,7 +130,7 @@ void report_logs(const model::Settings& node, const model::Cluster& cluster, Rep
     directories.insert(data_dir / node.postgresql.parameters.at("log_directory"));
   const auto& shared = cluster.config ? cluster.config->document : boost::json::object();
   const std::string named =
-      model::text_at(settings::mapping_at(settings::mapping_at(shared, "postgresql"), "parameters"), "log_directory");
+      model::text_at(model::object_at(model::object_at(shared, "postgresql"), "parameters"), "log_directory");
   if (!named.empty()) directories.insert(data_dir / named);
   std::istringstream current(system::read_file(data_dir / "current_logfiles", 1U << 16).value_or(""));
   for (std::string format, file; current >> format >> std::ws && std::getline(current, file);)

@@ -13,6 +13,7 @@
 #include "ctl/reaching/facts.hpp"
 #include "ctl/reaching/selection.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/quantity.hpp"
@@ -24,10 +25,7 @@ namespace json = boost::json;
 using namespace std::chrono_literals;
 using model::Member;
 
-bool is_pending_restart(const Member& member) {
-  const auto* value = member.data.if_contains("pending_restart");
-  return value && model::to_boolean(*value).value_or(false);
-}
+bool is_pending_restart(const Member& member) { return model::to_boolean(model::value_at(member.data, "pending_restart")).value_or(false); }
 
 // "15.4" or "9.6.24".
 void check_version(const std::string& version) {

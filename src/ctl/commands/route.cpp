@@ -12,10 +12,9 @@
 #include "ctl/routing/files.hpp"
 #include "ctl/routing/router_setup.hpp"
 #include "ctl/showing/ways_in.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/routers.hpp"
-#include "settings/reader.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
 #include "setup/virtual_ip.hpp"
@@ -107,9 +106,8 @@ std::string without_prefix(const std::string& address) {
 std::map<std::string, std::string> virtual_ips_of_others(Context& context, const std::string& cluster) {
   std::map<std::string, std::string> all;
   for (const MemberFacts& member : gather(context, cluster, std::chrono::seconds(3)).members) {
-    const auto& inventory = settings::mapping_at(member.live.own, "inventory");
-    if (member.name != context.settings().name.text && inventory.contains("virtual_ip"))
-      all[member.name] = without_prefix(model::text_at(inventory, "virtual_ip"));
+    const auto& address = member.live.inventory.virtual_ip;
+    if (member.name != context.settings().name.text && address) all[member.name] = without_prefix(*address);
   }
   return all;
 }
@@ -144,7 +142,7 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
   const std::string address = model::text_at(wanted, "address");
   std::string host = without_prefix(address);
   const std::string unit = virtual_ip_unit_of(cluster);
-  const auto has = settings::mapping_at(settings::mapping_at(context.local_configuration().raw, "matriarch"), "vip");
+  const auto has = model::object_at(model::object_at(context.local_configuration().raw, "matriarch"), "vip");
   const bool lacks_rights = !options.removes && runs_with_network_rights(service_of(cluster)) == false;
   if (has == wanted && system::exists(unit) != options.removes && !lacks_rights) return host;
   if (!options.removes && !has.empty() && model::text_at(has, "address") != address)

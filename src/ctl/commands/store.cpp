@@ -13,6 +13,8 @@
 #include "ctl/reaching/history_sources.hpp"
 #include "ctl/reaching/roster.hpp"
 #include "ctl/tally.hpp"
+#include "model/json_fields.hpp"
+#include "model/store_status.hpp"
 #include "net/http_url.hpp"
 
 namespace matriarch::ctl {
@@ -44,21 +46,9 @@ bool ask_first(Context& context, bool force, const std::string& warning, const s
 }
 
 // Led, and every voter there with all of the log: the loss of one more costs nothing then.
-bool is_sound(const boost::json::value& status) {
-  const auto flag = [](const boost::json::object& object, std::string_view key, bool fallback) {
-    const auto* value = object.if_contains(key);
-    return value != nullptr && value->is_bool() ? value->get_bool() : fallback;
-  };
-  const auto& object = status.as_object();
-  const auto* members = object.if_contains("members");
-  if (!flag(object, "has_leader", false)) return false;
-  if (members == nullptr || !members->is_array()) return true;
-  return std::all_of(members->get_array().begin(), members->get_array().end(), [&](const boost::json::value& member) {
-    const auto& one = member.as_object();
-    const auto* role = one.if_contains("role");
-    const bool votes = role != nullptr && *role == "voter";
-    return !votes || (flag(one, "alive", true) && flag(one, "caught_up", true));
-  });
+bool is_sound(const boost::json::value& document) {
+  const auto status = model::decode<model::StoreStatus>(document);
+  return status.has_leader && std::ranges::none_of(status.members, [](const auto& one) { return one.votes() && (one.alive == false || one.caught_up == false); });
 }
 
 // Only their APIs are noted. Their servers are taken to be on the same hosts, with the port of this one.

@@ -2,7 +2,7 @@
 #include "model/store_move.hpp"
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/operations/console.hpp"
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 #include "settings/store_section.hpp"
 #include "settings/yaml.hpp"
 
@@ -29,7 +29,7 @@ std::string readers_of(const model::Settings& settings) {
 // A section that is in this member's file already is not written again, and gives the others its peers and secret.
 operations::Unwritten next_section(Context& context, const MoveOptions& options, bool has_begun) {
   const auto own = context.local_configuration();
-  const auto& section = settings::mapping_at(own.other, settings::store_section_of(own.other));
+  const auto& section = model::object_at(own.other, settings::store_section_of(own.other));
   for (const auto& [key, value] : options.set) {
     if (!section.empty() && (!section.contains(key) || section.at(key) != value))
       throw Failure{fmt::format("the files have the new section already, with another `{}`: {}", std::string(key),
@@ -38,8 +38,7 @@ operations::Unwritten next_section(Context& context, const MoveOptions& options,
   operations::Unwritten next{
       .secret = value_of(setup::make_password()), .options = options.set, .has_own_next_store = !own.other.empty()};
   for (const char* key : {"peers", "secret"}) {
-    if (const auto* value = settings::mapping_at(own.other, "embedded").if_contains(key))
-      next.options.emplace(key, *value);
+    if (const auto* value = model::object_at(own.other, "embedded").if_contains(key)) next.options.emplace(key, *value);
   }
   return next;
 }

@@ -12,11 +12,10 @@
 #include "ctl/reaching/member_events.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/status_report.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -34,34 +33,27 @@ std::string age_text(const std::string& since, model::WallTime now) {
 
 std::string inputs_text(const json::object& own) {
   std::vector<std::string> inputs;
-  const auto part = [&](const char* key) -> json::object {
-    const auto* value = own.if_contains(key);
-    return value && value->is_object() ? value->get_object() : json::object{};
-  };
-  const auto lease = part("lease"), store = part("store"), postgres = part("postgres");
+  const auto &lease = model::object_at(own, "lease"), &store = model::object_at(own, "store"), &postgres = model::object_at(own, "postgres");
   inputs.push_back(cell_at(lease, "held") == "True" ? fmt::format("lease held (term {}), valid for {:.1f} s more", cell_at(lease, "term"), model::read_member_state({}, own).lease_margin.value_or(0))
                                                     : fmt::format("no lease ({})", cell_at(lease, "outcome")));
   inputs.push_back(fmt::format("store {}, leader there: {}", cell_at(store, "ok") == "True" ? "ok" : "unreachable", cell_at(store, "leader").empty() ? "none" : cell_at(store, "leader")));
   inputs.push_back(fmt::format("PostgreSQL {} as {}{}", cell_at(postgres, "state"), cell_at(postgres, "role"),
                                cell_at(postgres, "timeline").empty() ? "" : ", timeline " + cell_at(postgres, "timeline")));
   if (const auto complaint = cell_at(postgres, "complaint"); !complaint.empty()) inputs.push_back("it said: " + complaint);
-  if (const auto task = part("task"); !task.empty()) inputs.push_back(fmt::format("running: {} {}", cell_at(task, "kind"), cell_at(task, "progress")));
+  if (const auto& task = model::object_at(own, "task"); !task.empty()) inputs.push_back(fmt::format("running: {} {}", cell_at(task, "kind"), cell_at(task, "progress")));
   if (cell_at(own, "paused") == "True") inputs.push_back("paused");
   return fmt::format("{}", fmt::join(inputs, "; "));
 }
 
 // One member's last decision, in a few lines.
 std::string why_text(const std::string& name, const json::object& decisions, const json::object& own, model::WallTime now) {
-  const auto* current = decisions.if_contains("current");
-  if (!current || !current->is_object()) return fmt::format("{}  has not decided anything yet\n", name);
-  const auto& verdict = current->get_object();
+  const auto& verdict = model::object_at(decisions, "current");
+  if (verdict.empty()) return fmt::format("{}  has not decided anything yet\n", name);
   std::string text = fmt::format("{}  {}  (table {}, for {})\n", name, cell_at(verdict, "rule"), cell_at(verdict, "table"), age_text(cell_at(verdict, "since"), now));
   text += fmt::format("  says     {}\n", model::on_one_line(cell_at(verdict, "says")));
   text += fmt::format("  because  {}\n", inputs_text(own));
-  const auto* recent = decisions.if_contains("recent");
-  if (!recent || !recent->is_array()) return text;
   bool first = true;
-  for (const auto& row : recent->get_array()) {
+  for (const auto& row : model::array_at(decisions, "recent")) {
     if (!row.is_object()) continue;
     text += fmt::format("  {:<8} {}  {:<28} {}\n", first ? "before" : "", exact_time(cell_at(row.get_object(), "at")), cell_at(row.get_object(), "rule"), model::on_one_line(cell_at(row.get_object(), "says")));
     first = false;
@@ -81,15 +73,10 @@ std::string promotion_text(Context& context, const model::Member& leader) {
   return fmt::format("  leads    {}  {}\n", exact_time(last->at), model::on_one_line(last->text));
 }
 
-json::object object_in(const CallResult& answer) {
-  const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
-  return document && document->is_object() ? document->get_object() : json::object{};
-}
-
 std::string patroni_text(const std::string& name, const CallResult& answer) {
-  const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  if (!document || !document->is_object()) return fmt::format("{}  does not answer: {}\n", name, answer ? "not a status document" : describe(answer));
-  return fmt::format("{}  is a Patroni node, which does not record its decisions: {}, role {}\n", name, cell_at(document->get_object(), "state"), cell_at(document->get_object(), "role"));
+  const json::object document = object_in(answer);
+  if (document.empty()) return fmt::format("{}  does not answer: {}\n", name, answer ? "not a status document" : describe(answer));
+  return fmt::format("{}  is a Patroni node, which does not record its decisions: {}, role {}\n", name, cell_at(document, "state"), cell_at(document, "role"));
 }
 
 // Without the store this node can still be asked. Says so first: what follows is not everybody.
@@ -148,11 +135,11 @@ int run_why(Context& context, Words words) {
   const auto answers = context.call_all(std::move(calls));
   json::array rows;
   for (std::size_t i = 0; i < members.size(); ++i) {
-    const auto decisions = object_in(answers[3 * i]), own = object_in(answers[3 * i + 1]);
+    const auto decisions = object_if_ok(answers[3 * i]).value_or(json::object()), own = object_if_ok(answers[3 * i + 1]).value_or(json::object());
     rows.push_back({{"member", members[i]->name.text}, {"decisions", decisions}, {"status", own}});
     if (context.answers_in_json()) continue;
-    if (context.asks_member() && own.contains("store")) facts.store_kind = model::text_at(settings::mapping_at(own, "store"), "kind");
-    facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = read_answer(object_in(answers[3 * i + 2]), own)});
+    if (context.asks_member() && own.contains("store")) facts.store_kind = model::text_at(model::object_at(own, "store"), "kind");
+    facts.members.push_back({.name = members[i]->name.text, .stored = *members[i], .live = read_answer(object_if_ok(answers[3 * i + 2]).value_or(json::object()), own)});
     const bool is_ours = decisions.contains("current");
     context.out() << (is_ours ? why_text(members[i]->name.text, decisions, own, context.wall_now()) : patroni_text(members[i]->name.text, answers[3 * i + 2]));
     if (is_ours && cluster->leader && cluster->leader->name == members[i]->name) context.out() << promotion_text(context, *members[i]);

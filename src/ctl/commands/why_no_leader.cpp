@@ -10,11 +10,10 @@
 #include "ctl/failure.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/status_report.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::ctl {
 namespace {
-
-namespace json = boost::json;
 
 // What this node's store and agent know, when the cluster cannot be read.
 int without_store(Context& context, const Facts& facts) {
@@ -26,9 +25,9 @@ int without_store(Context& context, const Facts& facts) {
   if (!store_is_there && !anybody) throw Failure{why, 3};
   fmt::print(context.out(), "{}\n{}", why, store_advice(facts.store_members, context.invocation()));
   for (const auto& member : facts.members) {
-    const auto* verdict = member.live.own.if_contains("verdict");
+    const auto& verdict = model::object_at(member.live.own, "verdict");
     if (!member.live.there) fmt::print(context.out(), "{}  does not answer: {}\n", member.name, member.live.error);
-    else if (verdict && verdict->is_object()) fmt::print(context.out(), "{}  says {}  {}\n", member.name, cell_at(verdict->get_object(), "rule"), cell_at(verdict->get_object(), "says"));
+    else if (!verdict.empty()) fmt::print(context.out(), "{}  says {}  {}\n", member.name, cell_at(verdict, "rule"), cell_at(verdict, "says"));
     else fmt::print(context.out(), "{}  {}, role {}\n", member.name, member.live.state, member.live.role);
   }
   return 2;
@@ -79,8 +78,8 @@ int run_why_no_leader(Context& context, Words words) {
     fmt::print(context.out(), "{}  {}\n", candidate.name, candidate.eligible() ? "could lead" : "cannot lead");
     for (const auto& gate : candidate.gates) fmt::print(context.out(), "  {}  {:<11} {}\n", gate.ok ? "ok" : "no", gate.name, gate.says);
     const auto* member = facts.find(candidate.name);
-    const auto* verdict = member ? member->live.own.if_contains("verdict") : nullptr;
-    if (verdict && verdict->is_object()) fmt::print(context.out(), "  says {:<11} {}\n", cell_at(verdict->get_object(), "rule"), cell_at(verdict->get_object(), "says"));
+    const auto& verdict = model::object_at(member ? &member->live.own : nullptr, "verdict");
+    if (!verdict.empty()) fmt::print(context.out(), "  says {:<11} {}\n", cell_at(verdict, "rule"), cell_at(verdict, "says"));
     if (member && member->live.state != "running" && !member->live.complaint.empty()) {
       fmt::print(context.out(), "  to be mended first: {}\n", member->live.complaint);
       continue;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "model/guc_table.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/letter_case.hpp"
 #include "settings/complaint.hpp"
@@ -78,11 +79,9 @@ void insert(json::object& document, const std::vector<std::string>& path, json::
 
 // To PostgreSQL TimeZone and timezone are one setting, of which the later in the document would count.
 void remove_other_spellings(json::object& document, std::vector<std::string> path) {
-  const auto* section = document.if_contains(path[0]);
-  const auto* settings = section != nullptr && section->is_object() ? section->get_object().if_contains(path[1]) : nullptr;
-  if (settings == nullptr || !settings->is_object()) return;
   const std::string name = path.back();
-  for (const json::object before = settings->get_object(); const auto& setting : before) {
+  for (const json::object before = model::object_at(model::object_at(document, path[0]), path[1]);
+       const auto& setting : before) {
     path.back() = setting.key();
     if (path.back() != name && model::equal_without_case(path.back(), name)) remove(document, path, 0);
   }

@@ -7,6 +7,7 @@
 
 #include "ctl/failure.hpp"
 #include "ctl/showing/output.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "settings/history.hpp"
@@ -25,9 +26,8 @@ std::vector<ConfigVersion> read_versions(const json::array& rows, const std::str
     const auto document = model::read_json(model::text_at(row, "document"));
     if (!at || !document || !document->is_object()) continue;
     versions.push_back({cell_at(row, "version"), *at, model::text_at(row, "by"), document->get_object(), {}, {member}});
-    const auto* keys = row.if_contains("secrets_changed");
-    if (keys == nullptr || !keys->is_array()) continue;
-    for (const auto& key : keys->get_array()) versions.back().secrets_changed.insert(cell_text(key));
+    for (const auto& key : model::array_at(row, "secrets_changed"))
+      versions.back().secrets_changed.insert(cell_text(key));
   }
   return versions;
 }

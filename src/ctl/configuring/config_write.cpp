@@ -58,7 +58,7 @@ void own_up(Context& context, const model::Cluster& cluster, const json::object&
   const std::string body = model::write_json(json::object{{"mark", model::mark_of(written)}});
   std::string why;
   for (const auto* member : leader_first(cluster)) {
-    if (!member->data.contains("matriarch_version")) continue;
+    if (!member->runs_matriarch()) continue;
     const auto answer = context.call({.api_url = member->api_url,
                                       .method = "POST",
                                       .endpoint = "matriarch/history/author",

@@ -4,8 +4,7 @@
 
 #include <algorithm>
 
-#include "model/json_field.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/router_access.hpp"
 #include "model/secrets.hpp"
@@ -15,6 +14,7 @@ namespace {
 
 namespace json = boost::json;
 using model::field_at;
+using model::flag_at;
 
 std::optional<HbaList> shared_hba_list(const ClusterHba& hba, const std::string& key) {
   const auto section = field_at<json::object>(hba.shared, "postgresql");
@@ -42,7 +42,7 @@ HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool lea
   const char* of_leader = model::modes_of(hba.shared).standby_cluster ? "pg_hba_standby_leader" : "pg_hba_primary";
   auto list = hba_list_of(hba, member, leads ? of_leader : "pg_hba_replica");
   if (!list) list = hba_list_of(hba, member, "pg_hba");
-  if (!list || list->lines.empty() || field_at<bool>(hba.members.at(member), "has_hba_file"))
+  if (!list || list->lines.empty() || flag_at(hba.members.at(member), "has_hba_file"))
     list = hba_list_of(hba, member, kHbaFile);
   return list.value_or(HbaList{.owner = member, .key = kHbaFile});
 }
@@ -56,9 +56,9 @@ model::HbaLogin hba_login(const json::object& needed, const json::object& server
           .system_user = system_user,
           .may_use_tls = sslmode != "disable" && field_at(server, "takes_tls", true),
           .may_be_plain = sslmode != "require" && !sslmode.starts_with("verify"),
-          .has_password = field_at<bool>(needed, "has_password"),
+          .has_password = flag_at(needed, "has_password"),
           .has_md5_verifier = std::ranges::count(field_at<std::vector<std::string>>(server, "md5_users"), user) > 0,
-          .has_certificate = field_at<bool>(needed, "has_certificate"),
+          .has_certificate = flag_at(needed, "has_certificate"),
           .is_from_same_host = is_its_own};
 }
 

@@ -9,6 +9,7 @@
 #include "ctl/configuring/member_logins.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/showing/output.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -18,8 +19,7 @@ namespace json = boost::json;
 // Null for a server that does not run, and an earlier version.
 const json::array* refused_by(const ClusterHba& hba, const std::string& member) {
   const auto told = hba.members.find(member);
-  const auto* refused = told != hba.members.end() ? told->second.if_contains("refused") : nullptr;
-  return refused != nullptr ? refused->if_array() : nullptr;
+  return told != hba.members.end() ? model::value_at(told->second, "refused").if_array() : nullptr;
 }
 
 bool has_line_in_file(const ClusterHba& hba, const std::string& member) {

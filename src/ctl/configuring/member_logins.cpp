@@ -23,11 +23,11 @@ MemberLogins ask_about_logins(Context& context, const model::Cluster& cluster, s
   auto next = answers.begin();
   for (const auto& [name, member] : cluster.members) {
     const CallResult& answer = *next++;
-    const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
+    const auto document = object_if_ok(answer);
     const bool is_other = answer && answer->status == 501;
     logins.has_other_programs |= is_other;
-    if (document && document->is_object())
-      logins.told[name.text] = document->get_object();
+    if (document)
+      logins.told[name.text] = *document;
     else
       logins.silent[name.text] = is_other ? "it runs Patroni or an earlier Matriarch" : describe(answer);
   }

@@ -4,8 +4,8 @@
 
 #include <filesystem>
 
+#include "model/json_fields.hpp"
 #include "settings/effective.hpp"
-#include "settings/reader.hpp"
 #include "settings/support.hpp"
 #include "settings/timing.hpp"
 #include "setup/noted_programs.hpp"
@@ -139,7 +139,7 @@ Remarks review_move(Context& context, const PatroniUnit& unit, const checks::Fac
   if (own->live.pending_restart)
     remarks.push_back({"differs", Weight::kNote, "settings that wait for a restart come into force with the move"});
   add_differing_keys(loaded.raw, "", remarks);
-  add_differing_keys(settings::mapping_at(facts.configuration(), "postgresql"), "postgresql.", remarks);
+  add_differing_keys(model::object_at(facts.configuration(), "postgresql"), "postgresql.", remarks);
   add_differences(effective.settings, remarks);
   return remarks;
 }

@@ -9,11 +9,11 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/operations/command_world.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "operations/tables/kinds.hpp"
-#include "settings/reader.hpp"
 #include "setup/layout.hpp"
 #include "setup/machine.hpp"
 #include "system/file.hpp"
@@ -129,10 +129,7 @@ void FirstRepository::require_silence() const {
   for (const std::string& url : json::value_to<Words>(aim_.at("members"))) {
     const auto answer =
         context_.wait(calls->call({.api_url = url, .endpoint = "patroni", .timeout = std::chrono::seconds(2)}));
-    const auto status = answer ? model::read_json(answer->body) : std::nullopt;
-    if (!status || !status->is_object() ||
-        text_at(status->get_object(), "database_system_identifier") != text_at(aim_, "system_id"))
-      continue;
+    if (text_at(object_in(answer), "database_system_identifier") != text_at(aim_, "system_id") || !answer) continue;
     throw Failure{
         fmt::format("a member of that cluster still answers, at {}, and two clusters must not write to one repository. "
                     "For a trial, add --drill. Otherwise stop all its members for good",

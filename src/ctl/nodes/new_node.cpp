@@ -9,7 +9,7 @@
 #include <set>
 
 #include "ctl/reaching/member_events.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/visible_text.hpp"
 #include "settings/values.hpp"
@@ -56,11 +56,6 @@ std::string disks_unit(const fs::path& data_dir) {
   if (data_dir.string().starts_with("/usr/"))
     unit += fmt::format("[Service]\nReadWritePaths={}\n", unit_word(data_dir.parent_path()));
   return unit;
-}
-
-boost::json::object section_in(const boost::json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return value != nullptr && value->is_object() ? value->get_object() : boost::json::object();
 }
 
 std::string describe_step(const boost::json::object& status) {
@@ -144,14 +139,14 @@ void NewNode::show(const boost::json::object& configuration) {
 }
 
 void NewNode::write(const boost::json::object& configuration, const setup::Credentials& credentials) {
-  const std::string data_dir = model::text_at(section_in(configuration, "postgresql"), "data_dir");
+  const std::string data_dir = model::text_at(model::object_at(configuration, "postgresql"), "data_dir");
   value_of(data_dir.empty() ? setup::write_for_system(witness_unit_of(cluster_), kWitnessUnit)
                             : setup::write_for_system(disks_unit_of(cluster_), disks_unit(data_dir)));
-  if (section_in(configuration, "matriarch").contains("vip"))
+  if (model::object_at(configuration, "matriarch").contains("vip"))
     value_of(setup::write_for_system(virtual_ip_unit_of(cluster_), setup::kVirtualIpUnit));
   for (const auto& [path, content] : setup::credential_files(configuration, credentials))
     value_of(setup::write_for_service(path, content));
-  if (const auto keyfile = model::text_at(section_in(configuration, "matriarch"), "authority_keyfile");
+  if (const auto keyfile = model::text_at(model::object_at(configuration, "matriarch"), "authority_keyfile");
       !keyfile.empty())
     value_of(setup::write_tls_names(keyfile, place_.tls_names));
   // Last: with it the host has a node.
@@ -171,12 +166,9 @@ void NewNode::start_service() {
 // How far its copy is, and what went wrong lately.
 NewNode::News NewNode::news(const std::string& url) {
   News found;
-  const auto status = context_.call({.api_url = url, .endpoint = "matriarch/status", .timeout = 2s});
-  const auto document = status ? model::read_json(status->body) : std::nullopt;
-  if (document && document->is_object()) {
-    found.progress = model::text_at(section_in(document->get_object(), "task"), "progress");
-    found.trouble = model::text_at(section_in(document->get_object(), "postgres"), "complaint");
-  }
+  const auto status = object_in(context_.call({.api_url = url, .endpoint = "matriarch/status", .timeout = 2s}));
+  found.progress = model::text_at(model::object_at(status, "task"), "progress");
+  found.trouble = model::text_at(model::object_at(status, "postgres"), "complaint");
   const auto answer = context_.call({.api_url = url, .endpoint = "matriarch/events", .timeout = 2s});
   const auto events = answer ? read_events(answer->body, place_.name) : std::nullopt;
   const std::string complaint = found.trouble;
@@ -197,18 +189,16 @@ void NewNode::follow(const IsDone& is_done) {
   auto moved = std::chrono::steady_clock::now(), answered = moved;
   while (std::chrono::steady_clock::now() < std::min(moved + kUntilProgress, answered + kUntilAnswer)) {
     const auto answer = context_.call({.api_url = url, .endpoint = "patroni", .timeout = 2s});
-    const auto status = answer ? model::read_json(answer->body) : std::nullopt;
-    if (status && status->is_object()) {
+    if (const auto status = object_in(answer); !status.empty()) {
       answered = std::chrono::steady_clock::now();
       latest = news(url);
-      const bool copies =
-          model::text_at(status->get_object(), "state") == "creating replica" && !latest.progress.empty();
-      step = describe_step(status->get_object()) + (copies ? ": " + latest.progress : "");
+      const bool copies = model::text_at(status, "state") == "creating replica" && !latest.progress.empty();
+      step = describe_step(status) + (copies ? ": " + latest.progress : "");
       if (steps.insert(step).second) {
         moved = answered;
         say(step);
       }
-      if (is_done(status->get_object())) return;
+      if (is_done(status)) return;
     }
     context_.sleep_for(kBetweenLooks);
   }

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "setup/machine.hpp"
 #include "setup/tls_names.hpp"
 

@@ -8,7 +8,7 @@
 #include <filesystem>
 
 #include "ctl/nodes/new_node.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "setup/machine.hpp"
 
 namespace matriarch::ctl {

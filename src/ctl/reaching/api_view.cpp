@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/lsn.hpp"
 #include "model/quantity.hpp"
@@ -15,11 +16,6 @@ namespace {
 namespace json = boost::json;
 namespace layout = store::layout;
 using model::text_at;
-
-json::object object_at(const json::object& document, std::string_view key) {
-  const auto* value = document.if_contains(key);
-  return value != nullptr && value->is_object() ? value->get_object() : json::object();
-}
 
 bool is_leader(const json::object& row) {
   const std::string role = text_at(row, "role");
@@ -61,10 +57,8 @@ json::object member_of(const json::object& row) {
 // The leader's, of which only the distance to the others is told.
 model::Lsn position_of_leader(const json::object& row) {
   const auto lsn = model::parse_lsn(text_at(row, "lsn"));
-  const auto* lag = row.if_contains("lag");
-  boost::system::error_code unknown;
-  const auto behind = lag != nullptr ? lag->to_number<std::uint64_t>(unknown) : 0;
-  return lsn && lag != nullptr && !unknown ? model::Lsn{lsn->value + behind} : model::Lsn{};
+  const auto lag = model::field_at<std::optional<std::uint64_t>>(row, "lag");
+  return lsn && lag ? model::Lsn{lsn->value + *lag} : model::Lsn{};
 }
 
 void put(layout::Records& records, std::string_view name, std::string value) {
@@ -86,10 +80,7 @@ layout::Records records_of(const ApiDocuments& documents) {
   model::MemberName leader;
   std::set<model::MemberName> voters;
   model::StatusKey status;
-  const auto* members = documents.cluster.if_contains("members");
-  for (const auto& value : members != nullptr && members->is_array() ? members->get_array() : json::array()) {
-    if (!value.is_object()) continue;
-    const auto& row = value.get_object();
+  for (const auto& row : model::field_at<std::vector<json::object>>(documents.cluster, "members")) {
     const model::MemberName name(text_at(row, "name"));
     const std::string role = text_at(row, "role");
     if (is_leader(row)) leader = name;
@@ -107,7 +98,7 @@ layout::Records records_of(const ApiDocuments& documents) {
   put(records, layout::kHistory, model::write_json(documents.history));
   const std::string system = text_at(documents.patroni, "database_system_identifier");
   if (!system.empty()) put(records, layout::kInitialize, system);
-  put_schedule(records, object_at(documents.cluster, "scheduled_switchover"));
+  put_schedule(records, model::object_at(documents.cluster, "scheduled_switchover"));
   return records;
 }
 

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <optional>
 
+#include "model/json_fields.hpp"
+
 namespace matriarch::ctl {
 namespace {
 
@@ -90,9 +92,9 @@ tl::expected<DcsUrl, std::string> parse_dcs_url(std::string_view text) {
 }
 
 void apply_dcs_url(const DcsUrl& url, boost::json::object& configuration) {
-  boost::json::object before;
-  if (const auto* same = configuration.if_contains(url.scheme); same && same->is_object()) before = same->get_object();
-  for (const char* name : {"zookeeper", "exhibitor", "consul", "etcd", "etcd3", "kubernetes", "raft", "embedded"}) configuration.erase(name);
+  const boost::json::object before = model::object_at(configuration, url.scheme);
+  for (const char* name : {"zookeeper", "exhibitor", "consul", "etcd", "etcd3", "kubernetes", "raft", "embedded"})
+    configuration.erase(name);
   configuration[url.scheme] = section_of(url, before);
   if (!url.name_space.empty()) configuration["namespace"] = url.name_space;
 }

@@ -5,27 +5,21 @@
 
 #include "ctl/showing/output.hpp"
 #include "model/held.hpp"
-#include "model/json_field.hpp"
-#include "model/json_text.hpp"
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 #include "store/layout/roster.hpp"
 #include "store/layout/standing.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
-namespace json = boost::json;
-
-json::object object_of(const CallResult& answer) {
-  const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  return document && document->is_object() ? document->get_object() : json::object{};
-}
-
 Answered answer_in(const CallResult& patroni, const CallResult& own) {
-  Answered live = read_answer(object_of(patroni), object_of(own));
-  if (!patroni) live.error = describe(patroni);
-  else if (!live.there) live.error = "the answer is not a status document";
-  else if (live.is_matriarch && live.own.empty()) live.own_error = own ? "the answer is not a status document" : describe(own);
+  Answered live = read_answer(object_in(patroni), object_in(own));
+  if (!patroni)
+    live.error = describe(patroni);
+  else if (!live.there)
+    live.error = "the answer is not a status document";
+  else if (live.is_matriarch && live.own.empty())
+    live.own_error = own ? "the answer is not a status document" : describe(own);
   return live;
 }
 
@@ -59,9 +53,8 @@ void look_for_unattended_servers(Context& context, Facts& facts) {
 void infer_streaming(std::vector<MemberFacts>& members) {
   std::set<std::string> served;
   for (const auto& member : members) {
-    const auto* senders = member.live.document.if_contains("replication");
-    for (const auto& sender : senders && senders->is_array() ? senders->get_array() : json::array()) {
-      if (sender.is_object() && model::text_at(sender.get_object(), "state") == "streaming") served.insert(model::text_at(sender.get_object(), "application_name"));
+    for (const auto& receiver : member.live.receivers) {
+      if (receiver.state == "streaming") served.insert(receiver.application_name);
     }
   }
   for (auto& member : members) {
@@ -90,16 +83,17 @@ void ask_members(Context& context, Facts& facts, model::Milliseconds timeout) {
   infer_streaming(facts.members);
   for (const auto& name : lost) {
     Answered live = next_answer();
-    const auto& who = settings::mapping_at(live.document, "patroni");
-    if (model::text_at(who, "name") == name && model::text_at(who, "scope") == facts.cluster_name) facts.strays.push_back({.name = name, .live = std::move(live)});
+    const auto& who = model::object_at(live.document, "patroni");
+    if (model::text_at(who, "name") == name && model::text_at(who, "scope") == facts.cluster_name)
+      facts.strays.push_back({.name = name, .live = std::move(live)});
   }
   if (!facts.cluster.leader && context.are_listening()) look_for_unattended_servers(context, facts);
 }
 
 std::string store_kind_told_by(const std::vector<MemberFacts>& members) {
   for (const auto& member : members) {
-    const auto* store = member.live.own.if_contains("store");
-    if (store && store->is_object()) return model::text_at(store->get_object(), "kind");
+    if (const auto& store = model::value_at(member.live.own, "store"); store.is_object())
+      return model::text_at(store, "kind");
   }
   return "store";
 }
@@ -108,7 +102,8 @@ std::string store_kind_told_by(const std::vector<MemberFacts>& members) {
 void add_remembered_members(Context& context, model::Cluster& cluster, model::Milliseconds timeout) {
   const std::string agent = cluster.members.empty() ? context.api_url() : cluster.members.begin()->second.api_url;
   if (agent.empty()) return;
-  const auto told = object_of(context.call({.api_url = agent, .endpoint = "matriarch/history/members", .timeout = timeout}));
+  const auto told =
+      object_in(context.call({.api_url = agent, .endpoint = "matriarch/history/members", .timeout = timeout}));
   if (told.contains("patroni")) return;  // what Patroni and earlier versions answer to any path
   for (const auto& entry : told) {
     const model::MemberName name{std::string(entry.key())};
@@ -119,7 +114,7 @@ void add_remembered_members(Context& context, model::Cluster& cluster, model::Mi
 // Of the first that is in touch with its store. Patroni and earlier versions answer with another document.
 void ask_for_membership(Context& context, Facts& facts, const std::vector<std::string>& api_urls, model::Milliseconds timeout) {
   for (const auto& url : api_urls) {
-    const auto told = object_of(context.call({.api_url = url, .endpoint = "matriarch/members", .timeout = timeout}));
+    const auto told = object_in(context.call({.api_url = url, .endpoint = "matriarch/members", .timeout = timeout}));
     if (!told.contains("roster")) continue;
     if (facts.lacks_records) {
       facts.cluster.roster = store::layout::roster_in(told.at("roster"));
@@ -173,7 +168,7 @@ Facts gather(Context& context, const std::string& cluster_name, model::Milliseco
   for (const auto& view_of_member : model::describe_members(facts.cluster)) {
     if (model::is_held(*view_of_member.member)) {
       facts.held.push_back(view_of_member.member->name.text);
-      if (model::field_at<bool>(view_of_member.member->data, "promoted_by_hand")) facts.held_primaries.push_back(facts.held.back());
+      if (view_of_member.member->notes.promoted_by_hand) facts.held_primaries.push_back(facts.held.back());
       continue;
     }
     facts.members.push_back({view_of_member.member->name.text, *view_of_member.member, view_of_member, {}});

@@ -6,7 +6,7 @@
 #include "ctl/failure.hpp"
 #include "ctl/reaching/facts.hpp"
 #include "model/event_book.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "settings/history.hpp"
 #include "system/file.hpp"
 
@@ -26,10 +26,9 @@ boost::json::object remembered_members(Context& context, const HistorySources& s
   if (!context.asks_member() && only_this_node(context.settings()).members.empty()) return {};
   const std::string url = context.asks_member() ? context.api_url() : context.settings().restapi.api_url();
   const auto answer = context.call({.api_url = url, .endpoint = "matriarch/history/members", .timeout = kProbe});
-  const auto members = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
+  const auto members = object_if_ok(answer);
   // Patroni and earlier versions answer any path with their status.
-  const bool is_list = members && members->is_object() && !members->get_object().contains("patroni");
-  return is_list ? members->get_object() : boost::json::object();
+  return members && !members->contains("patroni") ? *members : boost::json::object();
 }
 
 model::Cluster cluster_with(const boost::json::object& members) {

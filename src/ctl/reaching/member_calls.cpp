@@ -6,6 +6,7 @@
 
 #include "ctl/reaching/actor.hpp"
 #include "model/authorship.hpp"
+#include "model/json_text.hpp"
 #include "model/version.hpp"
 #include "net/basic_auth.hpp"
 #include "net/http_client.hpp"
@@ -94,6 +95,15 @@ class HttpCalls final : public MemberCalls {
 
 std::unique_ptr<MemberCalls> make_member_calls(boost::asio::any_io_executor executor, const model::Settings& settings, bool insecure) {
   return std::make_unique<HttpCalls>(std::move(executor), settings, insecure);
+}
+
+boost::json::object object_in(const CallResult& answer) {
+  return answer ? model::read_json_object(answer->body) : boost::json::object();
+}
+
+std::optional<boost::json::object> object_if_ok(const CallResult& answer) {
+  const auto document = answer && answer->status == 200 ? model::read_json(answer->body) : std::nullopt;
+  return document && document->is_object() ? std::optional(document->get_object()) : std::nullopt;
 }
 
 }  // namespace matriarch::ctl

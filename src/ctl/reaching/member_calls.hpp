@@ -3,7 +3,9 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <boost/json/object.hpp>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "model/settings.hpp"
@@ -22,6 +24,8 @@ struct Call {
   std::chrono::milliseconds timeout{5'000};  // of the whole call
 };
 
+using CallResult = net::NetResult<net::HttpResponse>;
+
 class MemberCalls {
  public:
   virtual ~MemberCalls() = default;
@@ -32,5 +36,10 @@ class MemberCalls {
 // name another host, and without a certificate of our own (ctl.certfile) it is not verified at all. A connection that cannot be made is tried four times in all, whatever the method; a request that was sent is
 // repeated only if it is a GET or DELETE.
 std::unique_ptr<MemberCalls> make_member_calls(boost::asio::any_io_executor executor, const model::Settings& settings, bool insecure);
+
+// The body, whatever the status. Empty where it is no JSON object.
+boost::json::object object_in(const CallResult& answer);
+// Nothing unless the status is 200 and the body a JSON object.
+std::optional<boost::json::object> object_if_ok(const CallResult& answer);
 
 }  // namespace matriarch::ctl

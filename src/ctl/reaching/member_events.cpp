@@ -5,12 +5,12 @@
 
 #include "ctl/showing/output.hpp"
 #include "model/event_book.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "settings/history.hpp"
 
 namespace matriarch::ctl {
-namespace json = boost::json;
 namespace {
 
 constexpr std::size_t kLongestStory = 20'000;
@@ -35,10 +35,8 @@ std::optional<std::vector<MemberEvent>> read_events(const std::string& body, con
   for (const auto& row : document->get_array()) {
     if (!row.is_object()) continue;
     const auto& object = row.get_object();
-    MemberEvent event{cell_at(object, "at"), member, cell_at(object, "kind"), 0, {}};
-    if (const auto* id = object.if_contains("id"); id && id->is_int64() && id->get_int64() > 0) event.id = static_cast<std::uint64_t>(id->get_int64());
-    if (const auto* details = object.if_contains("details"); details && details->is_object()) event.details = details->get_object();
-    events.push_back(std::move(event));
+    events.push_back({cell_at(object, "at"), member, cell_at(object, "kind"),
+                      model::field_at<std::uint64_t>(object, "id"), model::object_at(object, "details")});
   }
   return events;
 }

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "model/json_text.hpp"
-
 namespace matriarch::ctl {
 namespace {
 
@@ -83,9 +81,8 @@ void Lookout::refresh(const std::string& users) {
     if (!found || found->scope != known_.scope || found->members.empty()) continue;
     const auto config =
         context_.call({.api_url = known_.members[i].api_url(), .endpoint = "config", .timeout = kAnswerLimit});
-    const auto dynamic = says_yes(config) ? model::read_json(config->body) : std::nullopt;
-    found->takeover_after =
-        dynamic && dynamic->is_object() ? takeover_after_in(dynamic->get_object()) : known_.takeover_after;
+    const auto dynamic = object_if_ok(config);
+    found->takeover_after = dynamic ? takeover_after_in(*dynamic) : known_.takeover_after;
     return take_over(*found);
   }
 }

@@ -14,7 +14,7 @@ MemberSteps MemberSteps::running(Context& context, const std::string& cluster) {
   if (primary == nullptr) throw Failure{"this needs a running primary: see `status`"};
   MemberSteps members{context, cluster, primary->name.text};
   for (const auto& [name, member] : view->members) {
-    if (member.is_running() && !view->sync.has_deposed(name) && member.data.contains("matriarch_version"))
+    if (member.is_running() && !view->sync.has_deposed(name) && member.runs_matriarch())
       members.api_urls[name.text] = member.api_url;
   }
   return members;

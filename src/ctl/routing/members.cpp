@@ -6,6 +6,7 @@
 #include <cctype>
 
 #include "ctl/routing/quoting.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
 #include "model/visible_text.hpp"
@@ -47,9 +48,8 @@ void sort_by_name(RoutedCluster& cluster) {
 }
 
 std::optional<model::HostPort> address_in(const boost::json::object& row) {
-  const auto* port = row.if_contains("port");
-  const auto number = port ? boost::json::try_value_to<std::uint16_t>(*port) : boost::json::result<std::uint16_t>();
-  if (!port || !number) return std::nullopt;
+  const auto number = model::field_at<std::optional<std::uint16_t>>(row, "port");
+  if (!number) return std::nullopt;
   return model::HostPort{model::text_at(row, "host"), *number};
 }
 

@@ -8,6 +8,7 @@
 
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/routing/pooler_users.hpp"
+#include "model/json_fields.hpp"
 #include "net/renewed_tls.hpp"
 #include "setup/machine.hpp"
 #include "setup/node_file.hpp"
@@ -90,7 +91,7 @@ bool change_lists(const PoolerSetup& setup, json::object arguments, const char* 
   bool are_all_told = true;
   for (const auto& [name, entry] : view->roster.entries) {
     if (entry.is_removed() || entry.conn_url.empty() || members.api_urls.contains(name.text)) continue;
-    const bool runs_patroni = view->find(name) != nullptr && !view->find(name)->data.contains("matriarch_version");
+    const bool runs_patroni = view->find(name) != nullptr && !view->find(name)->runs_matriarch();
     fmt::print(members.context.streams().err, "Warning: {} does not run{}: repeat this command when it {}\n", name.text,
                runs_patroni ? " Matriarch" : "", runs_patroni ? "does" : "is back");
     are_all_told = false;

@@ -19,7 +19,7 @@
 #include "ctl/routing/pooler_setup.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/showing/ways_in.hpp"
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 #include "settings/values.hpp"
 #include "setup/machine.hpp"
 #include "setup/slips.hpp"
@@ -128,10 +128,9 @@ void warn_of_large_pools(Context& context, const std::string& cluster, const Rou
       context.sleep_for(model::Milliseconds(400));
       continue;
     }
-    const auto* findings = facts.leader()->live.probes.if_contains("pools_exceed_server");
-    for (const auto& one : findings != nullptr ? findings->as_array() : boost::json::array()) {
+    for (const auto& one : facts.leader()->live.found_by("pools_exceed_server")) {
       fmt::print(context.streams().err, "Warning: {} {}. `{} doctor` says what to set\n", facts.leader()->name,
-                 model::text_at(one.as_object(), "says"), context.invocation());
+                 one.says, context.invocation());
     }
     return;
   }
@@ -141,10 +140,9 @@ void warn_of_large_pools(Context& context, const std::string& cluster, const Rou
 void unlist_router(const PoolerSetup& pooler, Router router, bool is_listed) {
   Context& context = pooler.members.context;
   const auto dynamic = shared_configuration(context, pooler.members.cluster);
-  const auto entry =
-      settings::mapping_at(settings::mapping_at(settings::mapping_at(dynamic, "matriarch"), "routers"), router.name);
+  const auto entry = model::object_at(model::object_at(model::object_at(dynamic, "matriarch"), "routers"), router.name);
   if (entry.empty()) return;
-  if (const auto leaving = settings::mapping_at(entry, "leaving"); !is_listed && leaving.contains("port"))
+  if (const auto leaving = model::object_at(entry, "leaving"); !is_listed && leaving.contains("port"))
     router.address = {model::text_at(leaving, "host"), leaving.at("port").to_number<std::uint16_t>()};
   const bool is_forgotten = !router.is_pooler() || pooler.unlist(router.address);
   if (!is_forgotten && !is_listed) return;

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "ctl/showing/table.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
 #include "model/visible_text.hpp"
@@ -82,8 +83,8 @@ std::optional<Format> parse_format(std::string_view text) {
 std::string cell_text(const json::value& value) { return model::comparison_text(value); }
 
 std::string cell_at(const boost::json::object& object, std::string_view key) {
-  const auto* value = object.if_contains(key);
-  return value != nullptr && !value->is_null() ? cell_text(*value) : std::string();
+  const auto& value = model::value_at(object, key);
+  return value.is_null() ? std::string() : cell_text(value);
 }
 
 json::value or_null(const std::string& text) { return text.empty() ? json::value(nullptr) : json::value(text); }

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/visible_text.hpp"
 
@@ -11,26 +11,20 @@ namespace matriarch::ctl {
 namespace {
 
 std::string replay_blockers_in(const boost::json::object& node) {
-  const auto* own = node.if_contains("matriarch");
-  return own != nullptr && own->is_object() ? model::text_at(own->get_object(), "replay_blockers") : "";
+  return model::text_at(model::object_at(node, "matriarch"), "replay_blockers");
 }
 
-bool replay_waits_on_purpose(const boost::json::value& node) {
-  boost::system::error_code absent;
-  const auto* paused = node.find_pointer("/xlog/paused", absent);
-  return (paused != nullptr && *paused == true) || node.find_pointer("/matriarch/replay_delayed", absent) != nullptr;
+bool replay_waits_on_purpose(const boost::json::object& node) {
+  return model::flag_at(model::object_at(node, "xlog"), "paused") ||
+         model::flag_at(model::object_at(node, "matriarch"), "replay_delayed");
 }
 
 std::string outside_receivers_in(const boost::json::object& node, const model::Cluster& cluster) {
-  const auto* senders = node.if_contains("replication");
-  if (senders == nullptr || !senders->is_array()) return {};
   std::vector<std::string> receivers;
-  for (const auto& sender : senders->get_array()) {
-    if (!sender.is_object()) continue;
-    const std::string application = model::text_at(sender.get_object(), "application_name");
+  for (const auto& sender : model::array_at(node, "replication")) {
+    const std::string application = model::text_at(sender, "application_name");
     if (cluster.find(model::MemberName(application)) != nullptr) continue;
-    receivers.push_back(
-        fmt::format("user {}, application {}", model::text_at(sender.get_object(), "usename"), application));
+    receivers.push_back(fmt::format("user {}, application {}", model::text_at(sender, "usename"), application));
   }
   return fmt::format("{}", fmt::join(receivers, "; "));
 }
@@ -57,20 +51,19 @@ boost::json::object tell_sessions_in_the_way(Context& context, const model::Clus
   boost::json::object ended;
   for (std::size_t i = 0; i < members.size(); ++i) {
     const model::MemberName& name = members[i]->name;
-    const auto node = answers[i] ? model::read_json(answers[i]->body) : std::nullopt;
-    if (!node || !node->is_object()) {
+    const auto node = object_in(answers[i]);
+    if (node.empty()) {
       fmt::print(context.out(), "{} does not answer: which sessions would be ended there is not known\n", name);
       continue;
     }
     const bool leads = cluster.is_led_by(name);
-    if (!leads && may_lead(*members[i]) && replay_waits_on_purpose(*node)) {
+    if (!leads && may_lead(*members[i]) && replay_waits_on_purpose(node)) {
       fmt::print(context.out(),
                  "Replay on {} is paused or delayed: who would block it is not known yet. With over 16 MB left, a "
                  "switchover is refused\n",
                  name);
     }
-    const std::string who =
-        leads ? outside_receivers_in(node->get_object(), cluster) : replay_blockers_in(node->get_object());
+    const std::string who = leads ? outside_receivers_in(node, cluster) : replay_blockers_in(node);
     if (who.empty()) continue;
     const char* when = leads                   ? "with all its other sessions"
                        : may_lead(*members[i]) ? "in this order, until its replay goes on"

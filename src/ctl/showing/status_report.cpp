@@ -14,7 +14,7 @@
 #include "ctl/showing/ways_in.hpp"
 #include "ctl/showing/text_width.hpp"
 #include "model/harms.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
@@ -96,11 +96,6 @@ std::string labelled(std::string_view label, const std::vector<std::string>& lin
   return text;
 }
 
-const json::object* section(const MemberFacts& member, std::string_view key) {
-  const auto* value = member.live.own.if_contains(key);
-  return value && value->is_object() ? &value->get_object() : nullptr;
-}
-
 std::string promise_lines(const checks::Statement& statement, const std::vector<std::string>& more = {}) {
   if (statement.text.empty()) return {};
   std::vector<std::string> lines{statement.text};
@@ -146,9 +141,10 @@ std::vector<std::string> planned_lines(const Facts& facts) {
     lines.push_back(fmt::format("switchover{} at {}", order->target().empty() ? "" : " to " + order->target(), planned_at(order->schedule, facts)));
   }
   for (const auto& member : facts.members) {
-    const auto* restart = member.stored.data.if_contains("scheduled_restart");
-    if (!restart || !restart->is_object()) continue;
-    lines.push_back(fmt::format("restart of {} at {}", member.name, planned_at(model::text_at(restart->get_object(), "schedule"), facts)));
+    const auto& restart = model::value_at(member.stored.data, "scheduled_restart");
+    if (!restart.is_object()) continue;
+    lines.push_back(
+        fmt::format("restart of {} at {}", member.name, planned_at(model::text_at(restart, "schedule"), facts)));
   }
   return lines;
 }
@@ -178,9 +174,8 @@ std::string notes_of(const MemberFacts& member) {
   if (member.stored.tags.nofailover()) add("nofailover");
   if (member.live.pending_restart) add("pending restart");
   if (const auto upstream = member.stored.tags.replicatefrom()) add("follows " + upstream->text);
-  if (const auto* task = section(member, "task")) {
-    const auto text = [&](const char* key) { return task->contains(key) ? cell_text(task->at(key)) : std::string(); };
-    add(text("kind") + (text("progress").empty() ? "" : ": " + text("progress")));
+  if (const auto& task = model::object_at(member.live.own, "task"); !task.empty()) {
+    add(cell_at(task, "kind") + (cell_at(task, "progress").empty() ? "" : ": " + cell_at(task, "progress")));
   }
   if (member.live.there && !member.live.is_matriarch) add("Patroni " + member.live.version);
   return notes;
@@ -265,11 +260,10 @@ json::object member_json(const Facts& facts, const MemberFacts& member, const Ju
     for (const auto& gate : candidate.gates) gates.push_back({{"gate", gate.name}, {"ok", gate.ok}, {"text", gate.says}});
   }
   row["gates"] = std::move(gates);
-  const auto* verdict = live.own.if_contains("verdict");
-  row["decision"] = verdict && verdict->is_object() ? *verdict : json::value(nullptr);
+  row["decision"] = model::value_at(live.own, "verdict");
   row["agent"] = !live.there ? json::value(nullptr) : json::value(live.is_matriarch ? "matriarch" : "patroni");
   row["agent_version"] = or_null(live.version);
-  row["matriarch_version"] = or_null(model::text_at(member.stored.data, "matriarch_version"));
+  row["matriarch_version"] = or_null(member.stored.notes.matriarch_version);
   const auto margin = live.lease_margin;
   row["lease_margin_seconds"] = margin ? json::value(*margin) : json::value(nullptr);
   return row;
@@ -392,10 +386,14 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   const auto modes = model::modes_of(facts.cluster);
   document["pause"] = {{"on", modes.paused}};
   const bool scheduled = facts.cluster.failover && facts.cluster.failover->scheduled_at;
-  document["scheduled_switchover"] = scheduled ? json::value(model::format_timestamp(*facts.cluster.failover->scheduled_at)) : json::value(nullptr);
-  document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff ? "off" : modes.synchronous == model::SynchronousMode::kOn ? "on" : "quorum";
-  document["backups"] = or_null(checks::backups_line(facts.cluster.backups.document));
-  document["operation"] = operation_of(facts).is_under_way() ? json::value(checks::to_json(operation_of(facts))) : json::value(nullptr);
+  document["scheduled_switchover"] =
+      scheduled ? json::value(model::format_timestamp(*facts.cluster.failover->scheduled_at)) : json::value(nullptr);
+  document["synchronous_mode"] = modes.synchronous == model::SynchronousMode::kOff  ? "off"
+                                 : modes.synchronous == model::SynchronousMode::kOn ? "on"
+                                                                                    : "quorum";
+  document["backups"] = or_null(checks::backups_line(checks::backups_of(facts.cluster)));
+  document["operation"] =
+      operation_of(facts).is_under_way() ? json::value(checks::to_json(operation_of(facts))) : json::value(nullptr);
   document["promises"] = promises_json(judgement);
   document["writes"] = judgement.promise("writes").text;
   document["changed"] = or_null(change_line(facts));

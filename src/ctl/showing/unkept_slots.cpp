@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "checks/unkept_slots.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::ctl {
 
@@ -20,11 +20,9 @@ boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts) {
 
 bool leader_has_logical_slots(Context& context, const model::Cluster& cluster) {
   const auto* leader = cluster.leader_member();
-  if (!leader || !leader->data.contains("matriarch_version")) return false;
+  if (!leader || !leader->runs_matriarch()) return false;
   const auto answer = context.call({.api_url = leader->api_url, .endpoint = "matriarch/status", .timeout = kProbe});
-  const auto document = answer ? model::read_json(answer->body) : std::nullopt;
-  boost::system::error_code absent;
-  return document && document->find_pointer("/postgres/logical_slots/0", absent) != nullptr;
+  return !model::array_at(model::object_at(object_in(answer), "postgres"), "logical_slots").empty();
 }
 
 }  // namespace matriarch::ctl

@@ -6,9 +6,8 @@
 
 #include "ctl/routing/quoting.hpp"
 #include "ctl/showing/output.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/routers.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -32,27 +31,25 @@ std::string way_cell(const boost::json::value& value) {
 
 boost::json::array ways_in_json(const checks::Facts& facts) {
   const checks::MemberFacts* primary = facts.leader();
-  boost::json::object inventory;
-  if (primary != nullptr) inventory = settings::mapping_at(primary->live.own, "inventory");
+  const model::Inventory inventory = primary != nullptr ? primary->live.inventory : model::Inventory();
   boost::json::array ways;
-  for (const auto& told : inventory["ways_in"].is_array() ? inventory["ways_in"].get_array() : boost::json::array()) {
-    if (!told.is_object()) continue;
+  for (const auto& told : inventory.ways_in.value_or(std::vector<boost::json::object>())) {
     boost::json::object way = untold_way("", "", {});
-    for (const auto& [key, value] : told.get_object()) {
+    for (const auto& [key, value] : told) {
       if (value != "") way[key] = value;
     }
     ways.emplace_back(std::move(way));
   }
   for (const model::Router& router : model::routers_in(facts.configuration())) {
-    const auto is_it = [&](const auto& way) { return model::text_at(way.get_object(), "name") == router.name; };
+    const auto is_it = [&](const auto& way) { return model::text_at(way, "name") == router.name; };
     if (std::ranges::none_of(ways, is_it))
       ways.emplace_back(untold_way(router.name, to_text(router.kind), router.address));
   }
-  if (const std::string vip = model::text_at(inventory, "virtual_ip"); primary != nullptr && !vip.empty()) {
+  if (const std::string vip = inventory.virtual_ip.value_or(""); primary != nullptr && !vip.empty()) {
     boost::json::object way =
         untold_way("", "vip", {vip.substr(0, vip.find('/')), primary->view.address.value_or(model::HostPort()).port});
-    const auto* findings = primary->live.probes.if_contains("virtual_ip");
-    if (findings != nullptr && *findings == boost::json::array()) way["leads_to"] = boost::json::array{primary->name};
+    if (primary->live.probes.contains("virtual_ip") && primary->live.found_by("virtual_ip").empty())
+      way["leads_to"] = boost::json::array{primary->name};
     ways.emplace_back(std::move(way));
   }
   return ways;

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "model/json_fields.hpp"
 #include "settings/dynamic_cache.hpp"
 #include "settings/environment.hpp"
 #include "settings/path.hpp"
@@ -100,10 +101,10 @@ std::string Configuration::other_store_section() const { return settings::store_
 // What the last run accepted is in force until the store says otherwise; what a new cluster would begin with is read no more then.
 std::vector<std::string> Configuration::take_cached_document() {
   const auto loaded = settings::load(source_);
-  const auto* postgresql = loaded.raw.if_contains("postgresql");
-  const auto* data_dir = postgresql && postgresql->is_object() ? postgresql->get_object().if_contains("data_dir") : nullptr;
-  if (!data_dir || !data_dir->is_string()) return {};
-  auto cached = settings::read_cache(settings::whole_path(data_dir->get_string()));
+  const auto data_dir =
+      model::field_at<std::optional<std::string>>(model::object_at(loaded.raw, "postgresql"), "data_dir");
+  if (!data_dir) return {};
+  auto cached = settings::read_cache(settings::whole_path(*data_dir));
   if (!cached) return {settings::to_text(cached.error())};
   if (*cached) dynamic_.cached = **cached;
   return {};

@@ -38,7 +38,7 @@ std::set<fs::path> find_leftovers(const fs::path& data) {
   return found;
 }
 
-boost::json::object measure_leftover(const fs::path& path, std::chrono::steady_clock::time_point deadline) {
+checks::Leftover measure_leftover(const fs::path& path, std::chrono::steady_clock::time_point deadline) {
   std::uint64_t bytes = 0;
   std::error_code failed;
   fs::recursive_directory_iterator entry(path, failed), end;
@@ -47,19 +47,19 @@ boost::json::object measure_leftover(const fs::path& path, std::chrono::steady_c
     const auto size = entry->file_size(is_no_file);
     if (!is_no_file) bytes += size;
   }
-  return {{"path", path.native()}, {"bytes", bytes}, {"is_partial", failed || entry != end}};
+  return {.path = path, .bytes = bytes, .is_partial = failed || entry != end};
 }
 
 }  // namespace
 
-boost::json::array leftovers_beside(const std::string& data_directory) {
+std::vector<checks::Leftover> leftovers_beside(const std::string& data_directory) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(2);
-  boost::json::array all;
+  std::vector<checks::Leftover> all;
   const std::string failure = operations::failure_of([&] {
     for (const fs::path& path : find_leftovers(operations::real_path(data_directory)))
       all.push_back(measure_leftover(path, deadline));
   });
-  if (!failure.empty()) all.emplace_back(boost::json::object()).as_object()["error"] = failure;
+  if (!failure.empty()) all.emplace_back().error = failure;
   return all;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "checks/lost_members.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "node/stores/store_access.hpp"
 #include "node/stores/store_disk.hpp"
@@ -29,11 +30,6 @@ constexpr std::chrono::hours kInvitationLife{1};
 constexpr std::chrono::milliseconds kPatienceWithStore{5'000}, kPatienceWithRemoval{30'000};
 constexpr std::size_t kLongestPem = 64 << 10;
 constexpr int kAttempts = 5;  // while others change the same key
-
-bool flag_in(const json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
 
 setup::Result<setup::Authority> read_authority(const model::Settings& settings) {
   if (settings.authority_keyfile.empty() || settings.restapi.tls.cafile.empty())
@@ -91,7 +87,8 @@ std::optional<Answer> refuse_address(const std::string& address) {
 std::optional<Answer> refuse_postgresql(const json::object& guest, const ports::Snapshot& snapshot) {
   const int major = snapshot.seen.postgres.server_version / 10000;
   const auto* installed = guest.if_contains("postgresql");
-  if (flag_in(guest, "witness") || major == 0 || installed == nullptr || !installed->is_array()) return std::nullopt;
+  if (model::flag_at(guest, "witness") || major == 0 || installed == nullptr || !installed->is_array())
+    return std::nullopt;
   const auto& versions = installed->get_array();
   if (std::find(versions.begin(), versions.end(), json::value(major)) != versions.end()) return std::nullopt;
   return rest::text(409, fmt::format("this cluster runs PostgreSQL {}: {}", major, setup::how_to_install(major)));
@@ -104,7 +101,7 @@ setup::Result<setup::Subject> subject_for(const json::object& guest, const model
   if (!asked) return tl::unexpected(asked.error());
   const setup::TlsNames own{model::text_at(guest, "address"), model::text_at(guest, "host_name")};
   const std::string name = model::text_at(guest, "name");
-  if (flag_in(guest, "witness")) return setup::subject_of(name, {own, *asked});
+  if (model::flag_at(guest, "witness")) return setup::subject_of(name, {own, *asked});
   return setup::subject_of(name, {own, *asked, shared, setup::ways_to_primary(settings)});
 }
 
@@ -138,8 +135,7 @@ asio::awaitable<std::optional<Answer>> Admission::change_invitations(const model
     const auto found = co_await (*store)->call(std::move(read), deadline);
     if (!found) co_return rest::text(503, "the store cannot be read: " + found.error().what);
     const auto records = store::etcd::key_values_of(*found);
-    const auto kept = records.empty() ? std::optional<json::value>() : model::read_json(records.front().value);
-    auto changed = change(kept && kept->is_object() ? kept->get_object() : json::object());
+    auto changed = change(records.empty() ? json::object() : model::read_json_object(records.front().value));
     if (!changed) co_return rest::text(403, changed.error());
     const std::int64_t revision = records.empty() ? 0 : records.front().mod_revision;
     store::etcd::Transaction transaction{
@@ -229,7 +225,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
                                           place.name));
   }
 
-  const bool is_dry_run = flag_in(guest, "dry_run");
+  const bool is_dry_run = model::flag_at(guest, "dry_run");
   Change take = [&](json::object kept) {
     auto changed = setup::with_guest(kept, *invitation, place.name, world_.wall_now());
     return changed && is_dry_run ? setup::Result<json::object>(std::move(kept)) : changed;
@@ -250,7 +246,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
       co_return rest::text(503, remembered.error() + "; the token is used up: matriarch invite gives another");
   }
 
-  const bool is_witness = flag_in(guest, "witness");
+  const bool is_witness = model::flag_at(guest, "witness");
   const auto peers = store_members(*settings, cluster);
   json::object configuration =
       is_witness ? setup::witness(own.raw, place, peers) : setup::another_node(own.raw, place, peers);

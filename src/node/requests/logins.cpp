@@ -6,7 +6,7 @@
 
 #include <array>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/secrets.hpp"
 #include "postgres/needed_logins.hpp"
 #include "rest/access.hpp"

@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "ctl/reaching/member_calls.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/version.hpp"
 #include "net/percent.hpp"

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "postgres/process/child.hpp"
 
@@ -30,9 +31,7 @@ using Threads = std::shared_ptr<std::optional<postgres::FileThreads>>;
 // It has ended before it had a result, or had asked a member.
 bool only_tells_of_error(const std::string& output) {
   const auto document = model::read_json(output);
-  if (!document || !document->is_object() || model::text_at(document->get_object(), "error").empty()) return false;
-  const auto* members = document->get_object().if_contains("members");
-  return members == nullptr || *members == boost::json::array();
+  return !model::text_at(document, "error").empty() && model::array_at(document, "members").empty();
 }
 
 boost::asio::awaitable<model::Result<std::string, std::string>> run(Threads threads, OwnProgram program,

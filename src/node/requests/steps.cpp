@@ -6,6 +6,8 @@
 
 #include "agent/unexpected.hpp"
 #include "checks/backups.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "node/requests/logins.hpp"
 #include "node/requests/own_commands.hpp"
@@ -14,7 +16,6 @@
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/process/child.hpp"
 #include "rest/target.hpp"
-#include "settings/reader.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::node {
@@ -121,7 +122,7 @@ asio::awaitable<json::object> Steps::run(json::object request, Watch watch) {
     const std::string left = text_at(tidied.value_or(json::object()), "failure");
     news["failure"] = "it was ended halfway" + (left.empty() ? "" : ", but " + left);
   }
-  if (json::object how = settings::mapping_at(settings::mapping_at(news, "result"), "agent_starts"); !how.empty()) {
+  if (json::object how = model::object_at(model::object_at(news, "result"), "agent_starts"); !how.empty()) {
     auto start = operations::decode<operations::ServerStart>(how);
     const std::string failure = co_await start_primary(std::move(start), request.at("dynamic").as_object());
     if (!failure.empty()) news = json::object({{"failure", failure}});

@@ -3,7 +3,9 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/json.hpp>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/store_status.hpp"
 #include "net/http_client.hpp"
 #include "node/host/configuration.hpp"
 
@@ -24,8 +26,7 @@ boost::asio::awaitable<boost::json::object> ask_for_status(std::string run_direc
                            .body = asks_others ? R"({"look":true})" : "{}"};
   const auto patience = asks_others ? kPatienceWithOthers : kPatience;
   const auto answered = co_await client.request(std::move(request), patience);
-  const auto status = answered && answered->status == 200 ? model::read_json(answered->body) : std::nullopt;
-  co_return status && status->is_object() ? status->get_object() : boost::json::object();
+  co_return answered && answered->status == 200 ? model::read_json_object(answered->body) : boost::json::object();
 }
 
 }  // namespace
@@ -42,13 +43,9 @@ boost::asio::awaitable<rest::OwnStore> ask_own_store(std::string run_directory) 
 
 boost::asio::awaitable<std::optional<rest::StoreDisk>> ask_for_store_disk(std::string run_directory) {
   const boost::json::object status = co_await ask_for_status(std::move(run_directory));
-  const auto* times = status.if_contains("fsync_ms");
-  if (times == nullptr || !times->is_object()) co_return std::nullopt;
-  const auto seconds = [&](const char* name) {
-    const auto* value = times->get_object().if_contains(name);
-    return value != nullptr && value->is_number() ? value->to_number<double>() / 1000 : 0.0;
-  };
-  co_return rest::StoreDisk{.median = seconds("median"), .p99 = seconds("p99"), .longest = seconds("longest")};
+  const auto ms = model::decode<model::StoreStatus>(status).fsync_ms;
+  if (!ms) co_return std::nullopt;
+  co_return rest::StoreDisk{.median = ms->median / 1000, .p99 = ms->p99 / 1000, .longest = ms->longest / 1000};
 }
 
 boost::asio::awaitable<boost::json::value> ask_for_store_members(std::string run_directory) {
@@ -60,11 +57,7 @@ boost::asio::awaitable<boost::json::value> ask_for_store_members(std::string run
 boost::asio::awaitable<std::vector<std::string>> names_in_store(std::string run_directory) {
   const boost::json::object status = co_await ask_for_status(std::move(run_directory));
   std::vector<std::string> names;
-  const auto* members = status.if_contains("members");
-  if (members == nullptr || !members->is_array()) co_return names;
-  for (const auto& member : members->get_array()) {
-    if (member.is_object()) names.push_back(model::text_at(member.get_object(), "name"));
-  }
+  for (const auto& member : model::decode<model::StoreStatus>(status).members) names.push_back(member.name);
   co_return names;
 }
 

@@ -3,6 +3,7 @@
 #include <boost/algorithm/string/replace.hpp>
 
 #include "checks/operation.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"

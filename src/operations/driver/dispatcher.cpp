@@ -1,6 +1,6 @@
 #include "operations/driver/dispatcher.hpp"
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "operations/driver/desk.hpp"
 #include "operations/driver/follower.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::operations {

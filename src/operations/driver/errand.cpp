@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/visible_text.hpp"
 
@@ -13,8 +14,7 @@ using namespace std::chrono_literals;
 constexpr int kMostBeginnings = 8;
 
 json::object object_in(const Answer& answer) {
-  auto document = model::read_json(answer.body, 16U << 20U);
-  return document && document->is_object() ? std::move(document->get_object()) : json::object();
+  return model::read_json_object(answer.body, 16U << 20U);
 }
 
 std::string text_of(const Answer& answer) {

@@ -1,7 +1,7 @@
 #include "operations/driver/follower.hpp"
 
 #include "checks/backups.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::operations {
@@ -49,8 +49,8 @@ void require_free_lane(const model::Cluster& cluster, model::WallTime now) {
   const json::object& record = record_in(cluster, Lane::kCluster);
   const auto other = read_record(record);
   if (!other || other->state == State::kEnded) return;
-  const bool is_driven =
-      other->state == State::kRunning && !checks::is_older_than(record, "beat_at", 2 * kLeaseOfDriver, now);
+  const bool is_driven = other->state == State::kRunning &&
+                         !checks::is_older_than(model::text_at(record, "beat_at"), 2 * kLeaseOfDriver, now);
   if (table_of(*other).needs_everybody())
     throw Failed(fmt::format("{} has not ended. Finish it first: {{matriarch}} {}", other->name(), command_of(*other)));
   if (is_driven && !other->is_attached)
@@ -119,7 +119,7 @@ asio::awaitable<void> Follower::submit(Operation operation) {
     const json::object& record = record_in(*view, lane_);
     if (model::text_at(record, "id") == id_) co_return;
     if (lane_ == Lane::kCluster) require_free_lane(*view, clock.wall_now());
-    if (lane_ == Lane::kBackups && checks::has_backup_under_way(view->backups.document, clock.wall_now())) {
+    if (lane_ == Lane::kBackups && checks::has_backup_under_way(checks::backups_of(*view), clock.wall_now())) {
       if (waits++ == 0) tell_("waiting for the backup that is under way");
       if (clock.now() > deadline) throw Failed("another backup has not ended within a day");
       busy_at = clock.now();

@@ -4,7 +4,6 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "model/held.hpp"
-#include "model/json_field.hpp"
 #include "model/version.hpp"
 #include "operations/driver/world.hpp"
 
@@ -40,8 +39,7 @@ boost::asio::awaitable<void> keep_held_key(HeldMember member) {
     const View view = member.records.view();
     const model::Member* key = view ? view->find(me) : nullptr;
     bool is_there = grant.has_value();
-    if (grant && (is_new || key == nullptr || !model::is_held(*key) ||
-                  model::field_at<bool>(key->data, "promoted_by_hand") != is_promoted)) {
+    if (grant && (is_new || key == nullptr || !model::is_held(*key) || key->notes.promoted_by_hand != is_promoted)) {
       const auto published =
           co_await member.records.publish_member(me, held_document(*member.settings, is_promoted), session, kForStore);
       is_there = published.has_value();

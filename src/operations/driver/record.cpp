@@ -1,9 +1,8 @@
 #include "operations/driver/record.hpp"
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/store_move.hpp"
 #include "operations/tables/next.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -97,8 +96,7 @@ Lane lane_of(const Operation& operation) {
 }
 
 const json::object& record_in(const model::Cluster& cluster, Lane lane) {
-  return lane == Lane::kCluster ? cluster.operation.document
-                                : settings::mapping_at(cluster.backups.document, "operation");
+  return lane == Lane::kCluster ? cluster.operation.document : model::object_at(cluster.backups.document, "operation");
 }
 
 std::pair<model::Ledger::Kind, model::Ledger> ledger_with(const model::Cluster& cluster, Lane lane,

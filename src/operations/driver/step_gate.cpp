@@ -5,7 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include "agent/unexpected.hpp"
-#include "model/json_field.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "operations/driver/errand.hpp"
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fstream>
 
+#include "model/json_fields.hpp"
 #include "operations/steps/data_files.hpp"
 #include "system/file.hpp"
 

@@ -1,4 +1,5 @@
 // What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 #include "operations/steps/backup_configuration.hpp"
 #include "operations/steps/data_files.hpp"

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <functional>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/postgres.hpp"
 #include "model/settings.hpp"

@@ -3,6 +3,7 @@
 #include <csignal>
 #include <thread>
 
+#include "model/json_fields.hpp"
 #include "operations/steps/backup_tool.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/recovery_settings.hpp"

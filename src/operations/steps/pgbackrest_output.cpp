@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "model/json_field.hpp"
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"

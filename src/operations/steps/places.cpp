@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "model/json_fields.hpp"
 #include "operations/steps/data_files.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "system/file.hpp"

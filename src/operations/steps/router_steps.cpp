@@ -2,11 +2,11 @@
 // in each member's file. Each step says whether it has changed anything, or with `only_looks` whether it would.
 #include <algorithm>
 
+#include "model/json_fields.hpp"
 #include "model/routers.hpp"
 #include "operations/steps/pooler_logins.hpp"
 #include "operations/steps/session.hpp"
 #include "operations/steps/steps.hpp"
-#include "settings/reader.hpp"
 #include "setup/own_files.hpp"
 #include "setup/tls_names.hpp"
 #include "setup/yaml_edit.hpp"
@@ -14,11 +14,6 @@
 
 namespace matriarch::operations {
 namespace {
-
-bool is_asked(const json::object& arguments, std::string_view flag) {
-  const auto* value = arguments.if_contains(flag);
-  return value != nullptr && *value == true;
-}
 
 setup::Authority authority_of(const model::Settings& settings) {
   constexpr std::size_t kLongestPem = 64 << 10;
@@ -29,11 +24,11 @@ setup::Authority authority_of(const model::Settings& settings) {
 // On the primary. The command of version 0.3.0 says `in_each_database`, and gets what its files need.
 json::object admit_pooler(const Node& node, const json::object& arguments) {
   const model::Settings& settings = node.settings;
-  const PoolerLogins logins{node, is_asked(arguments, "only_looks")};
+  const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
   const std::string role = model::role_of_pooler(text_at(arguments, "host")), home = settings.postgresql.database;
   bool has_changed = logins.make_role(role, text_at(arguments, "password"));
   if (arguments.contains("in_each_database")) {
-    for (const std::string& database : is_asked(arguments, "in_each_database") ? node.databases() : Words{home})
+    for (const std::string& database : model::flag_at(arguments, "in_each_database") ? node.databases() : Words{home})
       has_changed = logins.make_old_function(database) || has_changed;
   } else {
     has_changed = logins.make_database() || has_changed;
@@ -58,14 +53,14 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
 
 // On the primary.
 json::object dismiss_pooler(const Node& node, const json::object& arguments) {
-  const PoolerLogins logins{node, is_asked(arguments, "only_looks")};
+  const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
   const bool had_role = logins.drop_role(model::role_of_pooler(text_at(arguments, "host")));
   return {{"changed", logins.drop_unused_database() || had_role}};
 }
 
 // On the primary, when no pooler of the first edition is left.
 json::object tidy_after_poolers(const Node& node, const json::object& arguments) {
-  const PoolerLogins logins{node, is_asked(arguments, "only_looks")};
+  const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
   json::array tidied;
   for (const std::string& database : node.databases()) {
     if (logins.drop_old_function(database)) tidied.emplace_back(database);
@@ -76,9 +71,9 @@ json::object tidy_after_poolers(const Node& node, const json::object& arguments)
 json::object list_pooler(const Node& node, const json::object& arguments) {
   const model::HostPort address{text_at(arguments, "address"), arguments.at("port").to_number<std::uint16_t>()};
   const settings::Loaded loaded = settings::load(node.source);
-  const json::object before = settings::mapping_at(settings::mapping_at(loaded.raw, "matriarch"), "pgbouncer");
+  const json::object before = model::object_at(model::object_at(loaded.raw, "matriarch"), "pgbouncer");
   const auto& hosts = node.settings.pgbouncer.hosts;
-  const bool removes = is_asked(arguments, "remove");
+  const bool removes = model::flag_at(arguments, "remove");
   json::array listed;
   const auto list = [&](const model::HostPort& one) {
     listed.emplace_back(
@@ -100,7 +95,7 @@ json::object list_pooler(const Node& node, const json::object& arguments) {
   const auto text = setup::with_own_section(must(setup::read_own_configuration(node.source, path)), "pgbouncer",
                                             listed.empty() ? json::object() : section);
   if (!text) throw Failed(fmt::format("matriarch.pgbouncer cannot be changed line by line in {}", path));
-  if (!is_asked(arguments, "only_looks")) must(setup::rewrite({{path, *text}}));
+  if (!model::flag_at(arguments, "only_looks")) must(setup::rewrite({{path, *text}}));
   return {{"changed", true}};
 }
 

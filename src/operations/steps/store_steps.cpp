@@ -3,6 +3,7 @@
 #include <set>
 
 #include "model/json_merge.hpp"
+#include "model/json_text.hpp"
 #include "operations/model/server_steps.hpp"
 #include "operations/steps/steps.hpp"
 #include "settings/effective.hpp"
@@ -25,8 +26,7 @@ std::string former_line(const std::string& text, const std::string& section) {
 }
 
 json::object former_section(const std::string& text, const std::string& section) {
-  const auto former = model::read_json(former_line(text, section).erase(0, former_mark(section).size()));
-  return former && former->is_object() ? former->get_object() : json::object();
+  return model::read_json_object(former_line(text, section).erase(0, former_mark(section).size()));
 }
 
 struct StoreFile {

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "model/json_fields.hpp"
 #include "operations/steps/pg_upgrade.hpp"
 #include "operations/steps/session.hpp"
 #include "operations/steps/stopping.hpp"

@@ -1,6 +1,6 @@
 // Backups: taking one, listing them, and the trial of the last. Each notes its outcome in the store, for `status`.
 #include "checks/backups.hpp"
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/repository.hpp"
 
@@ -29,12 +29,11 @@ Words members_by_leisure(const Turn& turn) {
   const std::string& primary = turn.operation.primary;
   Words names;
   for (const auto& [name, member] : cluster.members) {
-    if (name.text == primary ||
-        (turn.operation.members.contains(name.text) && text_at(member.data, "replication_state") == "streaming"))
+    if (name.text == primary || (turn.operation.members.contains(name.text) && member.replication_state == "streaming"))
       names.push_back(name.text);
   }
   std::ranges::stable_sort(names, {}, [&](const std::string& name) {
-    return std::tuple(!text_at(cluster.backups.document, "damaged:" + name).empty(), name == primary,
+    return std::tuple(!checks::damage_found_on(cluster, name).empty(), name == primary,
                       cluster.sync.is_voter(model::MemberName(name)));
   });
   return names;
@@ -46,7 +45,7 @@ void choose_type(Turn& turn) {
   BackupRun& backup = backup_of(turn);
   const Texts found = summary_of(turn.operation.unwritten.survey);
   const model::BackupSettings settings = turn.dynamic().backup;
-  const json::object& ledger = turn.cluster().backups.document;
+  const checks::BackupLedger ledger = checks::backups_of(turn.cluster());
   note_running_members(turn);
   backup.takes = backup.purpose == BackupPurpose::kTakeIfDue ? checks::backup_is_due(ledger, settings, turn.reports.now)
                  : backup.purpose == BackupPurpose::kSetUp   ? found.at("last_at").empty() || !found.at("gap").empty()
@@ -54,7 +53,8 @@ void choose_type(Turn& turn) {
   // The others build on the newest full one, whether it is sound or not.
   if (found.at("last_full_at").empty() || backup.purpose == BackupPurpose::kSetUp) backup.type = "full";
   if (backup.type == "incr" && !found.at("flaw").empty()) backup.type = "diff";
-  if (backup.type.empty()) backup.type = checks::type_of_next_backup(encode(found), settings, turn.reports.now);
+  if (backup.type.empty())
+    backup.type = checks::type_of_next_backup({.last_full_at = found.at("last_full_at")}, settings, turn.reports.now);
   if (!backup.member.empty()) require_member(turn, backup.member);
 }
 

@@ -1,16 +1,15 @@
 // `backup setup`: a repository for a running cluster, or another one.
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/neighbours.hpp"
 #include "operations/tables/repository.hpp"
-#include "settings/reader.hpp"
 #include "setup/backup_repository.hpp"
 
 namespace matriarch::operations {
 namespace backup_setup {
 namespace {
 
+using model::object_at;
 using model::text_at;
-using settings::mapping_at;
 
 bool sets_up(const Operation& operation) {
   return std::get<BackupRun>(operation.kind).purpose == BackupPurpose::kSetUp;
@@ -26,7 +25,8 @@ json::object configuration_with_backups(const Turn& turn, const json::object& sc
   const json::object before = turn.cluster().config.value_or(model::ConfigKey()).document;
   json::object wanted = setup::with_backups(before, stanza, schedule);
   wanted.at("matriarch").at("backup").as_object().erase("drill_of");
-  const std::string command = text_at(mapping_at(mapping_at(wanted, "postgresql"), "parameters"), "archive_command");
+  const std::string command =
+      text_at(model::object_at(model::object_at(wanted, "postgresql"), "parameters"), "archive_command");
   if (command.find("pgbackrest") == std::string::npos || command.find(stanza) == std::string::npos)
     throw Failed(
         "archive_command serves another archive or stanza: take it and restore_command out with `edit-config`, or name "
@@ -91,7 +91,8 @@ ToolOrder new_file(const Turn& turn) {
 
 void refuse_drill_in_real_repository(Turn& turn) {
   const json::object configuration = turn.cluster().config.value_or(model::ConfigKey()).document;
-  if (backup_of(turn).has_backups && mapping_at(mapping_at(configuration, "matriarch"), "backup").contains("drill_of"))
+  if (backup_of(turn).has_backups &&
+      model::object_at(model::object_at(configuration, "matriarch"), "backup").contains("drill_of"))
     throw Failed("this cluster is a drill, and that repository has the real one: choose another place or --stanza");
 }
 

@@ -1,7 +1,6 @@
 #include "operations/tables/downtime.hpp"
 
 #include "model/held.hpp"
-#include "model/json_text.hpp"
 
 namespace matriarch::operations {
 namespace downtime {
@@ -87,8 +86,7 @@ bool has_late_members(const Operation& operation) {
 
 bool follows(const model::Member* member) {
   return member != nullptr && member->is_running() &&
-         (member->role == "primary" || member->tags.nostream() ||
-          model::text_at(member->data, "replication_state") == "streaming");
+         (member->role == "primary" || member->tags.nostream() || member->replication_state == "streaming");
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "operations/tables/repository.hpp"
 
 #include "checks/backups.hpp"
-#include "model/json_text.hpp"
 #include "model/quantity.hpp"
 
 namespace matriarch::operations {
@@ -20,7 +19,7 @@ constexpr Whom kOneMember{"the primary, or any member", [](const Turn& turn) {
 void note_revisions(Turn& turn) {
   BackupRun& backup = backup_of(turn);
   const auto files = turn.results(step::kDescribeBackupTool);
-  backup.revision = model::parse_integer(model::text_at(turn.cluster().backups.document, "revision")).value_or(0);
+  backup.revision = model::parse_integer(checks::backups_of(turn.cluster()).revision).value_or(0);
   backup.newest_file.clear();
   backup.lacking.clear();
   for (const auto& entry : files) backup.revision = std::max(backup.revision, entry.second.revision);
@@ -89,7 +88,19 @@ BackupRun& backup_of(const Turn& turn) {
 }
 
 Texts summary_of(const Survey& survey) {
-  auto summary = decode<Texts>(checks::summary_of_backups(encode(survey).at("backups").as_array()));
+  Texts summary{{"last_at", ""}, {"last_full_at", ""}, {"restorable_from", ""},
+                {"gap", ""},     {"newest_at", ""},    {"flaw", ""}};
+  for (const ListedBackup& backup : survey.backups) {
+    // A differential one builds on the newest full one, whatever its timeline.
+    if (backup.type == "full") summary["last_full_at"] = backup.usable ? backup.ended : "";
+    if (backup.usable || backup.flaw.starts_with("it has damaged")) summary["newest_at"] = backup.ended;
+    summary["flaw"] =
+        backup.flaw.empty() ? "" : fmt::format("the newest backup, {}, does not count: {}", backup.label, backup.flaw);
+    if (!backup.usable) continue;
+    summary["last_at"] = backup.ended;
+    summary["gap"] = backup.gap;
+    if (summary["restorable_from"].empty() && backup.gap.empty()) summary["restorable_from"] = backup.ended;
+  }
   if (!survey.stretches.empty())
     summary["restorable_from"] = survey.stretches.back().to.empty() ? survey.stretches.back().from : "";
   return summary;

@@ -1,9 +1,9 @@
 // A rolling restart or minor upgrade: every member once, the primary last and by a switchover.
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
-#include "settings/reader.hpp"
 
 namespace matriarch::operations {
 namespace rolling {
@@ -38,9 +38,10 @@ bool is_due(const RollingRestart& rolling, const checks::MemberFacts& member) {
 }
 
 bool is_drained(const Turn& turn, const std::string& name) {
-  using settings::mapping_at;
+  using model::object_at;
   const json::object document = turn.cluster().config.value_or(model::ConfigKey()).document;
-  return mapping_at(mapping_at(mapping_at(document, "matriarch"), "maintenance"), name).contains("booted_at");
+  return model::object_at(model::object_at(model::object_at(document, "matriarch"), "maintenance"), name)
+      .contains("booted_at");
 }
 
 // Why nothing may be restarted now. Who was there at the first look must be there still.

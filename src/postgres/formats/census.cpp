@@ -47,13 +47,10 @@ bool waits_for_no_standby(const std::string& synchronous_commit) {
   return model::lower(synchronous_commit) == "local" || model::parse_server_boolean(synchronous_commit) == false;
 }
 
-void name_in_census(Probed& probed, const char* list, const std::string& name) {
-  probed.inventory.at("census").at(list).as_array().emplace_back(name);
-}
-
 void judge_subscription(const CensusRow& row, bool has_library, const CensusInputs& in, Probed& probed) {
   const std::string called = fmt::format("subscription {} (database {})", row.name, row.database);
-  name_in_census(probed, row.state == "disabled" ? "disabled_subscriptions" : "subscriptions", row.name);
+  model::Census& census = *probed.inventory.census;
+  (row.state == "disabled" ? census.disabled_subscriptions : census.subscriptions).push_back(row.name);
   if (row.state == "disabled") return;
   if (in.settings.dynamic.synchronous() && !has_library && waits_for_no_standby(row.value)) {
     probed.findings["subscription_unprotected"].push_back(
@@ -113,22 +110,24 @@ void judge_senders(const CensusInputs& in, Probed& probed) {
     const auto slot = std::ranges::find(in.node.slots, sender.slot, &model::PhysicalOrLogicalSlot::name);
     const bool is_consumer = slot != in.node.slots.end() && slot->logical;
     if (!under_members_names.contains(&sender) && !is_consumer)
-      name_in_census(probed, "receivers", fmt::format("{} at {}", sender.application_name, address_of_sender(sender)));
+      probed.inventory.census->receivers.push_back(
+          fmt::format("{} at {}", sender.application_name, address_of_sender(sender)));
   }
 }
 
 // In the words that `route` takes.
 void name_ways_in(const model::Settings& settings, Probed& probed) {
   for (const model::HostPort& pooler : settings.pgbouncer.hosts)
-    name_in_census(probed, "ways_in", fmt::format("pgbouncer at {}:{}", pooler.host, pooler.port));
+    probed.inventory.census->ways_in.push_back(fmt::format("pgbouncer at {}:{}", pooler.host, pooler.port));
   for (const model::Router& router : model::routers_in(settings.dynamic.document)) {
     const model::HostPort& at = router.address;
     if (router.kind == model::RouterKind::kHaproxy)
-      name_in_census(probed, "ways_in", fmt::format("haproxy at {}:{}", at.host, at.port));
+      probed.inventory.census->ways_in.push_back(fmt::format("haproxy at {}:{}", at.host, at.port));
     if (router.kind == model::RouterKind::kDirect)
-      name_in_census(probed, "ways_in", "direct from " + router.host_name());
+      probed.inventory.census->ways_in.push_back("direct from " + router.host_name());
   }
-  if (!settings.vip.address.empty()) name_in_census(probed, "ways_in", "the virtual IP " + settings.vip.address);
+  if (!settings.vip.address.empty())
+    probed.inventory.census->ways_in.push_back("the virtual IP " + settings.vip.address);
 }
 
 }  // namespace
@@ -139,18 +138,15 @@ std::string census_query(int server_version) {
 }
 
 Probed judge_census(std::span<const std::vector<std::optional<std::string>>> rows, const CensusInputs& inputs) {
-  Probed probed;
-  boost::json::object& census = probed.inventory["census"].emplace_object();
-  for (const char* list :
-       {"unsafe_settings", "weak_commits", "subscriptions", "disabled_subscriptions", "receivers", "ways_in"})
-    census[list].emplace_array();
+  Probed probed{.inventory = {.census = model::Census()}};
   bool has_library = false;  // its row comes before those of subscriptions
   for (const auto& columns : rows) {
     const auto text = [&](std::size_t column) { return columns.at(column).value_or(""); };
     const CensusRow row{text(0), text(1), text(2), text(3), text(4)};
     if (row.kind == "setting" && row.name == "library") has_library = row.value == "on";
-    if (row.kind == "setting" && row.value == "off") name_in_census(probed, "unsafe_settings", row.name);
-    if (row.kind == "default" && waits_for_no_standby(row.value)) name_in_census(probed, "weak_commits", row.name);
+    if (row.kind == "setting" && row.value == "off") probed.inventory.census->unsafe_settings.push_back(row.name);
+    if (row.kind == "default" && waits_for_no_standby(row.value))
+      probed.inventory.census->weak_commits.push_back(row.name);
     if (row.kind == "subscription") judge_subscription(row, has_library, inputs, probed);
     if (row.kind == "slot") probed.findings["slot_holds_vacuum"].push_back(slot_that_holds_vacuum(row));
   }

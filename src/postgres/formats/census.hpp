@@ -1,5 +1,5 @@
 // All that is there and could undercut a promise: senders, subscriptions, slots, and the defaults of roles and
-// databases. What breaks one is a finding; what the site has chosen is only named (checks/census.hpp reads that). Pure.
+// databases. What breaks one is a finding; what the site has chosen is only named. Pure.
 #pragma once
 
 #include <array>

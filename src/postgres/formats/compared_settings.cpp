@@ -78,23 +78,21 @@ std::string in_place_of_free_text(const std::string& name, const FileSetting& se
 
 }  // namespace
 
-boost::json::object compared_settings(const FileSettings& files, const model::Settings& settings,
-                                      const std::string& key) {
-  boost::json::object compared;
+model::ComparedSettings compared_settings(const FileSettings& files, const model::Settings& settings,
+                                          const std::string& key) {
+  model::ComparedSettings compared;
   for (const auto& [name, setting] : files) {
     if (!is_compared(name)) continue;
-    boost::json::object told;
+    model::ComparedSetting& told = compared[name];
     const bool is_hidden = is_free_text(name, setting);
     const std::string value = spelling_of(name, setting, setting.value);
     if (value != spelling_of(name, setting, setting.built_in))
-      told["value"] = is_hidden ? in_place_of_free_text(name, setting, key) : value.empty() ? "''" : value;
-    if (setting.is_altered) told["altered"] = true;
-    if (is_among(name, kFittedToTheHost) || (is_hidden && name != "archive_command")) told["local"] = true;
-    compared[name] = std::move(told);
+      told.value = is_hidden ? in_place_of_free_text(name, setting, key) : value.empty() ? "''" : value;
+    told.altered = setting.is_altered;
+    told.local = is_among(name, kFittedToTheHost) || (is_hidden && name != "archive_command");
   }
   for (const auto& [role, parameters] : settings.postgresql.role_parameters) {
-    for (const auto& [name, value] : parameters)
-      compared.emplace(to_lower(name), boost::json::object()).first->value().as_object()["local"] = true;
+    for (const auto& [name, value] : parameters) compared[to_lower(name)].local = true;
   }
   return compared;
 }

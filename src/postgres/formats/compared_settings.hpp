@@ -3,10 +3,10 @@
 // They are taken from the files: those count after a restart, and no session's options hide them.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <map>
 #include <string>
 
+#include "model/rehearsal.hpp"
 #include "model/settings.hpp"
 
 namespace matriarch::postgres {
@@ -18,11 +18,10 @@ struct FileSetting {
 };
 using FileSettings = std::map<std::string, FileSetting>;  // by name in lower case
 
-// {NAME: {"value": TEXT, "altered": true, "local": true}}. No value: the default. "local": it may be fitted to a host
-// or role. Names, paths and what only a standby uses are left out. Free text may hold secrets, and is never shown; what
+// Names, paths and what only a standby uses are left out. Free text may hold secrets, and is never shown; what
 // ALTER SYSTEM set is told apart by a fingerprint under `key`, a secret that all members share.
-boost::json::object compared_settings(const FileSettings& files, const model::Settings& settings,
-                                      const std::string& key);
+model::ComparedSettings compared_settings(const FileSettings& files, const model::Settings& settings,
+                                          const std::string& key);
 bool needs_fingerprints(const FileSettings& files);
 
 }  // namespace matriarch::postgres

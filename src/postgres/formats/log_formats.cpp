@@ -7,7 +7,7 @@
 #include <boost/json.hpp>
 #include <vector>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
@@ -145,7 +145,7 @@ std::string plain_from_jsonlog(std::string_view log) {
     boost::system::error_code cut_off;
     const auto record = boost::json::parse(line, cut_off);
     if (!record.is_object()) continue;
-    const auto field = [&](std::string_view key) { return model::text_at(record.get_object(), key); };
+    const auto field = [&](std::string_view key) { return model::text_at(record, key); };
     append_plain(plain, {english_label(field("error_severity")), field("state_code"), field("message"), field("detail"),
                          field("hint")});
   }

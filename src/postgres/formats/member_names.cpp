@@ -12,7 +12,7 @@ namespace matriarch::postgres {
 std::string reserved_names(const model::Cluster& cluster, const std::string& before) {
   std::set<std::string> names;
   for (const auto& [name, member] : cluster.members) {
-    if (member.data.contains("streams_as_member") && !model::why_never_synchronous(name)) names.insert(name.text);
+    if (member.notes.streams_as_member && !model::why_never_synchronous(name)) names.insert(name.text);
   }
   for (const std::string_view text : split(before, ',')) {
     const model::MemberName name{std::string(text)};

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -56,9 +56,8 @@ bool is_shut_out_of_archive(const ArchiveReader& reader, const model::Cluster& c
 
 // By the document: with lock_commands the settings have the node's own command in that place.
 bool follows_without_archive(const model::DynamicSettings& dynamic) {
-  const auto* section = dynamic.document.if_contains("standby_cluster");
-  return dynamic.standby_cluster && section != nullptr && section->is_object() &&
-         model::text_at(section->get_object(), "restore_command").empty();
+  return dynamic.standby_cluster &&
+         model::text_at(model::object_at(dynamic.document, "standby_cluster"), "restore_command").empty();
 }
 
 }  // namespace matriarch::postgres

@@ -1,10 +1,11 @@
-// What a part of the rehearsal found, as src/checks/README.md describes it. Anybody may read it: no secrets.
+// What a part of the rehearsal found (model/rehearsal.hpp). Anybody may read it: no secrets.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <map>
 #include <string>
 #include <vector>
+
+#include "model/rehearsal.hpp"
 
 namespace matriarch::postgres {
 
@@ -23,8 +24,8 @@ using ProbeFindings = std::vector<ProbeFinding>;
 
 struct Probed {
   std::map<std::string, ProbeFindings> findings = {};  // by the name of the check
-  boost::json::object inventory = {};                  // what is compared between members
-  bool wants_retry = false;                            // something was in the way that may pass
+  model::Inventory inventory = {};
+  bool wants_retry = false;  // something was in the way that may pass
 };
 
 }  // namespace matriarch::postgres

@@ -13,15 +13,6 @@ const SlotRow* slot_named(const std::string& name, const Status& status) {
   return found == status.slots.end() ? nullptr : &*found;
 }
 
-std::set<std::string> slots_told_by(const model::Member& leader, std::string_view key) {
-  std::set<std::string> names;
-  const auto* told = leader.data.if_contains(key);
-  for (const auto& name : told != nullptr && told->is_array() ? told->get_array() : boost::json::array()) {
-    if (name.is_string()) names.emplace(name.get_string());
-  }
-  return names;
-}
-
 // That a dropped slot is there again proves nothing: its consumer may go on from there, without what lies between.
 bool is_over(const model::Harm& harm, const SlotRow* slot) {
   if (harm.check == model::kConsumerAhead) return slot == nullptr || slot->has_new_consumer;
@@ -87,8 +78,8 @@ void SlotLosses::note_what_the_primary_has(const model::Cluster& cluster, const 
   }
   const model::Member* leader = cluster.leader_member();
   if (leader == nullptr || leader->role != "primary") return;
-  never_copied_ = slots_told_by(*leader, "unkept_slots");
-  copied_by_postgres_ = slots_told_by(*leader, "failover_slots");
+  never_copied_ = {leader->notes.unkept_slots.begin(), leader->notes.unkept_slots.end()};
+  copied_by_postgres_ = leader->notes.failover_slots;
   std::erase_if(copied_by_postgres_, [&](const auto& name) { return permanent_.contains(name); });
 }
 

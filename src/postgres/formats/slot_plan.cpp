@@ -199,11 +199,8 @@ void plan_physical(const SlotInputs& in, const std::string& name, const WantedSl
 
 // A consumer asks for that when it connects, which may be after the copy was made. No function changes it in a copy.
 bool lacks_two_phase(const SlotInputs& in, const SlotRow& copy) {
-  const auto* told = another_leads(in) && in.cluster.leader_member() != nullptr
-                         ? in.cluster.leader_member()->data.if_contains("two_phase_slots")
-                         : nullptr;
-  return !copy.two_phase && told != nullptr && told->is_array() &&
-         std::ranges::count(told->get_array(), boost::json::value(copy.name)) > 0;
+  const model::Member* leader = another_leads(in) ? in.cluster.leader_member() : nullptr;
+  return !copy.two_phase && leader != nullptr && std::ranges::count(leader->notes.two_phase_slots, copy.name) > 0;
 }
 
 void plan_logical(const SlotInputs& in, const std::string& name, const WantedSlot& wanted, const SlotRow* slot,

@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
@@ -94,17 +94,6 @@ model::ReplayHold replay_hold_of(const Status& status) {
   return status.replay_held_by == "RecoveryApplyDelay" ? model::ReplayHold::kDelay : model::ReplayHold::kSessions;
 }
 
-std::uint64_t number_of(const boost::json::object& row, std::string_view key) {
-  const auto* value = row.if_contains(key);
-  if (value == nullptr) return 0;
-  if (value->is_uint64()) return value->get_uint64();
-  return value->is_int64() && value->get_int64() > 0 ? static_cast<std::uint64_t>(value->get_int64()) : 0;
-}
-bool truth_of(const boost::json::object& row, std::string_view key) {
-  const auto* value = row.if_contains(key);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
 template <typename Read>
 void for_each_row(const std::optional<std::string>& json, Read read) {
   if (!json) return;
@@ -124,18 +113,18 @@ std::vector<SlotRow> read_slots(const std::optional<std::string>& json, bool in_
     slot.logical = model::text_at(row, "slot_type") == "logical";
     slot.database = model::text_at(row, "database");
     slot.plugin = model::text_at(row, "plugin");
-    slot.restart_lsn = {number_of(row, "restart_lsn")};
-    slot.confirmed_flush_lsn = {number_of(row, "confirmed_flush_lsn")};
-    slot.active = truth_of(row, "active");
-    slot.active_pid = static_cast<int>(number_of(row, "active_pid"));
+    slot.restart_lsn = {model::field_at<std::uint64_t>(row, "restart_lsn")};
+    slot.confirmed_flush_lsn = {model::field_at<std::uint64_t>(row, "confirmed_flush_lsn")};
+    slot.active = model::flag_at(row, "active");
+    slot.active_pid = static_cast<int>(model::field_at<std::uint64_t>(row, "active_pid"));
     slot.has_xmin = !model::text_at(row, "xmin").empty();
     slot.catalog_xmin = to_number<std::uint32_t>(model::text_at(row, "catalog_xmin"));
     slot.wal_status = model::text_at(row, "wal_status");
-    slot.failover = truth_of(row, "failover");
-    slot.two_phase = truth_of(row, "two_phase");
-    slot.synced = truth_of(row, "synced");
+    slot.failover = model::flag_at(row, "failover");
+    slot.two_phase = model::flag_at(row, "two_phase");
+    slot.synced = model::flag_at(row, "synced");
     const bool is_left_over = in_recovery && slot.failover && !slot.synced;  // of its time as the primary
-    slot.is_lasting = !truth_of(row, "temporary") && slot.wal_status != "lost" && !is_left_over;
+    slot.is_lasting = !model::flag_at(row, "temporary") && slot.wal_status != "lost" && !is_left_over;
     slot.requested = model::parse_lsn(model::text_at(row, "requested")).value_or(model::Lsn{});
     slot.has_new_consumer = !model::text_at(row, "requested").empty() && !slot.requested.known();
     slots.push_back(std::move(slot));
@@ -153,15 +142,15 @@ model::SyncState to_sync_state(std::string_view text) {
 std::vector<model::WalSender> read_wal_senders(const std::optional<std::string>& json) {
   std::vector<model::WalSender> senders;
   for_each_row(json, [&](const boost::json::object& row) {
-    senders.push_back({.pid = static_cast<int>(number_of(row, "pid")),
+    senders.push_back({.pid = static_cast<int>(model::field_at<std::uint64_t>(row, "pid")),
                        .application_name = model::MemberName(model::text_at(row, "application_name")),
                        .sync_state = to_sync_state(model::text_at(row, "sync_state")),
-                       .write = {number_of(row, "write_lsn")},
-                       .flush = {number_of(row, "flush_lsn")},
-                       .replay = {number_of(row, "replay_lsn")},
+                       .write = {model::field_at<std::uint64_t>(row, "write_lsn")},
+                       .flush = {model::field_at<std::uint64_t>(row, "flush_lsn")},
+                       .replay = {model::field_at<std::uint64_t>(row, "replay_lsn")},
                        .usename = model::text_at(row, "usename"),
                        .client_addr = model::text_at(row, "client_addr"),
-                       .sync_priority = static_cast<int>(number_of(row, "sync_priority"))});
+                       .sync_priority = static_cast<int>(model::field_at<std::uint64_t>(row, "sync_priority"))});
   });
   std::sort(senders.begin(), senders.end(), [](const model::WalSender& a, const model::WalSender& b) { return a.pid < b.pid; });
   return senders;

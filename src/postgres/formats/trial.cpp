@@ -1,22 +1,8 @@
 #include "postgres/formats/trial.hpp"
 
 #include <algorithm>
-#include <boost/json/array.hpp>
-#include <boost/json/value.hpp>
 
 namespace matriarch::postgres {
-namespace {
-
-boost::json::object finding_object(const ProbeFinding& finding) {
-  boost::json::object told{{"says", finding.says}};
-  if (!finding.next.empty()) told["next"] = finding.next;
-  if (finding.kind != ProbeFinding::Kind::kFailed) told["unknown"] = true;
-  if (finding.kind == ProbeFinding::Kind::kExcused) told["excused"] = true;
-  if (!finding.if_serving.empty()) told["if_serving"] = finding.if_serving;
-  return told;
-}
-
-}  // namespace
 
 bool Trial::is_due(const std::string& occasion, Moment now) const {
   if (began_at_) return false;
@@ -43,28 +29,24 @@ const Probed* Trial::result(Moment now) const {
 }
 
 void RehearsalReport::mention(std::span<const char* const> checks) {
-  for (const char* check : checks) all_.findings.try_emplace(check);
+  for (const char* check : checks) all_.probes.try_emplace(check);
 }
 
 void RehearsalReport::add(const Trial& trial, std::span<const char* const> checks, const std::string& member) {
   mention(checks);
   if (const Probed* result = trial.result(now_)) {
-    for (const auto& [check, findings] : result->findings)
-      std::ranges::copy(findings, std::back_inserter(all_.findings[check]));
-    all_.inventory.insert(result->inventory.begin(), result->inventory.end());
+    for (const auto& [check, findings] : result->findings) {
+      auto& told = all_.probes[check];
+      for (const auto& [says, next, kind, if_serving] : findings)
+        told.push_back(
+            {says, next, kind != ProbeFinding::Kind::kFailed, kind == ProbeFinding::Kind::kExcused, if_serving});
+    }
+    model::codec::Reader().read_members(model::encode(result->inventory), all_.inventory);  // the parts that it has
     return;
   }
   std::string says = trial.has_ever_ended() ? "is overdue with its rehearsal" : "has not finished a rehearsal";
   if (!member.empty()) says += " at " + member;
-  for (const char* check : checks)
-    all_.findings[check].push_back({.says = says, .kind = ProbeFinding::Kind::kUnknown, .if_serving = member});
-}
-
-boost::json::object RehearsalReport::document() const {
-  boost::json::object probes;
-  for (const auto& [check, findings] : all_.findings)
-    std::ranges::transform(findings, std::back_inserter(probes[check].emplace_array()), finding_object);
-  return {{"probes", std::move(probes)}, {"inventory", all_.inventory}};
+  for (const char* check : checks) all_.probes[check].push_back({.says = says, .unknown = true, .if_serving = member});
 }
 
 }  // namespace matriarch::postgres

@@ -42,11 +42,11 @@ class RehearsalReport {
   void mention(std::span<const char* const> checks);
   // Without a result its checks are unknown. `member`: the other one that it is about.
   void add(const Trial& trial, std::span<const char* const> checks, const std::string& member = {});
-  boost::json::object document() const;
+  boost::json::object document() const { return model::encode(all_); }
 
  private:
   Trial::Moment now_;
-  Probed all_;
+  model::Rehearsal all_;
 };
 
 }  // namespace matriarch::postgres

@@ -97,7 +97,7 @@ Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory
     const auto learnt = co_await learn_fingerprint_key(site, memory);
     if (!learnt) co_return learnt;
   }
-  probed.inventory["settings"] = compared_settings(files, *site.settings, memory.fingerprint_key);
+  probed.inventory.settings = compared_settings(files, *site.settings, memory.fingerprint_key);
   co_return QueryResult<void>();
 }
 
@@ -110,7 +110,7 @@ void note_not_seen(std::span<const char* const> checks, const ProbeFinding& why,
 }
 
 void note_databases(const Databases& databases, Probed& probed) {
-  boost::json::object versions;
+  model::Inventory::Versions versions;
   std::map<ProbeFinding::Kind, ProbeFinding> not_seen;  // one stands for all of its kind
   for (const auto& [name, needs] : databases) {
     std::ranges::copy(needs.collations, std::back_inserter(probed.findings["collation_version"]));
@@ -120,7 +120,7 @@ void note_databases(const Databases& databases, Probed& probed) {
     if (const auto& why = needs.not_seen) not_seen.emplace(why->kind, *why);
   }
   for (const auto& [kind, why] : not_seen) note_not_seen(kChecksOfDatabases, why, probed);
-  probed.inventory["collations"] = std::move(versions);
+  probed.inventory.collations = std::move(versions);
 }
 
 Probed without_login(const Site& site, const QueryError& error, bool is_retry) {

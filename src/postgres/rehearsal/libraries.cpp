@@ -62,12 +62,12 @@ std::string libraries_query(const Connection& connection, const FileSettings& fi
 }
 
 void note_libraries(const Rows& rows, Probed& probed) {
-  boost::json::object sizes, versions;
+  model::Inventory::Versions sizes, versions;
   std::set<std::string> missing;
   for (const Row& row : rows) {
     const std::string name = row[1].value_or(""), value = row[2].value_or("");
     if (row[0] == "build") {
-      probed.inventory["build"] = value;
+      probed.inventory.build = value;
     } else if (row[0] == "extension") {
       versions[name] = value;
     } else if (!value.empty()) {
@@ -78,8 +78,8 @@ void note_libraries(const Rows& rows, Probed& probed) {
     }
   }
   for (const std::string& name : missing) versions.erase(name);  // said once
-  probed.inventory["libraries"] = std::move(sizes);
-  probed.inventory["extensions"] = std::move(versions);
+  probed.inventory.libraries = std::move(sizes);
+  probed.inventory.extensions = std::move(versions);
 }
 
 // ALTER SYSTEM writes an empty list as "", which is one library without a name.

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
 #include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/recovery_settings.hpp"
@@ -54,7 +53,7 @@ std::optional<LoginTarget> first_site(const model::Settings& settings, const mod
   const auto& remote = settings.dynamic.standby_cluster;
   const model::Member* leader = cluster.leader_member();
   if (!remote || remote->host.empty() || leader == nullptr || leader->name == settings.name ||
-      settings.tags.nofailover() || model::text_at(leader->data, "replication_state") != "streaming")
+      settings.tags.nofailover() || leader->replication_state != "streaming")
     return std::nullopt;
   const std::string url =
       model::postgres_url(remote->host, remote->port.empty() ? "5432" : remote->port, settings.postgresql.database);
@@ -123,7 +122,7 @@ std::vector<LoginTarget> login_targets(const model::Settings& settings, const mo
       continue;
     targets.push_back({.source = {.name = name, .conn_url = member.conn_url},
                        .stamp = fmt::format("{} {} {} {} {}", member.conn_url, member.role, leads, may_lead,
-                                            model::text_at(member.data, "access_stamp")),
+                                            member.notes.access_stamp),
                        .needs_rewind = rewinds && may_lead,
                        .has_other_pg_hba = !leads && !settings.postgresql.role_pg_hba.empty()});
   }

@@ -7,6 +7,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/write.hpp>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "postgres/rehearsal/router_looks.hpp"
 
@@ -41,9 +42,7 @@ asio::awaitable<model::Result<std::string, std::string>> ask_port(model::HostPor
 // many of these take new sessions.
 std::optional<boost::json::object> port_of_proxy(const std::string& page, const char* backend, int port) {
   const auto document = model::read_json(page.substr(std::min(page.find('{'), page.size())));
-  const auto* told = document && document->is_object() ? document->get_object().if_contains(backend) : nullptr;
-  if (told == nullptr || !told->is_object()) return std::nullopt;
-  boost::json::object parts = told->get_object();
+  boost::json::object parts = model::object_at(document, backend);
   if (!parts["up"].is_object() || !parts["clients"].is_int64() || !parts["waiting"].is_int64()) return std::nullopt;
   const bool takes_sessions = parts["usable"] != 0;
   boost::json::array servers;

@@ -149,7 +149,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     probed.findings["script_missing"] = std::move(of_scripts);
     ProbeFindings of_program = co_await look_for_newer_program(*site_);
     probed.findings["old_program"] = std::move(of_program);
-    probed.inventory["virtual_ip"] = site_->settings->vip.address;
+    probed.inventory.virtual_ip = site_->settings->vip.address;
     trials.glance.end(std::move(probed), steady_now());
     if (glanced) publish(glanced->access_stamp);
     trials.census.begin({}, steady_now());

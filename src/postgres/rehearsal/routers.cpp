@@ -130,7 +130,7 @@ void note_look(const model::Router& router, const RouterLook& look, Probed& prob
     std::ranges::copy(findings, std::back_inserter(probed.findings[check]));
   for (boost::json::value port : look.ports) {
     port.as_object().insert({{"name", router.name}, {"program", to_text(router.kind)}, {"host", router.address.host}});
-    probed.inventory.at("ways_in").as_array().push_back(std::move(port));
+    probed.inventory.ways_in->push_back(port.as_object());
   }
 }
 
@@ -158,7 +158,7 @@ asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model:
   if (!is_primary) co_return probed;
 
   const auto looks = co_await ask_routers(settings, std::move(cluster), routers);
-  probed.inventory["ways_in"].emplace_array();
+  probed.inventory.ways_in.emplace();
   std::vector<const RouterLook*> poolers;
   for (std::size_t i = 0; i < routers.size(); ++i) {
     const std::optional<RouterLook>& look = looks[i];

@@ -24,10 +24,7 @@ std::set<std::string> unfinished_slots(const Situation& s) {
   std::set<std::string> names;
   if (!is_standby(s) || !s.seen.postgres.syncs_slots || in_standby_cluster(s)) return names;
   const model::Member* leader = cluster(s).leader_member();
-  const auto* told = leader != nullptr ? leader->data.if_contains("failover_slots") : nullptr;
-  for (const auto& name : told != nullptr && told->is_array() ? told->get_array() : boost::json::array()) {
-    if (name.is_string()) names.emplace(name.get_string());
-  }
+  if (leader != nullptr) names = leader->notes.failover_slots;
   for (const auto& slot : s.seen.postgres.slots) {
     if (slot.is_lasting)
       names.erase(slot.name);

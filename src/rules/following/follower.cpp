@@ -1,7 +1,6 @@
 // Another node holds the leader lock: this one follows.
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
@@ -166,9 +165,9 @@ Plan reload_to_follow(const Situation& s) {
 bool is_my_turn_to_be_copied(const Situation& s) {
   std::int64_t before_me = 0, waiting = 1;
   for (const auto& [name, member] : cluster(s).members) {
-    const bool streams = model::text_at(member.data, "replication_state") == "streaming";
+    const bool streams = member.replication_state == "streaming";
     if (name == me(s) || cluster(s).is_led_by(name) || streams || member.tags.nostream()) continue;
-    if (model::text_at(member.data, "state") == "creating replica") return false;
+    if (member.state == "creating replica") return false;
     ++waiting;
     if (name < me(s)) ++before_me;
   }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "model/json_text.hpp"
 #include "rules/election/contest.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
@@ -60,7 +59,7 @@ Plan free_for_request(const Situation& s) {
 bool synchronous_standby_streams(const Situation& s) {
   return std::ranges::any_of(cluster(s).sync.voters, [&](const model::MemberName& name) {
     const model::Member* member = cluster(s).find(name);
-    return member != nullptr && model::text_at(member->data, "replication_state") == "streaming" &&
+    return member != nullptr && member->replication_state == "streaming" &&
            is_on_timeline_of_primary(s, member->timeline);
   });
 }

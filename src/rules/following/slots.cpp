@@ -41,11 +41,11 @@ bool feedback_reaches_primary(const Situation& s) {
 
 bool has_announced_it(const Situation& s) {
   const Member* published = cluster(s).find(me(s));
-  return published && published->data.contains("copies_slots") && s.memory.standby.copies_slots_since &&
+  return published && published->notes.copies_slots && s.memory.standby.copies_slots_since &&
          s.seen.now >= s.memory.standby.copies_slots_since + kOthersKnowWithin;
 }
 bool goes_before_me(const Situation& s, const Member& other) {
-  if (other.name == me(s) || cluster(s).is_led_by(other.name) || !other.data.contains("copies_slots")) return false;
+  if (other.name == me(s) || cluster(s).is_led_by(other.name) || !other.notes.copies_slots) return false;
   if (other.state == model::to_text(model::PostgresState::kCreatingReplica)) return false;
   return other.name < me(s) || !other.is_running();
 }

@@ -77,12 +77,9 @@ std::string standstill(const Situation& s) {
 
 // Then the lead would only go round: all members have the same command, or this one has given way before.
 bool next_would_hang_too(const Situation& s) {
-  const auto* postgresql = s.seen.dynamic().document.if_contains("postgresql");
-  const auto has = [&](const char* path) {
-    boost::system::error_code absent;
-    return postgresql != nullptr && postgresql->find_pointer(path, absent) != nullptr;
-  };
-  return has("/recovery_conf/recovery_end_command") || has("/parameters/recovery_end_command") ||
+  const auto& shared = s.seen.dynamic();
+  return shared.has_setting("postgresql.recovery_conf.recovery_end_command") ||
+         shared.has_setting("postgresql.parameters.recovery_end_command") ||
          s.memory.candidacy.abstain_until > s.memory.primary.leads_since;
 }
 

@@ -185,7 +185,7 @@ std::string slots_depend_on(const Situation& s) {
     text += ',' + name.text + '>';
     if (const auto from = member.tags.replicatefrom()) text += from->text;
     if (member.tags.nostream()) text += '!';
-    if (member.data.contains("streams_as_member")) text += '+';
+    if (member.notes.streams_as_member) text += '+';
   }
   text += ' ' + std::to_string(cluster(s).harms.revision.value);  // a lost slot may have been cleared
   // Without the store, positions come with each failsafe round.

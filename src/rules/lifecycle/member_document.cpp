@@ -67,6 +67,29 @@ bool stays_behind(const model::PhysicalOrLogicalSlot& slot, const model::Dynamic
 // The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
 bool leads_on_from_pause(const Situation& s) { return s.memory.evidence.pause.ended_at && may_write(s) && !s.seen.is_leader(); }
 
+model::MemberNotes own_notes(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  auto lacking = unfinished_slots(s);
+  if (is_standby(s)) lacking.insert(node.slots_to_copy.begin(), node.slots_to_copy.end());
+  model::MemberNotes notes{
+      .disk_trouble = !node.disk_trouble.empty(),
+      .matriarch_version = std::string(model::kVersion),
+      .knows_fence = s.seen.dynamic().takeover && (node.server_version == 0 || node.server_version >= 130000),
+      .streams_as_member = s.seen.dynamic().protect_commits && !node.may_stream_as_stranger,
+      .access_stamp = node.access_stamp,
+      .copies_slots = awaits_or_copies_slots(s),
+      .completes_archive = node.is_primary && node.archive.has_the_rest,
+      .own_wal = is_standby(s) && node.may_have_own_wal && sync_requested(s),
+      .lacks_slots = fmt::format("{}", fmt::join(lacking, ", ")),
+      .failover_slots = failover_slots(s)};
+  for (const auto& slot : node.slots) {
+    if (node.is_primary && stays_behind(slot, s.seen.dynamic())) notes.unkept_slots.push_back(slot.name);
+    if (node.is_primary && slot.two_phase && s.seen.dynamic().slots.contains(slot.name))
+      notes.two_phase_slots.push_back(slot.name);
+  }
+  return notes;
+}
+
 }  // namespace
 
 // In the order of the file. A tag that is off is left out, but where a priority of its own says otherwise.
@@ -115,27 +138,9 @@ boost::json::object member_document(const Situation& s, boost::json::storage_ptr
   if (positions_are_published(s)) add_positions(s, document);
   if (is_unready || succession::has_diverged(s.memory.comparison, node, cluster(s)))
     document.erase("replication_state");  // readers take "streaming" for a member that serves
-  if (!s.seen.postgres.disk_trouble.empty()) document["disk_trouble"] = true;
   if (s.memory.scheduled_restart) document["scheduled_restart"] = model::to_json(*s.memory.scheduled_restart);
   if (paused(s) || leads_on_from_pause(s)) document["pause"] = true;
-  document["matriarch_version"] = model::kVersion;
-  if (s.seen.dynamic().takeover && (node.server_version == 0 || node.server_version >= 130000)) document["knows_fence"] = true;
-  if (s.seen.dynamic().protect_commits && !node.may_stream_as_stranger) document["streams_as_member"] = true;
-  if (!node.access_stamp.empty()) document["access_stamp"] = node.access_stamp;
-  if (awaits_or_copies_slots(s)) document["copies_slots"] = true;
-  if (node.is_primary && node.archive.has_the_rest) document["completes_archive"] = true;
-  if (is_standby(s) && node.may_have_own_wal && sync_requested(s)) document["own_wal"] = true;
-  auto lacking = unfinished_slots(s);
-  if (is_standby(s)) lacking.insert(node.slots_to_copy.begin(), node.slots_to_copy.end());
-  if (!lacking.empty()) document["lacks_slots"] = fmt::format("{}", fmt::join(lacking, ", "));
-  if (const auto slots = failover_slots(s); !slots.empty()) document["failover_slots"] = boost::json::array(slots.begin(), slots.end());
-  boost::json::array two_phase, unkept;
-  for (const auto& slot : node.slots) {
-    if (node.is_primary && stays_behind(slot, s.seen.dynamic())) unkept.emplace_back(slot.name);
-    if (node.is_primary && slot.two_phase && s.seen.dynamic().slots.contains(slot.name)) two_phase.emplace_back(slot.name);
-  }
-  if (!two_phase.empty()) document["two_phase_slots"] = std::move(two_phase);
-  if (!unkept.empty()) document["unkept_slots"] = std::move(unkept);
+  model::codec::write_members(own_notes(s), document);
   return document;
 }
 

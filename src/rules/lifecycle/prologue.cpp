@@ -41,7 +41,7 @@ std::string how_the_lead_came(const Situation& s) {
   if (is_asked_for && !cluster(s).failover->is_switchover()) return "forced";
   if (cluster(s).status.planned_ends.contains(cluster(s).newest_timeline())) return is_asked_for ? "switchover" : "stop";
   const model::Member* former = before ? before->leader_member() : nullptr;
-  if (former != nullptr && former->data.contains("matriarch_version")) return "failover";
+  if (former != nullptr && former->runs_matriarch()) return "failover";
   return is_asked_for ? "switchover" : "";
 }
 std::optional<model::Takeover> takeover(const Situation& s) {

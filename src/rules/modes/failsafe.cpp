@@ -58,7 +58,7 @@ Names may_count_on_forgotten_consent(const Situation& s) {
   if (const auto& before = s.memory.evidence.last_locked_view; before && before->leader) {
     // Only a Matriarch puts its timeline on record before it promotes.
     const model::Member* holder = before->leader_member();
-    const bool has_stopped = holder != nullptr && holder->data.contains("matriarch_version") &&
+    const bool has_stopped = holder != nullptr && holder->runs_matriarch() &&
                              cluster(s).status.planned_ends.contains(cluster(s).newest_timeline());
     if (!has_stopped) names.insert(before->leader->name);
   } else {

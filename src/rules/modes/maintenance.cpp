@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <fmt/format.h>
 
-#include "model/json_text.hpp"
+#include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/timestamp.hpp"
 #include "rules/engine/facts.hpp"
@@ -24,17 +24,12 @@ WallTime judged_at(const Situation& s) {
 // Patroni's tool ended the pause: its note must not end the next one.
 bool pause_note_is_left_over(const Situation& s) { return !s.seen.dynamic().pause && s.seen.dynamic().pause_note != MaintenanceNote{}; }
 
-// Copies: erasing from an object moves what else is in it.
-boost::json::object section(const boost::json::object& in, std::string_view key) {
-  const auto* found = in.if_contains(key);
-  return found && found->is_object() ? found->get_object() : boost::json::object();
-}
-
 // `drain` notes when this host booted. A clock that is set moves that a little, a reboot by the whole uptime.
 bool drained_host_has_booted(const Situation& s) {
   constexpr std::chrono::seconds kClockMayBeSet{30};
   if (!is_in_maintenance(s)) return false;
-  const auto note = section(section(section(s.seen.dynamic().document, "matriarch"), "maintenance"), me(s).text);
+  const auto& note = model::object_at(
+      model::object_at(model::object_at(s.seen.dynamic().document, "matriarch"), "maintenance"), me(s).text);
   const auto noted = model::parse_timestamp(model::text_at(note, "booted_at"));
   return noted && s.seen.wall_now - s.seen.now.time_since_epoch() > *noted + kClockMayBeSet;
 }
@@ -62,8 +57,9 @@ Plan end_maintenance(const Situation& s) {
   const auto& settings = s.seen.dynamic();
   const WallTime now = judged_at(s);
   boost::json::object document = settings.document;
-  boost::json::object ours = section(document, "matriarch");
-  boost::json::object members = section(ours, "maintenance");
+  // Copies: erasing from an object moves what else is in it.
+  boost::json::object ours = model::object_at(document, "matriarch");
+  boost::json::object members = model::object_at(ours, "maintenance");
   Plan plan;
   if (pause_note_is_left_over(s)) ours.erase("pause");
   if (settings.pause && settings.pause_note.is_over(now)) {
@@ -114,9 +110,11 @@ MemberName lost_in_pause(const Situation& s) {
 
 Plan write_paused_primary(const Situation& s, const boost::json::value& name) {
   boost::json::object document = s.seen.dynamic().document;
-  boost::json::object ours = section(document, "matriarch");
-  if (name.is_null()) ours.erase("paused_primary");
-  else ours["paused_primary"] = name;
+  boost::json::object ours = model::object_at(document, "matriarch");
+  if (name.is_null())
+    ours.erase("paused_primary");
+  else
+    ours["paused_primary"] = name;
   put_back(document, "matriarch", std::move(ours));
   return {.actions = {model::WriteConfig{.document = std::move(document), .expected = cluster(s).config->revision}}};
 }
@@ -129,7 +127,7 @@ Plan remember_paused_primary(const Situation& s) { return write_paused_primary(s
 bool patroni_leads_without_pause(const Situation& s) {
   if (paused(s) || unlocked(s) || cluster(s).leader->revision.absent()) return false;
   const model::Member* key = own_key_of(cluster(s), cluster(s).leader->name);
-  return key && !key->data.contains("matriarch_version") && key->role == "primary" && !may_believe_in_pause(s, key->name);
+  return key && !key->runs_matriarch() && key->role == "primary" && !may_believe_in_pause(s, key->name);
 }
 bool somebody_leads_again(const Situation& s) {
   const bool leads = has_lock(s) ? holds_lease(s) && (s.seen.postgres.is_primary || in_standby_cluster(s)) : patroni_leads_without_pause(s);

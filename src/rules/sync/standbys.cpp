@@ -117,7 +117,12 @@ std::vector<Ranked> ranked_by_site(const Situation& s, const std::vector<Standby
     const std::string site = member.site();
     const int round = seen_of_site[site]++;
     const bool adds_a_site = round == 0 && !site.empty() && site != here;
-    place[standby.name] = {shares_its_name(s, standby.name), standby.nofailover, member.data.contains("disk_trouble"), site.empty(), round, site == here};
+    place[standby.name] = {shares_its_name(s, standby.name),
+                           standby.nofailover,
+                           member.notes.disk_trouble,
+                           site.empty(),
+                           round,
+                           site == here};
     ranked.push_back({standby, is_balanced && !adds_a_site ? SiteFit::kLastResort : site_fit_of(s, standby.name)});
   }
   if (is_balanced) std::ranges::stable_sort(ranked, {}, [&](const Ranked& one) { return place.at(one.standby.name); });
@@ -141,9 +146,13 @@ std::vector<Standby> sync_candidates(const Situation& s) {
   }
   std::sort(standbys.begin(), standbys.end(), comes_first);
   // Only who is synchronous can take over: rather one that has the logical slots, and above all one whose disk writes.
-  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !cluster(s).find(standby.name)->data.contains("lacks_slots"); });
-  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return site_fit_of(s, standby.name) == SiteFit::kWanted; });
-  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !cluster(s).find(standby.name)->data.contains("disk_trouble"); });
+  std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) {
+    return cluster(s).find(standby.name)->notes.lacks_slots.empty();
+  });
+  std::stable_partition(standbys.begin(), standbys.end(),
+                        [&](const Standby& standby) { return site_fit_of(s, standby.name) == SiteFit::kWanted; });
+  std::stable_partition(standbys.begin(), standbys.end(),
+                        [&](const Standby& standby) { return !cluster(s).find(standby.name)->notes.disk_trouble; });
   std::stable_partition(standbys.begin(), standbys.end(), [](const Standby& standby) { return !standby.nofailover; });
   std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !shares_its_name(s, standby.name); });
   return standbys;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/asio/experimental/awaitable_operators.hpp>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "store/consul/store.hpp"
 #include "store/consul/wire.hpp"
@@ -39,8 +40,7 @@ StoreError another_leads(const std::optional<KeyValue>& leader) {
 }
 
 std::string id_in(const std::string& body) {
-  const auto document = model::read_json(body);
-  return document && document->is_object() ? model::text_at(document->get_object(), "ID") : std::string();
+  return model::text_at(model::read_json(body), "ID");
 }
 
 }  // namespace

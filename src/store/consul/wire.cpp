@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "net/base64.hpp"
 
@@ -20,25 +21,12 @@ json::object operation(std::string_view verb, std::string_view key, json::object
   return {{"KV", std::move(fields)}};
 }
 
-std::int64_t number_at(const json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  json::error_code failed;
-  const auto number = value ? value->to_number<std::int64_t>(failed) : 0;
-  return failed ? 0 : number;
-}
-
 KeyValue key_value_of(const json::object& row) {
   return {.key = model::text_at(row, "Key"),
           .value = net::base64_decode(model::text_at(row, "Value")).value_or(""),
-          .create_revision = number_at(row, "CreateIndex"),
-          .mod_revision = number_at(row, "ModifyIndex"),
+          .create_revision = model::field_at<std::int64_t>(row, "CreateIndex"),
+          .mod_revision = model::field_at<std::int64_t>(row, "ModifyIndex"),
           .lease = number_of_session(model::text_at(row, "Session"))};
-}
-
-const json::array* array_at(const json::value& document, std::string_view name) {
-  const auto* object = document.if_object();
-  const auto* value = object ? object->if_contains(name) : nullptr;
-  return value ? value->if_array() : nullptr;
 }
 
 }  // namespace
@@ -83,24 +71,16 @@ ports::StoreResult<Committed> committed(std::string_view body) {
   const auto document = model::read_json(body, kLargestAnswer);
   if (!document)
     return tl::unexpected(ports::StoreError{StoreFailure::kUnknown, "the answer to a transaction is no JSON"});
-  if (const auto* errors = array_at(*document, "Errors")) {
-    for (const auto& one : *errors) {
-      if (one.is_object())
-        result.error += (result.error.empty() ? "" : "; ") + model::text_at(one.get_object(), "What");
-    }
-  }
+  for (const auto& one : model::array_at(document, "Errors"))
+    result.error += (result.error.empty() ? "" : "; ") + model::text_at(one, "What");
   if (result.error.find("invalid session") != std::string::npos) {
     return tl::unexpected(ports::StoreError{StoreFailure::kLost, result.error});
   }
   if (result.error.find("Permission denied") != std::string::npos || result.error.find("ACL ") != std::string::npos) {
     return tl::unexpected(ports::StoreError{StoreFailure::kRejected, result.error});
   }
-  if (const auto* rows = array_at(*document, "Results")) {
-    for (const auto& row : *rows) {
-      const auto* object = row.if_object();
-      const auto* fields = object ? object->if_contains("KV") : nullptr;
-      if (fields && fields->is_object()) result.keys.push_back(key_value_of(fields->get_object()));
-    }
+  for (const auto& row : model::array_at(document, "Results")) {
+    if (const auto* fields = model::value_at(row, "KV").if_object()) result.keys.push_back(key_value_of(*fields));
   }
   return result;
 }

@@ -6,6 +6,7 @@
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <cstdlib>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "net/base64.hpp"
 #include "store/etcd/wire.hpp"
@@ -27,8 +28,7 @@ net::HttpRequest api2_request(const std::string& method, const std::string& path
 
 Outcome<boost::json::object> api2_answer(const net::HttpResponse& response, const std::string& server,
                                          std::size_t largest) {
-  auto parsed = model::read_json(response.body, largest);
-  boost::json::object answer = parsed && parsed->is_object() ? std::move(parsed->get_object()) : boost::json::object();
+  boost::json::object answer = model::read_json_object(response.body, largest);
   const auto header = [&](std::string_view name) {
     return std::string(net::find_header(response.headers, name).value_or("0"));
   };
@@ -41,8 +41,8 @@ Outcome<boost::json::object> api2_answer(const net::HttpResponse& response, cons
   }
   Failure failure{
       .kind = response.status >= 400 && response.status < 500 ? Failure::Kind::kRefused : Failure::Kind::kAmbiguous,
-      .what = fmt::format("{} answers with HTTP status {}: {} {}", server, response.status, text_in(answer, "message"),
-                          text_in(answer, "cause"))};
+      .what = fmt::format("{} answers with HTTP status {}: {} {}", server, response.status,
+                          model::text_at(answer, "message"), model::text_at(answer, "cause"))};
   if (response.status == 404)
     failure.what = server +
                    " does not offer version 2 of etcd's API, which the section `etcd` means. Name the section `etcd3`; "

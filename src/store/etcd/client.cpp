@@ -9,6 +9,7 @@
 #include <charconv>
 #include <fmt/format.h>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "store/etcd/api2.hpp"
 #include "store/etcd/members.hpp"
@@ -247,7 +248,7 @@ asio::awaitable<Client::Answer> Client::send(ServerPtr server, Request request, 
   }
   json::object answer = std::move(parsed->get_object());
   if (answer.contains("error")) co_return tl::unexpected(failure_of(response->status, response->body));  // of a stream that had begun
-  const Header header = header_of(answer.contains("result") ? object_in(answer, "result") : answer);
+  const Header header = header_of(answer.contains("result") ? model::object_at(answer, "result") : answer);
   if (auto failure = judge(server, header, settles_term(request))) co_return tl::unexpected(*failure);
   co_return answer;
 }
@@ -304,7 +305,7 @@ asio::awaitable<std::optional<Failure>> Client::shake_hands(ServerPtr server, De
   if (response->status != 200 || !parsed || !parsed->is_object()) {
     co_return Failure{.what = fmt::format("{} does not answer /version as etcd does (HTTP status {})", server->name, response->status)};
   }
-  const std::string version = text_in(parsed->get_object(), "etcdcluster");
+  const std::string version = model::text_at(parsed->get_object(), "etcdcluster");
   auto prefix = version_prefix(version);
   if (!prefix) co_return Failure{.what = fmt::format("{} is of version '{}'; 3.3 or newer is needed", server->name, version)};
   version_ = std::move(*prefix);
@@ -376,8 +377,7 @@ asio::awaitable<std::optional<Failure>> Client::fetch_token(ServerPtr server, De
     complaints_.say(failure.what);
     co_return failure;
   }
-  const auto parsed = model::read_json(response->body);
-  std::string token = parsed && parsed->is_object() ? text_in(parsed->get_object(), "token") : std::string();
+  std::string token = model::text_at(model::read_json(response->body), "token");
   if (token.empty()) co_return Failure{.what = server->name + " answered a login without a token"};
   token_ = std::move(token);
   is_open_ = false;
@@ -493,7 +493,7 @@ asio::awaitable<Client::StreamEnd> Client::stream_from(ServerPtr server, Request
         on_message(document);
         return false;
       }
-      bad = judge(server, header_of(object_in(document, "result")), false);
+      bad = judge(server, header_of(model::object_at(document, "result")), false);
       end.opened = end.opened || !bad;
       return !bad && on_message(document);
     });

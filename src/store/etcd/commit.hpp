@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "model/json_fields.hpp"
 #include "ports/store.hpp"
 #include "store/etcd/client.hpp"
 
@@ -15,7 +16,7 @@ struct Committed {
   // An answer was lost before this one came: a comparison that failed may have failed because of our own first attempt.
   // The caller looks at what the failure branch read, which is as good as a linearizable read after the loss.
   bool was_repeated = false;
-  bool succeeded() const { return flag_in(answer, "succeeded"); }
+  bool succeeded() const { return model::flag_at(answer, "succeeded"); }
   std::int64_t revision() const { return header_of(answer).revision; }
 };
 

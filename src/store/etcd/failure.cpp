@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "store/etcd/wire.hpp"
 
@@ -26,10 +27,10 @@ std::optional<ApiError> api_error_of(std::string_view body) {
   const auto parsed = model::read_json(body);
   if (!parsed || !parsed->is_object()) return std::nullopt;
   const json::object& document = parsed->get_object();
-  const json::object& nested = object_in(document, "error");
-  if (!nested.empty()) return ApiError{static_cast<int>(number_in(nested, nested.contains("grpc_code") ? "grpc_code" : "code")), text_in(nested, "message")};
-  ApiError error{static_cast<int>(number_in(document, document.contains("code") ? "code" : "Code")), text_in(document, "message")};
-  if (error.message.empty()) error.message = text_in(document, document.contains("error") ? "error" : "Error");
+  const json::object& nested = model::object_at(document, "error");
+  if (!nested.empty()) return ApiError{static_cast<int>(number_in(nested, nested.contains("grpc_code") ? "grpc_code" : "code")), model::text_at(nested, "message")};
+  ApiError error{static_cast<int>(number_in(document, document.contains("code") ? "code" : "Code")), model::text_at(document, "message")};
+  if (error.message.empty()) error.message = model::text_at(document, document.contains("error") ? "error" : "Error");
   if (error.message.empty() && error.code == 0) return std::nullopt;
   return error;
 }

@@ -4,6 +4,7 @@
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <fmt/format.h>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "net/base64.hpp"
 #include "store/etcd/commit.hpp"
@@ -85,13 +86,13 @@ asio::awaitable<StoreResult<LeaseStore::Kept>> LeaseStore::keep_alive(SessionTok
   Request request{.path = "/lease/keepalive", .body = fmt::format(R"({{"ID":"{}"}})", session.value), .repeatable = true};
   const auto answer = co_await client_->call(std::move(request), deadline);
   if (!answer) co_return tl::unexpected(while_renewing(answer.error()));
-  const json::object& result = object_in(*answer, "result");
+  const json::object& result = model::object_at(*answer, "result");
   const Milliseconds ttl = ttl_in(result);
   if (ttl > Milliseconds(0) && number_in(result, "ID") == session.value) {
     const Header header = header_of(result);
     progress_->answered(header.cluster_id, header.revision, sent);
     const bool names_keys = result.contains("keys");
-    const bool has_leader = names_keys ? contains_key(array_in(result, "keys"), leader_)
+    const bool has_leader = names_keys ? contains_key(model::array_at(result, "keys"), leader_)
                                        : progress_->saw_leader(header.cluster_id, header.revision, {me.text, session.value});
     leader_was_told_ = names_keys || has_leader;
     co_return Kept{.grant = {.session = session, .ttl_granted = ttl}, .has_leader = has_leader};

@@ -4,6 +4,7 @@
 #include <boost/url/parse.hpp>
 #include <boost/url/url_view.hpp>
 
+#include "model/json_fields.hpp"
 #include "store/etcd/wire.hpp"
 
 namespace matriarch::store::etcd {
@@ -19,9 +20,9 @@ std::optional<net::Endpoint> endpoint_of(std::string_view url, const net::Renewe
 
 std::vector<net::Endpoint> client_endpoints_of(const boost::json::object& member_list, const net::RenewedTls& tls) {
   std::vector<net::Endpoint> endpoints;
-  for (const auto& member : array_in(member_list, "members")) {
+  for (const auto& member : model::array_at(member_list, "members")) {
     if (!member.is_object()) continue;
-    for (const auto& url : array_in(member.get_object(), "clientURLs")) {
+    for (const auto& url : model::array_at(member, "clientURLs")) {
       if (!url.is_string()) continue;
       if (auto endpoint = endpoint_of(url.get_string(), tls)) endpoints.push_back(std::move(*endpoint));
     }
@@ -30,8 +31,8 @@ std::vector<net::Endpoint> client_endpoints_of(const boost::json::object& member
 }
 
 bool all_have_started(const boost::json::object& member_list) {
-  const auto& members = array_in(member_list, "members");
-  return std::all_of(members.begin(), members.end(), [](const auto& member) { return member.is_object() && !text_in(member.get_object(), "name").empty(); });
+  const auto& members = model::array_at(member_list, "members");
+  return std::all_of(members.begin(), members.end(), [](const auto& member) { return member.is_object() && !model::text_at(member, "name").empty(); });
 }
 
 }  // namespace matriarch::store::etcd

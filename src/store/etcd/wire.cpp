@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "model/json_fields.hpp"
 #include "net/base64.hpp"
 
 namespace matriarch::store::etcd {
@@ -82,36 +83,14 @@ json::object op_delete(json::object request) { return operation("request_delete_
 std::int64_t number_in(const json::object& message, std::string_view name) { return number_of<std::int64_t>(message, name); }
 std::uint64_t unsigned_in(const json::object& message, std::string_view name) { return number_of<std::uint64_t>(message, name); }
 
-bool flag_in(const json::object& message, std::string_view name) {
-  const auto* value = message.if_contains(name);
-  return value && value->is_bool() && value->get_bool();
-}
-
-std::string text_in(const json::object& message, std::string_view name) {
-  const auto* value = message.if_contains(name);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
-const json::object& object_in(const json::object& message, std::string_view name) {
-  static const json::object kNone;
-  const auto* value = message.if_contains(name);
-  return value && value->is_object() ? value->get_object() : kNone;
-}
-
-const json::array& array_in(const json::object& message, std::string_view name) {
-  static const json::array kNone;
-  const auto* value = message.if_contains(name);
-  return value && value->is_array() ? value->get_array() : kNone;
-}
-
 Header header_of(const json::object& message) {
-  const json::object& header = object_in(message, "header");
+  const json::object& header = model::object_at(message, "header");
   return {.cluster_id = unsigned_in(header, "cluster_id"), .revision = number_in(header, "revision"), .raft_term = unsigned_in(header, "raft_term")};
 }
 
 std::optional<KeyValue> key_value_of(const json::object& message) {
-  auto key = net::base64_decode(text_in(message, "key"));
-  auto value = net::base64_decode(text_in(message, "value"));
+  auto key = net::base64_decode(model::text_at(message, "key"));
+  auto value = net::base64_decode(model::text_at(message, "value"));
   if (!key || !value || key->empty()) return std::nullopt;
   return KeyValue{.key = std::move(*key),
                   .value = std::move(*value),
@@ -122,7 +101,7 @@ std::optional<KeyValue> key_value_of(const json::object& message) {
 
 std::vector<KeyValue> key_values_of(const json::object& range_answer) {
   std::vector<KeyValue> found;
-  for (const json::value& element : array_in(range_answer, "kvs")) {
+  for (const json::value& element : model::array_at(range_answer, "kvs")) {
     if (!element.is_object()) continue;
     if (auto kv = key_value_of(element.get_object())) found.push_back(std::move(*kv));
   }
@@ -131,30 +110,30 @@ std::vector<KeyValue> key_values_of(const json::object& range_answer) {
 
 const json::object& response_in(const json::object& txn_answer, std::size_t index, std::string_view kind) {
   static const json::object kNone;
-  const json::array& responses = array_in(txn_answer, "responses");
+  const json::array& responses = model::array_at(txn_answer, "responses");
   if (index >= responses.size() || !responses[index].is_object()) return kNone;
-  return object_in(responses[index].get_object(), kind);
+  return model::object_at(responses[index].get_object(), kind);
 }
 
 WatchMessage watch_message_of(const json::object& message) {
   WatchMessage read;
   if (message.contains("error")) {
     read.canceled = true;
-    read.reason = text_in(object_in(message, "error"), "message");
-    if (read.reason.empty()) read.reason = text_in(message, "error");
+    read.reason = model::text_at(model::object_at(message, "error"), "message");
+    if (read.reason.empty()) read.reason = model::text_at(message, "error");
     return read;
   }
-  const json::object& result = object_in(message, "result");
+  const json::object& result = model::object_at(message, "result");
   read.header = header_of(result);
-  read.created = flag_in(result, "created");
+  read.created = model::flag_at(result, "created");
   read.compact_revision = number_in(result, "compact_revision");
-  read.canceled = flag_in(result, "canceled") || read.compact_revision != 0;
-  read.reason = text_in(result, "cancel_reason");
-  for (const json::value& element : array_in(result, "events")) {
+  read.canceled = model::flag_at(result, "canceled") || read.compact_revision != 0;
+  read.reason = model::text_at(result, "cancel_reason");
+  for (const json::value& element : model::array_at(result, "events")) {
     if (!element.is_object()) continue;
     const json::object& event = element.get_object();
-    auto kv = key_value_of(object_in(event, "kv"));
-    if (kv) read.events.push_back({.is_delete = text_in(event, "type") == "DELETE", .kv = std::move(*kv)});
+    auto kv = key_value_of(model::object_at(event, "kv"));
+    if (kv) read.events.push_back({.is_delete = model::text_at(event, "type") == "DELETE", .kv = std::move(*kv)});
   }
   return read;
 }

@@ -56,11 +56,6 @@ boost::json::object op_delete(boost::json::object request);
 // A number given as decimal text or as a number; 0 for anything else.
 std::int64_t number_in(const boost::json::object& message, std::string_view name);
 std::uint64_t unsigned_in(const boost::json::object& message, std::string_view name);
-bool flag_in(const boost::json::object& message, std::string_view name);
-std::string text_in(const boost::json::object& message, std::string_view name);
-// An empty object when there is none.
-const boost::json::object& object_in(const boost::json::object& message, std::string_view name);
-const boost::json::array& array_in(const boost::json::object& message, std::string_view name);
 
 Header header_of(const boost::json::object& message);
 // Nothing when the key is not base64.

@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 
+#include "model/json_fields.hpp"
 #include "store/etcd/wire.hpp"
 #include "store/layout/records.hpp"
 
@@ -19,18 +20,18 @@ std::string owner_note(const KeyValue& key, std::int64_t session) {
 }
 
 Tree::Tree(const boost::json::object& answer, std::string_view prefix) : index_(etcd::header_of(answer).revision) {
-  std::vector nodes{&etcd::object_in(answer, "node")};
+  std::vector nodes{&model::object_at(answer, "node")};
   while (!nodes.empty()) {
     const boost::json::object& node = *nodes.back();
     nodes.pop_back();
-    for (const auto& child : etcd::array_in(node, "nodes")) {
+    for (const auto& child : model::array_at(node, "nodes")) {
       if (child.is_object()) nodes.push_back(&child.get_object());
     }
-    std::string name = etcd::text_in(node, "key");
+    std::string name = model::text_at(node, "key");
     if (!name.starts_with(prefix) || !node.contains("value")) continue;
     name.erase(0, prefix.size());
     keys_[name] = {.key = name,
-                   .value = etcd::text_in(node, "value"),
+                   .value = model::text_at(node, "value"),
                    .create_revision = etcd::number_in(node, "createdIndex"),
                    .mod_revision = etcd::number_in(node, "modifiedIndex"),
                    .lease = node.contains("expiration") ? kForeignSession : 0};

@@ -3,17 +3,13 @@
 #include <algorithm>
 #include <charconv>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::store::kubernetes {
 namespace {
 
 namespace json = boost::json;
-
-const json::object* object_at(const json::object& parent, std::string_view key) {
-  const auto* value = parent.if_contains(key);
-  return value ? value->if_object() : nullptr;
-}
 
 std::int64_t version_at(const json::object& metadata) {
   const std::string text = model::text_at(metadata, "resourceVersion");
@@ -22,22 +18,10 @@ std::int64_t version_at(const json::object& metadata) {
   return failed == std::errc{} && end == text.data() + text.size() ? std::max<std::int64_t>(version, 0) : 0;
 }
 
-Texts texts_at(const json::object& parent, std::string_view key) {
-  Texts texts;
-  const auto* found = object_at(parent, key);
-  if (!found) return texts;
-  for (const auto& [name, value] : *found) {
-    if (value.is_string()) texts.emplace(name, value.get_string());
-  }
-  return texts;
-}
-
-WatchEvent error_event(const json::object& event) {
-  const auto* status = object_at(event, "object");
-  const auto* code = status ? status->if_contains("code") : nullptr;
-  const bool is_gone = code && code->is_int64() && code->get_int64() == 410;
+WatchEvent error_event(const json::object& status) {
+  const bool is_gone = model::field_at<int>(status, "code") == 410;
   return {.kind = is_gone ? WatchEvent::Kind::kGone : WatchEvent::Kind::kBroken,
-          .error = status ? model::text_at(*status, "message") : std::string()};
+          .error = model::text_at(status, "message")};
 }
 
 }  // namespace
@@ -48,16 +32,14 @@ const std::string* Object::annotation(std::string_view which) const {
 }
 
 std::optional<Object> object_in(const json::value& document) {
-  const auto* fields = document.if_object();
-  const auto* metadata = fields ? object_at(*fields, "metadata") : nullptr;
-  if (!metadata) return std::nullopt;
-  Object object{.name = model::text_at(*metadata, "name"),
-                .version = version_at(*metadata),
-                .labels = texts_at(*metadata, "labels"),
-                .annotations = texts_at(*metadata, "annotations"),
-                .uid = model::text_at(*metadata, "uid")};
-  if (const auto* status = object_at(*fields, "status")) object.ip = model::text_at(*status, "podIP");
-  if (const auto* spec = object_at(*fields, "spec")) object.node = model::text_at(*spec, "nodeName");
+  const auto& metadata = model::object_at(document, "metadata");
+  Object object{.name = model::text_at(metadata, "name"),
+                .version = version_at(metadata),
+                .labels = model::field_at<Texts>(metadata, "labels"),
+                .annotations = model::field_at<Texts>(metadata, "annotations"),
+                .uid = model::text_at(metadata, "uid")};
+  object.ip = model::text_at(model::object_at(document, "status"), "podIP");
+  object.node = model::text_at(model::object_at(document, "spec"), "nodeName");
   if (object.name.empty() || object.version == 0) return std::nullopt;
   return object;
 }
@@ -69,33 +51,24 @@ std::optional<Object> object_in(std::string_view body) {
 
 std::optional<List> list_in(std::string_view body) {
   const auto document = model::read_json(body, kLargestAnswer);
-  const auto* fields = document ? document->if_object() : nullptr;
-  const auto* metadata = fields ? object_at(*fields, "metadata") : nullptr;
-  if (!metadata) return std::nullopt;
-  List list{.items = {}, .version = version_at(*metadata)};
+  List list{.items = {}, .version = version_at(model::object_at(document, "metadata"))};
   if (list.version == 0) return std::nullopt;
-  const auto* items = fields->if_contains("items");  // null when there are none
-  if (!items || !items->is_array()) return list;
-  for (const auto& item : items->get_array()) {
+  for (const auto& item : model::array_at(document, "items")) {
     if (auto object = object_in(item)) list.items.push_back(std::move(*object));
   }
   return list;
 }
 
 WatchEvent event_in(const json::value& document) {
-  const auto* event = document.if_object();
-  if (!event) return {};
-  const std::string type = model::text_at(*event, "type");
-  if (type == "ERROR") return error_event(*event);
-  const auto* value = event->if_contains("object");
-  if (!value) return {};
+  const std::string type = model::text_at(document, "type");
+  const json::value& value = model::value_at(document, "object");
+  if (type == "ERROR") return error_event(model::object_at(document, "object"));
   if (type == "BOOKMARK") {
-    const auto* fields = value->if_object();
-    const auto* metadata = fields ? object_at(*fields, "metadata") : nullptr;
+    const auto* metadata = model::value_at(value, "metadata").if_object();
     if (!metadata) return {};
     return {.kind = WatchEvent::Kind::kBookmark, .object = {.name = "", .version = version_at(*metadata)}};
   }
-  auto object = object_in(*value);
+  auto object = object_in(value);
   const bool is_change = type == "ADDED" || type == "MODIFIED";
   if (!object || (!is_change && type != "DELETED")) return {};
   return {.kind = is_change ? WatchEvent::Kind::kChanged : WatchEvent::Kind::kDeleted, .object = std::move(*object)};
@@ -123,8 +96,7 @@ bool EventReader::feed(std::string_view piece, const Take& take) {
 }
 
 std::string message_in(std::string_view body) {
-  const auto document = model::read_json(body);
-  std::string message = document && document->is_object() ? model::text_at(document->get_object(), "message") : "";
+  std::string message = model::text_at(model::read_json(body), "message");
   if (message.empty()) message = body;
   return message.substr(0, 300);
 }

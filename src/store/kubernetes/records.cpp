@@ -111,9 +111,7 @@ json::value text_of(const json::object& document, std::string_view name) {
 
 template <std::size_t N>
 json::object fields_of(const std::array<std::string_view, N>& names, const std::optional<std::string>& value) {
-  const auto document = value ? model::read_json(*value) : std::nullopt;
-  const json::object none;
-  const json::object& fields = document && document->is_object() ? document->get_object() : none;
+  const json::object fields = model::read_json_object(value.value_or(""));
   json::object annotations;
   for (const auto name : names) annotations.emplace(name, text_of(fields, name));
   return annotations;

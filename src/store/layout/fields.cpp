@@ -11,11 +11,6 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
 }
 
-std::string text_field(const boost::json::object& document, std::string_view name) {
-  const auto* value = document.if_contains(name);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 std::optional<std::uint64_t> decimal(std::string_view text) {
   text = trimmed(text);
   std::uint64_t number = 0;

@@ -11,9 +11,6 @@
 
 namespace matriarch::store::layout {
 
-// The text of a member; empty when it is missing or no text.
-std::string text_field(const boost::json::object& document, std::string_view name);
-
 // Decimal digits with blanks around them, and nothing else.
 std::optional<std::uint64_t> decimal(std::string_view text);
 

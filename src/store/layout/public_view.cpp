@@ -1,5 +1,6 @@
 #include "store/layout/public_view.hpp"
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/secrets.hpp"
 #include "store/layout/read.hpp"
@@ -10,11 +11,6 @@ namespace matriarch::store::layout {
 namespace {
 
 namespace json = boost::json;
-
-std::int64_t number_in(const json::object& record, std::string_view key) {
-  const auto* value = record.if_contains(key);
-  return value != nullptr && value->is_int64() ? value->get_int64() : 0;
-}
 
 std::string masked_text(const json::object& document) {
   return model::write_json(model::without_secrets_in(document));
@@ -73,10 +69,10 @@ std::optional<model::Cluster> read_public_view(const json::object& document) {
     const auto* record = entry.value().if_object();
     if (record == nullptr) continue;
     records[entry.key()] = {.value = model::text_at(*record, "value"),
-                            .mod_revision = number_in(*record, "revision"),
-                            .session = number_in(*record, "session")};
+                            .mod_revision = model::field_at<std::int64_t>(*record, "revision"),
+                            .session = model::field_at<std::int64_t>(*record, "session")};
   }
-  return read_cluster(records, {number_in(document, "revision")});
+  return read_cluster(records, {model::field_at<std::int64_t>(document, "revision")});
 }
 
 }  // namespace matriarch::store::layout

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 #include "store/layout/fields.hpp"
@@ -70,11 +71,11 @@ model::FailoverKey from_legacy_text(std::string_view text) {
 }
 
 model::FailoverKey from_document(const json::object& document) {
-  model::FailoverKey request{.leader = MemberName(text_field(document, "leader")), .candidate = MemberName(text_field(document, "member"))};
-  if (request.candidate.empty()) request.site = text_field(document, "site");
+  model::FailoverKey request{.leader = MemberName(model::text_at(document, "leader")), .candidate = MemberName(model::text_at(document, "member"))};
+  if (request.candidate.empty()) request.site = model::text_at(document, "site");
   const auto* scheduled = document.if_contains("scheduled_at");
   if (scheduled && !scheduled->is_null() && !(scheduled->is_string() && scheduled->get_string().empty())) {
-    request.schedule = text_field(document, "scheduled_at");
+    request.schedule = model::text_at(document, "scheduled_at");
     request.scheduled_at = model::parse_timestamp(request.schedule);
     request.schedule_unreadable = !request.scheduled_at;
   }
@@ -145,15 +146,11 @@ model::StatusKey read_status(std::string_view value) {
   if (!parsed) return {};
   if (!parsed->is_object()) return {.optime = {natural(*parsed).value_or(0)}};
   const json::object& document = parsed->get_object();
-  model::StatusKey status{.current_site = text_field(document, "current_site")};
+  model::StatusKey status{.current_site = model::text_at(document, "current_site")};
   if (const auto* optime = document.if_contains("optime")) status.optime = lsn_of(*optime);
   if (const auto* slots = document.if_contains("slots")) status.slots = slots_of(*slots);
   if (const auto* names = document.if_contains("retain_slots")) status.retain_slots = names_of(*names);
-  if (const auto* planned = document.if_contains("planned_ends"); planned && planned->is_array()) {
-    for (const json::value& one : planned->get_array()) {
-      if (const auto number = natural(one); number && *number <= UINT32_MAX) status.planned_ends.insert({static_cast<std::uint32_t>(*number)});
-    }
-  }
+  for (const auto number : model::field_at<std::vector<std::uint32_t>>(document, "planned_ends")) status.planned_ends.insert({number});
   return status;
 }
 
@@ -178,16 +175,14 @@ model::SyncKey read_sync(const Record& record) {
   if (!parsed || !parsed->is_object()) return sync;
   const json::object& document = parsed->get_object();
   const auto quorum = quorum_of(document);
-  const std::string leader = text_field(document, "leader");
+  const std::string leader = model::text_at(document, "leader");
   if (!quorum || leader.empty()) return sync;
   sync.leader = MemberName(leader);
-  sync.voters = voters_of(text_field(document, "sync_standby"));
+  sync.voters = voters_of(model::text_at(document, "sync_standby"));
   sync.quorum = *quorum;
-  if (const auto* offer = document.if_contains("offer"); offer && offer->is_int64()) sync.offer = offer->get_int64();
-  if (const auto* fenced = document.if_contains("fenced"); fenced && fenced->is_array()) {
-    for (const json::value& name : fenced->get_array()) {
-      if (name.is_string() && !name.get_string().empty()) sync.fenced.emplace(std::string(name.get_string()));
-    }
+  sync.offer = model::field_at<std::int64_t>(document, "offer");
+  for (const auto& name : model::field_at<std::vector<std::string>>(document, "fenced")) {
+    if (!name.empty()) sync.fenced.emplace(name);
   }
   return sync;
 }
@@ -278,10 +273,7 @@ model::Cluster read_cluster(const Records& records, Revision revision, const mod
   if (const Record* record = find(records, kFailsafe)) cluster.failsafe = read_failsafe(record->value);
   if (const Record* record = find(records, kTimeline)) cluster.claimed_timeline = read_timeline(record->value);
   if (const Record* record = find(records, kRoster)) cluster.roster = read_or_copy(&before.roster, *record, read_roster);
-  const auto read_ledger = +[](const Record& record) {
-    const auto document = model::read_json(record.value);
-    return model::Ledger{document && document->is_object() ? document->get_object() : boost::json::object(), {record.mod_revision}};
-  };
+  const auto read_ledger = +[](const Record& record) { return model::Ledger{model::read_json_object(record.value), {record.mod_revision}}; };
   if (const Record* record = find(records, kOperation)) cluster.operation = read_or_copy(&before.operation, *record, read_ledger);
   if (const Record* record = find(records, kBackups)) cluster.backups = read_or_copy(&before.backups, *record, read_ledger);
   if (const Record* record = find(records, kHarms)) cluster.harms = read_or_copy(&before.harms, *record, read_ledger);

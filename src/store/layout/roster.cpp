@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
 

@@ -1,26 +1,24 @@
 #include "store/layout/standing.hpp"
 
+#include "model/json_fields.hpp"
+
 namespace matriarch::store::layout {
 namespace {
 
 namespace json = boost::json;
 
-json::value part_of(const json::value& document, std::string_view key) {
-  const auto* part = document.is_object() ? document.get_object().if_contains(key) : nullptr;
-  return part != nullptr ? *part : json::value();
-}
-
-void copy_standing(const json::value& from, json::object& to) {
+json::object with_standing(json::object document, const json::object& from) {
   for (const char* key : {"matriarch_version", "knows_fence", "own_wal", "copies_slots", "lacks_slots"}) {
-    if (auto value = part_of(from, key); !value.is_null()) to[key] = std::move(value);
+    if (const auto& value = model::value_at(from, key); !value.is_null()) document[key] = value;
   }
+  return document;
 }
 
 }  // namespace
 
 json::object standing_document(const model::Cluster& cluster) {
   json::object members;
-  for (const auto& [name, member] : cluster.members) copy_standing(member.data, members[name.text].emplace_object());
+  for (const auto& [name, member] : cluster.members) members[name.text] = with_standing({}, member.data);
   json::array fenced;
   for (const auto& name : cluster.sync.fenced) fenced.emplace_back(name.text);
   const bool offers = cluster.sync.offer != 0 && cluster.leader && cluster.leader->session == cluster.sync.offer;
@@ -28,16 +26,14 @@ json::object standing_document(const model::Cluster& cluster) {
 }
 
 void add_standing(model::Cluster& cluster, const json::value& document) {
-  const json::value members = part_of(document, "members"), fenced = part_of(document, "fenced");
-  for (auto& [name, member] : cluster.members) copy_standing(part_of(members, name.text), member.data);
-  for (const auto& name : fenced.is_array() ? fenced.get_array() : json::array()) {
-    if (name.is_string()) cluster.sync.fenced.emplace(std::string(name.get_string()));
-  }
-  boost::system::error_code unreadable;
-  const auto quorum = part_of(document, "quorum").to_number<std::uint16_t>(unreadable);
-  if (!unreadable) cluster.sync.quorum = quorum;
+  for (auto& [name, member] : cluster.members)
+    member.set_document(with_standing(member.data, model::object_at(model::object_at(document, "members"), name.text)));
+  for (const auto& name : model::field_at<std::vector<std::string>>(document, "fenced"))
+    cluster.sync.fenced.emplace(name);
+  if (const auto quorum = model::field_at<std::optional<std::uint16_t>>(document, "quorum"))
+    cluster.sync.quorum = *quorum;
   constexpr std::int64_t kSomeSession = 1;
-  if (cluster.leader && part_of(document, "offers_takeover") == json::value(true))
+  if (cluster.leader && model::flag_at(document, "offers_takeover"))
     cluster.leader->session = cluster.sync.offer = kSomeSession;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "store/layout/records.hpp"
 #include "store/layout/roster.hpp"
@@ -72,8 +73,7 @@ std::string write_member(const json::object& document) {
 std::string write_failover(const json::object& document) {
   json::object request;
   for (const std::string_view name : {"leader", "member", "site", "scheduled_at"}) {
-    const auto* value = document.if_contains(name);
-    if (value && value->is_string() && !value->get_string().empty()) request.emplace(name, *value);
+    if (const std::string text = model::text_at(document, name); !text.empty()) request.emplace(name, text);
   }
   return model::write_json(request);
 }

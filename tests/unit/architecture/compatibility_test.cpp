@@ -33,7 +33,10 @@ TEST(Compatibility, KeysOfTheStoreAreThoseOfTheCode) {
 }
 
 TEST(Compatibility, FieldsOfAMemberAreThoseOfTheCode) {
-  expect_same(known_in("member fields", 0, 1), matches_in(text_of(kProject / "src/rules/lifecycle/member_document.cpp"), R"xx(document\["([a-z_]+)"\])xx"));
+  Names in_code = matches_in(text_of(kProject / "src/rules/lifecycle/member_document.cpp"), R"xx(document\["([a-z_]+)"\])xx");
+  const std::string notes = text_of(kProject / "src/model/member_notes.hpp");
+  in_code.merge(matches_in(notes.substr(notes.find("BOOST_DESCRIBE_STRUCT")), R"xx(\b([a-z_]+)[,)])xx"));
+  expect_same(known_in("member fields", 0, 1), in_code);
 }
 
 }  // namespace

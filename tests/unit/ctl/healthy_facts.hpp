@@ -26,9 +26,9 @@ inline Facts healthy() {
             : R"({"state":"running","role":"replica","server_version":150004,"xlog":{"received_location":7012876328,"replayed_location":7012876328,"paused":false},"timeline":8,"replication_state":"streaming","database_system_identifier":"7405219873312204410","patroni":{"version":"4.1.4"},"matriarch":{}})");
     facts.members.push_back({view.member->name.text, *view.member, view,
                              read_answer(patroni, object(leads ? R"({"lease":{"margin_seconds":1.6}})" : "{}"))});
-    facts.members.back().live.own["inventory"] = object(R"({"census":{"subscriptions":[]}})");
+    facts.members.back().live.inventory.census.emplace();
     if (leads) facts.members.back().live.logical_slots.emplace();
-    for (const Check& check : all_checks()) facts.members.back().live.probes[check.name] = boost::json::array();
+    for (const Check& check : all_checks()) facts.members.back().live.probes[std::string(check.name)] = {};
   }
   return facts;
 }

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
 #include "unit/ctl/desk.hpp"
 
 namespace matriarch::ctl {

@@ -9,6 +9,7 @@
 #include "checks/words.hpp"
 #include "ctl/showing/status_report.hpp"
 #include "model/harms.hpp"
+#include "model/json_fields.hpp"
 #include "model/timestamp.hpp"
 #include "unit/ctl/healthy_facts.hpp"
 
@@ -119,12 +120,12 @@ TEST(Judgement, NamesTheWorstFirst) {
       {"WARN not_streaming", [](Facts& f) { member(f, "pg-c").live.replication_state = ""; }},
       {"WARN commits_unprotected", [](Facts& f) { f.cluster.config->document["matriarch"] = object(R"({"protect_commits":true})"); }},
       {"RISK consumer_ahead", [](Facts& f) { member(f, "pg-a").live.logical_slots.emplace().push_back({.name = "feed", .logical = true, .confirmed_flush_lsn = {9}, .resumed_from = {9}}); }},
-      {"WARN lacks_slots", [](Facts& f) { member(f, "pg-c").stored.data["lacks_slots"] = "changes"; }},
+      {"WARN lacks_slots", [](Facts& f) { member(f, "pg-c").stored.notes.lacks_slots = "changes"; }},
       {"WARN not_compared", [](Facts& f) { member(f, "pg-c").live.cannot_compare = "password authentication failed"; }},
       {"WARN timeline_differs", [](Facts& f) { member(f, "pg-c").live.timeline = 7; }},
       {"WARN pending_restart", [](Facts& f) { member(f, "pg-c").live.pending_restart = true; }},
-      {"WARN certificate_ends", [](Facts& f) { member(f, "pg-b").live.own = object(R"({"certificates":[{"use":"api","due":false},{"use":"store","file":"/c","ends":"2030-03-05","seconds_left":9.5,"due":true}]})"); }},
-      {"RISK certificate_ended", [](Facts& f) { member(f, "pg-b").live.own = object(R"({"certificates":[{"use":"store","file":"/c","ends":"2030-03-01","seconds_left":-9.5,"due":true}]})"); }},
+      {"WARN certificate_ends", [](Facts& f) { member(f, "pg-b").live.certificates = model::field_at<std::vector<model::CertificateStatus>>(object(R"({"certificates":[{"use":"api","due":false},{"use":"store","file":"/c","ends":"2030-03-05","seconds_left":9.5,"due":true}]})"), "certificates"); }},
+      {"RISK certificate_ended", [](Facts& f) { member(f, "pg-b").live.certificates = model::field_at<std::vector<model::CertificateStatus>>(object(R"({"certificates":[{"use":"store","file":"/c","ends":"2030-03-01","seconds_left":-9.5,"due":true}]})"), "certificates"); }},
       {"WARN paused", [](Facts& f) { f.cluster.config->document["pause"] = true; }},
       {"WARN no_sync_standby", [](Facts& f) { f.cluster.config->document["synchronous_mode"] = true; }},
       {"WARN mixed_versions", [](Facts& f) { member(f, "pg-c").live.server_version = 150005; }},
@@ -172,7 +173,7 @@ TEST(Judgement, SpeaksOfNoDelayedTakeoverInAPause) {
 TEST(Judgement, CallsUnknownWhatAMemberCannotTell) {
   auto facts = healthy();
   EXPECT_EQ(state_of_check(facts, "disk_trouble"), Verdict::kOk);
-  member(facts, "pg-b").live.own["version"] = "0.2.0";
+  member(facts, "pg-b").live.own_version = "0.2.0";
   member(facts, "pg-c").live.is_matriarch = false;
   EXPECT_EQ(state_of_check(facts, "disk_trouble"), Verdict::kUnknown);
   EXPECT_EQ(state_of_check(facts, "mixed_agents"), Verdict::kWarn);

@@ -19,8 +19,8 @@ Facts promising_everything() {
                                               "verified_at":"2030-03-04T10:00:00Z","looked_at":"2030-03-04T10:50:00Z"})");
   for (MemberFacts& one : facts.members) one.live.protects_commits = true;
   Answered& primary = member(facts, "pg-a").live;
-  primary.document["replication"] = boost::json::array{object(R"({"application_name":"pg-b","sync_state":"sync"})")};
-  primary.own["inventory"] = object(R"({"census":{"subscriptions":["prices"],"ways_in":["HAProxy at h:5000"]}})");
+  primary.receivers = {{.application_name = "pg-b", .sync_state = "sync"}};
+  primary.inventory.census = {.subscriptions = {"prices"}, .ways_in = {"HAProxy at h:5000"}};
   primary.logical_slots = {
       {{.name = "feed", .logical = true, .database = "a", .plugin = "b", .confirmed_flush_lsn = {9}}}};
   return facts;
@@ -36,7 +36,7 @@ std::string reservations(const Facts& facts) {
 }
 
 void probe_finds(Facts& facts, const char* name, const char* check) {
-  member(facts, name).live.probes[check] = boost::json::array{object(R"({"says":"has trouble"})")};
+  member(facts, name).live.probes[check] = {{.says = "has trouble"}};
 }
 
 TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
@@ -54,21 +54,16 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
       {"commits not kept, consumers not kept, subscriptions not kept",
        [](Facts& f) { probe_finds(f, "pg-a", "stranger_confirms"); }},
       {"commits unknown, consumers unknown, subscriptions unknown",
-       [](Facts& f) { member(f, "pg-a").live.document.erase("replication"); }},
+       [](Facts& f) { member(f, "pg-a").live.receivers.clear(); }},
       {"commits unknown, consumers unknown, subscriptions unknown",
-       [](Facts& f) { member(f, "pg-b").live.own.erase("inventory"); }},
+       [](Facts& f) { member(f, "pg-b").live.inventory = {}; }},
       {"commits not asked for, consumers not asked for, subscriptions not asked for",
-       [](Facts& f) {
-         member(f, "pg-b").live.own["inventory"] = object(R"({"census":{"unsafe_settings":["fsync"]}})");
-       }},
+       [](Facts& f) { member(f, "pg-b").live.inventory.census = {.unsafe_settings = {"fsync"}}; }},
       {"commits not asked for",
-       [](Facts& f) {
-         member(f, "pg-a").live.own.at("inventory").at("census").as_object()["weak_commits"] =
-             boost::json::array{"every role"};
-       }},
+       [](Facts& f) { member(f, "pg-a").live.inventory.census->weak_commits = {"every role"}; }},
       {"failover not kept", [](Facts& f) { member(f, "pg-b").stored.tags.custom["nofailover"] = true; }},
       {"failover not kept", [](Facts& f) { probe_finds(f, "pg-b", "script_missing"); }},
-      {"consumers not kept", [](Facts& f) { member(f, "pg-c").stored.data["lacks_slots"] = "feed"; }},
+      {"consumers not kept", [](Facts& f) { member(f, "pg-c").stored.notes.lacks_slots = "feed"; }},
       {"consumers not kept", [](Facts& f) { f.cluster.harms.document = object(R"({"slot_dropped:other":{}})"); }},
       {"subscriptions not kept", [](Facts& f) { probe_finds(f, "pg-a", "subscription_stopped"); }},
       {"ways_in not kept", [](Facts& f) { probe_finds(f, "pg-a", "router_astray"); }},
@@ -100,8 +95,7 @@ TEST(Promises, CallNobodyDispensableWhileNobodyCouldTakeOver) {
 
 TEST(Promises, NameWhatTheSiteHasLeftOutWithoutAWarning) {
   auto facts = promising_everything();
-  member(facts, "pg-a").live.own.at("inventory").at("census").as_object()["weak_commits"] =
-      boost::json::array{"the role loader"};
+  member(facts, "pg-a").live.inventory.census->weak_commits = {"the role loader"};
   EXPECT_EQ(verdict(facts), "OK");
   const std::string text = status_text(facts, judge(facts, "matriarch"), {});
   EXPECT_THAT(text, HasSubstr("except for the role loader"));

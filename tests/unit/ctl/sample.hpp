@@ -14,7 +14,7 @@ inline boost::json::object object(std::string_view text) { return model::read_js
 inline void add_member(model::Cluster& cluster, std::string name, std::string_view data) {
   model::Member member;
   member.name = model::MemberName(std::move(name));
-  member.data = object(data);
+  member.set_document(object(data));
   const auto text = [&](const char* key) {
     const auto* value = member.data.if_contains(key);
     return value && value->is_string() ? std::string(value->as_string()) : std::string();

@@ -4,7 +4,6 @@
 
 #include "unit/model/an_object.hpp"
 
-
 namespace matriarch::model {
 namespace {
 
@@ -12,7 +11,7 @@ Member member(std::string name, std::string conn_url, std::string_view data) {
   Member made;
   made.name = MemberName(std::move(name));
   made.conn_url = std::move(conn_url);
-  made.data = object(data);
+  made.set_document(object(data));
   return made;
 }
 

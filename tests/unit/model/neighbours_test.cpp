@@ -1,3 +1,4 @@
+#include "model/json_fields.hpp"
 #include "model/neighbours.hpp"
 
 #include <gtest/gtest.h>
@@ -5,7 +6,7 @@
 namespace matriarch::model {
 namespace {
 
-Member a_member(const char* version, boost::json::object data) { return {.version = version, .data = std::move(data)}; }
+Member a_member(const char* version, boost::json::object data) { return {.version = version, .notes = decode<MemberNotes>(data)}; }
 
 TEST(Neighbours, APatroniIsWhoTellsNoVersionOfOurs) {
   Cluster cluster;

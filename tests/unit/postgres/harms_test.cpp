@@ -75,7 +75,7 @@ TEST_F(LostSlots, SoIsOneThatPostgresShouldHaveCopied) {
   cluster.leader = model::LeaderKey{.name = model::MemberName("n2")};
   model::Member& leader = cluster.members[cluster.leader->name];
   leader.role = "primary";
-  leader.data["failover_slots"] = boost::json::array{"feed", "other"};
+  leader.notes.failover_slots = {"feed", "other"};
   look({.in_recovery = true});
   cluster.leader.reset();
   look({.in_recovery = true});
@@ -94,7 +94,7 @@ TEST(Harms, SlotsThatAreThrownAwayCrowdNothingElseOut) {
 
 TEST(ReservedNames, AreThoseOfMembersThatSayWhatTheyAreAndStayWhileOneIsAway) {
   model::Cluster cluster;
-  cluster.members[model::MemberName("ours")].data["streams_as_member"] = true;
+  cluster.members[model::MemberName("ours")].notes.streams_as_member = true;
   cluster.members[model::MemberName("patroni")].state = "running";
   cluster.members[model::MemberName("held")].state = "stopped";
   cluster.roster.entries[model::MemberName("away")];

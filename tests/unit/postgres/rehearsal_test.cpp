@@ -97,7 +97,7 @@ TEST(Rehearsal, LogsInOnlyWhereThisMemberMayHaveTo) {
   settings.dynamic.standby_cluster = model::StandbyClusterSettings{.host = "far"};
   cluster.leader = model::LeaderKey{.name = model::MemberName("peer")};
   EXPECT_EQ(tried(true), "peer reports ");
-  cluster.members[model::MemberName("peer")].data["replication_state"] = "streaming";
+  cluster.members[model::MemberName("peer")].replication_state = "streaming";
   EXPECT_EQ(tried(true), "peer reports the first site ");
 }
 
@@ -124,7 +124,7 @@ TEST(HeldWal, ACopyOfASlotIsNamedOnlyIfItStaysBehindItsOriginal) {
 }
 
 std::string as_compared(const std::string& name, const FileSetting& setting, const std::string& key = "key") {
-  return boost::json::serialize(compared_settings({{name, setting}}, {}, key));
+  return boost::json::serialize(model::encode(compared_settings({{name, setting}}, {}, key)));
 }
 
 TEST(ComparedSettings, SpellingMakesNoDifference) {

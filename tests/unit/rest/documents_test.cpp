@@ -2,6 +2,7 @@
 
 #include <fstream>
 
+#include "model/json_fields.hpp"
 #include "rest/certificates.hpp"
 #include "rest/cluster_document.hpp"
 #include "rest/node_document.hpp"
@@ -120,7 +121,7 @@ TEST(NodeDocument, SaysThatItLeavesSynchronousDuty) {
 model::Member member(const char* name, std::string_view data) {
   model::Member made;
   made.name = model::MemberName(name);
-  made.data = object(data);
+  made.set_document(object(data));
   made.api_url = made.data.contains("api_url") ? std::string(made.data.at("api_url").as_string()) : "";
   made.conn_url = made.data.contains("conn_url") ? std::string(made.data.at("conn_url").as_string()) : "";
   return made;

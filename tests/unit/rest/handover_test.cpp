@@ -56,7 +56,7 @@ TEST(Handover, ASwitchoverWaitsForLogicalSlots) {
   using enum model::SynchronousMode;
   const HandoverOrder to_b{true, MemberName("a"), MemberName("b")}, to_anybody{true, MemberName("a"), {}};
   auto three = cluster({"a", "b", "c"});
-  three.members[MemberName("b")].data["lacks_slots"] = "changes";
+  three.members[MemberName("b")].notes.lacks_slots = "changes";
   const std::string refused = "412 switchover is not possible: b has no copy of the logical slots [changes]";
   EXPECT_TRUE(asked(to_b, three, kOff).starts_with(refused));
   EXPECT_TRUE(asked(to_anybody, three, kOn).starts_with(refused));

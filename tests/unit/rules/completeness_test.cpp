@@ -132,7 +132,7 @@ TEST(Completeness, APrimaryThatIsShownToBeAnOlderCopyNeverLeads) {
     scene.memory = decided(scene).memory;
     scene.answers("n3", {});
     EXPECT_THAT(decided(leaderless_for(scene, 10min)), FiredRule("leader-is-older-copy"));
-    scene.member("n3").data["own_wal"] = true;
+    scene.member("n3").notes.own_wal = true;
     EXPECT_THAT(decided(leaderless_for(scene, 15s)), FiredRule("take-lock")) << "it wrote that itself";
   }
 }

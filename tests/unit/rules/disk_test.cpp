@@ -81,7 +81,7 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   scene.seen.postgres.replication_state = ReplicationState::kNone;
   scene.seen.postgres.upstream_lacks_wal = true;
   scene.seen.postgres.wal_came_at = scene.seen.now - 9s;
-  for (auto& [name, member] : scene.cluster.members) member.data["replication_state"] = "streaming";
+  for (auto& [name, member] : scene.cluster.members) member.replication_state = "streaming";
   scene.memory.comparison.state = RewindState::kNotNeeded;
   scene.memory.comparison.with = fmt::format("n2@{}", scene.member("n2").timeline);
   scene.memory.comparison.wanted_at = scene.seen.now;
@@ -96,7 +96,7 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
   EXPECT_EQ(task_in(decision)->kind, TaskKind::kReinitialize);
   const auto turns_beside = [&](const char* other, const char* state) {
     auto two = scene;
-    two.cluster.members[MemberName(other)].data["state"] = state;
+    two.cluster.members[MemberName(other)].state = state;
     std::string turns;
     for (int half = 0; half < 8; ++half) {
       two.seen.wall_now = WallTime(half * 2 * scene.settings.dynamic.timing.loop_wait);

@@ -87,7 +87,7 @@ TEST(Follower, ForgetsThePrimaryOfAPauseOnBehalfOfPatroni) {
   scene.settings.dynamic.document = {{"matriarch", {{"paused_primary", "n2"}}}};
   scene.cluster.config = ConfigKey{.document = scene.settings.dynamic.document, .valid = true, .revision = {50}};
   EXPECT_TRUE(has<WriteConfig>(decided(scene)));
-  scene.member("n2").data["matriarch_version"] = "1";
+  scene.member("n2").notes.matriarch_version = "1";
   EXPECT_FALSE(has<WriteConfig>(decided(scene)));
 }
 

@@ -91,9 +91,9 @@ TEST(Race, WithEqualWalWhoeverHasTheLogicalSlotsGoesFirst) {
   scene.cluster.status.slots["changes"] = Lsn{0x5000000};
   scene.answers("n3", a_standby_at(scene, Lsn{0x5000000}));
   EXPECT_THAT(decided(scene), FiredRule("peer-has-slots"));
-  scene.cluster.members.at(MemberName("n3")).data["copies_slots"] = true;
+  scene.cluster.members.at(MemberName("n3")).notes.copies_slots = true;
   EXPECT_THAT(decided(scene), FiredRule("take-lock")) << "it lacks them too";
-  scene.cluster.members.at(MemberName("n3")).data.erase("copies_slots");
+  scene.cluster.members.at(MemberName("n3")).notes.copies_slots = false;
   scene.seen.postgres.slots = {{.name = "changes"}};
   EXPECT_THAT(decided(scene), FiredRule("take-lock")) << "they are here";
   scene.seen.postgres.slots.clear();
@@ -161,7 +161,7 @@ TEST(Race, ASwitchoverInWhichThePrimaryDiedIsAFailover) {
   auto scene = a_healthy_leader();
   auto before = std::make_shared<Cluster>(scene.cluster);
   before->leader = LeaderKey{.name = MemberName("n2")};
-  before->members[MemberName("n2")].data["matriarch_version"] = "0.3.0";
+  before->members[MemberName("n2")].notes.matriarch_version = "0.3.0";
   scene.memory.evidence.last_locked_view = before;
   scene.memory.role = model::Electing{scene.seen.now - 40ms};
   scene.seen.finished = FinishedTask{.request = {.kind = TaskKind::kPromote}};
@@ -315,7 +315,7 @@ TEST(Failsafe, AnAgentThatHasJustStartedDoesNotWaitForALeaderThatHasStopped) {
   // Its service has ended. Its last word counts only for the newest timeline.
   scene.answers("n2", {.error = "connection refused"});
   auto before = std::make_shared<Cluster>(*scene.memory.evidence.last_locked_view);
-  before->members[MemberName("n2")].data["matriarch_version"] = "1";
+  before->members[MemberName("n2")].notes.matriarch_version = "1";
   scene.memory.evidence.last_locked_view = before;
   scene.cluster.status.planned_ends = {scene.cluster.newest_timeline()};
   EXPECT_TRUE(has<AcquireLease>(decided(scene)));

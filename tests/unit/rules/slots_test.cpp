@@ -15,7 +15,7 @@ Scene a_replica_without_a_slot() {
 Decision decided_again(Scene& scene, Milliseconds later) {
   auto decision = decided(scene);
   scene.memory = decision.memory;
-  for (const auto& publish : actions_of<PublishMember>(decision)) scene.member("n1").data = publish.document;
+  for (const auto& publish : actions_of<PublishMember>(decision)) scene.member("n1").set_document(publish.document);
   scene.member("n1").session = kMySession;
   scene.seen.now += later;
   return decision;
@@ -34,10 +34,10 @@ TEST(LogicalSlots, AMissingOneIsCopiedFromThePrimary) {
 
 TEST(LogicalSlots, AFailoverSlotIsLackingUntilItsCopyWouldLast) {
   auto scene = a_streaming_replica();
-  scene.member("n2").data["failover_slots"] = boost::json::array{"nightly"};
+  scene.member("n2").notes.failover_slots = {"nightly"};
   const auto lacks_it = [&] {
     decided_again(scene, 20s);
-    return scene.member("n1").data.contains("lacks_slots");
+    return !scene.member("n1").notes.lacks_slots.empty();
   };
   EXPECT_FALSE(lacks_it()) << "it is not set to copy any";
   scene.seen.postgres.syncs_slots = true;
@@ -50,7 +50,7 @@ TEST(LogicalSlots, AFailoverSlotIsLackingUntilItsCopyWouldLast) {
 
 TEST(LogicalSlots, StandbysAreRestartedOneAfterAnother) {
   auto scene = a_replica_without_a_slot();
-  scene.member("n3").data["copies_slots"] = true;
+  scene.member("n3").notes.copies_slots = true;
   decided_again(scene, 100ms);
   decided_again(scene, 600ms);
   EXPECT_THAT(decided(scene), FiredRule("copy-slots")) << "n1 goes before n3, which only waits";
@@ -62,7 +62,7 @@ TEST(LogicalSlots, ANewCopyIsNotInServiceBeforeItHasThem) {
   auto scene = a_replica_without_a_slot();
   scene.settings.dynamic.slots["changes"] =
       boost::json::object{{"type", "logical"}, {"database", "postgres"}, {"plugin", "pgoutput"}};
-  scene.member("n3").data["copies_slots"] = true;
+  scene.member("n3").notes.copies_slots = true;
   scene.member("n3").state = "creating replica";
   scene.cluster.status.slots["changes"] = Lsn{100};
   scene.memory.standby.copied_at = scene.memory.rhythm.member_written_at = scene.seen.now;

@@ -198,11 +198,11 @@ TEST(Priority, AStandbyWhoseDiskIsFullMakesWayForASoundOne) {
   scene.seen.postgres.wal_senders.push_back(sender);
   const auto changes = [&] { return has<WriteSync>(decided(scene)) || has<SetSyncNames>(decided(scene)); };
   EXPECT_FALSE(changes());
-  scene.member("n2").data["disk_trouble"] = true;
+  scene.member("n2").notes.disk_trouble = true;
   EXPECT_TRUE(changes());
-  scene.member("n3").data["disk_trouble"] = true;
+  scene.member("n3").notes.disk_trouble = true;
   EXPECT_FALSE(changes());
-  scene.member("n2").data["lacks_slots"] = "changes";
+  scene.member("n2").notes.lacks_slots = "changes";
   EXPECT_TRUE(changes()) << "of two alike, the one with the logical slots";
 }
 

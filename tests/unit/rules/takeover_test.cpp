@@ -10,7 +10,7 @@ bool has_duty(const Scene& scene, std::string_view duty) {
 Scene with_takeover(Scene scene) {
   scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
   scene.settings.dynamic.takeover = true;
-  for (auto& [name, member] : scene.cluster.members) member.data["knows_fence"] = true;
+  for (auto& [name, member] : scene.cluster.members) member.notes.knows_fence = true;
   return scene;
 }
 
@@ -29,7 +29,7 @@ TEST(Takeover, EachConditionAloneKeepsAStandbyFromSealing) {
       {"off", [](Scene& s) { s.settings.dynamic.takeover = false; }},
       {"pause", [](Scene& s) { s.settings.dynamic.pause = true; }},
       {"an earlier offer", [](Scene& s) { ++s.cluster.leader->session; }},
-      {"Patroni", [](Scene& s) { s.member("n3").data.erase("knows_fence"); }},
+      {"Patroni", [](Scene& s) { s.member("n3").notes.knows_fence = false; }},
       {"not synchronous", [](Scene& s) { s.cluster.sync.voters = {MemberName("n3")}; }},
       {"restarted", [](Scene& s) { s.seen.postgres.postmaster_start_time = "again"; }},
       {"a firewall", [](Scene& s) { s.seen.hosts.begin()->second.was_reached = false; }},

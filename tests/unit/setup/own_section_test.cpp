@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "settings/reader.hpp"
+#include "model/json_fields.hpp"
 #include "settings/yaml.hpp"
 #include "setup/virtual_ip.hpp"
 #include "setup/yaml_edit.hpp"
@@ -9,7 +9,7 @@ namespace matriarch::setup {
 namespace {
 
 boost::json::object own_section_in(const std::string& yaml) {
-  return settings::mapping_at(settings::parse_yaml(yaml, "").value().value.as_object(), "matriarch");
+  return model::object_at(settings::parse_yaml(yaml, "").value().value.as_object(), "matriarch");
 }
 
 TEST(OwnSection, IsAddedReplacedAndTakenOutWhateverStandsThere) {

@@ -1,0 +1,34 @@
+// What a member's key in the store says beyond Patroni's fields. Patroni writes none of it.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "model/json_codec.hpp"
+
+namespace matriarch::model {
+
+struct MemberNotes {
+  static constexpr bool kOmitsDefaults = true;
+  bool disk_trouble = false;
+  std::string matriarch_version = {};
+  bool knows_fence = false;        // it takes part in a take-over
+  bool streams_as_member = false;  // its connection to the primary can be told from a stranger's of the same name
+  std::string access_stamp = {};   // changes with a reload of its server, and with the cluster's users
+  bool copies_slots = false;       // it waits for copies of logical slots, or makes them
+  bool completes_archive = false;  // ArchiveState::has_the_rest
+  bool own_wal = false;            // a standby that may have WAL which it wrote as a primary
+  std::string lacks_slots = {};    // their names, with commas
+  // Logical slots of a primary: those that PostgreSQL copies, those with two-phase decoding, those that nobody copies.
+  std::set<std::string> failover_slots = {};
+  std::vector<std::string> two_phase_slots = {}, unkept_slots = {};
+  bool promoted_by_hand = false;  // while an operation holds the member
+  bool operator==(const MemberNotes&) const = default;
+};
+BOOST_DESCRIBE_STRUCT(MemberNotes, (),
+                      (disk_trouble, matriarch_version, knows_fence, streams_as_member, access_stamp, copies_slots,
+                       completes_archive, own_wal, lacks_slots, failover_slots, two_phase_slots, unkept_slots,
+                       promoted_by_hand))
+
+}  // namespace matriarch::model

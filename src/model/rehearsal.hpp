@@ -1,0 +1,70 @@
+// What a member has tried and found by itself. It is part of GET /matriarch/status, which anybody may read: no secrets.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "model/json_codec.hpp"
+
+namespace matriarch::model {
+
+struct ProbeResult {
+  static constexpr bool kOmitsDefaults = true;
+  std::string says;       // follows the member's name
+  std::string next = {};  // empty: the step of the check
+  bool unknown = false;
+  bool excused = false;         // an unknown that leaves the verdict alone
+  std::string if_serving = {};  // it counts only while this other member serves
+};
+BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving))
+
+// What is only named, because the site may have chosen it.
+struct Census {
+  using Names = std::vector<std::string>;
+  Names unsafe_settings = {};  // that are off, such as fsync
+  Names weak_commits = {};     // roles and databases whose commits wait for no standby
+  Names subscriptions = {}, disabled_subscriptions = {};
+  Names receivers = {};  // of WAL, that are neither members nor logical consumers
+  Names ways_in = {};
+};
+BOOST_DESCRIBE_STRUCT(Census, (),
+                      (unsafe_settings, weak_commits, subscriptions, disabled_subscriptions, receivers, ways_in))
+
+struct ComparedSetting {
+  static constexpr bool kOmitsDefaults = true;
+  std::string value;     // empty: the default
+  bool altered = false;  // by ALTER SYSTEM
+  bool local = false;    // it may be fitted to a host or role
+};
+BOOST_DESCRIBE_STRUCT(ComparedSetting, (), (value, altered, local))
+using ComparedSettings = std::map<std::string, ComparedSetting>;
+
+// What is compared between members. A part is missing while the member has not seen it.
+struct Inventory {
+  using Versions = std::map<std::string, std::string>;  // by name
+  std::optional<std::string> virtual_ip = {};           // empty: it has none
+  std::optional<Census> census = {};
+  std::optional<ComparedSettings> settings = {};
+  std::optional<std::string> build = {};  // of the server. A library has no version, only a size in that build
+  std::optional<Versions> collations = {}, libraries = {}, extensions = {};
+  std::optional<std::vector<boost::json::object>> ways_in = {};  // the routers' ports, as `matriarch route` lists them
+};
+BOOST_DESCRIBE_STRUCT(Inventory, (), (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in))
+
+struct Rehearsal {
+  std::map<std::string, std::vector<ProbeResult>> probes = {};  // by the name of the check. Empty: all is well
+  Inventory inventory = {};
+};
+BOOST_DESCRIBE_STRUCT(Rehearsal, (), (probes, inventory))
+
+struct CertificateStatus {
+  std::string use;  // "api" or "store"
+  std::string file, ends;
+  double seconds_left = 0;
+  bool due = false;
+};
+BOOST_DESCRIBE_STRUCT(CertificateStatus, (), (use, file, ends, seconds_left, due))
+
+}  // namespace matriarch::model
