@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "system/command.hpp"
 #include "system/fd.hpp"
 
 namespace matriarch::main {
@@ -42,15 +43,9 @@ bool accepts_connections(const std::string& host, std::uint16_t port) {
 // "postgres (PostgreSQL) 15.6" -> "15"
 std::optional<std::string> postgres_major_version(const std::string& directory, const std::string& name) {
   const std::string program = directory.empty() ? name : directory + "/" + name;
-  for (const char c : program) {
-    if (c == '\'') return std::nullopt;
-  }
-  std::FILE* pipe = ::popen(("'" + program + "' --version 2>/dev/null").c_str(), "re");
-  if (!pipe) return std::nullopt;
-  char line[256] = {};
-  const char* read = std::fgets(line, sizeof line, pipe);
-  if (::pclose(pipe) != 0 || !read) return std::nullopt;
-  std::string text(line);
+  const auto said = system::run({{program, "--version"}}, std::chrono::minutes(1));
+  if (!said || !said->success()) return std::nullopt;
+  const std::string& text = said->output;
   const auto digit = text.find_first_of("0123456789");
   if (digit == std::string::npos) return std::nullopt;
   return text.substr(digit, text.find_first_not_of("0123456789", digit) - digit);

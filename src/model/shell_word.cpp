@@ -11,7 +11,10 @@ std::string shell_word(std::string_view text) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
            std::string_view("/._-:=,@+%").find(c) != std::string_view::npos;
   };
-  if (!text.empty() && std::ranges::all_of(text, is_plain_in_a_shell)) return std::string(text);
+  return !text.empty() && std::ranges::all_of(text, is_plain_in_a_shell) ? std::string(text) : quoted_shell_word(text);
+}
+
+std::string quoted_shell_word(std::string_view text) {
   return "'" + boost::replace_all_copy(std::string(text), "'", R"('\'')") + "'";
 }
 

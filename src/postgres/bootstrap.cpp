@@ -75,7 +75,7 @@ asio::awaitable<Outcome> run_custom_method(std::shared_ptr<Site> site, model::Bo
   std::vector<std::pair<std::string, std::string>> parameters;
   if (!how.no_params) parameters = {{"scope", site->settings->scope}, {"datadir", site->data_directory()}};
   parameters.insert(parameters.end(), how.parameters.begin(), how.parameters.end());
-  ChildRequest request{.argv = command_with_parameters(*words, parameters), .captures_output = false, .grace = model::Milliseconds(1000)};
+  Command request{.argv = command_with_parameters(*words, parameters), .captures_output = false, .grace = model::Milliseconds(1000)};
   const auto outcome = co_await run_child(site->files, std::move(request), kNever);
   if (!outcome) co_return failure(fmt::format("bootstrap method {} could not be started: {}", how.method, outcome.error()));
   if (!outcome->success()) co_return failure(fmt::format("bootstrap method {} {}", how.method, outcome->describe()));
@@ -164,7 +164,7 @@ asio::awaitable<Outcome> run_post_bootstrap_script(std::shared_ptr<Site> site, s
   const auto handed = co_await hand_over(*site, std::move(conninfo));
   if (!handed) co_return failure(handed.error());
   words->push_back(handed->text);
-  ChildRequest request{.argv = *words, .environment = handed->environment, .captures_output = false, .grace = model::Milliseconds(1000)};
+  Command request{.argv = *words, .environment = handed->environment, .captures_output = false, .grace = model::Milliseconds(1000)};
   request.environment.push_back(std::string("PGOPTIONS=") + kPostBootstrapOptions);
   const auto outcome = co_await run_child(site->files, std::move(request), kNever);
   if (!outcome) co_return failure("post_bootstrap script could not be started: " + outcome.error());

@@ -65,7 +65,7 @@ std::function<void(std::string_view)> reporter(Progress progress) {
 }
 
 asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source, CopyPlan plan, Conninfo conninfo, Progress progress) {
-  ChildRequest request{.argv = {site.program("pg_basebackup"), "--pgdata=" + plan.target, "-X", "stream", "--progress", "--verbose", "--no-password"},
+  Command request{.argv = {site.program("pg_basebackup"), "--pgdata=" + plan.target, "-X", "stream", "--progress", "--verbose", "--no-password"},
                        .environment = {"LC_ALL=C"}, .on_error_line = reporter(std::move(progress))};
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return failure(handed.error());
@@ -180,7 +180,7 @@ std::vector<std::string> method_arguments(const Site& site, const model::Replica
 }
 
 asio::awaitable<Outcome> run_method(Site& site, const model::ReplicaMethod& method, std::optional<Conninfo> conninfo) {
-  ChildRequest request{.captures_output = false, .grace = model::Milliseconds(1000)};
+  Command request{.captures_output = false, .grace = model::Milliseconds(1000)};
   HandedConninfo source;
   if (conninfo) {
     auto handed = co_await hand_over(site, std::move(*conninfo));

@@ -15,7 +15,7 @@ struct Health {
 asio::awaitable<Health> ask_health_command(Site& site) {
   Health health;
   if (site.settings->health_command.empty()) co_return health;
-  ChildRequest request{.argv = split_shell_words(site.settings->health_command).value_or(std::vector<std::string>())};
+  Command request{.argv = split_shell_words(site.settings->health_command).value_or(std::vector<std::string>())};
   health.warning = "cannot run its health command";
   if (request.argv.empty()) co_return health;
   const auto outcome = co_await run_child(site.files, std::move(request), deadline_in(site.settings->health_timeout));

@@ -116,7 +116,7 @@ asio::awaitable<Outcome> run_pre_promote(std::shared_ptr<Site> site) {
   if (command.empty()) co_return Outcome();
   const auto words = split_shell_words(command);
   if (!words || words->empty()) co_return impossible(fmt::format("pre_promote cannot be split into words: {}", command));
-  ChildRequest request{.argv = *words, .captures_output = false, .grace = model::Milliseconds(50)};
+  Command request{.argv = *words, .captures_output = false, .grace = model::Milliseconds(50)};
   // The lease decides how long there is time; this only bounds a script that never ends.
   const auto outcome = co_await run_child(site->files, std::move(request), deadline_in(model::Milliseconds(600'000)));
   if (!outcome) co_return failure("pre_promote script could not be started: " + outcome.error());

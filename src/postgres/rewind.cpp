@@ -57,11 +57,11 @@ std::vector<std::string> restore_options(const Site& site, const std::string& re
 // Told of by pg_rewind's own output. Shared: who is cancelled wants to know it too.
 using HasBegun = std::shared_ptr<bool>;
 
-asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo,
+asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo,
                                                                      const std::vector<std::string>& restore, HasBegun has_begun) {
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return tl::unexpected(handed.error());
-  ChildRequest request{.argv = {site.program("pg_rewind"), "--progress", "-D", site.data_directory(), "--source-server", handed->text}};
+  Command request{.argv = {site.program("pg_rewind"), "--progress", "-D", site.data_directory(), "--source-server", handed->text}};
   request.argv.insert(request.argv.end(), restore.begin(), restore.end());
   const model::Options& wanted = site.postgresql().rewind_options;
   request.argv.insert(request.argv.end(), wanted.begin(), wanted.end());
@@ -80,7 +80,7 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> run_rewind(Site& site,
 }
 
 // Repeats pg_rewind while the archive has what it lacks.
-asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_with_archive(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
+asio::awaitable<model::Result<CommandResult, std::string>> rewind_with_archive(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
   const std::string restore_command = co_await configured(site, "restore_command");
   const auto options = restore_options(site, restore_command);
   std::string last;
@@ -97,11 +97,11 @@ asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_with_archive(Si
 }
 
 // Marked as half rewound while pg_rewind runs. Who is cancelled, or fails, before the first file is changed leaves the data as it was.
-asio::awaitable<model::Result<ChildOutcome, std::string>> rewind_under_mark(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
+asio::awaitable<model::Result<CommandResult, std::string>> rewind_under_mark(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
   auto mark = [path = site.data_directory()] { return mark_rewinding(path); };
   const auto marked = co_await on_file_thread(site.files, std::move(mark));
   if (!marked) co_return tl::unexpected("a rewind that is interrupted could not be known: " + marked.error());
-  model::Result<ChildOutcome, std::string> outcome;
+  model::Result<CommandResult, std::string> outcome;
   std::exception_ptr cancelled;
   try {
     outcome = co_await rewind_with_archive(site, source, std::move(conninfo), has_begun);

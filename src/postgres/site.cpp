@@ -38,9 +38,9 @@ Deadline Site::tool_deadline() const {
   return deadline_in(std::max(settings->dynamic.timing.retry_timeout, model::Milliseconds(5000)));
 }
 
-asio::awaitable<model::Result<ChildOutcome, std::string>> run_tool(Site& site, std::string name, std::vector<std::string> arguments,
+asio::awaitable<model::Result<CommandResult, std::string>> run_tool(Site& site, std::string name, std::vector<std::string> arguments,
                                                                    std::vector<std::string> environment, Deadline deadline) {
-  ChildRequest request{.argv = {site.program(name)}, .environment = std::move(environment)};
+  Command request{.argv = {site.program(name)}, .environment = std::move(environment)};
   request.argv.insert(request.argv.end(), std::make_move_iterator(arguments.begin()), std::make_move_iterator(arguments.end()));
   auto outcome = co_await run_child(site.files, std::move(request), deadline);
   if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program(name), outcome.error()));

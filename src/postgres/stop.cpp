@@ -35,7 +35,7 @@ int signal_of(ports::StopMode mode) {
 asio::awaitable<void> run_before_stop(std::shared_ptr<Site> site, Deadline deadline) {
   const auto words = split_shell_words(site->postgresql().before_stop);
   if (!words || words->empty()) co_return;
-  ChildRequest request{.argv = *words, .captures_output = false, .grace = model::Milliseconds(200)};
+  Command request{.argv = *words, .captures_output = false, .grace = model::Milliseconds(200)};
   const auto outcome = co_await run_child(site->files, std::move(request), std::min(deadline, deadline_in(model::Milliseconds(60'000))));
   if (!outcome) site->warn(fmt::format("before_stop script could not be started: {}", outcome.error()));
   else if (!outcome->success()) site->warn(fmt::format("before_stop script {}", outcome->describe()));

@@ -57,7 +57,7 @@ asio::awaitable<Outcome> run_fence_command(std::shared_ptr<Site> site, model::Me
   if (!words || words->empty()) co_return failure("fence_command cannot be split into words");
   words->push_back(against.text);
   words->push_back(site->settings->scope);
-  ChildRequest request{.argv = *words, .captures_output = false, .grace = Milliseconds(50)};
+  Command request{.argv = *words, .captures_output = false, .grace = Milliseconds(50)};
   const auto outcome = co_await run_child(site->files, std::move(request), deadline_in(site->settings->fence_timeout));
   if (!outcome) co_return failure("fence_command could not be started: " + outcome.error());
   if (!outcome->success()) co_return failure("fence_command " + outcome->describe());

@@ -45,23 +45,23 @@ bool is_common(const std::string& file, std::uint64_t size, const Remote& leader
 }
 
 // As the server runs it: in the data directory, with a path from there.
-ChildRequest call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
+Command call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
   const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
-  ChildRequest call{.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
-                    .working_directory = site.directory.real_path};
+  Command call{.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
+               .working_directory = site.directory.real_path};
   // Also for questions: an asynchronous one takes a lock that the server's archiver then misses.
   if (!serves_only_ready_files(command)) call.environment = {"PGBACKREST_ARCHIVE_ASYNC=n"};
   return call;
 }
 
-asio::awaitable<Outcome> run_in_shell(Site& site, ChildRequest request, std::string what) {
+asio::awaitable<Outcome> run_in_shell(Site& site, Command request, std::string what) {
   const auto outcome = co_await run_child(site.files, std::move(request), deadline_in(kArchiveLimit));
   if (outcome && outcome->success()) co_return Outcome();
   co_return failure(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
 }
 
 // Most commands have one code for "not there" and for their failures. Above 125 it is the shell's, or ssh's.
-bool tells_nothing(const std::string& command, const ChildOutcome& outcome) {
+bool tells_nothing(const std::string& command, const CommandResult& outcome) {
   const int highest_for_absent = command.find("pgbackrest") != std::string::npos ? 1 : 125;
   return outcome.timed_out || outcome.status.by_signal || outcome.status.value > highest_for_absent;
 }
@@ -141,7 +141,7 @@ bool serves_only_ready_files(const std::string& command) {
 }
 
 asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
-  ChildRequest call = call_of(site, command, file, file);
+  Command call = call_of(site, command, file, file);
   co_return co_await run_in_shell(site, std::move(call), "archive_command for " + file);
 }
 
@@ -164,7 +164,7 @@ std::string restore_command_of(const Site& site) {
 asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::Milliseconds limit) {
   // PostgreSQL removes what is left under such a name after a crash.
   const std::string here = fmt::format("xlogtemp.asked{}", ++site.archive_gate.questions);
-  ChildRequest call = call_of(site, restore_command_of(site), file, here);
+  Command call = call_of(site, restore_command_of(site), file, here);
   const auto outcome = co_await run_child(site.files, std::move(call), deadline_in(limit));
   auto measure = [path = site.data_directory() + "/pg_wal/" + here]() -> std::uint64_t {
     std::error_code missing;
@@ -178,7 +178,7 @@ asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::
 }
 
 asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file) {
-  ChildRequest call = call_of(site, restore_command, file, file);
+  Command call = call_of(site, restore_command, file, file);
   const auto fetched = co_await run_in_shell(site, std::move(call), "restore_command for " + file);
   if (!fetched) site.warn(fetched.error().what);
   co_return fetched.has_value();

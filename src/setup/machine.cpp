@@ -6,7 +6,6 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <pwd.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -20,10 +19,10 @@
 #include <sstream>
 
 #include "setup/slips.hpp"
+#include "system/command.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 #include "system/mounts.hpp"
-#include "system/process.hpp"
 
 namespace matriarch::setup {
 namespace {
@@ -31,7 +30,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kServiceUser = "postgres";
-constexpr std::size_t kLongestOutput = 64 << 10;
 constexpr std::chrono::minutes kPatienceWithPrograms{20};  // a service that stops writes a checkpoint first
 
 int number_of(const std::string& text) {
@@ -67,16 +65,12 @@ bool is_for_other_hosts(const ifaddrs& entry) {
          !IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6*>(entry.ifa_addr)->sin6_addr);
 }
 
-Result<void> run_to_end(const system::SpawnOptions& options) {
-  const std::string command = fmt::format("{}", fmt::join(options.argv, " "));
-  const auto child = system::spawn(options);
-  if (!child) return tl::unexpected(fmt::format("{}: {}", command, child.error().message()));
-  const auto ended = system::wait_for_end(child->pidfd, kPatienceWithPrograms);
-  if (!ended || !*ended) return tl::unexpected(command + " does not end");
-  const auto status = system::try_reap(child->pidfd);
-  if (!status || !*status) return tl::unexpected(command + ": how it ended is not known");
-  if (!(*status)->success()) return tl::unexpected(fmt::format("{} {}", command, system::describe(**status)));
-  return {};
+Result<std::string> run_to_end(system::Command command) {
+  const std::string line = fmt::format("{}", fmt::join(command.argv, " "));
+  auto result = system::run(std::move(command), kPatienceWithPrograms);
+  if (!result) return tl::unexpected(fmt::format("{}: {}", line, result.error().message()));
+  if (!result->success()) return tl::unexpected(fmt::format("{} {}", line, result->describe()));
+  return std::move(result->output);
 }
 
 std::string name_in_kernel() {
@@ -185,19 +179,16 @@ bool is_taken(std::uint16_t port) {
 }
 
 Result<void> run(std::vector<std::string> words) {
-  return run_to_end({.argv = std::move(words), .new_session = true});
+  return run_to_end({.argv = std::move(words), .captures_output = false}).map([](const std::string&) {});
 }
 
 Result<std::string> output_of(std::vector<std::string> words) {
-  const system::Fd output(::memfd_create("output", MFD_CLOEXEC));
-  if (!output) return tl::unexpected(fmt::format("{}: {}", words.front(), std::strerror(errno)));
-  const auto ran = run_to_end({.argv = std::move(words),
-                               .environment = std::vector<std::string>{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
-                               .working_directory = "/",
-                               .redirections = {{.target = STDOUT_FILENO, .source = output.get()}}});
-  if (!ran) return tl::unexpected(ran.error());
-  return system::read_file(fmt::format("/proc/self/fd/{}", output.get()), kLongestOutput)
-      .map_error(&system::SystemError::message);
+  return run_to_end({.argv = std::move(words),
+                     .environment = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
+                     .inherits_environment = false,
+                     .working_directory = "/",
+                     .shows_errors = true,
+                     .shares_terminal = true});
 }
 
 Result<void> check_data_directory(const std::string& path) {

@@ -1,7 +1,6 @@
 // patroni_wale_restore: a replica creation method. The newest backup is restored if the WAL since then is short, else the
 // agent goes on to its next method.
 #include <fmt/format.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,8 +12,9 @@
 #include "postgres/connection/connection.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
+#include "system/command.hpp"
 #include "system/file.hpp"
-#include "system/process.hpp"
+#include "system/find_program.hpp"
 #include "tools/arguments.hpp"
 #include "tools/backup.hpp"
 #include "tools/log.hpp"
@@ -38,32 +38,9 @@ struct RestoreOptions {
   int use_iam = 0, no_leader = 0;
 };
 
-bool is_in_path(const std::string& program) {
-  const char* path = std::getenv("PATH");
-  const auto directories = postgres::split(path == nullptr ? "" : path, ':');
-  return std::any_of(directories.begin(), directories.end(), [&](std::string_view directory) { return ::access((fs::path(directory) / program).c_str(), X_OK) == 0; });
-}
-
-// Ends with the child, and ends it at the limit. It stays in our session: whoever ends us by group ends it too.
-model::Result<system::ExitStatus, std::string> run_program(const std::vector<std::string>& argv, std::optional<seconds> limit, std::vector<system::Redirection> redirections) {
-  const auto child = system::spawn({.argv = argv, .redirections = std::move(redirections)});
-  if (!child) return tl::unexpected(child.error().message());
-  bool ended = false;
-  do {
-    ended = system::wait_for_end(child->pidfd, limit.value_or(kListLimit)).value_or(true);
-  } while (!ended && !limit);
-  if (!ended) {
-    (void)system::send_signal(child->pidfd, SIGKILL);
-    return tl::unexpected(fmt::format("not done after {} s", limit->count()));
-  }
-  const auto status = system::try_reap(child->pidfd);
-  if (!status || !*status) return tl::unexpected(std::string("its end was not seen"));
-  return **status;
-}
-
 class Restore {
  public:
-  Restore(const RestoreOptions& options, Log& log) : options_(options), log_(log), is_wal_g_(!is_in_path("wal-e") && is_in_path("wal-g")) {}
+  Restore(const RestoreOptions& options, Log& log) : options_(options), log_(log), is_wal_g_(!system::find_program("wal-e") && system::find_program("wal-g")) {}
 
   int run() {
     const auto backup = newest_backup();
@@ -87,19 +64,14 @@ class Restore {
 
   // The error is the exit code.
   model::Result<Backup, int> newest_backup() {
-    const system::Fd output(::memfd_create("backup-list", MFD_CLOEXEC));
     const auto argv = is_wal_g_ ? command({"backup-list", "--detail", "--json"}) : command({"backup-list", "--detail", "LATEST"});
-    const auto status = run_program(argv, kListLimit, {{.target = STDOUT_FILENO, .source = output.get()}});
-    if (!status || !status->success()) {
-      log_.error(fmt::format("could not list the backups: {} {}", argv[2], status ? system::describe(*status) : status.error()));
+    // It stays in our session: whoever ends us by group ends it too.
+    const auto list = system::run({.argv = argv, .shows_errors = true, .most_output = kLongestList, .shares_terminal = true}, kListLimit);
+    if (const std::string failure = failure_of(list); !failure.empty()) {
+      log_.error(fmt::format("could not list the backups: {} {}", argv[2], failure));
       return tl::unexpected(kTryLater);
     }
-    const auto list = system::read_file(fmt::format("/proc/self/fd/{}", output.get()), kLongestList);
-    if (!list) {
-      log_.error("could not read the list of backups: " + list.error().message());
-      return tl::unexpected(kTryLater);
-    }
-    const auto backup = is_wal_g_ ? parse_wal_g_list(*list) : parse_wal_e_list(*list);
+    const auto backup = is_wal_g_ ? parse_wal_g_list(list->output) : parse_wal_e_list(list->output);
     if (backup) return *backup;
     const bool is_empty = backup.error() == ListFault::kNotOne;
     log_.error(is_empty ? "there is not exactly one newest backup" : "the list of backups cannot be understood");
@@ -139,14 +111,11 @@ class Restore {
   // As long as it takes, as every method of making a replica.
   int fetch() {
     const auto argv = command({"backup-fetch", options_.data_directory, "LATEST"});
-    const auto status = run_program(argv, std::nullopt, {});
-    if (!status) {
-      log_.error(fmt::format("could not fetch the backup: {} {}", argv[2], status.error()));
-      return kTryLater;
-    }
-    if (!status->success()) {
-      log_.error(fmt::format("could not fetch the backup: {} {}", argv[2], system::describe(*status)));
-      return status->by_signal ? 128 + status->value : status->value;
+    const auto fetched = system::run({.argv = argv, .captures_output = false, .shares_terminal = true}, system::kNoLimit);
+    if (const std::string failure = failure_of(fetched); !failure.empty()) {
+      log_.error(fmt::format("could not fetch the backup: {} {}", argv[2], failure));
+      if (!fetched) return kTryLater;
+      return fetched->status.by_signal ? 128 + fetched->status.value : fetched->status.value;
     }
     return make_wal_directory() ? kRestored : kUseAnotherMethod;
   }

@@ -13,11 +13,11 @@
 #include "ctl/routing/addresses.hpp"
 #include "ctl/routing/follower.hpp"
 #include "ctl/routing/quoting.hpp"
-#include "ctl/routing/run_tool.hpp"
 #include "ctl/routing/written_file.hpp"
 #include "ctl/showing/output.hpp"
 #include "model/quantity.hpp"
 #include "setup/slips.hpp"
+#include "system/command.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::ctl {
@@ -288,8 +288,10 @@ std::string fixed_text(Context& context, const Arguments& arguments, const Wishe
 std::function<void()> reload_by_shell(const std::optional<std::string>& command) {
   if (!command) return {};
   return [line = *command] {
-    if (const auto wrong = run_tool({"/bin/sh", "-c", line}))
-      throw Failure{fmt::format("`{}` failed: {}", line, *wrong)};
+    const auto result =
+        system::run({.argv = {"/bin/sh", "-c", line}, .captures_output = false}, std::chrono::seconds(30));
+    if (const std::string wrong = failure_of(result); !wrong.empty())
+      throw Failure{fmt::format("`{}` failed: {}", line, wrong)};
   };
 }
 

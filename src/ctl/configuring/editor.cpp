@@ -1,5 +1,7 @@
 #include "ctl/configuring/editor.hpp"
 
+#include <fmt/format.h>
+#include <unistd.h>
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -9,15 +11,14 @@
 #include <fmt/format.h>
 #include <memory>
 #include <optional>
-#include <spawn.h>
 #include <sstream>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <vector>
 
 #include "ctl/failure.hpp"
 #include "ctl/asking/input.hpp"
 #include "ctl/showing/visible_stream.hpp"
+#include "system/command.hpp"
 #include "system/find_program.hpp"
 
 namespace matriarch::ctl {
@@ -51,31 +52,13 @@ class InterruptsIgnored {
 };
 
 int run_in_front(const std::vector<std::string>& words, const settings::Environment& environment) {
-  std::vector<char*> arguments;
-  for (const auto& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
-  arguments.push_back(nullptr);
-  std::vector<std::string> pairs;
-  for (const auto& [name, value] : environment) pairs.push_back(name + "=" + value);
-  std::vector<char*> variables;
-  for (auto& pair : pairs) variables.push_back(pair.data());
-  variables.push_back(nullptr);
+  system::Command command{
+      .argv = words, .inherits_environment = false, .captures_output = false, .shares_terminal = true};
+  for (const auto& [name, value] : environment) command.environment.push_back(name + "=" + value);
   const InterruptsIgnored ignored;
-  posix_spawnattr_t attributes;
-  ::posix_spawnattr_init(&attributes);
-  sigset_t defaults;
-  ::sigemptyset(&defaults);
-  ::sigaddset(&defaults, SIGINT);
-  ::posix_spawnattr_setsigdefault(&attributes, &defaults);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
-  pid_t child = 0;
-  const int error = ::posix_spawn(&child, words[0].c_str(), nullptr, &attributes, arguments.data(), variables.data());
-  ::posix_spawnattr_destroy(&attributes);
-  if (error) throw Failure{fmt::format("cannot run {}: {}", words[0], std::strerror(error))};
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0) {
-    if (errno != EINTR) throw Failure{fmt::format("waiting for {}: {}", words[0], std::strerror(errno))};
-  }
-  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  const auto result = system::run(std::move(command), system::kNoLimit);
+  if (!result) throw Failure{fmt::format("cannot run {}: {}", words[0], std::strerror(result.error().code))};
+  return result->status.by_signal ? 128 + result->status.value : result->status.value;
 }
 
 class PrivateFile {

@@ -1,7 +1,6 @@
 #include "ctl/nodes/first_repository.hpp"
 
 #include <fmt/ostream.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <boost/algorithm/string/replace.hpp>
@@ -16,8 +15,8 @@
 #include "operations/tables/kinds.hpp"
 #include "setup/layout.hpp"
 #include "setup/machine.hpp"
+#include "system/command.hpp"
 #include "system/file.hpp"
-#include "system/process.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -25,14 +24,6 @@ namespace {
 namespace fs = std::filesystem;
 namespace json = boost::json;
 using model::text_at;
-
-std::string last_line_in(const system::Fd& file) {
-  std::string end(1024, '\0');
-  const off_t from = std::max<off_t>(0, ::lseek(file.get(), 0, SEEK_END) - std::ssize(end));
-  end.resize(static_cast<std::size_t>(std::max<ssize_t>(0, ::pread(file.get(), end.data(), end.size(), from))));
-  end.erase(end.find_last_not_of('\n') + 1);
-  return end.substr(end.rfind('\n') + 1);
-}
 
 void patch_shared_configuration(json::object& configuration, const json::object& parameters,
                                 const json::object& more = {}) {
@@ -77,26 +68,27 @@ json::object FirstRepository::run(const std::string& step, const setup::Place& p
   variables["PGBACKREST_CONFIG"] = directory_ + "/pgbackrest.conf";
   Words environment;
   for (const auto& [name, value] : variables) environment.push_back(fmt::format("{}={}", name, value));
-  const system::Fd output(::memfd_create("output", MFD_CLOEXEC)), progress(::memfd_create("progress", MFD_CLOEXEC));
-  const auto child =
-      system::spawn({.argv = {"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups",
-                              fs::read_symlink("/proc/self/exe"), "first-node", "--step=" + step, "--stanza=" + stanza_,
-                              "--datadir=" + place.data_dir, "--bindir=" + place.bin_dir, "--superuser=postgres",
-                              "--rundir=" + directory_, "--arguments=" + json::serialize(aim_)},
-                     .environment = environment,
-                     .working_directory = "/",
-                     .redirections = {{1, output.get()}, {2, progress.get()}}});
-  if (!child) throw Failure{child.error().message()};
-  for (std::string told; !system::wait_for_end(child->pidfd, std::chrono::seconds(3)).value_or(true);) {
-    if (const std::string line = last_line_in(progress); std::exchange(told, line) != line)
+  std::string line, told;
+  system::Command command{
+      .argv = {"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", fs::read_symlink("/proc/self/exe"),
+               "first-node", "--step=" + step, "--stanza=" + stanza_, "--datadir=" + place.data_dir,
+               "--bindir=" + place.bin_dir, "--superuser=postgres", "--rundir=" + directory_,
+               "--arguments=" + json::serialize(aim_)},
+      .environment = environment,
+      .inherits_environment = false,
+      .working_directory = "/",
+      .most_output = 1U << 24U,
+      .shares_terminal = true,
+      .on_error_line = [&](std::string_view latest) { line = latest; }};
+  int seconds = 0;
+  const auto ended = system::run(std::move(command), system::kNoLimit, [&] {
+    if (++seconds % 3 == 0 && std::exchange(told, line) != line)
       (context_.progress() << "    " << line << '\n').flush();
-  }
-  const auto ended = system::try_reap(child->pidfd);
-  const auto news =
-      model::read_json(system::read_file(fmt::format("/proc/self/fd/{}", output.get()), 1U << 24U).value_or(""));
+  });
+  if (!ended) throw Failure{ended.error().message()};
+  const auto news = model::read_json(ended->output);
   if (!news || !news->is_object())
-    throw Failure{fmt::format("the step {} {}: {}", step, ended && *ended ? system::describe(**ended) : "has ended",
-                              last_line_in(progress))};
+    throw Failure{fmt::format("the step {} {}: {}", step, system::describe(ended->status), line)};
   if (news->get_object().contains("failure")) throw Failure{text_at(news->get_object(), "failure")};
   return news->at("result").as_object();
 }

@@ -11,6 +11,7 @@
 #include "ctl/routing/quoting.hpp"
 #include "model/json_text.hpp"
 #include "model/quantity.hpp"
+#include "model/shell_word.hpp"
 #include "model/visible_text.hpp"
 #include "setup/slips.hpp"
 
@@ -47,9 +48,7 @@ defaults
 
 // A word of HAProxy's configuration that means nothing but itself.
 std::string haproxy_word(std::string_view text) {
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string(R"('\'')") : std::string(1, c);
-  return word + "'";
+  return model::quoted_shell_word(text);  // it quotes as a shell does
 }
 
 // HAProxy takes few characters in a server's name, and each name once.

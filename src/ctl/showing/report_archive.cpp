@@ -9,14 +9,15 @@
 #include <fstream>
 
 #include "ctl/failure.hpp"
-#include "ctl/routing/run_tool.hpp"
 #include "model/json_text.hpp"
+#include "system/command.hpp"
 #include "system/error.hpp"
 #include "system/fd.hpp"
 
 namespace matriarch::ctl {
 namespace {
 
+constexpr std::chrono::seconds kPatienceWithTools{30};
 constexpr const char* kReportFolder = "matriarch-report";
 constexpr off_t kEndOfLog = 512 << 10;
 
@@ -77,8 +78,8 @@ void ReportArchive::add_end_of(const std::string& name, const std::filesystem::p
 void ReportArchive::add_output_of(const std::string& name, std::vector<std::string> argv) {
   const std::string output = scratch_ / "output", program = argv.front();
   argv.insert(argv.begin(), {"sh", "-c", R"(exec "$@" >"$0" 2>&1)", output});
-  if (const auto failed = run_tool(std::move(argv)))
-    note_missing(name, program + " " + *failed);
+  if (const std::string failed = failure_of(system::run({std::move(argv)}, kPatienceWithTools)); !failed.empty())
+    note_missing(name, program + " " + failed);
   else
     add_end_of(name, output);
 }
@@ -89,8 +90,9 @@ void ReportArchive::note_missing(const std::string& name, const std::string& why
 
 void ReportArchive::finish() {
   add("missing.txt", fmt::format("{}\n", fmt::join(missing_, "\n")));
-  if (const auto failed = run_tool({"tar", "-czf", file_, "-C", scratch_, kReportFolder}))
-    throw Failure{fmt::format("tar could not write {}: {}", file_.string(), *failed)};
+  const auto packed = system::run({{"tar", "-czf", file_, "-C", scratch_, kReportFolder}}, kPatienceWithTools);
+  if (const std::string failed = failure_of(packed); !failed.empty())
+    throw Failure{fmt::format("tar could not write {}: {}", file_.string(), failed)};
   is_finished_ = true;
 }
 

@@ -44,7 +44,7 @@ boost::asio::awaitable<model::Result<std::string, std::string>> run(Threads thre
     program.environment.push_back(words.front());
     words.erase(words.begin());
   }
-  postgres::ChildRequest request{.argv = {own_program()}, .environment = std::move(program.environment)};
+  system::Command request{.argv = {own_program()}, .environment = std::move(program.environment)};
   if (!program.configuration.empty()) request.argv.insert(request.argv.end(), {"-c", program.configuration});
   request.argv.insert(request.argv.end(), words.begin(), words.end());
   const auto outcome = co_await postgres::run_child(**threads, std::move(request), postgres::deadline_in(limit));

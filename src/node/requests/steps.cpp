@@ -93,16 +93,18 @@ asio::awaitable<std::optional<json::object>> Steps::run_process(json::object req
   request["data_dir"] = place_.configuration.settings()->postgresql.data_dir;
   auto write = [text = json::serialize(request)] { return postgres::TemporaryFile::create(text); };
   const auto file = co_await postgres::on_file_thread(files(), std::move(write));
-  model::Result<postgres::ChildOutcome, std::string> outcome = tl::unexpected(file ? std::string() : file.error());
+  model::Result<system::CommandResult, std::string> outcome = tl::unexpected(file ? std::string() : file.error());
   if (file) {
     const std::string source =
         place_.configuration.path().empty() ? std::string(kEnvironment) : place_.configuration.path();
-    postgres::ChildRequest child{.argv = {"/proc/self/exe", "step", source, place_.run_directory, (*file)->path()}};
+    system::Command child{.argv = {"/proc/self/exe", "step", source, place_.run_directory, (*file)->path()}};
     for (const auto& [name, value] : place_.configuration.source().environment)
       child.environment.push_back(fmt::format("{}={}", name, value));
     child.on_error_line = [watch](std::string_view line) { watch.on_progress(std::string(line)); };
-    if (watch.goes_on) child.may_go_on = [watch](pid_t) { return at_once(watch.goes_on()); };
-    outcome = co_await postgres::run_child(files(), std::move(child), postgres::deadline_in(operations::kLongestStep));
+    postgres::MayGoOn may_go_on;
+    if (watch.goes_on) may_go_on = [watch](pid_t) { return at_once(watch.goes_on()); };
+    outcome = co_await postgres::run_child(files(), std::move(child), postgres::deadline_in(operations::kLongestStep),
+                                           std::move(may_go_on));
   }
   if (outcome && outcome->timed_out) co_return std::nullopt;
   const auto told = outcome ? model::read_json(outcome->output) : std::nullopt;

@@ -1,4 +1,5 @@
 // Recoveries beside the cluster: for the operator, and on trial.
+#include "model/shell_word.hpp"
 #include "operations/steps/data_files.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/recovery.hpp"
@@ -87,7 +88,8 @@ Reached restore_beside(const Node& node, const Aim& aim) {
   }
   const std::vector<fs::path> elsewhere = made_elsewhere(node, home);
   reached.elsewhere = fmt::format("{}", fmt::join(Words(elsewhere.begin(), elsewhere.end()), ", "));
-  reached.stop = fmt::format("{} stop -D {}", shell_quoted(server.bin_dir / "pg_ctl"), shell_quoted(server.data));
+  reached.stop = fmt::format("{} stop -D {}", model::quoted_shell_word((server.bin_dir / "pg_ctl").native()),
+                             model::quoted_shell_word(server.data.native()));
   return reached;
 }
 

@@ -5,7 +5,6 @@
 #include <sys/wait.h>
 
 #include <boost/algorithm/string/replace.hpp>
-#include <csignal>
 #include <thread>
 
 #include "operations/steps/session.hpp"
@@ -14,7 +13,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/postmaster.hpp"
-#include "postgres/process/child.hpp"
+#include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/find_program.hpp"
 
@@ -30,12 +29,6 @@ std::string complaint_in(const std::string& said) {
     if (line.starts_with("WARN: ")) warnings.append(line) += '\n';
   }
   return last_lines(errors.empty() ? said : errors + last_lines(warnings, 3), 10);
-}
-
-boost::asio::awaitable<bool> passes(const std::function<void()>* watch, std::string* objection) {
-  *objection = failure_of(*watch);
-  const bool has_passed = objection->empty();
-  co_return has_passed;
 }
 
 }  // namespace
@@ -60,44 +53,26 @@ std::string last_lines(std::string_view text, std::size_t count) {
 
 std::string run(Words command, const Running& how) {
   const std::string name = fs::path(command.front()).filename();
-  boost::asio::io_context io;
-  postgres::FileThreads threads(1);
-  postgres::ChildRequest request{.argv = std::move(command),
-                                 .environment = how.environment,
-                                 .working_directory = how.directory,
-                                 .on_error_line = how.on_error_line};
-  request.environment.emplace_back("LC_ALL=C");
-  std::string objection;
-  if (how.watch) request.may_go_on = [&](pid_t) { return passes(&how.watch, &objection); };
-  auto outcome = result_of(io, postgres::run_child(threads, std::move(request), postgres::deadline_in(how.limit)));
-  if (!outcome) throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error()));
-  if (!objection.empty()) throw Failed(objection);
+  system::Command whole{.argv = std::move(command),
+                        .environment = how.environment,
+                        .working_directory = how.directory,
+                        .output_file = how.output_file,
+                        .on_error_line = how.on_error_line};
+  whole.environment.emplace_back("LC_ALL=C");
+  auto outcome = system::run(std::move(whole), how.limit, how.watch);
+  if (!outcome)
+    throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, outcome.error().message()));
   if (outcome->timed_out) throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
   if (outcome->success()) return std::move(outcome->output);
   throw Failed(fmt::format("{} {}: {}", name, system::describe(outcome->status),
                            complaint_in(outcome->errors.empty() ? outcome->output : outcome->errors)));
 }
 
-void run_into(const fs::path& file, Words command, const Running& how) {
-  const std::string name = fs::path(command.front()).filename(), complaints = file.string() + ".errors";
-  constexpr int kAnew = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC;
-  const system::Fd output(::open(file.c_str(), kAnew, 0600)), errors(::open(complaints.c_str(), kAnew, 0600));
-  if (!output || !errors) throw Failed("cannot write " + file.string());
-  Words environment = how.environment;
-  environment.emplace_back("LC_ALL=C");
-  const auto child = system::spawn({.argv = std::move(command),
-                                    .environment = postgres::environment_with(environment),
-                                    .working_directory = how.directory,
-                                    .redirections = {{1, output.get()}, {2, errors.get()}}});
-  if (!child)
-    throw Failed(fmt::format("{} cannot be run; is its package installed? {}", name, child.error().message()));
-  if (!must(system::wait_for_end(child->pidfd, how.limit))) {
-    must(system::send_signal(child->pidfd, SIGKILL));
-    throw Failed(fmt::format("{} has not ended within {} s", name, how.limit.count() / 1000));
-  }
-  if (const system::ExitStatus status = must(system::try_reap(child->pidfd)).value(); !status.success())
-    throw Failed(fmt::format("{} {}: {}", name, system::describe(status),
-                             complaint_in(must(system::read_file(complaints, 1U << 24U)))));
+void run_into(const fs::path& file, Words command, Running how) {
+  const system::Fd output(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!output) throw Failed("cannot write " + file.string());
+  how.output_file = output.get();
+  run(std::move(command), how);
 }
 
 Scratch::Scratch() {
@@ -109,10 +84,6 @@ Scratch::Scratch() {
 Scratch::~Scratch() {
   std::error_code left_to_the_system;
   fs::remove_all(path_, left_to_the_system);
-}
-
-std::string shell_quoted(const std::string& word) {
-  return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
 }
 
 std::string sql_literal(const std::string& text) {

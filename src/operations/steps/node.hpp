@@ -44,12 +44,12 @@ struct Running {
   model::Milliseconds limit = kLongestStep;
   std::function<void(std::string_view)> on_error_line = {};
   std::function<void()> watch = {};  // run() calls it every second; if it throws, the program is killed
+  int output_file = -1;
 };
 // Returns its output. Throws Failed, with its last words.
 std::string run(Words command, const Running& how = {});
 // The same for output of any length.
-void run_into(const fs::path& file, Words command, const Running& how);
-std::string shell_quoted(const std::string& word);
+void run_into(const fs::path& file, Words command, Running how);
 std::string last_lines(std::string_view text, std::size_t count);
 
 // NULL is an empty text.

@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "model/shell_word.hpp"
 #include "operations/steps/catalogs.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
@@ -28,7 +29,8 @@ std::string reports_in(const fs::path& directory, const std::string& said) {
 // for the archiver of then.
 std::string options_of_old_server(const Upgrade& upgrade, const fs::path& hba_file) {
   std::string options = fmt::format("-c config_file={} -c hba_file={} -c archive_command= -c ssl=off",
-                                    shell_quoted(upgrade.config_file()), shell_quoted(hba_file));
+                                    model::quoted_shell_word(fs::path(upgrade.config_file()).native()),
+                                    model::quoted_shell_word(fs::path(hba_file).native()));
   for (const auto& [name, value] : silence_of(upgrade.from)) options += fmt::format(" -c {}={}", name, value);
   return options;
 }
@@ -48,7 +50,7 @@ void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Login& 
                   "--new-bindir=" + upgrade.new_bin.string(), "--old-datadir=" + upgrade.node.data().string(),
                   "--new-datadir=" + data.string(), "--username=" + server.user, "--socketdir=" + server.home.string(),
                   fmt::format("--jobs={}", std::max(2U, std::thread::hardware_concurrency())),
-                  "--new-options=-c config_file=" + shell_quoted(new_file),
+                  "--new-options=-c config_file=" + model::quoted_shell_word(fs::path(new_file).native()),
                   "--old-options=" + options_of_old_server(upgrade, server.home / "pg_hba.conf")});
   const Running how{.environment = {"PGPASSWORD=" + upgrade.node.settings.postgresql.superuser.password,
                                     options_of_sessions(upgrade)},

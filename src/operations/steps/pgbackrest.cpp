@@ -4,14 +4,15 @@
 #include <thread>
 
 #include "model/json_fields.hpp"
+#include "model/shell_word.hpp"
 #include "operations/steps/backup_tool.hpp"
 #include "postgres/files/config_files.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/text.hpp"
-#include "postgres/process/child.hpp"
 #include "settings/environment.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/slips.hpp"
+#include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 #include "system/process.hpp"
@@ -100,7 +101,7 @@ class PgBackRest final : public BackupTool {
                   fmt::format("--tls-server-port={}", kLendingPort),
                   fmt::format("--tls-server-auth={}={}", to, stanza_), "--tls-server-ca-file=" + member_tls().cafile,
                   "--tls-server-cert-file=" + own.string(), "--tls-server-key-file=" + own.string()},
-         .environment = postgres::environment_with(environment_for_server()),
+         .environment = system::environment_with(environment_for_server()),
          .working_directory = "/",
          .redirections = {{1, log.get()}, {2, log.get()}},
          .new_session = true}));
@@ -353,7 +354,7 @@ class PgBackRest final : public BackupTool {
                user.empty() ? "pgbackrest" : user,
                "--",
                text_at(options, "repo1-host")};
-    for (const std::string& word : command(std::move(words))) line.push_back(shell_quoted(word));
+    for (const std::string& word : command(std::move(words))) line.push_back(model::quoted_shell_word(word));
     return line;
   }
 

@@ -5,8 +5,10 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <fstream>
 
+#include "model/shell_word.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/postmaster.hpp"
+#include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
 
@@ -29,7 +31,8 @@ Login PrivateServer::login(const std::string& database) const {
 }
 
 std::string PrivateServer::psql_command() const {
-  return fmt::format("psql -h {} -p 5432 -U {} -d postgres", shell_quoted(home), shell_quoted(user));
+  return fmt::format("psql -h {} -p 5432 -U {} -d postgres", model::quoted_shell_word(home.native()),
+                     model::quoted_shell_word(user));
 }
 
 fs::path PrivateServer::configure(Login settings) const {
@@ -73,7 +76,7 @@ system::Fd PrivateServer::launch(Login settings, const Words& environment) const
   const system::Fd log(::open((home / "log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)),
       nothing(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   return must(system::spawn({.argv = std::move(command),
-                             .environment = postgres::environment_with(environment),
+                             .environment = system::environment_with(environment),
                              .working_directory = "/",
                              .redirections = {{0, nothing.get()}, {1, log.get()}, {2, log.get()}},
                              .new_session = true}))

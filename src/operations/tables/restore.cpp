@@ -1,6 +1,6 @@
 // A restore to a point in time: beside the cluster, or in its place.
-#include <boost/algorithm/string/replace.hpp>
 
+#include "model/shell_word.hpp"
 #include "operations/tables/downtime.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/recovering.hpp"
@@ -15,10 +15,6 @@ Restore& restore_of(const Turn& turn) {
 
 bool is_beside(const Turn& turn) {
   return !restore_of(turn).aim.directory.empty();
-}
-
-std::string quoted(const std::string& word) {
-  return "'" + boost::replace_all_copy(word, "'", "'\\''") + "'";
 }
 
 void tell_where_to_look(const Turn& turn) {
@@ -85,7 +81,8 @@ Rows restore_beside() {
             turn.say(
                 fmt::format("When you are done, this stops the server and removes its files:\n  {{matriarch}} restore "
                             "--beside {} --member {} --remove",
-                            restore::quoted(restore_of(turn).aim.directory), restore::quoted(restore_of(turn).member)));
+                            model::quoted_shell_word(restore_of(turn).aim.directory),
+                            model::quoted_shell_word(restore_of(turn).member)));
             turn.end();
           })};
 }
@@ -210,9 +207,10 @@ void conclude(Turn& turn) {
 
 std::string command(const Operation& operation) {
   const RecoveryTarget& target = std::get<Restore>(operation.kind).aim;
-  std::string words = (target.kind == "name" ? "restore --to-name " : "restore --to ") + restore::quoted(target.value);
+  std::string words =
+      (target.kind == "name" ? "restore --to-name " : "restore --to ") + model::quoted_shell_word(target.value);
   if (target.on_timeline != 0) words += fmt::format(" --timeline {}", target.on_timeline);
-  return target.of_backup.empty() ? words : words + " --backup " + restore::quoted(target.of_backup);
+  return target.of_backup.empty() ? words : words + " --backup " + model::quoted_shell_word(target.of_backup);
 }
 
 std::vector<Stage> stages() {

@@ -40,10 +40,10 @@ struct Callbacks::Line {
     while (!line->waiting.empty() && !line->closed) {
       const Call call = std::move(line->waiting.front());
       line->waiting.pop_front();
-      ChildRequest request{.argv = call.argv, .captures_output = false, .grace = model::Milliseconds(200)};
-      request.may_go_on = [line, until = deadline_in(call.times.undisturbed)](pid_t) { return may_go_on(line, until); };
+      Command request{.argv = call.argv, .captures_output = false, .grace = model::Milliseconds(200)};
+      MayGoOn is_undisturbed = [line, until = deadline_in(call.times.undisturbed)](pid_t) { return may_go_on(line, until); };
       const Deadline deadline = call.times.limit.count() > 0 ? deadline_in(call.times.limit) : Deadline::max();
-      const auto outcome = co_await run_child(line->threads, std::move(request), deadline);
+      const auto outcome = co_await run_child(line->threads, std::move(request), deadline, std::move(is_undisturbed));
       if (line->closed) break;
       if (!outcome) line->journal.log(ports::Level::kWarning, fmt::format("callback {} could not be started: {}", call.event, outcome.error()));
       else if (!outcome->success()) line->journal.log(ports::Level::kWarning, fmt::format("callback {} {}", call.event, outcome->describe()));

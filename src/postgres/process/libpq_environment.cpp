@@ -6,10 +6,10 @@
 #include <map>
 #include <memory>
 
+#include "system/command.hpp"
+
 namespace matriarch::postgres {
 namespace {
-
-constexpr std::string_view kSetAside = "MATRIARCH_ASIDE_";
 
 // By the name of the variable.
 std::map<std::string, std::string> libpq_defaults() {
@@ -43,20 +43,13 @@ void set_libpq_variables_aside() {
   for (const char* name : {"PGHOST", "PGPORT", "PGDATABASE"}) with_service.erase(name);
   for (const std::string& name : unwelcome_libpq_variables()) {
     with_service.erase(name);
-    const char* value = std::getenv(name.c_str());
-    if (value == nullptr) continue;
-    ::setenv((std::string(kSetAside) + name).c_str(), value, 1);
-    ::unsetenv(name.c_str());
+    system::set_variable_aside(name);
   }
   if (with_service.empty()) return;
   auto without_service = libpq_defaults();
   for (const auto& [name, value] : with_service) {
     if (without_service[name] != value) ::setenv(name.c_str(), value.c_str(), 1);
   }
-}
-
-std::string_view with_original_name(std::string_view entry) {
-  return entry.starts_with(kSetAside) ? entry.substr(kSetAside.size()) : entry;
 }
 
 }  // namespace matriarch::postgres

@@ -13,9 +13,6 @@ namespace matriarch::postgres {
 // REQUIRES: no other thread uses the environment.
 void set_libpq_variables_aside();
 
-// An entry of our environment under the name that the site gave it, for the site's scripts.
-std::string_view with_original_name(std::string_view entry);
-
 std::vector<std::string> unwelcome_libpq_variables();
 
 }  // namespace matriarch::postgres

@@ -1,0 +1,90 @@
+// A program that we run to its end, listen to, and never leave behind.
+//
+// Blocking code calls run(). Coroutines call postgres::run_child(), which waits for the same RunningCommand.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "system/process.hpp"
+
+namespace matriarch::system {
+
+struct Command {
+  std::vector<std::string> argv;
+  std::vector<std::string> environment = {};  // "NAME=value", over ours; "NAME" alone takes it out
+  bool inherits_environment = true;
+  std::string working_directory = {};  // empty: ours
+  bool captures_output = true;         // false: it writes where we do
+  bool shows_errors = false;           // they go where ours do, also if its output is captured
+  int output_file = -1;                // a descriptor that takes the output instead, however long it is
+  std::size_t most_output = 1 << 20;   // beyond this, what is captured is cut off at its beginning
+  bool shares_terminal = false;        // it reads our input, and Ctrl-C reaches it. Else it has a session of its own
+  std::function<void(std::string_view line)> on_error_line = {};  // as it comes, ended by \n or \r
+  std::chrono::milliseconds grace{0};  // between SIGTERM and SIGKILL when it has to end; 0: SIGKILL at once
+};
+
+struct CommandResult {
+  ExitStatus status;
+  bool timed_out = false;  // it was killed at its limit
+  std::string output = {}, errors = {};
+  bool success() const { return !timed_out && status.success(); }
+  std::string reason() const;    // the line of its errors that tells most; empty: none
+  std::string describe() const;  // "exited with code 1: <reason>"
+};
+
+inline constexpr std::chrono::milliseconds kNoLimit = std::chrono::hours(24 * 365 * 10);
+
+// The error says why it could not be started. At the limit it is killed, with every process below it.
+// `watch` is called every second; if it throws, the program is killed.
+SystemResult<CommandResult> run(Command command, std::chrono::milliseconds limit,
+                                const std::function<void()>& watch = {});
+
+// Why it has failed, or could not be started; empty if it has succeeded.
+std::string failure_of(const SystemResult<CommandResult>& result);
+
+// The environment that we were started in, with these changes.
+std::vector<std::string> environment_with(const std::vector<std::string>& changes);
+// Takes a variable out of our own environment. The programs that we run still get it.
+void set_variable_aside(const std::string& name);
+
+// Owns the process: unless finish() has seen its end, the destructor kills it.
+class RunningCommand {
+ public:
+  // Blocks for as long as the disk needs to read the program.
+  static SystemResult<RunningCommand> start(Command command);
+  RunningCommand(RunningCommand&&) = default;
+  ~RunningCommand();
+
+  pid_t pid() const { return child_.pid; }
+  std::chrono::milliseconds grace() const { return command_.grace; }
+  // Readable when the program has written something, or has ended.
+  int news() const { return news_.get(); }
+  // Never blocks. True when it has ended.
+  bool take_news();
+  void terminate() const;  // SIGTERM to its process group
+  void kill() const;       // SIGKILL to its session, and to everything that descends from it
+  // Others may hold its pipes open: nobody waits for them.
+  CommandResult finish(bool timed_out);
+
+ private:
+  struct Stream {
+    Fd pipe;
+    std::string text;
+  };
+  explicit RunningCommand(Command command) : command_(std::move(command)) {}
+  void read_from(Stream& stream);
+  void tell_lines(std::string_view bytes);
+
+  Command command_;
+  Child child_;
+  Fd news_;
+  Stream output_, errors_;
+  std::string line_;  // of its errors, not yet ended
+};
+
+}  // namespace matriarch::system
