@@ -11,7 +11,6 @@
 #include <boost/json.hpp>
 #include <cerrno>
 #include <cstring>
-#include <thread>
 #include <variant>
 
 #include "consensus/machine/machine.hpp"
@@ -23,6 +22,7 @@
 #include "model/json_text.hpp"
 #include "model/store_status.hpp"
 #include "system/file.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::consensus::admin {
 
@@ -166,16 +166,12 @@ Result<void> add(const Target& target, const std::string& raft_address) {
   if (!parse_host_port(raft_address)) {
     return tl::unexpected(fmt::format("'{}' is not an address of the form host:port (that of embedded.advertise)", raft_address));
   }
-  const auto deadline = std::chrono::steady_clock::now() + target.patience;
+  system::Wait wait(target.patience, kBetweenLooks);  // the store cannot tell when
   if (auto invited = order(target, "add", {{"address", raft_address}}); !invited) return invited;
-  for (;;) {
-    const auto seen = status(target);
-    if (seen && has_member(*seen, raft_address)) return {};
-    if (std::chrono::steady_clock::now() + kBetweenLooks > deadline) {
-      return tl::unexpected(fmt::format("the node at {} was invited, but is no member yet; its log says why", raft_address));
-    }
-    std::this_thread::sleep_for(kBetweenLooks);  // the store cannot tell when
+  while (wait.again()) {
+    if (const auto seen = status(target); seen && has_member(*seen, raft_address)) return {};
   }
+  return tl::unexpected(fmt::format("the node at {} was invited, but is no member yet; its log says why", raft_address));
 }
 
 Result<void> remove(const Target& target, const std::string& member) { return order(target, "remove", {{"member", member}}); }

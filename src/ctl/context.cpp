@@ -297,6 +297,10 @@ std::unique_ptr<SqlSession> Context::open_session(std::map<std::string, std::str
   return world_.open_session(std::move(conninfo));
 }
 
+system::Wait Context::waiting(model::Milliseconds limit, model::Milliseconds pause) {
+  return {limit, pause, [this](const std::string& line) { (progress() << line << '\n').flush(); }, [this](model::Milliseconds duration) { sleep_for(duration); }};
+}
+
 void Context::sleep_for(model::Milliseconds duration) {
   asio::steady_timer timer(io_, duration);
   bool over = false;

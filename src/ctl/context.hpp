@@ -16,6 +16,7 @@
 #include "ctl/ctl.hpp"
 #include "ctl/asking/prompt.hpp"
 #include "ctl/reaching/store_members.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::ctl {
 
@@ -97,7 +98,9 @@ class Context {
   void check_known(const std::string& cluster, const model::Cluster& found);
   // From now on that is a hint on stderr, and the cluster an empty one: scripts poll for a cluster that is being made.
   void allow_unknown_cluster() { allows_unknown_cluster_ = true; }
-  void sleep_for(model::Milliseconds duration);
+  // Its lines go to progress(), and calls that are under way go on during its pauses.
+  system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause);
+  void sleep_for(model::Milliseconds duration);  // between the rounds of what has no end
   // With what every connection of this tool has.
   tl::expected<StatementAnswer, StatementFailure> run_statement(std::map<std::string, std::string> conninfo, const std::string& sql,
                                                                 std::optional<bool> in_recovery);

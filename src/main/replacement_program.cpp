@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <thread>
 
 #include "checks/store_members.hpp"
 #include "main/programs.hpp"
@@ -17,6 +16,7 @@
 #include "setup/patroni_unit.hpp"
 #include "system/as_user.hpp"
 #include "system/proc.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::main {
 namespace {
@@ -31,13 +31,11 @@ bool can_spare(const checks::StoreMembers& members, const std::string& name) {
 }
 
 std::string why_store_is_needed(const model::Settings& settings) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatienceForVoters;
   checks::StoreMembers members;
-  while (std::chrono::steady_clock::now() < deadline) {
+  for (system::Wait wait(kPatienceForVoters, std::chrono::milliseconds(500)); wait.again();) {
     const auto status = store_operations(settings).status();
     members = status ? checks::read_store_status(*status) : checks::StoreMembers();
     if (members.has_leader && can_spare(members, settings.name.text)) return {};
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
   if (members.has_leader) {
     return fmt::format("the store would lose its majority, for {} does not answer",

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "system/process.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::system {
 
@@ -36,8 +37,6 @@ struct CommandResult {
   std::string reason() const;    // the line of its errors that tells most; empty: none
   std::string describe() const;  // "exited with code 1: <reason>"
 };
-
-inline constexpr std::chrono::milliseconds kNoLimit = std::chrono::hours(24 * 365 * 10);
 
 // The error says why it could not be started. At the limit it is killed, with every process below it.
 // `watch` is called every second; if it throws, the program is killed.

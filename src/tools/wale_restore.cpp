@@ -7,7 +7,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
-#include <thread>
 
 #include "postgres/connection/connection.hpp"
 #include "postgres/formats/session_options.hpp"
@@ -15,6 +14,7 @@
 #include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/find_program.hpp"
+#include "system/wait.hpp"
 #include "tools/arguments.hpp"
 #include "tools/backup.hpp"
 #include "tools/log.hpp"
@@ -81,12 +81,11 @@ class Restore {
   // Nothing when the leader cannot be asked and has to be.
   std::optional<std::uint64_t> wal_since_backup(const Backup& backup) {
     if (options_.connstring.empty()) return 0;
-    for (unsigned attempt = 0;; ++attempt) {
+    system::Wait wait(system::kNoLimit, seconds(1));
+    for (unsigned attempt = 0; attempt <= options_.retries && wait.again(); ++attempt) {
       const auto position = wait_for(ask_position(options_.connstring));
       if (position) return model::bytes_behind(backup.start, *position);
       log_.error("could not ask for the position in WAL: " + position.error());
-      if (attempt >= options_.retries) break;
-      std::this_thread::sleep_for(seconds(1));
     }
     return options_.no_leader == 0 ? std::nullopt : std::optional<std::uint64_t>(0);
   }
@@ -162,11 +161,9 @@ int wale_restore(const std::vector<std::string>& words) {
     return kUseAnotherMethod;
   }
   Restore restore(options, log);
-  int code = restore.run();
-  for (unsigned retry = 0; code == kTryLater && retry < options.retries; ++retry) {
-    std::this_thread::sleep_for(seconds(1));
-    code = restore.run();
-  }
+  int code = kTryLater;
+  system::Wait wait(system::kNoLimit, seconds(1));
+  for (unsigned attempt = 0; code == kTryLater && attempt <= options.retries && wait.again(); ++attempt) code = restore.run();
   return code;
 }
 

@@ -268,8 +268,7 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
   else
     start_and_await_lead(node);
   if (options.repository && !options.is_drill) {
-    for (const auto until = std::chrono::steady_clock::now() + 60s; std::chrono::steady_clock::now() < until;
-         context.sleep_for(50ms)) {
+    for (auto wait = context.waiting(60s, 50ms); wait.again();) {
       const auto view = context.try_read(options.cluster);
       if (view && (*view)->config && (*view)->leader_member() != nullptr && leads((*view)->leader_member()->data))
         break;

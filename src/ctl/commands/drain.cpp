@@ -13,8 +13,7 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/configuring/config_write.hpp"
 #include "ctl/configuring/maintenance_note.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/reaching/hand_over.hpp"
+#include "ctl/turn.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/timestamp.hpp"
@@ -25,14 +24,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class Drain {
+class Drain : HostTurn {
  public:
   Drain(Context& context, Tally& tally, std::string cluster, model::Milliseconds patience)
-      : context_(context),
-        tally_(tally),
-        cluster_(std::move(cluster)),
-        name_(context.settings().name.text),
-        deadline_(now() + patience) {}
+      : HostTurn(context, tally, std::move(cluster)), deadline_(now() + patience) {}
 
   void begin(const std::function<boost::json::object()>& note) {
     const Facts facts = look();
@@ -67,12 +62,6 @@ class Drain {
  private:
   using Moment = std::chrono::steady_clock::time_point;
   static Moment now() { return std::chrono::steady_clock::now(); }
-  Facts look() { return gather(context_, cluster_, kProbe); }
-  bool leads(const Facts& facts) const { return facts.cluster.is_led_by(model::MemberName(name_)); }
-
-  void say(const std::string& text) {
-    if (!text.empty() && std::exchange(said_, text) != text) (context_.progress() << text << '\n').flush();
-  }
 
   boost::json::object own_note(const model::Cluster& view) const {
     const auto document = view.config.value_or(model::ConfigKey()).document;
@@ -85,12 +74,10 @@ class Drain {
     return document;
   }
 
-  // `step` does what can be done, and names what it waits for.
-  void await(const std::function<std::string(const Facts&)>& step) {
-    for (std::string why; !(why = step(look())).empty(); context_.sleep_for(500ms)) {
-      if (now() >= deadline_) throw Failure{fmt::format("{} may not go down: {}", name_, why), 4};
-      say("waiting: " + why);
-    }
+  void await(const Step& step) {
+    const auto left = std::chrono::ceil<model::Milliseconds>(deadline_ - now());
+    if (const std::string why = HostTurn::await(context_.waiting(left, 500ms), step); !why.empty())
+      throw Failure{fmt::format("{} may not go down: {}", name_, why), 4};
   }
 
   std::string obstacle(const Facts& facts) const {
@@ -115,8 +102,7 @@ class Drain {
       if (std::string why = obstacle(facts); !why.empty()) return hindered_at = now(), why;
       if (leads(facts) && now() < std::min(hindered_at + kStandbysFirst, deadline_))
         return "standbys that ask go first";
-      return failure_in(
-          [&] { write_configuration(context_, cluster_, facts.cluster, with_note(facts.cluster, note())); });
+      return write_note(facts, with_note(facts.cluster, note()));
     });
   }
 
@@ -124,11 +110,7 @@ class Drain {
     if (facts.store_answered() && own_note(facts.cluster).empty())
       throw Failure{"the maintenance of " + name_ + " has ended meanwhile"};
     if (std::string why = obstacle(facts); !why.empty()) return why;
-    if (leads(facts)) {
-      say("handing the primary over");
-      hand_primary_over(tally_, facts);
-      return "the others follow the new primary";
-    }
+    if (leads(facts)) return give_primary_away(facts);
     const auto& confirming = facts.cluster.sync.voters;
     if (confirming.contains(model::MemberName(name_))) return "commits still wait for this member";
     const bool another_could = std::ranges::any_of(facts.members, [&](const MemberFacts& member) {
@@ -153,9 +135,6 @@ class Drain {
     return false;
   }
 
-  Context& context_;
-  Tally& tally_;
-  std::string cluster_, name_, said_;
   Moment deadline_;
   std::optional<Moment> store_is_awaited_since_;
 };

@@ -204,12 +204,12 @@ bool has_promoted_leader(const Cluster& cluster) {
 // The API answers when the leader key has changed hands, which is before the promotion. The next line of a script expects a primary.
 std::shared_ptr<const Cluster> await_promotion(Context& context, const std::string& cluster_name) {
   constexpr model::Milliseconds kPatience{10'000}, kPause{50};
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
-  for (;;) {
-    auto now = context.read(cluster_name);
-    if (has_promoted_leader(*now) || !now->leader_member() || std::chrono::steady_clock::now() >= deadline) return now;
-    context.sleep_for(kPause);
+  std::shared_ptr<const Cluster> now;
+  for (auto wait = context.waiting(kPatience, kPause); wait.again();) {
+    now = context.read(cluster_name);
+    if (has_promoted_leader(*now) || !now->leader_member()) break;
   }
+  return now;
 }
 
 int show_answer(Context& context, Tally& tally, const std::string& cluster_name, const Handover& order, const net::HttpResponse& answer) {

@@ -35,7 +35,7 @@ bool is_finished(const model::Cluster& now, const Change& change, const std::str
 
 int follow_change(Context& context, Tally& tally, const std::string& cluster_name, const Change& change, const std::string& old_leader) {
   std::string last;
-  for (auto waited = 0ms; change.timeout == 0ms || waited < change.timeout; waited += 1s) {
+  for (auto wait = context.waiting(change.timeout == 0ms ? system::kNoLimit : change.timeout, 1s); wait.again();) {
     const auto now = context.read(cluster_name);
     const auto* leader = now->leader_member();
     std::string line = fmt::format("cluster is unlocked: {}, leader role: {}, leader state: {}", now->is_unlocked() ? "True" : "False",
@@ -51,7 +51,6 @@ int follow_change(Context& context, Tally& tally, const std::string& cluster_nam
       fmt::print(context.out(), "{} cluster is successfully {}\n{}", stamp(context.wall_now()), change.done, list_members(*now, cluster_name, {}));
       return 0;
     }
-    context.sleep_for(1s);
   }
   throw Failure{fmt::format("the cluster is not {} after {} s; it goes on, watch it with `list`", change.done,
                             std::chrono::duration_cast<std::chrono::seconds>(change.timeout).count()), 4};

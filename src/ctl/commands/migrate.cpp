@@ -12,13 +12,11 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/configuring/config_write.hpp"
 #include "ctl/migration/review.hpp"
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/reaching/hand_over.hpp"
 #include "ctl/routing/quoting.hpp"
 #include "ctl/showing/output.hpp"
+#include "ctl/turn.hpp"
 #include "model/json_fields.hpp"
 
 namespace matriarch::ctl {
@@ -80,16 +78,13 @@ std::string what_happens_to(const Facts& facts, const std::string& name) {
                                                    : "its PostgreSQL restarts";
 }
 
-class Migration {
+class Migration : HostTurn {
  public:
   Migration(Context& context, Tally& tally, PatroniUnit unit, Software to, model::Milliseconds patience)
-      : context_(context),
-        tally_(tally),
+      : HostTurn(context, tally, context.cluster_name(std::nullopt)),
         unit_(std::move(unit)),
         to_(to),
-        patience_(patience),
-        cluster_(context.cluster_name(std::nullopt)),
-        name_(context.settings().name.text) {}
+        patience_(patience) {}
 
   void run() {
     const Facts facts = look();
@@ -115,20 +110,9 @@ class Migration {
  private:
   using Runs = PatroniUnit::Runs;
 
-  Facts look() { return gather(context_, cluster_, kProbe); }
-  bool leads(const Facts& facts) const { return facts.cluster.is_led_by(model::MemberName(name_)); }
-
-  void say(const std::string& text) {
-    if (std::exchange(said_, text) != text) (context_.progress() << text << '\n').flush();
-  }
-
-  // `step` does what can be done, and names what it waits for.
-  void await(const std::string& or_else, const std::function<std::string(const Facts&)>& step) {
-    const auto deadline = std::chrono::steady_clock::now() + patience_;
-    for (std::string why; !(why = step(look())).empty(); context_.sleep_for(1s)) {
-      if (std::chrono::steady_clock::now() >= deadline) throw Failure{fmt::format("{} ({})", or_else, why), 4};
-      say("waiting: " + why);
-    }
+  void await(const std::string& or_else, const Step& step) {
+    if (const std::string why = HostTurn::await(context_.waiting(patience_, 1s), step); !why.empty())
+      throw Failure{fmt::format("{} ({})", or_else, why), 4};
   }
 
   // Returns why it could not be written.
@@ -140,7 +124,7 @@ class Migration {
     if (is_taken) ours["migration"] = name_;
     document.erase("matriarch");
     if (!ours.empty()) document["matriarch"] = ours;
-    return failure_in([&] { write_configuration(context_, cluster_, facts.cluster, document); });
+    return write_note(facts, document);
   }
 
   void end_turn() {
@@ -166,9 +150,7 @@ class Migration {
   std::string switch_over(const Facts& facts) {
     if (std::exchange(has_switched_, true))
       throw Failure{name_ + " leads again after its switchover, and was not moved"};
-    say("handing the primary over");
-    hand_primary_over(tally_, facts);
-    return "the others follow the new primary";
+    return give_primary_away(facts);
   }
 
   // Returns why it has not started. Systemd calls Patroni started at once, so that has to answer first.
@@ -180,10 +162,9 @@ class Migration {
     const auto started = software == Software::kPatroni ? setup::switch_to_patroni(unit_)
                                                         : setup::switch_to_matriarch(unit_, unit_line(command));
     if (!started || software == Software::kMatriarch) return started ? "" : started.error();
-    for (const auto end = std::chrono::steady_clock::now() + kAnswersWithin; !answers_as(look(), software);
-         context_.sleep_for(1s)) {
+    for (auto wait = context_.waiting(kAnswersWithin, 1s); !answers_as(look(), software);) {
       if (setup::has_ended(unit_)) return "it has ended";
-      if (std::chrono::steady_clock::now() >= end) return "it does not answer";
+      if (!wait.again()) return "it does not answer";
     }
     value_of(setup::remove_drop_in(unit_));
     return {};
@@ -235,12 +216,9 @@ class Migration {
                             : fmt::format("Still to do: {}", fmt::join(left, ", ")));
   }
 
-  Context& context_;
-  Tally& tally_;
   PatroniUnit unit_;
   Software to_;
   model::Milliseconds patience_;
-  std::string cluster_, name_, said_;
   bool has_switched_ = false;
 };
 

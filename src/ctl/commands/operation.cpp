@@ -43,18 +43,19 @@ void show_operation(Context& context, const std::string& cluster, const std::opt
 // Why it is not known to run no step any more; empty: it runs none.
 std::string await_end_of_step(Context& context, Console& console, const std::string& name, const std::string& api_url) {
   using namespace std::chrono_literals;
-  const auto deadline = std::chrono::steady_clock::now() + 30s;
-  for (std::string told;; context.sleep_for(200ms)) {
+  std::string doing, told;
+  for (auto wait = context.waiting(30s, 200ms); wait.again();) {
     const auto answer = context.call({.api_url = api_url,
                                       .method = "POST",
                                       .endpoint = "matriarch/steps/progress",
                                       .body = fmt::format(R"({{"id":"{}"}})", operations::kStepUnderWay)});
     if (answer && (answer->status == 404 || answer->status == 501)) return "only this version of Matriarch ends a step";
     const auto news = object_if_ok(answer);
-    std::string doing = news ? model::text_at(*news, "progress") : describe(answer);
-    if (doing.empty() || std::chrono::steady_clock::now() > deadline) return doing;
+    doing = news ? model::text_at(*news, "progress") : describe(answer);
+    if (doing.empty()) break;
     if (std::exchange(told, doing) != doing) console.say(fmt::format("    {}: {}", name, doing));
   }
+  return doing;
 }
 
 void await_end_of_steps(Context& context, Console& console, const Operation& operation) {

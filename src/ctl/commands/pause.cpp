@@ -23,8 +23,7 @@ using namespace std::chrono_literals;
 std::vector<std::string> wait_for_members(Context& context, const std::string& cluster_name, const model::Cluster& before, bool paused) {
   const auto waits = std::chrono::duration_cast<std::chrono::seconds>(model::modes_of(before).loop_wait) + 1s;
   std::vector<std::string> lagging;
-  for (auto waited = 0s; waited <= waits; waited += 1s) {
-    if (waited > 0s) context.sleep_for(1s);
+  for (auto wait = context.waiting(waits, 1s); wait.again();) {
     const auto now = context.read(cluster_name);
     bool all = true;
     lagging.clear();

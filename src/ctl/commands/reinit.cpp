@@ -94,15 +94,10 @@ class Copies {
 };
 
 void wait_for_reinit(Context& context, Tally& tally, Copies& copies, std::vector<const Member*> members, model::Milliseconds timeout) {
-  std::string last_names;
-  for (model::Milliseconds waited{0}; !members.empty(); waited += 2s) {
-    if (waited >= timeout) throw Failure{"not complete in time on: " + names_of(members) + "; it goes on, watch it with `list`", 4};
-    if (const auto names = names_of(members); names != last_names) {
-      fmt::print(context.progress(), "Waiting for reinitialize to complete on: {}\n", names);
-      last_names = names;
-    }
-    context.progress().flush();
-    context.sleep_for(2s);
+  auto wait = context.waiting(timeout, 2s);
+  for (wait.again(); !members.empty();) {  // no look at once: a copy that has not begun would seem to be over
+    wait.tell("Waiting for reinitialize to complete on: " + names_of(members));
+    if (!wait.again()) throw Failure{"not complete in time on: " + names_of(members) + "; it goes on, watch it with `list`", 4};
     std::erase_if(members, [&](const Member* member) {
       const auto seen = copies.ended(*member);
       if (!seen) return false;

@@ -59,12 +59,12 @@ struct Patience {
 
 // Throws Failure when the time is up. `looked`: every condition and whether it held at the last look.
 void wait_for(Context& context, const Arguments& arguments, const std::string& cluster_name, const Words& conditions, const Patience& patience, json::array& looked) {
-  const auto deadline = std::chrono::steady_clock::now() + patience.timeout;
+  std::string missing;
   std::optional<std::chrono::steady_clock::time_point> since;
-  while (true) {
+  for (auto wait = context.waiting(patience.timeout, 250ms); wait.again();) {
     const auto facts = gather(context, cluster_name, kProbe);
     const auto judgement = judge(facts, context.invocation());
-    std::string missing;
+    missing.clear();
     looked.clear();
     for (const auto& condition : conditions) {
       const bool is_so = holds(facts, judgement, condition, arguments);
@@ -75,9 +75,8 @@ void wait_for(Context& context, const Arguments& arguments, const std::string& c
     if (!missing.empty()) since.reset();
     else if (!since) since = now;
     if (since && now - *since >= patience.stable) return;
-    if (now >= deadline) throw Failure{fmt::format("not within {} s: {}", patience.timeout.count() / 1000, missing.empty() ? "it did not hold long enough" : missing), 4};
-    context.sleep_for(250ms);
   }
+  throw Failure{fmt::format("not within {} s: {}", patience.timeout.count() / 1000, missing.empty() ? "it did not hold long enough" : missing), 4};
 }
 
 void show_conditions(Context& context, const std::string& cluster_name, bool met, json::array conditions) {

@@ -54,8 +54,7 @@ ClusterHba HbaTrial::ask() const {
 }
 
 std::string HbaTrial::refusals(const std::string& cluster_name) const {
-  constexpr int kLooks = 25;
-  constexpr model::Milliseconds kBetweenLooks{200};
+  constexpr model::Milliseconds kPatience{5'000}, kBetweenLooks{200};
   std::set<std::string> judges;
   for (const auto& [member, told] : before_.members) {
     if (refused_by(before_, member) != nullptr) judges.insert(member);
@@ -67,9 +66,7 @@ std::string HbaTrial::refusals(const std::string& cluster_name) const {
   }
   if (judges.empty()) return {};
   const auto shared = context_.read(cluster_name)->config.value_or(model::ConfigKey()).document;
-  const auto give_up_at = std::chrono::steady_clock::now() + kLooks * kBetweenLooks;
-  for (int look = 0; !judges.empty() && look < kLooks && std::chrono::steady_clock::now() < give_up_at; ++look) {
-    if (look > 0) context_.sleep_for(kBetweenLooks);
+  for (auto wait = context_.waiting(kPatience, kBetweenLooks); !judges.empty() && wait.again();) {
     ClusterHba now = ask();
     now.shared = shared;
     for (const std::string& member : judges) {

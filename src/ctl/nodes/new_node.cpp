@@ -186,28 +186,26 @@ void NewNode::follow(const IsDone& is_done) {
   std::set<std::string> steps;  // what is said again is no progress
   std::string step = "the start of the service";
   News latest;
-  auto moved = std::chrono::steady_clock::now(), answered = moved;
-  while (std::chrono::steady_clock::now() < std::min(moved + kUntilProgress, answered + kUntilAnswer)) {
+  auto progress = context_.waiting(kUntilProgress, kBetweenLooks), silence = context_.waiting(kUntilAnswer, {});
+  while (!silence.is_over() && progress.again()) {
     const auto answer = context_.call({.api_url = url, .endpoint = "patroni", .timeout = 2s});
     if (const auto status = object_in(answer); !status.empty()) {
-      answered = std::chrono::steady_clock::now();
+      silence.renew();
       latest = news(url);
       const bool copies = model::text_at(status, "state") == "creating replica" && !latest.progress.empty();
       step = describe_step(status) + (copies ? ": " + latest.progress : "");
       if (steps.insert(step).second) {
-        moved = answered;
+        progress.renew();
         say(step);
       }
       if (is_done(status)) return;
     }
-    context_.sleep_for(kBetweenLooks);
   }
   // The cause is mostly among its last words. Without a journal there is nothing to show.
   context_.progress().flush();
   if (!context_.answers_in_json())
     (void)setup::run({"journalctl", "-q", "--no-pager", "--output=cat", "--lines=8", "--unit", service_of(cluster_)});
-  const char* what = std::chrono::steady_clock::now() >= answered + kUntilAnswer ? "the node does not answer any more"
-                                                                                 : "the node gets no further";
+  const char* what = silence.is_over() ? "the node does not answer any more" : "the node gets no further";
   throw Failure{fmt::format("{}, at: {}{}{}\nIt goes on trying. More: journalctl -u {}", what, step,
                             latest.trouble.empty() ? "" : "\n", latest.trouble, service_of(cluster_))};
 }

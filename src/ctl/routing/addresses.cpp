@@ -35,8 +35,11 @@ Addresses::ByName Addresses::of(const RoutedCluster& cluster) {
       const auto name = names_.try_emplace(host, std::make_shared<Name>()).first->second;
       const bool is_first = !name->was_answered && !name->is_asked;
       if (!name->is_asked && now >= name->due) look_up(host, name);
-      while (is_first && name->is_asked && std::chrono::steady_clock::now() < now + std::chrono::seconds(2))
-        context_.sleep_for(model::Milliseconds(5));
+      auto wait = context_.waiting(
+          std::chrono::ceil<model::Milliseconds>(now + std::chrono::seconds(2) - std::chrono::steady_clock::now()),
+          model::Milliseconds(5));
+      while (is_first && wait.again() && name->is_asked) {
+      }
       if (!name->address.empty()) found[host] = name->address;
     }
   }

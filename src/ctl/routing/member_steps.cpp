@@ -28,11 +28,11 @@ boost::json::object MemberSteps::run_on(const std::string& name, const std::stri
   const auto errand = std::make_shared<operations::Errand>(operations::Errand{.api_url = api_urls.at(name)});
   boost::asio::co_spawn(context.io(), operations::ask_for_step(world, errand, {{name}, step, arguments}, random_id()),
                         boost::asio::detached);
-  while (errand->report.outcome == Outcome::kUnderWay) {
+  for (auto wait = context.waiting(system::kNoLimit, model::Milliseconds(10));
+       wait.again() && errand->report.outcome == Outcome::kUnderWay;) {
     const model::Instant now = world->clock().now();
     errand->is_dropped = now > errand->unheard_since.value_or(now) + std::chrono::seconds(20);
     if (errand->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, errand->report.text)};
-    context.sleep_for(model::Milliseconds(10));
   }
   if (errand->report.outcome == Outcome::kFailed) throw Failure{fmt::format("{}: {}", name, errand->report.text)};
   return errand->report.result;

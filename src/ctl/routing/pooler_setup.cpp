@@ -103,9 +103,7 @@ bool change_lists(const PoolerSetup& setup, json::object arguments, const char* 
 void await_users(Context& context, const RouterService& service, std::uint16_t port, const PoolerLogin& role) {
   const auto session = session_for_users(context, service.run_directory(), port, role);
   std::string failure;
-  for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(8);
-       std::chrono::steady_clock::now() < end;) {
-    context.sleep_for(model::Milliseconds(100));
+  for (auto wait = context.waiting(std::chrono::seconds(8), model::Milliseconds(100)); wait.again();) {
     const auto users = read_users_once(context, *session);
     const auto written = system::read_file(service.followed_file("users"), 64 << 20);
     if (users && written && users_of_database_in(*written) == *users) return;

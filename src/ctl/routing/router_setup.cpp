@@ -99,10 +99,9 @@ void set_up_haproxy(RouterService& service, std::string program, const Router& r
 void await_primary_behind(Context& context, const RouterService& service, std::uint16_t port) {
   using namespace std::chrono_literals;
   // HAProxy takes all servers for good until it has asked them.
-  constexpr int kAnswersInARow = 3;
+  constexpr int kAnswersInARow = 4;
   int answers = 0;
-  for (const auto end = std::chrono::steady_clock::now() + 10s; std::chrono::steady_clock::now() < end;) {
-    context.sleep_for(200ms);
+  for (auto wait = context.waiting(10s, 200ms); wait.again();) {
     boost::asio::ip::tcp::socket socket(context.io());
     boost::system::error_code failed;
     socket.connect({boost::asio::ip::address_v4::loopback(), port}, failed);
@@ -119,15 +118,12 @@ void await_primary_behind(Context& context, const RouterService& service, std::u
 
 // The primary judges them, as for `doctor`, once it knows this pooler.
 void warn_of_large_pools(Context& context, const std::string& cluster, const Router& router) {
-  for (int look = 0; look < 5; ++look) {
+  for (auto wait = context.waiting(model::Milliseconds(2'500), model::Milliseconds(400)); wait.again();) {
     const Facts facts = gather(context, cluster, kProbe);
     const auto is_told = [&](const boost::json::value& way) {
       return way.at("name") == boost::json::value(router.name) && !way.at("clients").is_null();
     };
-    if (facts.leader() == nullptr || std::ranges::none_of(ways_in_json(facts), is_told)) {
-      context.sleep_for(model::Milliseconds(400));
-      continue;
-    }
+    if (facts.leader() == nullptr || std::ranges::none_of(ways_in_json(facts), is_told)) continue;
     for (const auto& one : facts.leader()->live.found_by("pools_exceed_server")) {
       fmt::print(context.streams().err, "Warning: {} {}. `{} doctor` says what to set\n", facts.leader()->name,
                  one.says, context.invocation());

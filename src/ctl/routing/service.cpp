@@ -226,11 +226,9 @@ void RouterService::run(const Units& units, const std::string& listed_as) {
   if (has_new_follower && has_new_router && !changes_.is_dry_run())
     value_of(system::remove_tree(followed_file()).map_error(&system::SystemError::message));
   bring_up(follower, has_new_follower || has_new_files_);
-  const auto patience = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (!changes_.is_dry_run() && !system::exists(followed_file())) {
-    if (std::chrono::steady_clock::now() > patience)
-      throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", follower)};
-    context_.sleep_for(model::Milliseconds(100));
+  for (auto wait = context_.waiting(std::chrono::seconds(20), model::Milliseconds(100));
+       !changes_.is_dry_run() && !system::exists(followed_file());) {
+    if (!wait.again()) throw Failure{fmt::format("the follower writes no file. Why: journalctl -u {}", follower)};
   }
   if (units.router.empty()) return;
   if (has_new_files_ && !has_new_router && unit_is("is-active", name()))

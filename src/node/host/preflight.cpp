@@ -9,7 +9,6 @@
 #include <filesystem>
 #include <sstream>
 #include <vector>
-#include <thread>
 
 #include "guardian/marks.hpp"
 #include "guardian/run_directory.hpp"
@@ -19,6 +18,7 @@
 #include "system/mounts.hpp"
 #include "system/proc.hpp"
 #include "system/unix_socket.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::node {
 namespace {
@@ -77,8 +77,10 @@ std::vector<Port> ports_of(const model::Settings& settings) {
 
 // A process that was killed is not found any more, and keeps its ports until its last thread is back from the disk. Nothing tells when.
 bool comes_free(const Port& port) {
-  for (int look = 0; look < 20 && is_taken(port); ++look) std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  return !is_taken(port);
+  for (system::Wait wait(std::chrono::seconds(1), std::chrono::milliseconds(50)); wait.again();) {
+    if (!is_taken(port)) return true;
+  }
+  return false;
 }
 
 // Of an earlier run of this node. A PostgreSQL may have been started by anybody: it is to be taken over.

@@ -1,7 +1,6 @@
-#include <thread>
 
-#include "model/timestamp.hpp"
 #include "operations/model/backup_steps.hpp"
+#include "model/timestamp.hpp"
 #include "operations/steps/archived_wal.hpp"
 #include "operations/steps/backup_tool.hpp"
 #include "operations/steps/steps.hpp"
@@ -115,14 +114,12 @@ Nothing await_archive(const Node& node, const Nothing& /*nothing*/) {
       "archived_count FROM pg_stat_archiver",
       before[0], before[1]);
   std::string archived = before[2];
-  for (auto moved = std::chrono::steady_clock::now();
-       std::chrono::steady_clock::now() < moved + std::chrono::minutes(1);) {
+  for (auto wait = waiting(1min, 100ms); wait.again();) {
     const Words now = ask(login, look).at(0);
     if (now[0] == "t") return {};
     if (now[1] == "t") break;
-    if (std::exchange(archived, now[2]) != now[2]) moved = std::chrono::steady_clock::now();
-    tell_progress("waiting for the archiver to reach " + before[0]);
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    if (std::exchange(archived, now[2]) != now[2]) wait.renew();
+    wait.tell("waiting for the archiver to reach " + before[0]);
   }
   throw Failed(fmt::format("its archiver does not get {} into the repository: see `status`", before[0]));
 }

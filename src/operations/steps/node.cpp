@@ -5,7 +5,6 @@
 #include <sys/wait.h>
 
 #include <boost/algorithm/string/replace.hpp>
-#include <thread>
 
 #include "operations/steps/session.hpp"
 #include "postgres/files/data_directory.hpp"
@@ -208,8 +207,10 @@ void stop_server(const fs::path& bin_dir, const fs::path& data, const std::strin
     if (stale && ::waitpid(*stale, nullptr, WNOHANG) == *stale) fs::remove(data / "postmaster.pid");  // our own child
     return stale.has_value();
   };
-  for (int looks = 0; looks < 100 && is_stale(); ++looks) std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  if (is_stale()) fs::remove(data / "postmaster.pid");
+  for (auto wait = waiting(5s, 50ms); wait.again();) {
+    if (!is_stale()) return;
+  }
+  fs::remove(data / "postmaster.pid");
 }
 
 }  // namespace matriarch::operations

@@ -16,11 +16,13 @@
 #include "settings/local.hpp"
 #include "system/error.hpp"
 #include "system/fd.hpp"
+#include "system/wait.hpp"
 
 namespace matriarch::operations {
 
 namespace fs = std::filesystem;
 using model::text_at;
+using namespace std::chrono_literals;
 
 template <typename T, typename Error>
 T must(tl::expected<T, Error> result) {
@@ -62,6 +64,9 @@ std::string sql_literal(const std::string& text);
 
 // The operator sees the latest.
 void tell_progress(const std::string& text);
+inline system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause) {
+  return {limit, pause, tell_progress};
+}
 
 // A new directory among the temporary files, which goes with this object.
 class Scratch {

@@ -349,10 +349,8 @@ void Recovery::promote(PrivateServer& server) {
     // prepared transaction is open. But only a resume ends the pause of 12.
     ask(server.login(),
         major_version_in(server.data) == "12" ? "SELECT pg_wal_replay_resume()" : "SELECT pg_promote(false)");
-    for (const auto deadline = Clock::now() + std::chrono::hours(1);
-         ask_one(server.login(), "SELECT pg_is_in_recovery()") == "t";) {
-      if (Clock::now() > deadline) throw Failed("the recovery does not end: " + last_lines(server.end_of_log(), 4));
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    for (auto wait = waiting(1h, 20ms); ask_one(server.login(), "SELECT pg_is_in_recovery()") == "t";) {
+      if (!wait.again()) throw Failed("the recovery does not end: " + last_lines(server.end_of_log(), 4));
     }
     for (const fs::path& file : stand_ins) fs::remove(file);
   }

@@ -1,5 +1,4 @@
 // The plan of a recovery, and a recovery in the cluster's place.
-#include <thread>
 
 #include "model/quantity.hpp"
 #include "operations/steps/data_files.hpp"
@@ -119,13 +118,13 @@ void owe_copy(const Node& node) {
 
 // An archiver that has failed rests for a minute, also if the repository is back sooner.
 Contents await_new_timeline(BackupTool& tool, const Aim& aim) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(75);
-  for (;; std::this_thread::sleep_for(std::chrono::seconds(2))) {
-    Contents contents = tool.contents(aim.system_id);
-    if (has_beginning_of({aim.new_timeline}, tool, contents) || std::chrono::steady_clock::now() > deadline)
-      return contents;
-    tell_progress(fmt::format("waiting for the primary to archive the beginning of timeline {}", aim.new_timeline));
+  Contents contents;
+  for (auto wait = waiting(75s, 2s); wait.again();) {
+    contents = tool.contents(aim.system_id);
+    if (has_beginning_of({aim.new_timeline}, tool, contents)) break;
+    wait.tell(fmt::format("waiting for the primary to archive the beginning of timeline {}", aim.new_timeline));
   }
+  return contents;
 }
 
 Nothing restore_standby(const Node& node, const Aim& aim) {

@@ -1,5 +1,4 @@
 // Taking a member out of service, and back.
-#include <thread>
 
 #include "operations/steps/places.hpp"
 #include "operations/steps/server_trial.hpp"
@@ -48,15 +47,15 @@ Nothing tell_poolers(const Node& node, const PoolerOrder& order) {
 
 // Whether it has come so far is judged afterwards, by its control file.
 void await_replay(const Node& node, model::Lsn beyond) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   const std::string look = fmt::format(
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> "
       "pg_backend_pid() "
       "AND xact_start IS NOT NULL; SELECT pg_last_wal_replay_lsn() > '{}'",
       beyond);
   tell_progress(failure_of([&] {
-    while (ask_one(node.login(), look) != "t" && std::chrono::steady_clock::now() < deadline)
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    for (auto wait = waiting(5s, 20ms); wait.again();) {
+      if (ask_one(node.login(), look) == "t") return;
+    }
   }));
 }
 

@@ -1,7 +1,6 @@
 #include "operations/steps/upgrade_aftercare.hpp"
 
 #include <set>
-#include <thread>
 
 #include "operations/steps/backup_tool.hpp"
 #include "operations/steps/session.hpp"
@@ -56,12 +55,12 @@ void analyze_table_by_table(const Node& node, const std::string& which, Aftercar
 }
 
 void await_own_server(const Node& node) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  for (std::string failure; !(failure = failure_of([&] { ask(node.login(), "SELECT"); })).empty();) {
-    if (std::chrono::steady_clock::now() > deadline)
-      throw Failed("the old data stays until the new server runs here, and `why` tells what it waits for: " + failure);
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  std::string failure;
+  for (auto wait = waiting(30s, 200ms); wait.again();) {
+    failure = failure_of([&] { ask(node.login(), "SELECT"); });
+    if (failure.empty()) return;
   }
+  throw Failed("the old data stays until the new server runs here, and `why` tells what it waits for: " + failure);
 }
 
 }  // namespace

@@ -1,7 +1,5 @@
 #include "operations/steps/upgrade_replication.hpp"
 
-#include <thread>
-
 #include "model/json_fields.hpp"
 #include "operations/steps/pg_upgrade.hpp"
 #include "operations/steps/session.hpp"
@@ -121,12 +119,13 @@ class Drain {
   }
 
   void end_other_sessions() {
-    for (Words left; !(left = column_of(watch_.ask(kEndOtherSessions))).empty();) {
-      if (time_left().count() <= 0)
-        throw Failed(
-            fmt::format("the logical slots cannot be drained, because these do not end: {}", fmt::join(left, ", ")));
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    Words left;
+    for (auto wait = waiting(time_left(), 10ms); wait.again();) {
+      left = column_of(watch_.ask(kEndOtherSessions));
+      if (left.empty()) return;
     }
+    throw Failed(
+        fmt::format("the logical slots cannot be drained, because these do not end: {}", fmt::join(left, ", ")));
   }
 
   // A slot that nobody reads is drained at once or never, for its consumer cannot log in any more.
@@ -143,8 +142,8 @@ class Drain {
     const std::string behind =
         fmt::format("SELECT slot_name, database, active FROM {} AND NOT coalesce(confirmed_flush_lsn >= '{}', false)",
                     kLogicalSlots, end);
-    for (auto decode_at = std::chrono::steady_clock::now() + kBetweenDecodings;;
-         std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
+    auto decode_at = std::chrono::steady_clock::now() + kBetweenDecodings;
+    for (auto wait = waiting(system::kNoLimit, 20ms); wait.again();) {  // a decoding ends it, at the latest the last
       auto slots = watch_.ask(behind);
       for (const Words& slot : slots) {
         if (slot[2] != "t") pass_over_nothing(slot[0], slot[1], end);
