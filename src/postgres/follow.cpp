@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "model/backoff.hpp"
 #include "model/quantity.hpp"
 #include "postgres/archive_gate.hpp"
 #include "postgres/configure.hpp"
@@ -25,13 +26,12 @@ asio::awaitable<Outcome> write_and_reload(Site& site) {
 // Until commits wait for these names, as far as they are to wait for any.
 asio::awaitable<Outcome> await_waiting(std::shared_ptr<Site> site) {
   const Deadline deadline = site->tool_deadline();
-  model::Milliseconds pause(1);  // a promotion waits for this, and idle processes have read them at once
+  model::Backoff backoff(model::Milliseconds(1), model::Milliseconds(10));  // a promotion waits for this, and idle processes have read them at once
   do {
     (void)co_await query_status(site, deadline);  // its failure shows in node()
     if (!site->board.now().sync_names_pending) co_return Outcome();
     interrupt_cleanup(*site);
-    co_await sleep_for(pause);
-    pause = std::min(2 * pause, model::Milliseconds(10));
+    co_await sleep_for(backoff.after_failure());
   } while (site->is_running() && std::chrono::steady_clock::now() < deadline);
   co_return failure("the checkpointer or a WAL sender has not read synchronous_standby_names yet (a checkpoint in haste, or a process that does not run): "
                     "no standby counts as synchronous until then");

@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "model/backoff.hpp"
 #include "postgres/client_sessions.hpp"
 #include "postgres/process/fence.hpp"
 #include "postgres/process/server_process.hpp"
@@ -79,12 +80,11 @@ asio::awaitable<bool> end_sessions(Site& site, std::vector<model::ClientSession>
       fmt::join(pids, ","));
   const auto server = site.postmaster.process;
   const Deadline deadline = deadline_in(model::kSessionEndsWithin);
-  for (model::Milliseconds pause{2}; left_until(deadline).count() > 0;
-       pause = std::min(2 * pause, model::Milliseconds(100))) {
+  for (model::Backoff backoff(model::Milliseconds(2), model::Milliseconds(100)); left_until(deadline).count() > 0;) {
     if (site.closed || site.postmaster.process != server) co_return true;
     const auto left = co_await site.session.query(sql, deadline_in(model::Milliseconds(1000)));
     if (left && left->empty()) co_return true;
-    co_await sleep_for(pause);
+    co_await sleep_for(backoff.after_failure());
   }
   co_return false;
 }

@@ -3,6 +3,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 
+#include "model/backoff.hpp"
 #include "model/harms.hpp"
 
 namespace matriarch::store {
@@ -27,7 +28,7 @@ void HarmRecorder::take(const model::RecordedEvent& event) {
 }
 
 boost::asio::awaitable<void> HarmRecorder::write_all() {
-  model::Milliseconds pause = kFirstHarmPause;
+  model::Backoff backoff(kFirstHarmPause, kLongestHarmPause);
   while (!waiting_.empty()) {
     const auto view = store_.view();
     const auto count = std::ssize(waiting_);
@@ -42,11 +43,11 @@ boost::asio::awaitable<void> HarmRecorder::write_all() {
       waiting_.erase(waiting_.begin(), waiting_.begin() + count);
       continue;
     }
+    const auto pause = backoff.after_failure();
     if (pause < kLongestHarmPause && 2 * pause >= kLongestHarmPause)
       journal_.log(ports::Level::kWarning, "the store does not take the record of harms: " + written.error().what);
     const bool has_slept = co_await clock_.sleep_until(clock_.now() + pause);
     if (!has_slept) break;
-    pause = std::min(2 * pause, kLongestHarmPause);
   }
   is_writing_ = false;
 }

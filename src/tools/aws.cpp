@@ -7,6 +7,7 @@
 #include <functional>
 #include <random>
 
+#include "model/backoff.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "tools/arguments.hpp"
@@ -51,11 +52,11 @@ asio::awaitable<Ec2Result<void>> tag_volumes(Ec2& api, std::string instance, Tag
 asio::awaitable<void> insist(std::function<asio::awaitable<Ec2Result<void>>()> work, std::string what, Log& log) {
   const auto deadline = std::chrono::steady_clock::now() + kInsistence;
   std::minstd_rand random(std::random_device{}());
-  for (milliseconds delay(100);; delay = std::min(delay * 2, milliseconds(30000))) {
+  for (model::Backoff backoff(milliseconds(100), milliseconds(30000));;) {
     const auto done = co_await work();
     if (done) co_return;
     log.warning(fmt::format("could not tag {}: {}", what, done.error()));
-    const milliseconds longer = delay + milliseconds(random() % 100);
+    const milliseconds longer = backoff.after_failure() + milliseconds(random() % 100);
     if (std::chrono::steady_clock::now() + longer > deadline) break;
     co_await pause(longer);
   }

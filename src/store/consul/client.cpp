@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <charconv>
 
+#include "model/backoff.hpp"
 #include "model/json_text.hpp"
 #include "net/percent.hpp"
 #include "store/consul/wire.hpp"
@@ -114,7 +115,8 @@ asio::awaitable<StoreResult<Answer>> Client::call(Call call, Deadline deadline) 
   const auto self = shared_from_this();
   bool may_be_done = false;
   std::string reason;
-  for (auto rest = kFirstRest;; rest = std::min(rest * 2, kLongestRest)) {
+  for (model::Backoff backoff(kFirstRest, kLongestRest);;) {
+    const auto rest = backoff.after_failure();
     const auto left = left_until(deadline);
     auto copy = call;
     // Half of the time, so that one answer that is lost does not cost all of it.

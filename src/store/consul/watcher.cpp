@@ -8,6 +8,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "model/backoff.hpp"
 #include "store/consul/wire.hpp"
 #include "store/layout/records.hpp"
 
@@ -41,12 +42,12 @@ void Watcher::stop() {
 
 asio::awaitable<void> Watcher::run() {
   const auto self = shared_from_this();
-  std::chrono::milliseconds rest = 0ms;
+  model::Backoff backoff(kFirstPause, kLongestPause);
   while (!stopped_) {
     const bool is_good = co_await follow();
     if (stopped_) break;
     view_.set_connected(is_good);
-    rest = is_good ? 0ms : std::clamp(rest * 2, kFirstPause, kLongestPause);
+    const auto rest = backoff.after(is_good);
     if (rest == 0ms) continue;
     boost::system::error_code stopped_meanwhile;
     rest_.expires_after(rest);

@@ -9,6 +9,7 @@
 #include <charconv>
 #include <fmt/format.h>
 
+#include "model/backoff.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "store/etcd/api2.hpp"
@@ -115,7 +116,7 @@ asio::awaitable<Client::Answer> Client::call(Request request, Deadline deadline)
   Failure last = ended("no server of the store is known");
   bool was_ambiguous = false;
   std::string reason;
-  milliseconds length = kFirstPause;
+  model::Backoff backoff(kFirstPause, kLongestPause);
   if (!searched_) co_await search(deadline);
   do {
     const auto order = servers_.in_order(Clock::now());
@@ -135,7 +136,7 @@ asio::awaitable<Client::Answer> Client::call(Request request, Deadline deadline)
     }
     next_discovery_ = {};  // nobody answers: whoever does next may know of others
     co_await search(deadline);
-  } while (!closed_ && co_await pause(length, deadline));
+  } while (!closed_ && co_await pause(backoff.after_failure(), deadline));
   if (was_ambiguous) last.kind = Failure::Kind::kAmbiguous;
   co_return tl::unexpected(last);
 }
@@ -146,13 +147,12 @@ asio::awaitable<Client::Answer> Client::long_poll(Request request, Deadline dead
   co_return co_await send(order.front(), std::move(request), deadline);
 }
 
-asio::awaitable<bool> Client::pause(milliseconds& length, Deadline deadline) {
+asio::awaitable<bool> Client::pause(milliseconds length, Deadline deadline) {
   const milliseconds jitter(std::uniform_int_distribution<milliseconds::rep>(0, length.count() / 2)(random_));
   const Deadline until = Clock::now() + length + jitter;
   if (until >= deadline) co_return false;
   asio::steady_timer timer(executor_, until);
   co_await timer.async_wait(asio::use_awaitable);
-  length = std::min(length * 2, kLongestPause);
   co_return !closed_;
 }
 

@@ -113,7 +113,7 @@ class Client : public std::enable_shared_from_this<Client> {
   boost::asio::awaitable<std::optional<Failure>> log_in(ServerPtr server, std::string refused_token, Deadline deadline);
   static boost::asio::awaitable<void> see_through(std::shared_ptr<Client> self, ServerPtr server, std::shared_ptr<Login> login, Deadline deadline);
   boost::asio::awaitable<std::optional<Failure>> fetch_token(ServerPtr server, Deadline deadline);
-  boost::asio::awaitable<bool> pause(std::chrono::milliseconds& length, Deadline deadline);
+  boost::asio::awaitable<bool> pause(std::chrono::milliseconds length, Deadline deadline);
   static boost::asio::awaitable<void> find_living_server(std::shared_ptr<Client> self);
   boost::asio::awaitable<void> discover();
   boost::asio::awaitable<void> search(Deadline deadline);

@@ -9,8 +9,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kPauseAfterRefusal = 200ms;
-constexpr auto kPauseAfterSilence = 2'000ms;
-constexpr auto kLongestBackoff = 16'000ms;
 
 }  // namespace
 
@@ -43,13 +41,13 @@ std::vector<std::shared_ptr<Server>> Servers::in_order(Clock::time_point now) co
 
 void Servers::succeeded(const std::shared_ptr<Server>& server) {
   server->avoid_until = {};
-  server->pause = {};
+  server->silence.after(true);
   current_ = server->name;
 }
 
 void Servers::failed(const std::shared_ptr<Server>& server, bool was_silent, Clock::time_point now) {
-  server->pause = was_silent ? std::clamp<std::chrono::milliseconds>(server->pause * 2, kPauseAfterSilence, kLongestBackoff) : kPauseAfterRefusal;
-  server->avoid_until = now + server->pause;
+  const auto pause = server->silence.after(!was_silent);
+  server->avoid_until = now + (was_silent ? pause : kPauseAfterRefusal);
 }
 
 }  // namespace matriarch::store::etcd

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "model/backoff.hpp"
 #include "net/http_client.hpp"
 
 namespace matriarch::store::etcd {
@@ -21,7 +22,7 @@ struct Server {
   bool is_verified = true;    // known to belong to our cluster, so that nothing is written to another one
   // After a failure the server is asked last until then.
   Clock::time_point avoid_until{};
-  std::chrono::milliseconds pause{0};
+  model::Backoff silence{std::chrono::seconds(2), std::chrono::seconds(16)};
   Clock::time_point next_doubt{};  // its silence leads to no login before
   std::shared_ptr<net::HttpClient> http;
 };

@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 
+#include "model/backoff.hpp"
 #include "model/time.hpp"
 #include "ports/store.hpp"
 #include "store/etcd/client.hpp"
@@ -55,7 +56,7 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   std::shared_ptr<Progress> progress_ = std::make_shared<Progress>();
   std::uint64_t cluster_id_ = 0;  // whose records the view has
   bool stopped_ = false, must_read_ = true;
-  std::chrono::milliseconds pause_{0};
+  model::Backoff backoff_{std::chrono::milliseconds(20), std::chrono::seconds(1)};
   boost::asio::steady_timer rest_;
 };
 

@@ -5,6 +5,7 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "model/backoff.hpp"
 #include "store/etcd/api2.hpp"
 
 namespace matriarch::store::etcd2 {
@@ -13,10 +14,9 @@ namespace asio = boost::asio;
 using model::Milliseconds;
 
 asio::awaitable<void> Watcher::run(std::shared_ptr<Watcher> self) {
-  for (Milliseconds rest{0}; !self->stopped_;) {
+  for (model::Backoff backoff(Milliseconds(20), Milliseconds(1'000)); !self->stopped_;) {
     const bool is_good = co_await self->follow();
-    rest = is_good || self->stopped_ ? Milliseconds(0) : std::clamp(2 * rest, Milliseconds(20), Milliseconds(1'000));
-    self->rest_.expires_after(rest);
+    self->rest_.expires_after(backoff.after(is_good || self->stopped_));
     co_await self->rest_.async_wait(asio::as_tuple(asio::use_awaitable));
   }
 }

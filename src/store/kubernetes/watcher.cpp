@@ -9,6 +9,8 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "model/backoff.hpp"
+
 namespace matriarch::store::kubernetes {
 namespace {
 
@@ -54,7 +56,7 @@ void Watcher::stop() {
 
 asio::awaitable<void> Watcher::run(Kind kind) {
   const auto self = shared_from_this();
-  std::chrono::milliseconds pause = 0ms;
+  model::Backoff backoff(kFirstPause, kLongestPause);
   while (!stopped_) {
     const auto began = Clock::now();
     if (must_list(kind)) {
@@ -67,7 +69,7 @@ asio::awaitable<void> Watcher::run(Kind kind) {
     else
       co_await follow(kind);
     const auto good_life = std::min<std::chrono::milliseconds>(kGoodLife, silence_bound_ / 2);
-    pause = Clock::now() - began >= good_life ? 0ms : std::clamp(pause * 2, kFirstPause, kLongestPause);
+    const auto pause = backoff.after(Clock::now() - began >= good_life);
     if (stopped_ || pause == 0ms) continue;
     boost::system::error_code stopped_meanwhile;
     auto& rest = rests_[static_cast<std::size_t>(kind)];

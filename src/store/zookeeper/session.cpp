@@ -9,6 +9,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <random>
 
+#include "model/backoff.hpp"
 #include "net/boot_clock.hpp"
 #include "net/failure.hpp"
 #include "net/tls_refusal.hpp"
@@ -141,13 +142,13 @@ asio::awaitable<void> Session::find_servers() {
 
 asio::awaitable<void> Session::run() {
   const auto self = shared_from_this();
-  auto rest = 0ms;
+  model::Backoff backoff(kFirstRest, kLongestRest);
   for (std::size_t turn = 0; !is_stopped_ && !has_ended_; ++turn) {
     while (kind_ == Kind::kLease && wishes_ == 0 && !is_stopped_) co_await news(Deadline::max());
     if (is_stopped_) break;
     const Deadline began = Clock::now();
     // Those that are known come first: an Exhibitor that does not answer must not cost the session.
-    const bool is_lost = rest > 0ms || servers_.empty();
+    const bool is_lost = backoff.is_failing() || servers_.empty();
     if (is_lost && exhibitor_.is_used()) co_await find_servers();
     if (is_stopped_) break;
     const Server server = servers_.empty() ? Server() : servers_[turn % servers_.size()];
@@ -156,7 +157,7 @@ asio::awaitable<void> Session::run() {
     while (connection_) co_await news(Deadline::max());
     const bool was_good = was_attached && Clock::now() - began > kGoodWhile;
     if (was_good) told_.clear();
-    rest = was_good ? 0ms : std::clamp(rest * 2, kFirstRest, kLongestRest);
+    const auto rest = backoff.after(was_good);
     const Deadline again = Clock::now() + rest / std::max(static_cast<int>(servers_.size()), 1);
     while (!is_stopped_ && !has_ended_ && Clock::now() < again) co_await news(again);
   }
