@@ -65,19 +65,13 @@ std::function<void(std::string_view)> reporter(Progress progress) {
 }
 
 asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source, CopyPlan plan, Conninfo conninfo, Progress progress) {
-  Command request{.argv = {site.program("pg_basebackup"), "--pgdata=" + plan.target, "-X", "stream", "--progress", "--verbose", "--no-password"},
-                       .environment = {"LC_ALL=C"}, .on_error_line = reporter(std::move(progress))};
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return failure(handed.error());
-  request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
-  request.argv.push_back("--dbname=" + handed->text);
-  const auto options = user_options(site);
-  if (!has_option(options, "checkpoint") && !has_option(options, "c")) request.argv.push_back("--checkpoint=fast");
-  // Nobody reads the manifest, and the source writes it under its temp_file_limit, which only a superuser can lift.
-  const bool wants_manifest = has_option(options, "manifest-checksums") || has_option(options, "manifest-force-encode");
-  if (site.program_facts.version >= 130000 && !wants_manifest) request.argv.push_back("--no-manifest");
-  if (!plan.wal_directory.empty() && !has_option(options, "waldir")) request.argv.push_back("--waldir=" + plan.wal_directory);
-  request.argv.insert(request.argv.end(), options.begin(), options.end());
+  BaseBackup copy{.source = handed->text, .target = plan.target, .wal_directory = plan.wal_directory,
+                  .knows_manifest = site.program_facts.version >= 130000, .options = user_options(site)};
+  copy.options.emplace_back("--verbose");
+  Command request{.argv = basebackup_command(site.program("pg_basebackup"), copy), .environment = handed->environment, .on_error_line = reporter(std::move(progress))};
+  request.environment.emplace_back("LC_ALL=C");
   const auto outcome = co_await run_transfer(site, "the copy", source, std::move(request));
   if (!outcome) co_return failure("could not run pg_basebackup: " + outcome.error());
   if (!outcome->success()) co_return failure("pg_basebackup " + (outcome->timed_out ? kStalled : outcome->describe()));

@@ -77,10 +77,12 @@ asio::awaitable<Outcome> forget_own_wal(std::shared_ptr<Site> site) {
   co_return Outcome();
 }
 
+asio::awaitable<model::Result<CommandResult, std::string>> run_controldata(Site& site) {
+  return run_tool(site, "pg_controldata", {site.data_directory()}, {"LANG=C", "LC_ALL=C"}, site.tool_deadline());
+}
+
 asio::awaitable<Outcome> read_control_data(Site& site) {
-  std::vector<std::string> arguments{site.data_directory()};
-  std::vector<std::string> environment{"LANG=C", "LC_ALL=C"};
-  const auto outcome = co_await run_tool(site, "pg_controldata", std::move(arguments), std::move(environment), site.tool_deadline());
+  const auto outcome = co_await run_controldata(site);
   std::optional<model::ControlData> control;
   if (outcome && outcome->success()) control = parse_control_data(outcome->output);
   site.board.change([&](model::PostgresNode& node) {

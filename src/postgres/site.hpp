@@ -248,6 +248,7 @@ struct Site : std::enable_shared_from_this<Site> {
 // Runs one of PostgreSQL's programs and returns what it wrote; the error names the program.
 asio::awaitable<model::Result<CommandResult, std::string>> run_tool(Site& site, std::string name, std::vector<std::string> arguments,
                                                                    std::vector<std::string> environment, Deadline deadline);
+asio::awaitable<model::Result<CommandResult, std::string>> run_controldata(Site& site);
 // Looks at the data directory and keeps what it saw, in node() too.
 asio::awaitable<void> look_at_directory(Site& site);
 // It is a primary, is to be one, or diverged: node().may_have_own_wal, and a file for the next agent.

@@ -8,7 +8,6 @@
 
 #include "operations/steps/session.hpp"
 #include "postgres/files/data_directory.hpp"
-#include "postgres/formats/control_data.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/postmaster.hpp"
@@ -175,17 +174,8 @@ model::ControlData control_of(const fs::path& bin_dir, const fs::path& data) {
   return *control;
 }
 
-Login labelled_lines(const std::string& text) {
-  Login lines;
-  for (const auto line : postgres::lines_of(text)) {
-    if (const auto colon = line.find(':'); colon != std::string_view::npos)
-      lines.emplace(line.substr(0, colon), postgres::trim(line.substr(colon + 1)));
-  }
-  return lines;
-}
-
-Login control_lines(const fs::path& bin_dir, const fs::path& data) {
-  return labelled_lines(run({bin_dir / "pg_controldata", data}));
+postgres::ControlFields control_lines(const fs::path& bin_dir, const fs::path& data) {
+  return postgres::control_fields(run({bin_dir / "pg_controldata", data}));
 }
 
 std::string configured_value(const fs::path& bin_dir, const fs::path& data, const fs::path& file,

@@ -13,6 +13,7 @@
 #include "model/settings.hpp"
 #include "operations/model/step.hpp"
 #include "postgres/files/config_files.hpp"
+#include "postgres/formats/control_data.hpp"
 #include "settings/local.hpp"
 #include "system/error.hpp"
 #include "system/fd.hpp"
@@ -115,9 +116,7 @@ struct Node {
 };
 
 model::ControlData control_of(const fs::path& bin_dir, const fs::path& data);
-// All lines of pg_controldata, or of a program that prints like it, by their labels.
-Login control_lines(const fs::path& bin_dir, const fs::path& data);
-Login labelled_lines(const std::string& text);
+postgres::ControlFields control_lines(const fs::path& bin_dir, const fs::path& data);
 // As a server on `data` would read it. Throws for a file that it refuses.
 std::string configured_value(const fs::path& bin_dir, const fs::path& data, const fs::path& file,
                              const std::string& parameter);

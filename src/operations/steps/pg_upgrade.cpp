@@ -153,7 +153,7 @@ void run_pg_upgrade(const Upgrade& upgrade, const Login& settings) {
 }
 
 std::string counters_of(const fs::path& bin_dir, const fs::path& data) {
-  const Login lines = control_lines(bin_dir, data);
+  const auto lines = control_lines(bin_dir, data);
   Words counters;
   for (const std::string name : {"NextXID", "NextOID", "NextMultiXactId", "NextMultiOffset"})
     counters.push_back(name + " " + lines.at("Latest checkpoint's " + name));

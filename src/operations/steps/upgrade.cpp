@@ -55,7 +55,8 @@ std::string Upgrade::name_in_tablespaces(const std::string& version) const {
   for (const char* directory : {"global", "pg_wal"}) must(system::make_private_directory(empty / directory));
   std::ofstream(empty / "PG_VERSION") << version << '\n';
   std::ofstream(empty / "global/pg_control").flush();
-  const Login lines = labelled_lines(run({(version == to ? new_bin : old_bin) / "pg_resetwal", "--dry-run", empty}));
+  const auto lines =
+      postgres::control_fields(run({(version == to ? new_bin : old_bin) / "pg_resetwal", "--dry-run", empty}));
   return fmt::format("PG_{}_{}", version, lines.at("Catalog version number"));
 }
 

@@ -6,6 +6,7 @@
 #include "operations/steps/local_site.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/upgrade_files.hpp"
+#include "postgres/formats/tool_options.hpp"
 #include "postgres/handed_conninfo.hpp"
 #include "postgres/source_server.hpp"
 #include "system/file.hpp"
@@ -46,25 +47,20 @@ void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const Cop
   const postgres::HandedConninfo handed = must(local.finish(postgres::hand_to_tool(*local.site(), *login)));
   remove_ours(into);
   remove_ours(upgrade.new_wal());
-  Words command{bin_dir / "pg_basebackup",
-                "--pgdata=" + into.string(),
-                "--waldir=" + upgrade.new_wal().string(),
-                "--dbname=" + handed.text,
-                "--wal-method=stream",
-                "--checkpoint=fast",
-                "--progress",
-                "--no-password"};
+  postgres::BaseBackup copy{.source = handed.text,
+                            .target = into,
+                            .wal_directory = upgrade.new_wal(),
+                            .knows_manifest = fs::exists(bin_dir / "pg_verifybackup")};  // both came with version 13
   const auto escaped = [](const std::string& path) { return boost::replace_all_copy(path, "=", "\\="); };
   for (const auto& [oid, there] : source.tablespaces) {
     const fs::path scratch = fs::path(places.at(oid)) / kScratchInTablespace;
     remove_ours(scratch);
-    command.push_back(fmt::format("--tablespace-mapping={}={}", escaped(there), escaped(scratch)));
+    copy.options.push_back(fmt::format("--tablespace-mapping={}={}", escaped(there), escaped(scratch)));
   }
-  if (fs::exists(bin_dir / "pg_verifybackup")) command.emplace_back("--no-manifest");  // both came with version 13
   for (const std::string& option : settings.postgresql.basebackup) {
-    if (option.starts_with("--max-rate=")) command.push_back(option);
+    if (option.starts_with("--max-rate=")) copy.options.push_back(option);
   }
-  run(command,
+  run(postgres::basebackup_command(bin_dir / "pg_basebackup", copy),
       {.environment = handed.environment, .on_error_line = [](auto line) { tell_progress(std::string(line)); }});
 }
 

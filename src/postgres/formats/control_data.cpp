@@ -8,27 +8,12 @@
 namespace matriarch::postgres {
 namespace {
 
-using Fields = std::map<std::string, std::string, std::less<>>;
-
-// Before version 10 some names began with "Current "; the first value of a name counts.
-Fields fields_of(std::string_view output) {
-  Fields fields;
-  for (const auto line : lines_of(output)) {
-    const auto colon = line.find(':');
-    if (colon == std::string_view::npos) continue;
-    std::string key(trim(line.substr(0, colon)));
-    if (const auto at = key.find("Current "); at != std::string::npos) key.erase(at, std::string_view("Current ").size());
-    fields.emplace(std::move(key), trim(line.substr(colon + 1)));
-  }
-  return fields;
-}
-
-std::string_view value_of(const Fields& fields, std::string_view key) {
+std::string_view value_of(const ControlFields& fields, std::string_view key) {
   const auto found = fields.find(key);
   return found == fields.end() ? std::string_view{} : std::string_view(found->second);
 }
 
-std::map<std::string, std::string> settings_of(const Fields& fields) {
+std::map<std::string, std::string> settings_of(const ControlFields& fields) {
   constexpr std::string_view kEnding = " setting";
   std::map<std::string, std::string> settings;
   for (const auto& [key, value] : fields) {
@@ -39,8 +24,21 @@ std::map<std::string, std::string> settings_of(const Fields& fields) {
 
 }  // namespace
 
+// Before version 10 some names began with "Current "; the first value of a name counts.
+ControlFields control_fields(std::string_view output) {
+  ControlFields fields;
+  for (const auto line : lines_of(output)) {
+    const auto colon = line.find(':');
+    if (colon == std::string_view::npos) continue;
+    std::string key(trim(line.substr(0, colon)));
+    if (const auto at = key.find("Current "); at != std::string::npos) key.erase(at, std::string_view("Current ").size());
+    fields.emplace(std::move(key), trim(line.substr(colon + 1)));
+  }
+  return fields;
+}
+
 std::optional<model::ControlData> parse_control_data(std::string_view output) {
-  const Fields fields = fields_of(output);
+  const ControlFields fields = control_fields(output);
   const auto lsn = [&](std::string_view key) { return model::parse_lsn(value_of(fields, key)).value_or(model::Lsn{}); };
   const auto timeline = [&](std::string_view key) { return model::Timeline{to_number<std::uint32_t>(value_of(fields, key)).value_or(0)}; };
   const std::string_view checksums = value_of(fields, "Data page checksum version");

@@ -36,6 +36,17 @@ std::vector<std::string> command_with_parameters(std::vector<std::string> words,
   return words;
 }
 
+std::vector<std::string> basebackup_command(const std::string& program, const BaseBackup& copy) {
+  std::vector<std::string> words{program, "--pgdata=" + copy.target, "-X", "stream", "--progress", "--no-password", "--dbname=" + copy.source};
+  const auto is_given = [&](std::string_view name) { return has_option(copy.options, name); };
+  if (!is_given("checkpoint") && !is_given("c")) words.emplace_back("--checkpoint=fast");
+  // Nobody reads the manifest, and the source writes it under its temp_file_limit, which only a superuser can lift.
+  if (copy.knows_manifest && !is_given("manifest-checksums") && !is_given("manifest-force-encode")) words.emplace_back("--no-manifest");
+  if (!copy.wal_directory.empty() && !is_given("waldir")) words.push_back("--waldir=" + copy.wal_directory);
+  words.insert(words.end(), copy.options.begin(), copy.options.end());
+  return words;
+}
+
 std::optional<CopyProgress> parse_copy_progress(std::string_view line) {
   line = trim(line);
   const auto slash = line.find('/');

@@ -1,4 +1,4 @@
-// Arguments of PostgreSQL's tools that come from the user.
+// Arguments of PostgreSQL's tools.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,14 @@ bool has_option(const std::vector<std::string>& options, std::string_view name);
 
 // A configured command with its parameters: the words, then "--key=value" each.
 std::vector<std::string> command_with_parameters(std::vector<std::string> words, const std::vector<std::pair<std::string, std::string>>& parameters);
+
+struct BaseBackup {
+  std::string source, target;
+  std::string wal_directory = {};  // empty: inside the target
+  bool knows_manifest = true;      // since version 13
+  std::vector<std::string> options = {};  // further ones, which win over ours
+};
+std::vector<std::string> basebackup_command(const std::string& program, const BaseBackup& copy);
 
 // pg_basebackup's progress report: "  23416/23416 kB (100%), 1/1 tablespace".
 struct CopyProgress {

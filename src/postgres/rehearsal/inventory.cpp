@@ -7,6 +7,7 @@
 
 #include "model/quantity.hpp"
 #include "postgres/connection/past_conflicts.hpp"
+#include "postgres/formats/control_data.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/rehearsal/libraries.hpp"
 #include "postgres/rehearsal/logins.hpp"
@@ -67,14 +68,9 @@ ProbeFindings judge_read_only(const Rows& databases, const FileSettings& files) 
 
 // initdb draws it, every copy has it, and no client can read it.
 Inventoried learn_fingerprint_key(Site& site, InventoryMemory& memory) {
-  std::vector<std::string> arguments{site.data_directory()}, environment{"LANG=C", "LC_ALL=C"};
-  std::string tool = "pg_controldata";
-  const auto outcome =
-      co_await run_tool(site, std::move(tool), std::move(arguments), std::move(environment), site.tool_deadline());
+  const auto outcome = co_await run_controldata(site);
   if (!outcome) co_return tl::unexpected(QueryError{.what = outcome.error()});
-  for (const std::string_view line : lines_of(outcome->output)) {
-    if (line.starts_with("Mock authentication nonce:")) memory.fingerprint_key = trim(split(line, ':').back());
-  }
+  memory.fingerprint_key = control_fields(outcome->output)["Mock authentication nonce"];
   if (memory.fingerprint_key.empty())
     co_return tl::unexpected(QueryError{.what = "pg_controldata gave no answer that can be read"});
   co_return QueryResult<void>();
