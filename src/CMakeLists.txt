@@ -15,7 +15,7 @@ matriarch_library(modules
   LIBRARIES matriarch_guardian matriarch_net CLI11::CLI11 OpenSSL::Crypto PkgConfig::CARES PkgConfig::LIBPQ PkgConfig::LIBUV PkgConfig::RAFT
             PkgConfig::SASL ${spdlog} yaml-cpp
   BATCHES "model/|succession/|rules/" "checks/|settings/|setup/" "agent/|peers/|rest/|runtime/" "store/" "consensus/|tools/"
-          "postgres/.*/|node/" "postgres/" "operations/" "ctl/commands/|ctl/showing/" "ctl/")
+          "postgres/(connection|files|formats|process|rehearsal)/|node/" "postgres/|poolers/" "operations/" "ctl/commands/|ctl/showing/" "ctl/")
 file(GLOB dashboard CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rest/dashboard/*)
 add_custom_command(OUTPUT dashboard_files.cpp DEPENDS ${dashboard} ${PROJECT_SOURCE_DIR}/cmake/embed.cmake
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR}/rest/dashboard -DSOURCE=dashboard_files.cpp -P ${PROJECT_SOURCE_DIR}/cmake/embed.cmake)

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "postgres/herd.hpp"
-#include "postgres/postmaster.hpp"
+#include "postgres/lifecycle/postmaster.hpp"
 #include "postgres/small_disk.hpp"
 #include "system/proc.hpp"
 

@@ -37,7 +37,7 @@ std::optional<HbaList> hba_list_of(const ClusterHba& hba, const std::string& mem
   return list;
 }
 
-// As postgres/configure.cpp chooses.
+// As postgres/configuration/configure.cpp chooses.
 HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool leads) {
   const char* of_leader = model::modes_of(hba.shared).standby_cluster ? "pg_hba_standby_leader" : "pg_hba_primary";
   auto list = hba_list_of(hba, member, leads ? of_leader : "pg_hba_replica");

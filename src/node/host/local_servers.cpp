@@ -13,8 +13,8 @@
 #include "postgres/connection/statement.hpp"
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/formats/session_options.hpp"
+#include "postgres/logins/users.hpp"
 #include "postgres/process/libpq_environment.hpp"
-#include "postgres/users.hpp"
 #include "settings/parameters.hpp"
 #include "system/file.hpp"
 

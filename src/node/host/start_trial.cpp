@@ -13,7 +13,7 @@
 #include "postgres/formats/text.hpp"
 #include "postgres/process/libpq_environment.hpp"
 #include "postgres/rehearsal/logins.hpp"
-#include "postgres/source_server.hpp"
+#include "postgres/repair/source_server.hpp"
 #include "system/as_user.hpp"
 #include "system/file.hpp"
 #include "system/find_program.hpp"

@@ -8,7 +8,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/secrets.hpp"
-#include "postgres/needed_logins.hpp"
+#include "postgres/logins/needed_logins.hpp"
 #include "rest/access.hpp"
 #include "rest/bodies.hpp"
 #include "rest/target.hpp"

@@ -7,7 +7,7 @@
 
 #include "node/host/configuration.hpp"
 #include "ports/board.hpp"
-#include "postgres/stored_passwords.hpp"
+#include "postgres/logins/stored_passwords.hpp"
 #include "rest/answer.hpp"
 #include "setup/own_files.hpp"
 

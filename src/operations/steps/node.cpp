@@ -10,7 +10,7 @@
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
-#include "postgres/postmaster.hpp"
+#include "postgres/lifecycle/postmaster.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/find_program.hpp"

@@ -7,7 +7,7 @@
 
 #include "model/shell_word.hpp"
 #include "postgres/formats/session_options.hpp"
-#include "postgres/postmaster.hpp"
+#include "postgres/lifecycle/postmaster.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"

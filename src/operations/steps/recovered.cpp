@@ -1,7 +1,7 @@
 #include "operations/steps/recovered.hpp"
 
 #include "operations/steps/session.hpp"
-#include "postgres/users.hpp"
+#include "postgres/logins/users.hpp"
 
 namespace matriarch::operations {
 namespace {

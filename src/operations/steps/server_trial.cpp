@@ -4,7 +4,7 @@
 
 #include "operations/steps/data_files.hpp"
 #include "operations/steps/local_site.hpp"
-#include "postgres/configure.hpp"
+#include "postgres/configuration/configure.hpp"
 #include "postgres/files/site_files.hpp"
 #include "system/file.hpp"
 

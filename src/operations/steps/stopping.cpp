@@ -2,9 +2,9 @@
 
 #include "operations/steps/local_site.hpp"
 #include "postgres/formats/local_address.hpp"
-#include "postgres/observe.hpp"
-#include "postgres/postmaster.hpp"
-#include "postgres/stop.hpp"
+#include "postgres/health/observe.hpp"
+#include "postgres/lifecycle/postmaster.hpp"
+#include "postgres/lifecycle/stop.hpp"
 
 namespace matriarch::operations {
 namespace {

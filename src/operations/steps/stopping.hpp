@@ -1,4 +1,5 @@
-// Stopping this member's server as a switchover does (postgres/stop.hpp): no session, consumer or archive holds it up.
+// Stopping this member's server as a switchover does (postgres/lifecycle/stop.hpp): no session, consumer or archive
+// holds it up.
 #pragma once
 
 #include "operations/model/server_steps.hpp"

@@ -7,8 +7,8 @@
 #include "operations/steps/places.hpp"
 #include "operations/steps/upgrade_files.hpp"
 #include "postgres/formats/tool_options.hpp"
-#include "postgres/handed_conninfo.hpp"
-#include "postgres/source_server.hpp"
+#include "postgres/repair/handed_conninfo.hpp"
+#include "postgres/repair/source_server.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {

@@ -11,7 +11,7 @@
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
-#include "postgres/source_server.hpp"
+#include "postgres/repair/source_server.hpp"
 #include "system/find_program.hpp"
 #include "system/interface_address.hpp"
 

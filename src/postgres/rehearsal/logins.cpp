@@ -7,7 +7,7 @@
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/rehearsal/glance.hpp"
-#include "postgres/source_server.hpp"
+#include "postgres/repair/source_server.hpp"
 
 namespace matriarch::postgres {
 namespace {

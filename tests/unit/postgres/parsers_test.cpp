@@ -1,15 +1,15 @@
 #include <gmock/gmock.h>
 
 #include "postgres/formats/archive_command.hpp"
-#include "postgres/process/backends.hpp"
 #include "postgres/formats/control_data.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/tool_options.hpp"
 #include "postgres/formats/version.hpp"
-#include "postgres/rewind.hpp"
 #include "postgres/formats/waldump.hpp"
+#include "postgres/process/backends.hpp"
+#include "postgres/repair/rewind.hpp"
 
 namespace matriarch::postgres {
 namespace {

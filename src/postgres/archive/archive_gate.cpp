@@ -1,0 +1,283 @@
+#include "postgres/archive/archive_gate.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/archive/wal_archive.hpp"
+#include "postgres/files/skip_file.hpp"
+#include "postgres/files/stand_ins.hpp"
+#include "postgres/files/timeline_ends.hpp"
+#include "postgres/formats/divergence.hpp"
+#include "postgres/formats/history_file.hpp"
+#include "postgres/formats/own_timelines.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/formats/wal_file.hpp"
+#include "postgres/process/server_process.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::Milliseconds;
+
+bool has_passed(Deadline deadline) {
+  return std::chrono::steady_clock::now() >= deadline;
+}
+
+// ---- the gate ------------------------------------------------------------------------------------------------------
+
+asio::awaitable<void> set_skip_file(Site& site, bool is_wanted) {
+  auto set = [path = site.data_directory(), is_wanted] {
+    return is_wanted ? make_skip_file(path) : remove_skip_file(path);
+  };
+  const auto done = co_await on_file_thread(site.files, std::move(set));
+  if (!done) site.warn(done.error());
+}
+
+bool is_to_skip(const Site& site) {
+  return !has_passed(site.archive_gate.skips_until) && site.is_running() && !site.board.now().is_primary;
+}
+
+// A server that fails to stream tells nobody, so it is urged on by the clock.
+asio::awaitable<void> urge_on(Site& site) {
+  ArchiveGate& gate = site.archive_gate;
+  std::string furthest;
+  while (is_to_skip(site) && !site.closed) {
+    interrupt_cleanup(site);
+    if (const auto startup = ServerProcess::startup_of(site.postmaster.process->pid)) {
+      if (startup->interrupt(RecoveryCommand::kRestore))
+        site.info("ended restore_command: the archive is not waited for now");
+      startup->wake();
+      const bool streams = site.board.now().replication_state == model::ReplicationState::kStreaming;
+      if (startup->segment() > furthest && !streams) gate.skips_until = deadline_in(model::kReconnectFor);
+      furthest = std::max(furthest, startup->segment());
+    }
+    co_await gate.changed.wait_beyond(gate.changed.count(), deadline_in(Milliseconds(100)));
+  }
+}
+
+asio::awaitable<void> keep_skipping(std::shared_ptr<Site> site) {
+  while (is_to_skip(*site) && !site->closed) {
+    co_await set_skip_file(*site, true);
+    co_await urge_on(*site);
+    co_await set_skip_file(*site, false);
+  }
+  site->archive_gate.is_skipping = false;
+  site->archive_gate.changed.notify_all();
+}
+
+// ---- timelines -----------------------------------------------------------------------------------------------------
+
+asio::awaitable<model::Timeline> newest_timeline_here(Site& site) {
+  auto look = [path = site.data_directory()] { return newest_history_file(path); };
+  const model::Timeline newest = co_await on_file_thread(site.files, std::move(look));
+  co_return std::max({newest, site.board.now().replica_timeline, model::Timeline{1}});
+}
+
+// As PostgreSQL does: up to the first number without a history file.
+asio::awaitable<void> search_timelines(std::shared_ptr<Site> site, Deadline began) {
+  constexpr int kMostAtOnce = 100;
+  ArchiveGate& gate = site->archive_gate;
+  model::Timeline next = co_await newest_timeline_here(*site);
+  next = std::max(next, gate.newest_timeline);
+  for (int found = 0; found < kMostAtOnce; ++found) {
+    ++next.value;
+    const ArchiveAnswer answer = co_await ask_archive(*site, history_file_name(next), Milliseconds(30'000));
+    if (answer.size == 0) break;
+    gate.newest_timeline = std::max(gate.newest_timeline, next);
+    if (gate.searched_at == began) gate.asking_since = std::chrono::steady_clock::now();
+  }
+  if (gate.searched_at == began) gate.asking_since.reset();
+  gate.changed.notify_all();
+}
+
+// An archive that answers at once is worth a moment. Of a slower one the last search counts.
+asio::awaitable<void> await_search(Site& site, Deadline at_least_until) {
+  constexpr Milliseconds kForOneAnswer{150};
+  ArchiveGate& gate = site.archive_gate;
+  while (gate.asking_since) {
+    const Deadline until = std::max(at_least_until, *gate.asking_since + kForOneAnswer);
+    if (has_passed(until)) co_return;
+    co_await gate.changed.wait_beyond(gate.changed.count(), until);
+  }
+}
+
+// ---- the site's own timelines --------------------------------------------------------------------------------------
+
+constexpr std::string_view kWhyShutOut =
+    "the archive of this site is not read for now: its files may have the same names as the other site's. If both "
+    "share it, set standby_cluster.restore_command; see /usr/share/doc/matriarch/sites.md\n";
+
+model::Timeline timeline_of_data(const Site& site) {
+  const auto& node = site.board.now();
+  const model::Timeline running =
+      site.is_running() ? std::max(node.timeline, node.replica_timeline) : model::Timeline{};
+  return running.known() || !node.control ? running : position_from(*node.control).timeline;
+}
+
+// 0: it may be any. After a rewind pg_control has the source's checkpoint, and replay begins where backup_label says.
+// What was read of it before that start tells nothing of the running server either.
+model::Timeline timeline_of_checkpoint(const Site& site) {
+  const auto& control = site.board.now().control;
+  const bool is_in_doubt = site.is_running() ? site.archive_gate.is_shut_out : site.directory.has_backup_label;
+  return control && !is_in_doubt ? control->checkpoint_timeline : model::Timeline{};
+}
+
+// One job of the file thread asks and writes, so that a later review is never overtaken.
+template <typename IsShutOut>
+asio::awaitable<Outcome> settle_lasting_skip(Site& site, IsShutOut is_shut_out) {
+  struct Change {
+    bool before = false, after = false;
+  };
+  auto settle = [path = site.data_directory(), is_shut_out]() -> model::Result<Change, std::string> {
+    const bool before = has_lasting_skip_file(path), after = is_shut_out(path, before);
+    const auto written = before == after ? FileResult() : write_skip_file(path, after ? kWhyShutOut : "");
+    if (!written) return tl::unexpected(written.error());
+    return Change{.before = before, .after = after};
+  };
+  const auto change = co_await on_file_thread(site.files, std::move(settle));
+  if (!change) co_return failure(change.error());
+  site.archive_gate.is_shut_out = change->after;
+  if (change->before == change->after) co_return Outcome();
+  if (!restore_command_of(site).empty())
+    site.info(change->after ? std::string(trim(kWhyShutOut)) : std::string("the archive of this site is read again"));
+  co_await set_skip_file(site, site.archive_gate.is_skipping && is_to_skip(site));
+  co_return Outcome();
+}
+
+asio::awaitable<void> review_and_warn(std::shared_ptr<Site> site) {
+  const auto reviewed = co_await review_archive(site);
+  if (!reviewed) site->warn(reviewed.error().what);
+  site->archive_gate.is_in_review = false;
+}
+
+// ---- WAL -----------------------------------------------------------------------------------------------------------
+
+std::string silence_of(Milliseconds patience) {
+  return fmt::format("it did not answer within {} s", patience.count() / 1000);
+}
+
+void give_up_archive(Site& site, model::Lsn at, const std::string& why) {
+  site.warn(fmt::format(
+      "the promotion goes on without the archive, because {}: commits that it may have after {} are lost", why, at));
+  site.journal.event("archive_given_up", {{"reason", why}, {"lsn", model::format_lsn(at)}});
+}
+
+// Only complete files are archived: if the one in which our WAL ends is there, it has more.
+asio::awaitable<bool> archive_is_ahead(Site& site, Milliseconds patience) {
+  const Deadline deadline = deadline_in(patience);
+  auto look = [wal = site.data_directory() + "/pg_wal"] { return segment_size(wal); };
+  const std::uint64_t size = co_await on_file_thread(site.files, std::move(look));
+  const model::Timeline timeline = site.board.now().replica_timeline;
+  const model::Lsn end = site.board.now().lsn;
+  if (size == 0 || !timeline.known()) co_return true;  // the server will find out
+  const std::string file = wal_file_name(timeline, end, size);
+  ArchiveAnswer answer = co_await ask_archive(site, file, patience);
+  while (answer.has_failed && left_until(deadline) > Milliseconds(1'000)) {
+    co_await sleep_for(Milliseconds(500));
+    answer = co_await ask_archive(site, file, left_until(deadline));
+  }
+  if (answer.has_failed) {
+    give_up_archive(site, end, silence_of(patience));
+    co_return false;
+  }
+  co_await await_search(site, deadline);
+  const model::Timeline here = co_await newest_timeline_here(site);
+  co_return answer.size > 0 || std::max(here, site.archive_gate.newest_timeline) > timeline;
+}
+
+}  // namespace
+
+void skip_archive(const std::shared_ptr<Site>& site) {
+  site->archive_gate.skips_until = deadline_in(model::kReconnectFor);
+  if (!std::exchange(site->archive_gate.is_skipping, true))
+    asio::co_spawn(site->executor, keep_skipping(site), asio::detached);
+}
+
+asio::awaitable<void> allow_archive(std::shared_ptr<Site> site) {
+  site->archive_gate.skips_until = {};
+  site->archive_gate.changed.notify_all();
+  co_await set_skip_file(*site, false);
+}
+
+void leave_archive_allowed(Site& site) {
+  // Should it fail, the next agent removes the file.
+  if (site.archive_gate.is_skipping) site.files.post([path = site.data_directory()] { (void)remove_skip_file(path); });
+}
+
+asio::awaitable<Outcome> review_archive(std::shared_ptr<Site> site) {
+  const ArchiveReader known{.timeline = timeline_of_data(*site),
+                            .checkpoint_timeline = timeline_of_checkpoint(*site),
+                            .newest_in_archive = site->archive_gate.newest_timeline};
+  auto is_shut_out = [cluster = site->cluster, settings = site->settings, known](const std::string& path, bool so_far) {
+    if (!cluster || (!settings->dynamic.standby_cluster && !so_far)) return so_far;
+    ArchiveReader reader = known;
+    reader.history = read_history_file(path, newest_history_file(path));
+    reader.is_shut_out = so_far;
+    return is_shut_out_of_archive(reader, *cluster, *settings);
+  };
+  co_return co_await settle_lasting_skip(*site, std::move(is_shut_out));
+}
+
+void review_archive_soon(const std::shared_ptr<Site>& site) {
+  ArchiveGate& gate = site->archive_gate;
+  if ((gate.is_shut_out || site->settings->dynamic.standby_cluster) && !std::exchange(gate.is_in_review, true))
+    asio::co_spawn(site->executor, review_and_warn(site), asio::detached);
+}
+
+asio::awaitable<Outcome> reopen_archive(std::shared_ptr<Site> site) {
+  auto never = [](const std::string&, bool) { return false; };
+  co_return co_await settle_lasting_skip(*site, never);
+}
+
+void interrupt_cleanup(Site& site) {
+  const auto checkpointer =
+      site.is_running() ? ServerProcess::checkpointer_of(site.postmaster.process->pid) : std::nullopt;
+  if (checkpointer && checkpointer->interrupt(RecoveryCommand::kCleanup))
+    site.info("ended archive_cleanup_command: the archive is not waited for now");
+}
+
+void look_for_timelines(const std::shared_ptr<Site>& site, Milliseconds unless_within) {
+  ArchiveGate& gate = site->archive_gate;
+  const bool is_due = gate.searched_at == Deadline{} || has_passed(gate.searched_at + unless_within);
+  if (!is_due || site->settings->tags.nofailover() || restore_command_of(*site).empty()) return;
+  gate.asking_since = gate.searched_at = std::chrono::steady_clock::now();
+  asio::co_spawn(site->executor, search_timelines(site, gate.searched_at), asio::detached);
+}
+
+asio::awaitable<void> consult_archive(std::shared_ptr<Site> site, model::ArchiveReading reading) {
+  site->archive_gate.reading.reset();
+  if (restore_command_of(*site).empty()) co_return;
+  look_for_timelines(site, Milliseconds(500));
+  bool is_to_be_read = false;
+  if (reading.patience.count() > 0 && site->archive_gate.is_shut_out)
+    give_up_archive(*site, site->board.now().lsn, "its files may be of another timeline with the same number");
+  else if (reading.patience.count() > 0)
+    is_to_be_read = co_await archive_is_ahead(*site, reading.patience);
+  if (!is_to_be_read) {
+    skip_archive(site);
+    co_return co_await await_search(*site, Deadline());
+  }
+  site->info("the archive may have WAL that is missing here: the promotion reads it first");
+  co_await allow_archive(site);
+  site->archive_gate.reading = {.patience = reading.patience,
+                                .until = reading.limit ? deadline_in(*reading.limit) : kNever};
+}
+
+void pace_archive(const std::shared_ptr<Site>& site, model::Lsn replayed) {
+  auto& reading = site->archive_gate.reading;
+  if (!reading || !site->is_running()) return skip_archive(site);
+  // Only the time in one call counts: replay also stands still for readers, and for long records.
+  const auto startup = ServerProcess::startup_of(site->postmaster.process->pid);
+  const auto shell = startup ? startup->awaited(RecoveryCommand::kRestore) : std::nullopt;
+  if (!shell) return;
+  if (shell->pid != std::exchange(reading->shell, shell->pid)) reading->answer_by = deadline_in(reading->patience);
+  if (!has_passed(std::min(reading->until, reading->answer_by))) return;
+  give_up_archive(*site, replayed,
+                  has_passed(reading->until) ? "reading it takes too long" : silence_of(reading->patience));
+  reading.reset();
+}
+
+}  // namespace matriarch::postgres

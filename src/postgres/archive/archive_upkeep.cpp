@@ -1,0 +1,354 @@
+#include "postgres/archive/archive_upkeep.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/archive/wal_archive.hpp"
+#include "postgres/configuration/configure.hpp"
+#include "postgres/formats/history_file.hpp"
+#include "postgres/formats/interruptible.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/formats/wal_file.hpp"
+#include "postgres/health/observe.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::Lsn;
+using model::Milliseconds;
+
+constexpr Milliseconds kForOneQuestion{60'000};
+constexpr int kRefusals = 3;  // then it is no passing failure
+
+// ---- what the server says ------------------------------------------------------------------------------------------
+
+struct Archiver {
+  std::string command;  // empty: it has an archive_library, or nothing yet
+  bool is_failing = false;
+  std::uint64_t most_kept = 0;  // bytes of WAL that are kept for it
+  std::size_t most_slots = 0;
+  WalFiles wal;
+
+  bool works() const { return !is_failing && !wal.ready.contains(history_file_name(wal.history.timeline)); }
+};
+
+// A standby must not fill its disk together with the primary.
+std::uint64_t most_kept_by(const Site& site, std::optional<std::uint64_t> configured_megabytes) {
+  constexpr std::uint64_t kMegabytes = 8192, kMegabytesWhenNearlyFull = 128;
+  constexpr int kNearlyFull = 90;
+  // At max_slot_wal_keep_size itself the server would invalidate the slot, and keep nothing.
+  const std::uint64_t most = configured_megabytes ? *configured_megabytes * 3 / 4 : kMegabytes;
+  return (site.board.now().disk_used >= kNearlyFull ? std::min(most, kMegabytesWhenNearlyFull) : most) << 20;
+}
+
+asio::awaitable<model::Result<Archiver, std::string>> look_at_archiver(Site& site, model::Timeline timeline) {
+  std::string sql =
+      "SELECT CASE WHEN COALESCE(pg_catalog.current_setting('archive_library', true), '') = '' THEN "
+      "pg_catalog.current_setting('archive_command') END, last_failed_time > COALESCE(last_archived_time, "
+      "'-infinity'), "
+      "NULLIF(pg_catalog.pg_size_bytes(pg_catalog.current_setting('max_slot_wal_keep_size', true)), -1) / 1048576, "
+      "pg_catalog.current_setting('max_replication_slots') FROM pg_catalog.pg_stat_get_archiver()";
+  const auto rows = co_await site.session.query(std::move(sql), deadline_in(Milliseconds(3'000)));
+  if (!rows || rows->empty()) co_return tl::unexpected(rows ? "pg_stat_archiver is empty" : rows.error().what);
+  auto list = [path = site.data_directory(), timeline] { return list_wal_files(path, timeline); };
+  auto wal = co_await on_file_thread(site.files, std::move(list));
+  if (!wal) co_return tl::unexpected(wal.error());
+  const auto& row = rows->front();
+  Archiver archiver{.command = row[0].value_or(""),
+                    .is_failing = row[1] == "t",
+                    .most_kept = most_kept_by(site, to_number<std::uint64_t>(row[2].value_or(""))),
+                    .most_slots = to_number<std::uint64_t>(row[3].value_or("")).value_or(0),
+                    .wal = std::move(*wal)};
+  co_return archiver;
+}
+
+// ---- sending -------------------------------------------------------------------------------------------------------
+
+enum class Presence { kThere, kMissing, kCutOff, kUnknown };
+
+asio::awaitable<Presence> presence_of(Site& site, const Archiver& archiver, std::string file) {
+  if (restore_command_of(site).empty()) co_return Presence::kMissing;
+  const ArchiveAnswer answer = co_await ask_archive(site, file, kForOneQuestion);
+  if (answer.size == 0) co_return answer.has_failed ? Presence::kUnknown : Presence::kMissing;
+  co_return is_wal_file(file) && answer.size != archiver.wal.segment_size ? Presence::kCutOff : Presence::kThere;
+}
+
+// Without restore_command nothing tells a file that is there from a command that fails, but that the archiver works.
+bool counts_as_duplicate(const Site& site, const OwedFile& file) {
+  return restore_command_of(site).empty() && file.refusals >= kRefusals;
+}
+
+asio::awaitable<bool> send_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
+  const auto sent = co_await send_to_archive(site, archiver.command, file.name);
+  if (sent) {
+    site.info(fmt::format("archived {}, which an earlier primary had left", file.name));
+    co_return true;
+  }
+  ++file.refusals;
+  debt.failure = sent.error().what;
+  if (!counts_as_duplicate(site, file)) co_return false;
+  site.warn(debt.failure + "; taking it for archived already, which a restore_command would let us check");
+  co_return true;
+}
+
+// True: it is owed no more. The archive is asked first, since a command may overwrite a true history file.
+asio::awaitable<bool> settle_file(Site& site, ArchiveDebt& debt, const Archiver& archiver, OwedFile& file) {
+  const bool is_archivers_job =
+      archiver.command.empty() || (serves_only_ready_files(archiver.command) && !file.is_leftover);
+  Presence presence = Presence::kMissing;
+  if (!is_archivers_job || file.is_leftover || !is_wal_file(file.name))
+    presence = co_await presence_of(site, archiver, file.name);
+  if (site.archive_debt.get() != &debt || !site.is_running()) co_return false;
+  if (presence != Presence::kThere) {
+    if (!file.is_leftover && (!archiver.works() || archiver.wal.ready.contains(file.name))) co_return false;
+    if (presence == Presence::kUnknown && !is_wal_file(file.name) && ++file.refusals <= kRefusals) co_return false;
+    // Libraries and pgBackRest accept a file that they have, so these cannot block the archiver.
+    if (is_archivers_job) {
+      co_await mark_file(site, file.name, ArchiveStatus::kReady);
+      co_return debt.as_primary_of.known();
+    }
+    const bool is_sent = co_await send_file(site, debt, archiver, file);
+    if (!is_sent && presence == Presence::kCutOff)
+      debt.failure = fmt::format("the archive has only a part of {}: remove it there", file.name);
+    if (!is_sent) co_return false;
+  }
+  co_await mark_file(site, file.name, ArchiveStatus::kDone);
+  co_return true;
+}
+
+// The first thing that a new primary's archiver sends. Until the stand-ins have followed it, no restore finds it.
+asio::awaitable<void> await_own_history(Site& site, Archiver& archiver) {
+  const Deadline deadline = deadline_in(Milliseconds(10'000));
+  const std::string name = history_file_name(archiver.wal.history.timeline);
+  const std::string marks = site.data_directory() + "/pg_wal/archive_status/";
+  const auto changed = std::make_shared<Event>();
+  auto notify = [changed] { changed->notify_all(); };
+  const Watching watch = co_await watch_file(site.files, marks, std::move(notify));
+  for (bool is_in_time = true; is_in_time && archiver.wal.ready.contains(name);) {
+    const std::uint64_t seen = changed->count();
+    auto look = [path = marks + name + ".done"] { return system::exists(path); };
+    const bool is_sent = co_await on_file_thread(site.files, std::move(look));
+    if (is_sent)
+      archiver.wal.ready.erase(name);
+    else
+      is_in_time = co_await changed->wait_beyond(seen, deadline);
+  }
+}
+
+// A file that is refused holds up no WAL behind it, but many in a row mean that the archive is away.
+asio::awaitable<void> send_backlog(std::shared_ptr<Site> site, std::shared_ptr<ArchiveDebt> debt, Archiver archiver) {
+  constexpr std::size_t kMostLeft = 8;
+  const std::vector<std::string> withheld = std::exchange(debt->backlog.withheld, {});
+  for (const std::string& name : withheld) co_await mark_file(*site, name, ArchiveStatus::kDone);
+  if (debt->as_primary_of.known() && !archiver.is_failing) co_await await_own_history(*site, archiver);
+  auto& files = debt->backlog.files;
+  const std::size_t before = files.size();
+  for (std::size_t at = 0; at < std::min(files.size(), kMostLeft) && site->archive_debt == debt;) {
+    const bool is_settled = co_await settle_file(*site, *debt, archiver, files[at]);
+    if (is_settled)
+      files.erase(files.begin() + static_cast<std::ptrdiff_t>(at));
+    else
+      ++at;
+  }
+  if (!debt->backlog.lost.empty()) {
+    const Presence presence = co_await presence_of(*site, archiver, debt->backlog.lost);
+    if (presence == Presence::kThere) debt->backlog.lost.clear();
+  }
+  debt->vain_passes = files.size() < before ? 0 : std::min(debt->vain_passes + 1, 6);
+  debt->next_pass = deadline_in(Milliseconds(250) * (1 << debt->vain_passes));
+  debt->is_being_sent = false;
+}
+
+// ---- what is owed --------------------------------------------------------------------------------------------------
+
+Lsn published_for_archive(const model::Cluster& view) {
+  const auto found = view.status.slots.find(model::kArchiveSlot);
+  return found == view.status.slots.end() ? Lsn{} : found->second;
+}
+
+Lsn kept_for_archive(const model::PostgresNode& node) {
+  const auto slot = std::find_if(node.slots.begin(), node.slots.end(),
+                                 [](const auto& one) { return one.name == model::kArchiveSlot; });
+  return slot == node.slots.end() ? Lsn{} : slot->restart_lsn;
+}
+
+// The slot tells where the store has forgotten. A primary that was lost may have archived beyond our end of WAL.
+Lsn archived_before_us(const model::PostgresNode& node, const model::Cluster& view) {
+  const Lsn published = published_for_archive(view);
+  return std::min(published.known() ? published : kept_for_archive(node), node.lsn);
+}
+
+// A base backup from after a gap does not need what is missing. The server keeps the history file of its last one.
+bool has_backup_after(const WalFiles& wal, const std::string& file) {
+  return std::any_of(wal.names.upper_bound(file + "~"), wal.names.end(),
+                     [](const std::string& name) { return name.ends_with(".backup"); });
+}
+
+void update_debt(Site& site, const model::PostgresNode& node, const model::Cluster& view, const WalFiles& wal) {
+  const model::Timeline role = node.is_primary ? node.timeline : model::Timeline{};
+  auto& debt = site.archive_debt;
+  const bool is_paid = debt && !node.is_primary && !debt->is_being_sent && debt->backlog.files.empty();
+  if (!debt || debt->as_primary_of != role || is_paid) {
+    debt = std::make_shared<ArchiveDebt>(ArchiveDebt{.as_primary_of = role, .since = std::chrono::steady_clock::now()});
+    debt->knows_what_is_owed = archived_before_us(node, view).known();
+    const bool shares_history = view.has_status_of_leader() && !node.may_have_own_wal;
+    if (node.is_primary)
+      debt->backlog = inherited_backlog(wal, archived_before_us(node, view));
+    else if (shares_history && site.observed.archive_mode == "on")
+      debt->backlog = leftover_backlog(wal, published_for_archive(view));
+  }
+  if (debt->is_being_sent) return;
+  std::erase_if(debt->backlog.files, [&](const OwedFile& file) {
+    if (wal.names.contains(file.name)) return false;
+    if (node.is_primary && is_wal_file(file.name)) debt->backlog.lost = std::max(debt->backlog.lost, file.name);
+    return true;
+  });
+  if (has_backup_after(wal, debt->backlog.lost)) debt->backlog.lost.clear();
+}
+
+void send_if_due(const std::shared_ptr<Site>& site, const Archiver& archiver) {
+  ArchiveDebt& debt = *site->archive_debt;
+  const bool owes = !debt.backlog.files.empty() || !debt.backlog.lost.empty() || !debt.backlog.withheld.empty();
+  if (!owes || left_until(debt.next_pass).count() > 0 || std::exchange(debt.is_being_sent, true)) return;
+  asio::co_spawn(site->executor, send_backlog(site, site->archive_debt, archiver), asio::detached);
+}
+
+// ---- telling -------------------------------------------------------------------------------------------------------
+
+std::string trouble_with_debt(const ArchiveDebt& debt, const Archiver& archiver) {
+  constexpr Milliseconds kSendsWithin{30'000};
+  const bool is_late = left_until(debt.since + kSendsWithin).count() == 0;
+  if (!debt.backlog.lost.empty() && (is_late || debt.vain_passes > 0)) {
+    return fmt::format(
+        "the archive may lack WAL up to {}, which this node does not have: earlier backups cannot be restored past "
+        "that gap; take a new base backup",
+        debt.backlog.lost);
+  }
+  if (debt.as_primary_of.known() && archiver.is_failing && !archiver.wal.ready.empty()) {
+    return "cannot archive its WAL, which fills its disk; PostgreSQL's log has the error of archive_command";
+  }
+  if (!debt.as_primary_of.known() || debt.backlog.files.empty() || !is_late) return {};
+  return fmt::format("files of an earlier primary are not archived yet{}; see whether archive_command works",
+                     debt.failure.empty() ? "" : " (" + debt.failure + ")");
+}
+
+std::string trouble_with_restore_command(const Site& site) {
+  const auto& status = site.observed.status;
+  if (!status || !status->in_recovery || trim(status->restore_command).empty() ||
+      is_interruptible(RecoveryCommand::kRestore, status->restore_command))
+    return {};
+  return "a failover would wait for its restore_command; set that in postgresql.recovery_conf, with at most 800 "
+         "characters, and reload (before PostgreSQL 14: restart)";
+}
+
+// A server that was taken over runs with the configuration of Patroni, or of an earlier version.
+asio::awaitable<void> fit_gate(std::shared_ptr<Site> site) {
+  const bool lacks_it = !trouble_with_restore_command(*site).empty() && !site->settings->dynamic.pause;
+  if (!lacks_it || std::exchange(site->archive_gate.was_fitted, true)) co_return;
+  auto done = co_await reload_configuration(site, false);
+  if (done) done = co_await query_status(site, site->tool_deadline());
+  if (!done) site->warn("restore_command: " + done.error().what);
+}
+
+void tell_of_archive(Site& site, model::ArchiveState state) {
+  if (state.trouble.empty()) state.trouble = trouble_with_restore_command(site);
+  if (state == site.board.now().archive) return;
+  if (!state.trouble.empty() && state.trouble != site.board.now().archive.trouble) {
+    site.warn(state.trouble);
+    site.journal.event("archive_trouble", {{"reason", state.trouble}});
+  }
+  site.board.change([&](model::PostgresNode& node) { node.archive = std::move(state); });
+}
+
+// ---- keeping -------------------------------------------------------------------------------------------------------
+
+struct Keeping {
+  std::optional<Lsn> from;
+  std::string trouble;
+};
+
+// A new copy lacks what the archive had not taken yet when it was made, which under load may be much. That gap closes
+// by itself as long as the archive gets further.
+bool has_let_go(const Site& site, const Archiver& archiver, Lsn archived) {
+  constexpr Milliseconds kStandstill{60'000};
+  const auto& node = site.board.now();
+  const std::uint64_t segment = archiver.wal.segment_size;
+  const bool stands_still = left_until(site.archive_reached.second + kStandstill).count() == 0;
+  return model::bytes_behind(archived, node.lsn) > archiver.most_kept + segment ||
+         (stands_still && model::bytes_behind(archived, kept_for_archive(node)) > 8 * segment);
+}
+
+Keeping keeping(const Site& site, const Archiver& archiver, Lsn archived, std::size_t other_slots) {
+  const auto& node = site.board.now();
+  if (!archived.known() || !site.settings->dynamic.use_slots || (site.settings->tags.nofailover() && !node.is_primary))
+    return {};
+  // One more stays free for pg_basebackup.
+  if (other_slots + 2 > archiver.most_slots)
+    return {.trouble = "has no replication slot left to keep WAL until it is archived; raise max_replication_slots"};
+  const auto& owed = site.archive_debt->backlog.files;
+  // The leader's position says nothing about WAL that may have gone another way.
+  Keeping kept{.from = node.is_primary || !node.may_have_own_wal ? archived : Lsn{}};
+  for (const OwedFile& file : owed) kept.from = std::min(*kept.from, file.position);
+  // A primary keeps all later WAL for its archiver anyway. It gives up only files that a working archive refuses.
+  const bool is_bounded = !node.is_primary || (archiver.works() && !owed.empty() && owed.front().refusals > kRefusals);
+  if (is_bounded && model::bytes_behind(*kept.from, node.lsn) > archiver.most_kept)
+    kept.from = Lsn{node.lsn.value - archiver.most_kept};
+  if (!node.is_primary && has_let_go(site, archiver, archived)) {
+    kept.trouble = fmt::format(
+        "the archive is further behind than the WAL that this standby keeps for it (up to {} MB): a failover would "
+        "leave a "
+        "gap; mend archive_command on the primary",
+        archiver.most_kept >> 20);
+  }
+  return kept;
+}
+
+}  // namespace
+
+asio::awaitable<std::optional<Lsn>> keep_up_archive(std::shared_ptr<Site> site,
+                                                    std::shared_ptr<const model::Cluster> view,
+                                                    std::size_t other_slots) {
+  // In a standby cluster the command comes with the upstream, which the rules set.
+  if (!site->settings->dynamic.standby_cluster) co_await fit_gate(site);
+  if (site->observed.archive_mode == "off" || site->settings->dynamic.standby_cluster) {
+    site->archive_debt.reset();
+    tell_of_archive(*site, {.is_off = true});
+    co_return std::nullopt;
+  }
+  // A promotion is known a moment before its timeline, without which nothing would seem to be owed.
+  const auto lacks_timeline = [](const model::PostgresNode& one) { return one.is_primary && !one.timeline.known(); };
+  if (lacks_timeline(site->board.now())) (void)co_await query_status(site, site->tool_deadline());  // seen below
+  const auto node = site->board.node();  // from before the files are listed: all WAL up to its position has its mark
+  const auto as_it_is = kept_for_archive(*node).known() ? std::optional(Lsn{}) : std::nullopt;
+  if (lacks_timeline(*node) || node->is_primary != view->is_led_by(site->settings->name) || view->is_unlocked())
+    co_return as_it_is;
+  const auto archiver = co_await look_at_archiver(*site, node->is_primary ? node->timeline : node->replica_timeline);
+  if (!site->is_running() || site->board.now().is_primary != node->is_primary) co_return as_it_is;
+  if (!archiver) {
+    model::ArchiveState state = node->archive;
+    state.trouble = "how far the archive is could not be found out: " + archiver.error();
+    if (!site->postmaster.end_expected) tell_of_archive(*site, std::move(state));
+    co_return as_it_is;
+  }
+  update_debt(*site, *node, *view, archiver->wal);
+  if (site->archive_reached.first != published_for_archive(*view))
+    site->archive_reached = {published_for_archive(*view), std::chrono::steady_clock::now()};
+  const ArchiveDebt& debt = *site->archive_debt;
+  model::ArchiveState state{.trouble = trouble_with_debt(debt, *archiver)};
+  if (node->is_primary) {
+    state.complete_to = archived_up_to(archiver->wal, debt.backlog, node->lsn);
+    state.has_the_rest = debt.knows_what_is_owed && debt.backlog.lost.empty() && kept_for_archive(*node).known();
+  }
+  const Keeping kept =
+      keeping(*site, *archiver, node->is_primary ? state.complete_to : published_for_archive(*view), other_slots);
+  if (state.trouble.empty()) state.trouble = kept.trouble;
+  tell_of_archive(*site, std::move(state));
+  send_if_due(site, *archiver);
+  co_return kept.from;
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,187 @@
+#include "postgres/archive/wal_archive.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "postgres/formats/archive_command.hpp"
+#include "postgres/formats/divergence.hpp"
+#include "postgres/formats/interruptible.hpp"
+#include "postgres/formats/recovery_settings.hpp"
+#include "postgres/formats/text.hpp"
+#include "postgres/formats/wal_file.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+namespace fs = std::filesystem;
+constexpr model::Milliseconds kArchiveLimit(600'000);
+
+std::vector<std::string> ready_files(const std::string& data_directory) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator entry(data_directory + "/pg_wal/archive_status", error), end; !error && entry != end;
+       entry.increment(error)) {
+    std::string name = entry->path().filename().string();
+    if (!is_ready_file(name)) continue;
+    name.erase(name.rfind(".ready"));
+    if (fs::exists(fmt::format("{}/pg_wal/{}", data_directory, name), error)) names.push_back(std::move(name));
+  }
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
+// Of a WAL file, "0000000A0000000100000003": whether it ends before the leader left that timeline.
+bool is_common(const std::string& file, std::uint64_t size, const Remote& leader) {
+  const model::Timeline timeline{static_cast<std::uint32_t>(std::stoul(file.substr(0, 8), nullptr, 16))};
+  if (timeline >= leader.timeline) return false;
+  const auto left_at = switch_point(leader.history, timeline);
+  return !left_at || file.substr(0, 24) < wal_file_name(timeline, *left_at, size);
+}
+
+// As the server runs it: in the data directory, with a path from there.
+Command call_of(const Site& site, const std::string& command, const std::string& file, const std::string& here) {
+  const std::map<char, std::string> values{{'p', "pg_wal/" + here}, {'f', file}, {'r', "000000010000000000000001"}};
+  Command call{.argv = {"/bin/sh", "-c", fill_placeholders(command, values)},
+               .working_directory = site.directory.real_path};
+  // Also for questions: an asynchronous one takes a lock that the server's archiver then misses.
+  if (!serves_only_ready_files(command)) call.environment = {"PGBACKREST_ARCHIVE_ASYNC=n"};
+  return call;
+}
+
+asio::awaitable<Outcome> run_in_shell(Site& site, Command request, std::string what) {
+  const auto outcome = co_await run_child(site.files, std::move(request), deadline_in(kArchiveLimit));
+  if (outcome && outcome->success()) co_return Outcome();
+  co_return failure(fmt::format("{} {}", what, outcome ? outcome->describe() : outcome.error()));
+}
+
+// Most commands have one code for "not there" and for their failures. Above 125 it is the shell's, or ssh's.
+bool tells_nothing(const std::string& command, const CommandResult& outcome) {
+  const int highest_for_absent = command.find("pgbackrest") != std::string::npos ? 1 : 125;
+  return outcome.timed_out || outcome.status.by_signal || outcome.status.value > highest_for_absent;
+}
+
+// Empty: the server does not archive.
+asio::awaitable<std::string> command_in_force(Site& site) {
+  const std::string mode = co_await configured(site, "archive_mode");
+  if (mode != "on" && mode != "always") co_return std::string();
+  co_return co_await configured(site, "archive_command");
+}
+
+asio::awaitable<bool> archive_file(Site& site, std::string command, std::string file) {
+  const auto sent = co_await send_to_archive(site, std::move(command), file);
+  if (sent)
+    co_await mark_file(site, file, ArchiveStatus::kDone);
+  else
+    site.warn(sent.error().what);
+  co_return sent.has_value();
+}
+
+asio::awaitable<void> archive_ready(Site& site, std::string command, std::optional<Remote> leader,
+                                    std::optional<model::Lsn> below) {
+  auto list = [path = site.data_directory(), leader = std::move(leader), below] {
+    auto files = ready_files(path);
+    if (leader) {
+      std::erase_if(files, [&](const std::string& file) {
+        std::error_code failed;
+        const std::uintmax_t size = fs::file_size(path + "/pg_wal/" + file, failed);
+        if (failed || size == 0) return true;  // an empty one would be worth nothing
+        return !is_common(file, size, *leader) || (below && start_of_wal_file(file.substr(0, 24), size) >= *below);
+      });
+    }
+    return files;
+  };
+  const auto files = co_await on_file_thread(site.files, std::move(list));
+  for (const auto& file : files) co_await archive_file(site, command, file);
+}
+
+}  // namespace
+
+asio::awaitable<std::string> configured(Site& site, std::string name) {
+  std::vector<std::string> arguments{"-D", site.data_directory(), "-C", name, "--config-file=" + site.paths().conf()},
+      environment{"LC_ALL=C"};
+  const auto outcome =
+      co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+  co_return outcome && outcome->success() ? std::string(trim(outcome->output)) : std::string{};
+}
+
+asio::awaitable<void> archive_leftovers(Site& site, const Remote& leader, std::optional<model::Lsn> below) {
+  std::string command = co_await command_in_force(site);
+  if (!command.empty()) co_await archive_ready(site, std::move(command), leader, below);
+}
+
+asio::awaitable<void> archive_to_the_end(Site& site) {
+  constexpr int kTries = 10;
+  const auto control = site.board.now().control;
+  if (!control || control->cluster_state != "shut down") co_return;
+  const std::string last = control->checkpoint_redo_wal_file, command = co_await command_in_force(site);
+  if (command.empty()) {
+    site.info("Not archiving latest checkpoint WAL file. Archiving is not configured.");
+    co_return;
+  }
+  co_await archive_ready(site, command, std::nullopt, std::nullopt);
+  for (int attempt = 1; attempt <= kTries; ++attempt) {
+    const bool archived = co_await archive_file(site, command, last);
+    if (archived) co_return site.info(fmt::format("archived {}, which has the shutdown checkpoint", last));
+    if (attempt < kTries) co_await sleep_for(model::Milliseconds(1000));
+  }
+  site.log(ports::Level::kError, fmt::format("{} with the shutdown checkpoint could not be archived: a site that "
+                                             "follows by the archive alone must get it before it is "
+                                             "promoted, or this one cannot follow it",
+                                             last));
+}
+
+bool serves_only_ready_files(const std::string& command) {
+  return command.find("--archive-async") != std::string::npos || command.find("--spool-path") != std::string::npos;
+}
+
+asio::awaitable<Outcome> send_to_archive(Site& site, std::string command, std::string file) {
+  Command call = call_of(site, command, file, file);
+  co_return co_await run_in_shell(site, std::move(call), "archive_command for " + file);
+}
+
+asio::awaitable<void> mark_file(Site& site, std::string file, ArchiveStatus status) {
+  auto mark = [path = site.data_directory(), file = std::move(file), status] {
+    return set_archive_status(path, file, status);
+  };
+  const auto marked = co_await on_file_thread(site.files, std::move(mark));
+  if (!marked) site.warn(marked.error());
+}
+
+std::string restore_command_of(const Site& site) {
+  auto wanted = wanted_recovery_settings(*site.settings, site.configuration.upstream, site.major_version());
+  const auto& status = site.observed.status;
+  // It may also stand in a file that is not ours.
+  const bool is_foreign = status && !is_interruptible(RecoveryCommand::kRestore, status->restore_command);
+  return is_foreign && wanted["restore_command"].empty() ? status->restore_command : wanted["restore_command"];
+}
+
+asio::awaitable<ArchiveAnswer> ask_archive(Site& site, std::string file, model::Milliseconds limit) {
+  // PostgreSQL removes what is left under such a name after a crash.
+  const std::string here = fmt::format("xlogtemp.asked{}", ++site.archive_gate.questions);
+  Command call = call_of(site, restore_command_of(site), file, here);
+  const auto outcome = co_await run_child(site.files, std::move(call), deadline_in(limit));
+  auto measure = [path = site.data_directory() + "/pg_wal/" + here]() -> std::uint64_t {
+    std::error_code missing;
+    const std::uintmax_t size = fs::file_size(path, missing);
+    ::unlink(path.c_str());
+    return missing ? 0 : size;
+  };
+  const std::uint64_t size = co_await on_file_thread(site.files, std::move(measure));
+  co_return ArchiveAnswer{.size = outcome && outcome->success() ? size : 0,
+                          .has_failed = !outcome || tells_nothing(restore_command_of(site), *outcome)};
+}
+
+asio::awaitable<bool> fetch_wal(Site& site, const std::string& restore_command, const std::string& file) {
+  Command call = call_of(site, restore_command, file, file);
+  const auto fetched = co_await run_in_shell(site, std::move(call), "restore_command for " + file);
+  if (!fetched) site.warn(fetched.error().what);
+  co_return fetched.has_value();
+}
+
+}  // namespace matriarch::postgres

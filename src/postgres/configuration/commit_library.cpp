@@ -1,0 +1,143 @@
+#include "postgres/configuration/commit_library.hpp"
+
+#include <fmt/format.h>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <filesystem>
+#include <fstream>
+
+#include "postgres/files/data_directory.hpp"
+#include "postgres/files/temporary_file.hpp"
+#include "postgres/formats/text.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kLibraryName = "matriarch_commits";
+
+// Beside the program, in a package's place, and last where PGXS installs it.
+std::vector<std::string> places_of_library(int major) {
+  std::error_code unknown;
+  const fs::path programs = fs::read_symlink("/proc/self/exe", unknown).parent_path();
+  std::vector<std::string> places;
+  for (const fs::path& directory : {programs, programs.parent_path() / "lib/matriarch"}) {
+    const fs::path file = directory / fmt::format("{}-{}.so", kLibraryName, major);
+    if (system::exists(file)) places.push_back(file);
+  }
+  places.emplace_back(kLibraryName);
+  return places;
+}
+
+std::string as_list_item(const std::string& library) {
+  return '"' + boost::replace_all_copy(library, "\"", "\"\"") + '"';
+}
+
+// As much of a data directory as a postmaster reads before it loads libraries. In the real one it would be taken for
+// the server.
+class TrialDirectory {
+ public:
+  static model::Result<std::shared_ptr<TrialDirectory>, std::string> create(const fs::path& data) {
+    const auto name = TemporaryFile::create("");
+    if (!name) return tl::unexpected(name.error());
+    auto trial = std::make_shared<TrialDirectory>((*name)->path() + ".trial");
+    for (const std::string& directory : {trial->path_, trial->path_ + "/global"}) {
+      if (auto made = system::make_private_directory(directory); !made) return tl::unexpected(made.error().message());
+    }
+    std::error_code failed;
+    std::ofstream(trial->path_ + "/postgresql.auto.conf").close();  // or its absence is the server's last word
+    for (const char* file : {"PG_VERSION", "global/pg_control"}) {
+      if (!fs::copy_file(data / file, fs::path(trial->path_) / file, failed))
+        return tl::unexpected(fmt::format("could not copy {} to {}: {}", file, trial->path_, failed.message()));
+    }
+    return trial;
+  }
+  explicit TrialDirectory(std::string path) : path_(std::move(path)) {}
+  ~TrialDirectory() { (void)system::remove_tree(path_); }  // what stays goes with the run directory
+  TrialDirectory(const TrialDirectory&) = delete;
+  TrialDirectory& operator=(const TrialDirectory&) = delete;
+  const std::string& path() const { return path_; }
+
+ private:
+  std::string path_;
+};
+
+// The library ends the process when it is loaded. Should it be another, the next one on the list does.
+asio::awaitable<Outcome> load_on_trial(Site& site, std::string directory, std::string library) {
+  std::vector<std::string> arguments{"-D", std::move(directory), "--config-file=/dev/null",
+                                     "--shared_preload_libraries=" + as_list_item(library) + ",/dev/null/end"};
+  std::vector<std::string> environment{"MATRIARCH_TRIAL_LOAD=", "LC_ALL=C"};
+  const auto ran =
+      co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+  if (!ran) co_return failure(ran.error());
+  if (!ran->success()) co_return failure(fmt::format("{} does not load: postgres {}", library, ran->describe()));
+  co_return Outcome();
+}
+
+asio::awaitable<ports::PostgresResult<std::string>> find_fitting_library(Site& site) {
+  const int major = site.major_version() / 10000;
+  auto prepare = [data = site.data_directory(), major] {
+    return std::pair(TrialDirectory::create(data), places_of_library(major));
+  };
+  const auto prepared = co_await on_file_thread(site.files, std::move(prepare));
+  const auto& [trial, places] = prepared;
+  if (!trial) co_return failure(trial.error());
+  std::string why = fmt::format("no {}-{}.so is installed", kLibraryName, major);
+  for (const std::string& library : places) {
+    const Outcome loaded = co_await load_on_trial(site, (*trial)->path(), library);
+    if (loaded) co_return library;
+    if (library != kLibraryName) why = loaded.error().what;
+  }
+  co_return failure(std::move(why));
+}
+
+// Only the server knows what all its files say.
+asio::awaitable<ports::PostgresResult<std::string>> libraries_of_site(Site& site) {
+  std::vector<std::string> arguments{"-D", site.data_directory(), "-C", "shared_preload_libraries",
+                                     "--config-file=" + site.paths().conf()};
+  std::vector<std::string> environment;
+  auto told = co_await run_tool(site, "postgres", std::move(arguments), std::move(environment), site.tool_deadline());
+  if (!told) co_return failure(told.error());
+  if (!told->success()) co_return failure("shared_preload_libraries is not known: postgres " + told->describe());
+  if (told->output.ends_with('\n')) told->output.pop_back();
+  co_return told->output;
+}
+
+}  // namespace
+
+void note_library_trouble(Site& site, std::string why) {
+  site.warn("PostgreSQL starts without the library for matriarch.protect_commits: " + why);
+  site.board.change([&](model::PostgresNode& node) { node.library_trouble = std::move(why); });
+}
+
+asio::awaitable<std::optional<Preload>> prepare_commit_library(Site& site) {
+  site.board.change([](model::PostgresNode& node) { node.library_trouble.clear(); });
+  if (!site.settings->dynamic.protect_commits) co_return std::nullopt;
+  const auto library = co_await find_fitting_library(site);
+  auto others = library;
+  if (library) others = co_await libraries_of_site(site);
+  if (!others) {
+    note_library_trouble(site, others.error().what);
+    co_return std::nullopt;
+  }
+  // Last, for some libraries insist on being the first.
+  const std::string before = trim(*others).empty() ? "" : *others + ",";
+  co_return Preload{.argument = "--shared_preload_libraries=" + before + as_list_item(*library),
+                    .variable = "MATRIARCH_SITE_LIBRARIES=" + *others};
+}
+
+asio::awaitable<void> take_library_out_of_options(std::shared_ptr<Site> site) {
+  auto rewrite = [data = site->data_directory()]() -> system::SystemResult<void> {
+    const std::string path = data + "/postmaster.opts";
+    const std::string written = system::read_file(path, 1 << 20).value_or(""), wanted = without_commit_library(written);
+    if (wanted == written) return {};
+    return system::write_atomically(path, wanted, file_mode_in(data));
+  };
+  const auto rewritten = co_await on_file_thread(site->files, std::move(rewrite));
+  if (!rewritten && !site->closed)
+    site->warn("postmaster.opts still names our library: " + rewritten.error().message());
+}
+
+}  // namespace matriarch::postgres

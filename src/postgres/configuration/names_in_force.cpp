@@ -1,0 +1,114 @@
+#include "postgres/configuration/names_in_force.hpp"
+
+#include <signal.h>
+
+#include "postgres/formats/text.hpp"
+#include "system/proc.hpp"
+#include "system/process.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// Two kinds of processes go by the names, each by its own copy (syncrep.c):
+// - the checkpointer alone tells backends that commits wait at all (WalSndCtl->sync_standbys_defined, which no view
+// shows);
+// - each WAL sender decides for whom they wait, and lets them go.
+// So each gets a SIGHUP of its own after the new names are there, as the manual allows (20.1.2), and is known to have
+// read them only by what it did after that. A process that is stopped, starved or stuck in a checkpoint shows nothing,
+// and proves nothing.
+
+void have_it_reload(int pid) {
+  const auto process = system::open_pidfd(pid);
+  if (process) (void)system::send_signal(*process, SIGHUP);  // ESRCH: it has ended, and who follows has the new names
+}
+
+// The signal woke it, and it sleeps again: it has run since. Stopped processes are in another state, and have it
+// pending.
+bool has_run_since(int pid) {
+  const auto stat = system::process_stat(pid);
+  return stat && stat->state == 'S' && !system::has_pending_signal(pid, SIGHUP);
+}
+
+struct Checkpointer {
+  int pid = 0;  // 0: none is seen
+  std::string waits_for;
+};
+asio::awaitable<Checkpointer> find_checkpointer(Site& site, Deadline deadline) {
+  std::string sql = "SELECT pid, wait_event FROM pg_catalog.pg_stat_activity WHERE backend_type = 'checkpointer'";
+  const auto rows = co_await site.session.query(std::move(sql), deadline);
+  if (!rows || rows->empty()) co_return Checkpointer();
+  co_return Checkpointer{.pid = to_number<int>(rows->front()[0].value_or("")).value_or(0),
+                         .waits_for = rows->front()[1].value_or("")};
+}
+
+// It reads its configuration before each of the two long sleeps it has: between two checkpoints, and between two writes
+// of one that is spread over time (checkpointer.c). Other sleeps prove nothing. Up to version 13 the second one has no
+// name, but is the only nameless one that lasts longer than 10 ms while signals are taken.
+asio::awaitable<bool> checkpointer_has_read(Site& site, NamesToRead& unread, Deadline deadline) {
+  constexpr model::Milliseconds kLongerThanOthers(20);
+  const int pid = unread.checkpointer;
+  const bool has_run = has_run_since(pid);
+  const std::uint64_t sleeps = system::times_asleep(pid);
+  const Checkpointer now =
+      co_await find_checkpointer(site, deadline);  // after the look at the process: of this sleep, or a later one
+  const bool is_replaced = now.pid != 0 && now.pid != pid;  // by a crash: the next look begins anew
+  if (is_replaced) unread.checkpointer = 0;
+  if (!has_run || now.pid != pid) co_return false;
+  if (now.waits_for == "CheckpointerMain" || now.waits_for == "CheckpointWriteDelay") co_return true;
+  if (!now.waits_for.empty() || site.version() >= 140000) co_return false;
+  co_await sleep_for(kLongerThanOthers);
+  co_return has_run_since(pid) && system::times_asleep(pid) == sleeps;
+}
+
+// The WAL senders at once; who the checkpointer is has to be asked.
+std::shared_ptr<NamesToRead> have_senders_read(const Site& site) {
+  auto unread = std::make_shared<NamesToRead>();
+  for (const auto& sender : site.board.now().wal_senders) {
+    unread->by_senders.insert(sender.pid);
+    have_it_reload(sender.pid);
+  }
+  return unread;
+}
+
+void tell_whether_pending(Site& site) {
+  const auto& unread = site.names_to_read;
+  const bool is_pending = unread && (unread->by_checkpointer || !unread->by_senders.empty());
+  if (is_pending == site.board.now().sync_names_pending) return;
+  site.board.change([is_pending](model::PostgresNode& node) { node.sync_names_pending = is_pending; });
+}
+
+}  // namespace
+
+void have_names_read_again(Site& site) {
+  site.names_to_read = have_senders_read(site);
+  site.names_to_read->by_checkpointer = true;
+  tell_whether_pending(site);
+}
+
+asio::awaitable<void> learn_whether_names_are_in_force(std::shared_ptr<Site> site, std::string before,
+                                                       Deadline deadline) {
+  const model::SyncNames& names = site->board.now().sync_names;
+  if (names.kind == model::SyncNames::Kind::kOff) {
+    site->names_to_read.reset();
+  } else if (names.text != before) {
+    const bool were_none = model::parse_sync_names(before).kind == model::SyncNames::Kind::kOff;
+    const bool was_awaited = site->names_to_read && site->names_to_read->by_checkpointer;
+    site->names_to_read = have_senders_read(*site);
+    site->names_to_read->by_checkpointer = were_none || was_awaited;
+  }
+  tell_whether_pending(*site);
+  const auto unread = site->names_to_read;  // what is learnt here is of these names, whatever comes meanwhile
+  if (!unread) co_return;
+  std::erase_if(unread->by_senders, [](int pid) { return !system::has_pending_signal(pid, SIGHUP); });
+  if (unread->by_checkpointer && unread->checkpointer == 0) {
+    unread->checkpointer = (co_await find_checkpointer(*site, deadline)).pid;
+    if (unread->checkpointer != 0) have_it_reload(unread->checkpointer);
+  }
+  if (unread->by_checkpointer && unread->checkpointer != 0) {
+    const bool has_read = co_await checkpointer_has_read(*site, *unread, deadline);
+    if (has_read) unread->by_checkpointer = false;
+  }
+  tell_whether_pending(*site);
+}
+
+}  // namespace matriarch::postgres

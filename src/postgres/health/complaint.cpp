@@ -1,0 +1,166 @@
+#include "postgres/health/complaint.hpp"
+
+#include <fcntl.h>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
+#include "postgres/formats/log_formats.hpp"
+#include "postgres/formats/recovery_settings.hpp"
+#include "system/process.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using Complaint = std::string (*)(std::string_view log);
+
+asio::awaitable<std::string> read_complaint(Site& site, Complaint complaint) {
+  auto read = [log = site.server_log.log, data = site.data_directory(), complaint] { return complaint(log.end(data)); };
+  co_return co_await on_file_thread(site.files, std::move(read));
+}
+
+struct Diagnosis {
+  std::string text;
+  bool lacks_wal = false, awaits_other_timeline = false;
+};
+
+void show_diagnosis(Site& site, const char* event, const Diagnosis& found) {
+  const auto& now = site.board.now();
+  if (now.complaint == found.text && now.upstream_lacks_wal == found.lacks_wal &&
+      now.awaits_other_timeline == found.awaits_other_timeline)
+    return;
+  if (!found.text.empty() && std::exchange(site.server_log.last_told, found.text) != found.text)
+    site.journal.event(event, {{"reason", found.text}});
+  site.board.change([&](model::PostgresNode& node) {
+    node.complaint = found.text;
+    node.upstream_lacks_wal = found.lacks_wal;
+    node.awaits_other_timeline = found.awaits_other_timeline;
+  });
+}
+
+// The upstream's answer counts. The log adds what only the server knows, and stands in while there is no answer.
+Diagnosis diagnose_streaming(const UpstreamAnswer& answer, const std::string& logged) {
+  Diagnosis found{.text = logged.empty() ? answer.says : logged,
+                  .lacks_wal = tells_of_missing_wal(logged),
+                  .awaits_other_timeline = tells_of_other_timeline(logged)};
+  switch (answer.kind) {
+    case UpstreamAnswer::Kind::kUnknown:
+      break;
+    case UpstreamAnswer::Kind::kServes:
+      found.lacks_wal = found.lacks_wal && found.awaits_other_timeline;
+      break;
+    case UpstreamAnswer::Kind::kOtherHistory:
+      found.awaits_other_timeline = true;
+      break;
+    case UpstreamAnswer::Kind::kLacksWal:
+      if (!std::exchange(found.lacks_wal, true)) found.text = answer.says;
+      break;
+  }
+  return found;
+}
+
+asio::awaitable<void> run_probe(std::shared_ptr<Site> site, std::shared_ptr<UpstreamProbe> probe) {
+  constexpr model::Milliseconds kBetweenProbes{5'000};
+  Conninfo conninfo = upstream_conninfo(*site->settings, probe->upstream, site->major_version());
+  const model::Timeline timeline = site->board.now().replica_timeline;
+  probe->answer = co_await probe_upstream(std::move(conninfo), timeline, probe->position, site->tool_deadline());
+  probe->again_at = deadline_in(kBetweenProbes);
+  if (!site->closed && site->observed.probe == probe) co_await learn_why_it_receives_nothing(site);
+}
+
+// The last one for this upstream and position. The next is fetched in the background: health checks wait for the
+// caller.
+UpstreamAnswer answer_of_upstream(const std::shared_ptr<Site>& site) {
+  const auto& node = site->board.now();
+  // Until a receiver was started, the archive may have all that is needed.
+  if (!node.upstream || node.upstream->host.empty() || !node.received.known() || !node.replica_timeline.known())
+    return {};
+  auto& probe = site->observed.probe;
+  if (!probe || probe->upstream != *node.upstream || probe->position != node.lsn) {
+    probe = std::make_shared<UpstreamProbe>(UpstreamProbe{.upstream = *node.upstream, .position = node.lsn});
+  }
+  if (std::chrono::steady_clock::now() >= probe->again_at) {
+    probe->again_at = kNever;
+    asio::co_spawn(site->executor, run_probe(site, probe), asio::detached);
+  }
+  return probe->answer;
+}
+
+// What was written last may still be on its way through the process that copies it.
+asio::awaitable<void> await_last_words(std::shared_ptr<Site> site) {
+  if (!site->server_log.copier) co_return;
+  asio::posix::stream_descriptor end(site->executor, ::fcntl(site->server_log.copier->get(), F_DUPFD_CLOEXEC, 0));
+  (void)co_await wait_ready(end, asio::posix::stream_descriptor::wait_read, deadline_in(model::Milliseconds(300)));
+}
+
+}  // namespace
+
+asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Site> site) {
+  if (site->server_log.copier) (void)system::try_reap(*site->server_log.copier);  // it ended with the last server
+  site->server_log.copier.reset();
+  auto open = [log = site->server_log.log] { return std::make_shared<ServerLog::Opened>(log.open()); };
+  const auto opened = co_await on_file_thread(site->files, std::move(open));
+  if (!opened->trouble.empty())
+    site->warn("the end of PostgreSQL's log is not kept, so that status cannot show it: " + opened->trouble);
+  if (opened->copier.pidfd) site->server_log.copier = std::move(opened->copier.pidfd);
+  co_return std::make_shared<system::Fd>(std::move(opened->stderr_of_server));
+}
+
+asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site) {
+  co_await await_last_words(site);
+  const std::string logged = co_await read_complaint(*site, complaint_in);
+  show_diagnosis(*site, "postgres_said", {.text = logged});
+}
+
+asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site) {
+  const std::string logged = co_await read_complaint(*site, complaint_about_streaming_in);
+  const auto& status = site->observed.status;
+  if (!status || !status->in_recovery) co_return;
+  if (status->replay_held_by.empty())
+    co_return show_diagnosis(*site, "receives_nothing", diagnose_streaming(answer_of_upstream(site), logged));
+  const std::string held =
+      "replay waits (" + status->replay_held_by + "): it streams again when it has replayed what it has";
+  show_diagnosis(*site, "receives_nothing", {.text = held});
+}
+
+asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
+  // What waits for a restart "could not be applied" either.
+  std::string sql =
+      "SELECT COALESCE(f.name || ' = ' || pg_catalog.quote_literal(f.setting), f.sourcefile || ' line ' || "
+      "f.sourceline, 'postgresql.conf') || ': ' || f.error FROM pg_catalog.pg_file_settings f "
+      "WHERE f.error IS NOT NULL AND NOT EXISTS (SELECT FROM pg_catalog.pg_settings s WHERE s.context = 'postmaster' "
+      "AND (pg_catalog.lower(s.name) = pg_catalog.lower(f.name) OR f.error LIKE '%\"' || s.name || '\"%')) "
+      "UNION ALL SELECT 'pg_hba.conf line ' || line_number || ': ' || COALESCE(error, 'see the log of PostgreSQL') "
+      "FROM pg_catalog.pg_hba_file_rules WHERE type IS NULL LIMIT 1";
+  const auto rows = co_await site.session.query(std::move(sql), deadline);
+  if (!rows) co_return site.warn("could not ask whether the server takes its files: " + rows.error().what);
+  std::string cause = rows->empty() ? "" : rows->front().front().value_or("");
+  if (const std::string login = site.session.refusal_of_new_login(); cause.empty() && !login.empty()) {
+    cause = "the agent's new login (postgresql.authentication.superuser, use_unix_socket): " + login;
+  }
+  const std::string refused = cause.empty() ? "" : "the next start would fail because of " + cause;
+  if (std::exchange(site.of_configuration.refused, refused) == refused) co_return;
+  if (!refused.empty()) site.journal.event("setting_refused", {{"reason", refused}});
+  forget_complaint(site);
+}
+
+void note_if_not_let_in(Site& site, std::string_view error) {
+  const std::string said = plain_message(error);
+  const bool is_passing = error.find("the database system is") != std::string_view::npos ||
+                          error.find("terminating ") != std::string_view::npos;
+  if (!said.starts_with("FATAL:") || is_passing) return;
+  site.board.change([&](model::PostgresNode& node) { node.complaint = "the agent is not let in: " + said; });
+}
+
+void forget_complaint(Site& site) {
+  site.observed.probe.reset();
+  const auto& now = site.board.now();
+  if (now.is_primary || now.replication_state == model::ReplicationState::kStreaming) site.server_log.last_told.clear();
+  if (site.board.now().complaint == site.of_configuration.refused) return;
+  site.board.change([&](model::PostgresNode& node) {
+    node.complaint = site.of_configuration.refused;
+    node.upstream_lacks_wal = node.awaits_other_timeline = false;
+  });
+}
+
+}  // namespace matriarch::postgres

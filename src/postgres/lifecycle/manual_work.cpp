@@ -1,0 +1,103 @@
+#include "postgres/lifecycle/manual_work.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "postgres/formats/recovery_settings.hpp"
+#include "system/file.hpp"
+#include "system/proc.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// A file that cannot be read is the server's to complain of.
+std::set<std::string> recovery_settings_of(const std::string& file) {
+  constexpr std::size_t kLargest = 16 << 20;
+  return recovery_settings_in(system::read_file(file, kLargest).value_or(""));
+}
+
+std::string auto_conf_of(const ConfigPaths& paths) {
+  return paths.data_directory + "/postgresql.auto.conf";
+}
+
+// Only pg_upgrade starts a server in binary upgrade mode.
+bool serves_pg_upgrade(const Found& found) {
+  if (!found.postmaster) return false;
+  const auto arguments = system::process_arguments(found.postmaster->pid);
+  return arguments && std::find(arguments->begin(), arguments->end(), "-b") != arguments->end();
+}
+
+bool names_a_recovery_target(const std::string& setting) {
+  return setting != "recovery_target_timeline" && no_recovery_target().contains(setting);
+}
+
+std::optional<model::ManualWork> restore_in(const ConfigPaths& paths, bool has_own_restore_command) {
+  const bool is_standby = system::exists(paths.data_directory + "/standby.signal");
+  if (!is_standby && !system::exists(paths.data_directory + "/recovery.signal")) return std::nullopt;
+  auto settings = recovery_settings_of(auto_conf_of(paths));
+  settings.merge(recovery_settings_of(paths.conf()));
+  const auto target = std::find_if(settings.begin(), settings.end(), names_a_recovery_target);
+  const bool has_target = target != settings.end();
+  if (is_standby && !has_target) return std::nullopt;
+  const std::string signs = !has_target ? "recovery.signal" : is_standby ? *target : "recovery.signal and " + *target;
+  return model::ManualWork{
+      .what = fmt::format("{0} holds a restore that has not ended ({1}), and is left as it is. To finish it, run "
+                          "`matriarch pause`, start PostgreSQL with pg_ctl, and let it recover and promote. To give it "
+                          "up and run as a standby, remove {1}",
+                          paths.data_directory, signs),
+      .may_follow = !has_target && (has_own_restore_command || !settings.contains("restore_command"))};
+}
+
+asio::awaitable<std::optional<model::ManualWork>> find_manual_work(Site& site, Found found) {
+  if (site.configuration.custom_bootstrap) co_return std::nullopt;  // that restore is ours
+  if (serves_pg_upgrade(found)) {
+    model::ManualWork upgrade{.what = "pg_upgrade works on the data directory: its server is left alone"};
+    co_return upgrade;
+  }
+  const auto ours = wanted_recovery_settings(*site.settings, std::nullopt, site.major_version());
+  auto look = [paths = site.paths(), has_command = ours.contains("restore_command")] {
+    return restore_in(paths, has_command);
+  };
+  auto restore = co_await on_file_thread(site.files, std::move(look));
+  if (!restore || !found.postmaster) co_return restore;
+  restore->may_follow = false;
+  if (found.file.status != PostmasterStatus::kReady) co_return restore;
+  // Whatever files lie about, a server that may take writes has to be watched.
+  const auto read = co_await read_control_data(site);
+  const auto& control = site.board.now().control;
+  if (!read || !control || control->was_primary()) co_return std::nullopt;
+  co_return restore;
+}
+
+}  // namespace
+
+asio::awaitable<void> look_for_manual_work(Site& site, Found found) {
+  const auto work = co_await find_manual_work(site, std::move(found));
+  if (site.is_running() || (!work && !site.board.now().manual_work)) co_return;
+  const bool is_news = work != site.board.now().manual_work;
+  site.board.change([&](model::PostgresNode& node) {
+    node.manual_work = work;
+    node.complaint = work ? work->what : "";
+  });
+  if (is_news) (void)co_await read_control_data(site);  // of other data now; a failure shows in node()
+}
+
+asio::awaitable<Outcome> spare_manual_work(Site& site, Found found, bool has_upstream) {
+  co_await look_for_manual_work(site, std::move(found));
+  const auto work = site.board.now().manual_work;
+  if (work && !(work->may_follow && has_upstream)) co_return failure(work->what);
+  if (work)
+    site.warn("recovery.signal is replaced by standby.signal: this restore has no target, and follows the leader");
+  if (site.configuration.keeps_recovery_settings) co_return Outcome();
+  auto read = [file = auto_conf_of(site.paths())] { return recovery_settings_of(file); };
+  const auto removed = co_await on_file_thread(site.files, std::move(read));
+  if (!removed.empty()) {
+    site.warn(
+        fmt::format("removing {} from postgresql.auto.conf: what this node needs belongs in postgresql.recovery_conf",
+                    fmt::join(removed, ", ")));
+  }
+  co_return Outcome();
+}
+
+}  // namespace matriarch::postgres

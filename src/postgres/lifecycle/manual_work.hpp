@@ -1,0 +1,14 @@
+// Restores and upgrades by hand: the agent neither starts such data, nor adopts the server that works on it.
+#pragma once
+
+#include "postgres/lifecycle/postmaster.hpp"
+
+namespace matriarch::postgres {
+
+// Into node().manual_work, and its complaint. For data without a server of ours; `found`: what runs there all the same.
+asio::awaitable<void> look_for_manual_work(Site& site, Found found);
+
+// Before a start. Fails where it would undo such work; else logs which recovery settings of others it removes.
+asio::awaitable<Outcome> spare_manual_work(Site& site, Found found, bool has_upstream);
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,78 @@
+#include "postgres/logins/next_password.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+
+#include "postgres/connection/connection.hpp"
+#include "postgres/formats/recovery_settings.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+asio::awaitable<std::optional<std::string>> accepted_password(Conninfo conninfo, bool for_replication,
+                                                              Deadline deadline) {
+  if (for_replication) conninfo["replication"] = "1";
+  conninfo["application_name"] = "Matriarch probe";  // no commit waits for this name
+  const auto connection = co_await Connection::open(std::move(conninfo), deadline);
+  if (!connection) co_return std::nullopt;
+  co_return (*connection)->password();
+}
+
+bool streams_with_two_passwords(const Site& site) {
+  const auto& upstream = site.configuration.upstream;
+  return !site.closed && site.postgresql().replication.other.contains(kNextPassword) && site.configuration.is_standby &&
+         upstream && !upstream->host.empty();
+}
+
+asio::awaitable<void> try_upstream(Site& site, model::Upstream upstream, RewriteFiles rewrite) {
+  Conninfo conninfo = upstream_conninfo(*site.settings, upstream, site.major_version());
+  const auto accepted = co_await accepted_password(std::move(conninfo), true, deadline_in(model::Milliseconds(2'000)));
+  if (!accepted || *accepted == site.configuration.upstream_takes || !streams_with_two_passwords(site)) co_return;
+  site.configuration.upstream_takes = *accepted;
+  if (!site.is_running()) co_return;  // the next start writes it
+  const auto written = co_await rewrite(site);
+  if (written) co_return;
+  site.configuration.upstream_takes.clear();
+  site.warn("could not put the password file into use: " + written.error().what);
+}
+
+// No event tells that another server has replayed an ALTER ROLE. A stream that stands needs no password.
+asio::awaitable<void> keep_trying_upstream(std::shared_ptr<Site> site, RewriteFiles rewrite) {
+  std::optional<model::Upstream> tried;
+  Deadline tried_at{};
+  while (streams_with_two_passwords(*site)) {
+    const bool streams = site->board.now().replication_state == model::ReplicationState::kStreaming;
+    const bool is_due = std::chrono::steady_clock::now() >= tried_at + std::chrono::seconds(streams ? 60 : 1);
+    if (site->is_running() && (is_due || tried != site->configuration.upstream)) {
+      tried = site->configuration.upstream;
+      model::Upstream upstream = tried.value_or(model::Upstream());
+      tried_at = std::chrono::steady_clock::now();
+      co_await try_upstream(*site, std::move(upstream), rewrite);
+    }
+    co_await sleep_for(model::Milliseconds(100));
+  }
+}
+
+}  // namespace
+
+asio::awaitable<Conninfo> with_accepted_password(Site& site, Conninfo conninfo) {
+  if (!conninfo.contains(kNextPassword)) co_return conninfo;
+  const bool may_replicate = conninfo.contains("user") && conninfo.at("user") == site.postgresql().replication.username;
+  const auto accepted = co_await accepted_password(conninfo, may_replicate, site.tool_deadline());
+  if (accepted) conninfo["password"] = *accepted;
+  co_return conninfo;
+}
+
+void watch_upstream_password(Site& site, RewriteFiles rewrite) {
+  if (!streams_with_two_passwords(site) || std::exchange(site.configuration.tries_passwords, true)) return;
+  const auto shared = site.shared_from_this();
+  // It throws only when the instance is closed.
+  asio::co_spawn(site.executor, keep_trying_upstream(shared, rewrite),
+                 [shared](const std::exception_ptr&) { shared->configuration.tries_passwords = false; });
+}
+
+Conninfo for_wal_receiver(const Site& site, const Conninfo& conninfo) {
+  const auto next = with_next_password(conninfo);
+  return next && next->at("password") == site.configuration.upstream_takes ? *next : conninfo;
+}
+
+}  // namespace matriarch::postgres

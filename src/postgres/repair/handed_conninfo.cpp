@@ -1,0 +1,54 @@
+#include "postgres/repair/handed_conninfo.hpp"
+
+#include <array>
+
+#include <fmt/format.h>
+
+#include "postgres/formats/session_options.hpp"
+#include "postgres/logins/next_password.hpp"
+#include "postgres/process/libpq_environment.hpp"
+#include "postgres/process/waiting.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+constexpr const char* kService = "matriarch";
+
+// libpq has no password file for the key of a certificate, but takes any keyword from the file of its services.
+std::optional<std::string> take_service(Conninfo& conninfo) {
+  const auto secret = conninfo.extract("sslpassword");
+  if (!secret || secret.mapped().empty()) return std::nullopt;
+  conninfo["service"] = kService;
+  return fmt::format("[{}]\nsslpassword={}\n", kService, secret.mapped());
+}
+
+}  // namespace
+
+asio::awaitable<model::Result<HandedConninfo, std::string>> hand_over(Site& site, Conninfo conninfo) {
+  conninfo = co_await with_accepted_password(site, std::move(conninfo));
+  HandedConninfo handed;
+  const auto service = take_service(conninfo);
+  const std::array<std::pair<const char*, std::optional<std::string>>, 2> secrets{
+      {{"PGPASSFILE=", passfile_content(conninfo)}, {"PGSERVICEFILE=", service}}};
+  for (const auto& [variable, content] : secrets) {
+    if (!content) continue;
+    auto make = [text = *content] { return TemporaryFile::create(text); };
+    const auto made = co_await on_file_thread(site.files, std::move(make));
+    if (!made) co_return tl::unexpected(made.error());
+    handed.environment.push_back(variable + (*made)->path());
+    handed.files.push_back(*made);
+  }
+  handed.text = render(conninfo, site.version());
+  co_return handed;
+}
+
+asio::awaitable<model::Result<HandedConninfo, std::string>> hand_to_tool(Site& site, Conninfo conninfo) {
+  std::vector<std::string> changes = unwelcome_libpq_variables();
+  if (conninfo.contains("password")) changes.emplace_back("PGPASSWORD");  // it would win over the password file
+  changes.push_back("PGOPTIONS=" + session_options({.version = site.version()}));
+  auto handed = co_await hand_over(site, std::move(conninfo));
+  if (handed) handed->environment.insert(handed->environment.end(), changes.begin(), changes.end());
+  co_return handed;
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,236 @@
+#include "postgres/repair/rewind.hpp"
+
+#include <algorithm>
+#include <array>
+#include <exception>
+#include <vector>
+
+#include <boost/system/system_error.hpp>
+#include <fmt/format.h>
+
+#include "postgres/archive/archive_gate.hpp"
+#include "postgres/archive/wal_archive.hpp"
+#include "postgres/files/tablespaces.hpp"
+#include "postgres/formats/archive_command.hpp"
+#include "postgres/formats/tool_options.hpp"
+#include "postgres/health/disk.hpp"
+#include "postgres/lifecycle/lock_files.hpp"
+#include "postgres/lifecycle/postmaster.hpp"
+#include "postgres/lifecycle/single_user.hpp"
+#include "postgres/lifecycle/stop.hpp"
+#include "postgres/repair/clone.hpp"
+#include "postgres/repair/handed_conninfo.hpp"
+#include "postgres/repair/source_server.hpp"
+#include "postgres/repair/transfer.hpp"
+#include "postgres/slots/slot_copies.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+constexpr int kMaxFetches = 1000;
+
+asio::awaitable<bool> can_rewind(Site& site) {
+  std::vector<std::string> arguments{"--help"}, environment;
+  const auto outcome = co_await run_tool(site, "pg_rewind", std::move(arguments), std::move(environment), site.tool_deadline());
+  const auto& control = site.board.now().control;
+  co_return outcome && outcome->success() && control && (control->wal_log_hints || control->data_checksums);
+}
+
+// Before 16 pg_rewind takes the timeline of the last checkpoint for the data's (getTimelineHistory). A standby that has replayed the beginning
+// of another is then "not in need of a rewind", and never starts again. Recovered alone, it gets a checkpoint on that timeline.
+bool hides_its_timeline(const Site& site) {
+  const auto& control = site.board.now().control;
+  return site.major_version() < 160000 && control && !control->was_primary() && control->min_recovery_timeline > control->checkpoint_timeline;
+}
+
+// pg_rewind can run restore_command itself, from the version on that lets us tell it where the configuration is.
+std::vector<std::string> restore_options(const Site& site, const std::string& restore_command) {
+  const ConfigPaths paths = site.paths();
+  const bool is_elsewhere = paths.config_directory != paths.data_directory;
+  if (restore_command.empty() || site.major_version() < 130000 || (is_elsewhere && site.major_version() < 150000)) return {};
+  if (restore_command.find('\n') != std::string::npos) return {};  // it would read the first line alone
+  std::vector<std::string> options{"--restore-target-wal"};
+  if (is_elsewhere) options.push_back("--config-file=" + paths.conf());
+  return options;
+}
+
+// Told of by pg_rewind's own output. Shared: who is cancelled wants to know it too.
+using HasBegun = std::shared_ptr<bool>;
+
+asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo,
+                                                                     const std::vector<std::string>& restore, HasBegun has_begun) {
+  const auto handed = co_await hand_to_tool(site, std::move(conninfo));
+  if (!handed) co_return tl::unexpected(handed.error());
+  Command request{.argv = {site.program("pg_rewind"), "--progress", "-D", site.data_directory(), "--source-server", handed->text}};
+  request.argv.insert(request.argv.end(), restore.begin(), restore.end());
+  const model::Options& wanted = site.postgresql().rewind_options;
+  request.argv.insert(request.argv.end(), wanted.begin(), wanted.end());
+  request.on_error_line = [has_begun, alive = site.weak_from_this()](std::string_view line) {
+    if (!is_point_of_no_return(line)) return;
+    *has_begun = true;
+    if (const auto same = alive.lock()) same->board.change([](model::PostgresNode& node) { node.is_being_rewound = true; });
+  };
+  const Found found = co_await look_for_postmaster(site);  // pg_rewind recovers a server that died, by starting it
+  request.environment = environment_despite(found);
+  request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C"});
+  request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
+  auto outcome = co_await run_transfer(site, "the rewind", source, std::move(request));
+  if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));
+  co_return outcome;
+}
+
+// Repeats pg_rewind while the archive has what it lacks.
+asio::awaitable<model::Result<CommandResult, std::string>> rewind_with_archive(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
+  const std::string restore_command = co_await configured(site, "restore_command");
+  const auto options = restore_options(site, restore_command);
+  std::string last;
+  for (int attempt = 0;; ++attempt) {
+    auto outcome = co_await run_rewind(site, source, conninfo, options, has_begun);
+    if (!outcome || outcome->success() || !options.empty() || restore_command.empty() || attempt >= kMaxFetches) co_return outcome;
+    std::string missing = missing_wal_file(outcome->errors);
+    if (missing.empty()) missing = missing_wal_file(outcome->output);
+    if (missing.empty() || missing == last) co_return outcome;
+    const bool fetched = co_await fetch_wal(site, restore_command, missing);
+    if (!fetched) co_return outcome;
+    last = missing;
+  }
+}
+
+// Marked as half rewound while pg_rewind runs. Who is cancelled, or fails, before the first file is changed leaves the data as it was.
+asio::awaitable<model::Result<CommandResult, std::string>> rewind_under_mark(Site& site, const ports::Source& source, Conninfo conninfo, HasBegun has_begun) {
+  auto mark = [path = site.data_directory()] { return mark_rewinding(path); };
+  const auto marked = co_await on_file_thread(site.files, std::move(mark));
+  if (!marked) co_return tl::unexpected("a rewind that is interrupted could not be known: " + marked.error());
+  model::Result<CommandResult, std::string> outcome;
+  std::exception_ptr cancelled;
+  try {
+    outcome = co_await rewind_with_archive(site, source, std::move(conninfo), has_begun);
+  } catch (const boost::system::system_error&) {
+    cancelled = std::current_exception();
+  }
+  co_await asio::this_coro::throw_if_cancelled(false);
+  const bool is_whole = !*has_begun || (outcome && outcome->success() && !cancelled);
+  auto unmark = [path = site.data_directory()] { return unmark_rewinding(path); };
+  if (is_whole) {
+    const auto unmarked = co_await on_file_thread(site.files, std::move(unmark));
+    if (!unmarked) site.warn(unmarked.error());
+  }
+  site.board.change([](model::PostgresNode& node) { node.is_being_rewound = false; });
+  co_await asio::this_coro::throw_if_cancelled(true);
+  if (cancelled) std::rethrow_exception(cancelled);
+  co_return outcome;
+}
+
+// pg_rewind deletes what its source lacks. Empty: there is no such tablespace.
+asio::awaitable<std::string> tablespace_only_here(Site& site, const ports::Source& source) {
+  const auto lacking = co_await tablespaces_lacking_at(site, source, site.tool_deadline());
+  if (lacking.empty()) co_return std::string();
+  auto look = [path = site.data_directory()] { return look_at_tablespaces(path); };
+  auto here = co_await on_file_thread(site.files, std::move(look));
+  const auto kept = std::ranges::find_if(lacking, [&](const std::string& link) { return here[link].has_tables; });
+  co_return kept == lacking.end() ? "" : *kept;
+}
+
+// Nobody knows how far that rewind came. The data may be untouched, so it stays until the copy is complete.
+asio::awaitable<Outcome> replace_by_a_copy(std::shared_ptr<Site> site, ports::Source source) {
+  site->warn("an earlier rewind did not end: the data directory may be between two histories, and is copied anew");
+  std::vector<ports::Source> sources{std::move(source)};
+  const auto copied = co_await clone_data(site, std::move(sources), nullptr);
+  if (!copied) co_return failure("an earlier rewind did not end, and the new copy failed: " + copied.error().what);
+  co_return Outcome();
+}
+
+// Data between two histories must never serve, and another pg_rewind cannot know what the first one changed: it is removed, a copy replaces
+// it. Always an error, `impossible`.
+asio::awaitable<Outcome> give_up_half_rewound(Site& site, std::string what) {
+  site.log(ports::Level::kError, what + ": the data directory is between two histories and is removed, to be copied anew");
+  auto remove = [path = site.data_directory()]() -> FileResult {
+    if (auto removed = remove_data(path); !removed) return removed;
+    return unmark_rewinding(path);
+  };
+  const auto removed = co_await on_file_thread(site.files, std::move(remove));
+  co_await look_at_directory(site);
+  if (!removed) co_return failure(what + "; its data cannot be removed: " + removed.error());
+  site.board.set_role(model::PostgresRole::kUninitialized);
+  site.board.change([](model::PostgresNode& node) {
+    node.control.reset();
+    node.system_id.reset();
+  });
+  co_return impossible(what);
+}
+
+}  // namespace
+
+bool is_point_of_no_return(std::string_view line) { return line.find("need to copy ") != std::string_view::npos; }
+
+asio::awaitable<bool> an_earlier_rewind_did_not_end(Site& site) {
+  auto look = [path = site.data_directory()] { return is_half_rewound(path); };
+  const bool half_rewound = co_await on_file_thread(site.files, std::move(look));
+  co_return half_rewound;
+}
+
+asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source source) {
+  if (site->is_running()) {
+    StopOptions stop{.request = {.mode = ports::StopMode::kFast}};
+    const auto stopped = co_await stop_server(site, std::move(stop));
+    if (!stopped) co_return failure(stopped.error().what);
+  }
+  begin_transfer(*site, model::PostgresState::kStopped);
+  co_await look_at_directory(*site);
+  (void)co_await read_control_data(*site);  // can_rewind() sees whether it is there
+  const std::string tablespace = co_await tablespace_only_here(*site, source);
+  if (!tablespace.empty()) co_return failure(fmt::format("Can not use {} for rewind: it lacks the tablespace pg_tblspc/{}, whose files would be deleted here", source.name, tablespace));
+  const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
+  if (half_rewound) co_return co_await replace_by_a_copy(site, std::move(source));
+  const bool possible = co_await can_rewind(*site);
+  if (!possible) co_return impossible("pg_rewind cannot work here: the program is missing, or neither wal_log_hints nor data checksums were on");
+  const bool had_checksums = site->board.now().control->data_checksums;
+  auto healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());
+  if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, healthy.error()));
+  if (source.remote) healthy = co_await checkpoint_at(*site, source, site->tool_deadline());
+  if (!healthy) co_return failure(fmt::format("Can not use {} for rewind: leader has not run a checkpoint yet: {}", source.name, healthy.error()));
+  const auto leader = co_await ask_leader(*site, source, {}, site->tool_deadline());
+  if (!leader) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, leader.error()));
+  const auto has_checksums = co_await has_data_checksums(*site, source, site->tool_deadline());
+  if (!has_checksums) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, has_checksums.error()));
+  // pg_rewind brings the source's control file, by which every page that it does not copy would count as damaged.
+  if (*has_checksums && !had_checksums) co_return impossible(fmt::format("pg_rewind cannot work here: {} has data checksums, and this member has none", source.name));
+  const auto unlocked = co_await clear_lock_files(*site);
+  if (!unlocked) co_return unlocked;
+  const auto has_disks = co_await prepare_disks(*site);
+  if (!has_disks) co_return has_disks;
+  const auto reopened = co_await reopen_archive(site);
+  if (!reopened) co_return reopened;
+  co_await archive_leftovers(*site, *leader, source.archives_from);
+  if (hides_its_timeline(*site)) {
+    const auto recovered = co_await recover_single_user(site);
+    if (!recovered) co_return failure("before the rewind: " + recovered.error().what);
+  }
+  auto conninfo = source_conninfo(*site->settings, source, rewind_user(*site));
+  (*conninfo)["target_session_attrs"] = "read-write";
+  MemberSlots slots = co_await read_member_slots(*site, source);
+  const auto has_begun = std::make_shared<bool>(false);
+  co_await shelter_own_files(*site);
+  const auto outcome = co_await rewind_under_mark(*site, source, *conninfo, has_begun);
+  if (!*has_begun || (outcome && outcome->success())) co_await bring_own_files_back(*site);
+  co_await look_at_directory(*site);
+  const auto control = co_await read_control_data(*site);
+  if (outcome && outcome->success()) {
+    if (!slots) slots = co_await read_member_slots(*site, source);
+    const auto copied = co_await place_member_slots(*site, std::move(slots));
+    if (!copied) site->warn(fmt::format("the replication slots of {} could not be copied, a member that is away may find no WAL here later: {}", source.name, copied.error().what));
+    co_return Outcome();
+  }
+  const bool stalled = outcome && outcome->timed_out;
+  const std::string what = outcome ? "pg_rewind " + (stalled ? kStalled : outcome->describe()) : outcome.error();
+  if (*has_begun) co_return co_await give_up_half_rewound(*site, what);
+  site->log(ports::Level::kError, what);
+  if (!control) co_return impossible(what + " (the control file cannot be read any more)");
+  const bool may_copy = site->postgresql().remove_data_directory_on_rewind_failure || site->postgresql().remove_data_directory_on_diverged_timelines;
+  if (stalled && !may_copy) co_return failure(what);  // a new connection may do: no need for the long pause
+  healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());
+  if (healthy) co_return impossible(what);
+  co_return failure(what);
+}
+
+}  // namespace matriarch::postgres

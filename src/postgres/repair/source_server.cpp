@@ -1,0 +1,165 @@
+#include "postgres/repair/source_server.hpp"
+
+#include <fmt/format.h>
+
+#include "postgres/files/stand_ins.hpp"
+#include "postgres/formats/history_file.hpp"
+#include "postgres/formats/session_options.hpp"
+#include "postgres/formats/text.hpp"
+
+namespace matriarch::postgres {
+namespace {
+constexpr model::Milliseconds kCheckpointLimit(600'000);
+
+asio::awaitable<QueryResult<std::unique_ptr<Connection>>> replication_connection(Site& site,
+                                                                                 const ports::Source& leader,
+                                                                                 Deadline deadline) {
+  auto conninfo = source_conninfo(*site.settings, leader, site.postgresql().replication);
+  if (!conninfo) co_return tl::unexpected(QueryError{.what = "its connection URL cannot be read: " + leader.conn_url});
+  (*conninfo)["replication"] = "1";
+  (*conninfo)["target_session_attrs"] = "read-write";
+  (*conninfo)["connect_timeout"] = "3";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
+  (*conninfo)["dbname"] = "replication";  // what a password file is searched for
+  co_return co_await Connection::open(*conninfo, deadline);
+}
+
+asio::awaitable<std::optional<std::string>> history_file_at(Connection& leader, model::Timeline timeline,
+                                                            Deadline deadline) {
+  std::string ask = fmt::format("TIMELINE_HISTORY {}", timeline.value);
+  const auto history = co_await leader.query(std::move(ask), deadline);
+  if (!history || history->empty() || history->front().size() < 2) co_return std::nullopt;
+  co_return history->front()[1];
+}
+
+}  // namespace
+
+std::optional<Conninfo> source_conninfo(const model::Settings& settings, const ports::Source& source,
+                                        const model::Credentials& credentials) {
+  auto conninfo = parse_conninfo(source.conn_url);
+  if (!conninfo || source.conn_url.empty()) return std::nullopt;
+  conninfo->try_emplace("port", "5432");
+  if ((*conninfo)["dbname"].empty()) (*conninfo)["dbname"] = settings.postgresql.database;
+  add_credentials(*conninfo, credentials);
+  if (!settings.postgresql.krbsrvname.empty()) (*conninfo)["krbsrvname"] = settings.postgresql.krbsrvname;
+  give_up_after(*conninfo, std::chrono::seconds(60));
+  return conninfo;
+}
+
+const model::Credentials& rewind_user(const Site& site) {
+  return site.postgresql().rewind ? *site.postgresql().rewind : site.postgresql().superuser;
+}
+
+asio::awaitable<model::Result<void, std::string>> check_not_in_recovery(Site& site, const ports::Source& leader,
+                                                                        Deadline deadline) {
+  auto conninfo = source_conninfo(*site.settings, leader, rewind_user(site));
+  if (!conninfo)
+    co_return tl::unexpected(fmt::format("the connection URL of {} cannot be read: {}", leader.name, leader.conn_url));
+  (*conninfo)["target_session_attrs"] = "read-write";
+  (*conninfo)["connect_timeout"] = "3";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string sql = "SELECT pg_catalog.pg_is_in_recovery()";
+  const auto rows = co_await (*connection)->query(std::move(sql), deadline);
+  if (!rows || rows->size() != 1) co_return tl::unexpected(rows ? std::string("no answer") : rows.error().what);
+  if (rows->front().front() != "f")
+    co_return tl::unexpected(std::string("Leader is still in_recovery and therefore can't be used for rewind"));
+  co_return model::Result<void, std::string>();
+}
+
+asio::awaitable<model::Result<bool, std::string>> has_data_checksums(Site& site, const ports::Source& leader,
+                                                                     Deadline deadline) {
+  const auto connection = co_await replication_connection(site, leader, deadline);
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string ask = "SHOW data_checksums";
+  const auto rows = co_await (*connection)->query(std::move(ask), deadline);
+  if (!rows || rows->size() != 1) co_return tl::unexpected(rows ? std::string("no answer") : rows.error().what);
+  co_return rows->front().front() != "off";
+}
+
+asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
+                                                                 Deadline deadline) {
+  std::vector<std::string> lacking;
+  auto conninfo = source_conninfo(*site.settings, leader, rewind_user(site));
+  if (!conninfo) co_return lacking;
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = kShortStatement});
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (!connection) co_return lacking;
+  std::string sql = R"(SELECT oid FROM pg_tablespace t WHERE oid >= 16384
+  AND NOT EXISTS (SELECT FROM pg_ls_dir('pg_tblspc/' || t.oid, true, false) name WHERE name LIKE 'PG\_%'))";
+  const auto rows = co_await (*connection)->query(std::move(sql), deadline);
+  for (const Row& row : rows.value_or(Rows())) lacking.push_back(row.at(0).value_or(""));
+  co_return lacking;
+}
+
+asio::awaitable<model::Result<bool, std::string>> is_in_recovery(Site& site, const ports::Source& source,
+                                                                 Deadline deadline) {
+  auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
+  if (!conninfo) co_return tl::unexpected("its connection URL cannot be read: " + source.conn_url);
+  (*conninfo)["replication"] = "1";
+  (*conninfo)["dbname"] = "replication";                                  // what a password file is searched for
+  (*conninfo)["options"] = session_options({.version = site.version()});  // then only recovery makes it read-only
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string show = "SHOW transaction_read_only";
+  const auto rows = co_await (*connection)->query(std::move(show), deadline);
+  if (!rows || rows->size() != 1) co_return tl::unexpected(rows ? std::string("no answer") : rows.error().what);
+  co_return rows->front().front() == "on";
+}
+
+asio::awaitable<model::Result<void, std::string>> checkpoint_at(Site& site, const ports::Source& source,
+                                                                Deadline deadline) {
+  auto conninfo = source_conninfo(*site.settings, source, site.postgresql().superuser);
+  (*conninfo)["target_session_attrs"] = "read-write";  // of several hosts the primary
+  (*conninfo)["options"] = session_options({.version = site.version()});
+  (*conninfo)["connect_timeout"] = "3";
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string sql = "CHECKPOINT";
+  const auto done = co_await (*connection)->query(std::move(sql), deadline_in(kCheckpointLimit));
+  if (!done) co_return tl::unexpected(done.error().what);
+  co_return model::Result<void, std::string>();
+}
+
+asio::awaitable<model::Result<Remote, std::string>> ask_leader(Site& site, const ports::Source& leader,
+                                                               model::Timeline local, Deadline deadline) {
+  const auto connection = co_await replication_connection(site, leader, deadline);
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  std::string identify = "IDENTIFY_SYSTEM";
+  const auto identity = co_await (*connection)->query(std::move(identify), deadline);
+  if (!identity || identity->empty() || identity->front().size() < 2)
+    co_return tl::unexpected(identity ? std::string("no answer") : identity.error().what);
+  Remote remote{.timeline = {to_number<std::uint32_t>(identity->front()[1].value_or("")).value_or(0)}};
+  if (!remote.timeline.known()) co_return tl::unexpected(std::string("the leader does not tell its timeline"));
+  if (remote.timeline < local || remote.timeline.value < 2) co_return remote;
+  const auto history = co_await history_file_at(**connection, remote.timeline, deadline);
+  if (!history) co_return tl::unexpected(std::string("the leader does not tell the history of its timeline"));
+  remote.history = parse_history_file(*history);
+  remote.has_history = true;
+  co_return remote;
+}
+
+asio::awaitable<Outcome> take_over_history(Site& site, const ports::Source& leader, model::Timeline ours,
+                                           model::Timeline theirs, Deadline deadline) {
+  const auto connection = co_await replication_connection(site, leader, deadline);
+  if (!connection) co_return failure(connection.error().what);
+  std::vector<std::pair<model::Timeline, std::string>> files;
+  for (model::Timeline timeline{ours.value + 1}; timeline <= theirs; ++timeline.value) {
+    auto content = co_await history_file_at(**connection, timeline, deadline);
+    if (content) files.emplace_back(timeline, std::move(*content));
+  }
+  if (files.empty() || files.back().first != theirs)
+    co_return failure(fmt::format("the leader does not tell the history of timeline {}", theirs));
+  auto keep = [path = site.data_directory(), files = std::move(files), ours, theirs]() -> FileResult {
+    for (const auto& [timeline, content] : files) {
+      if (auto kept = keep_history_file(path, timeline, content); !kept) return kept;
+    }
+    return make_stand_ins(path, ours, theirs);
+  };
+  const auto kept = co_await on_file_thread(site.files, std::move(keep));
+  if (!kept) co_return failure(kept.error());
+  co_return Outcome();
+}
+
+}  // namespace matriarch::postgres

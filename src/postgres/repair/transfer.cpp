@@ -1,0 +1,139 @@
+#include "postgres/repair/transfer.hpp"
+
+#include <fmt/format.h>
+
+#include "postgres/files/site_files.hpp"
+#include "postgres/formats/session_options.hpp"
+#include "postgres/process/activity.hpp"
+#include "postgres/repair/source_server.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+constexpr std::chrono::seconds kStallIsToldAfter{10}, kStallLimit{60};
+constexpr std::chrono::seconds kQuietCommandLimit = std::chrono::minutes(10);
+// Two spread checkpoints, with a checkpoint_timeout of an hour, fit into it.
+constexpr std::chrono::hours kPreparationLimit{3};
+
+// A source sends nothing before it has made a checkpoint and measured its files. One that lets only the replication
+// user in cannot be asked for that, and is believed as long as it answers.
+asio::awaitable<bool> prepares_backup(Site& site, const ports::Source& source) {
+  constexpr model::Milliseconds kAnswersWithin{5000};
+  auto conninfo = source_conninfo(*site.settings, source, site.postgresql().superuser);
+  if (!conninfo) co_return false;
+  (*conninfo)["options"] = session_options({.version = site.version()});
+  const Deadline deadline = deadline_in(kAnswersWithin);
+  const auto connection = co_await Connection::open(*conninfo, deadline);
+  if (connection) {
+    std::string sql =
+        "SELECT EXISTS (SELECT FROM pg_stat_progress_basebackup WHERE phase = 'estimating backup size') OR NOT EXISTS "
+        "(SELECT FROM pg_stat_activity WHERE wait_event = 'CheckpointerMain')";
+    const auto rows = co_await (*connection)->query(std::move(sql), deadline);
+    if (rows && !rows->empty()) co_return rows->front().front() == "t";
+  }
+  const auto answer = co_await is_in_recovery(site, source, deadline_in(kAnswersWithin));
+  co_return answer.has_value();
+}
+
+class StallWatch {
+ public:
+  StallWatch(Site& site, const char* what, const ports::Source& source)
+      : site_(site), what_(what), source_(source), complaint_before_(site.board.now().complaint) {}
+
+  void hear(std::string_view line) {
+    if (line.ends_with("waiting for checkpoint to complete")) phase_ = Phase::kPreparation;
+    if (line.ends_with("checkpoint completed")) phase_ = Phase::kFiles;
+    if (line.ends_with("to finish streaming ...")) phase_ = Phase::kLastWal;
+  }
+
+  asio::awaitable<bool> may_go_on(pid_t tool) {
+    auto look = [tool] { return activity_of(tool); };
+    const Activity activity = co_await on_file_thread(site_.files, look);
+    const Deadline now = std::chrono::steady_clock::now();
+    if (has_moved(activity)) moved_at_ = now;
+    last_ = activity;
+    if (phase_ == Phase::kPreparation && now - std::max(moved_at_, asked_at_) >= kStallIsToldAfter &&
+        now - began_ < kPreparationLimit) {
+      asked_at_ = now;
+      const bool prepares = co_await prepares_backup(site_, source_);
+      if (prepares) moved_at_ = now;
+    }
+    const auto quiet = std::chrono::duration_cast<std::chrono::seconds>(now - moved_at_);
+    const auto limit = activity.runs_command ? kQuietCommandLimit : kStallLimit;
+    if (quiet < kStallIsToldAfter) {
+      withdraw_complaint();
+    } else {
+      complain(fmt::format("{} from {} has made no progress for {} s{}, and is given up at {} s", what_, source_.name,
+                           quiet.count(), activity.runs_command ? " in restore_command" : "", limit.count()));
+    }
+    co_return quiet < limit;
+  }
+
+  void withdraw_complaint() { complain(complaint_before_); }
+
+ private:
+  enum class Phase { kPreparation, kFiles, kLastWal };
+
+  // WAL comes over a connection of its own, also while the files stand still.
+  bool has_moved(const Activity& activity) const {
+    return activity.is_busy || activity.wakeups != last_.wakeups ||
+           (phase_ == Phase::kLastWal && activity.written_by_forks != last_.written_by_forks);
+  }
+
+  void complain(const std::string& text) {
+    if (site_.board.now().complaint != text)
+      site_.board.change([&](model::PostgresNode& node) { node.complaint = text; });
+  }
+
+  Site& site_;
+  const char* what_;
+  const ports::Source& source_;
+  std::string complaint_before_;
+  Phase phase_ = Phase::kFiles;
+  Activity last_;
+  Deadline began_ = std::chrono::steady_clock::now(), moved_at_ = began_, asked_at_ = began_;
+};
+
+}  // namespace
+
+void begin_transfer(Site& site, model::PostgresState state) {
+  site.set_state(state);
+  site.board.change([](model::PostgresNode& node) {
+    // Why the attempt before this one failed stays in sight.
+    if (!node.complaint.starts_with("the rewind") && !node.complaint.starts_with("the copy")) node.complaint.clear();
+  });
+}
+
+asio::awaitable<model::Result<CommandResult, std::string>> run_transfer(Site& site, const char* what,
+                                                                        const ports::Source& source, Command request) {
+  const auto watch = std::make_shared<StallWatch>(site, what, source);
+  auto also = std::move(request.on_error_line);
+  request.on_error_line = [watch, also](std::string_view line) {
+    watch->hear(line);
+    if (also) also(line);
+  };
+  MayGoOn may_go_on = [watch](pid_t tool) { return watch->may_go_on(tool); };
+  model::Result<CommandResult, std::string> outcome;
+  try {
+    outcome = co_await run_child(site.files, std::move(request), kNever, std::move(may_go_on));
+  } catch (...) {
+    watch->withdraw_complaint();
+    throw;
+  }
+  watch->withdraw_complaint();
+  co_return outcome;
+}
+
+asio::awaitable<void> shelter_own_files(Site& site) {
+  auto work = [path = site.data_directory()] { return shelter_site_files(path); };
+  const auto done = co_await on_file_thread(site.files, std::move(work));
+  if (!done) site.warn(done.error());
+}
+
+asio::awaitable<void> bring_own_files_back(Site& site) {
+  auto work = [path = site.data_directory()] { return bring_site_files_back(path); };
+  const auto done = co_await on_file_thread(site.files, std::move(work));
+  if (!done) site.warn(done.error());
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,241 @@
+#include "postgres/slots/slot_copies.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/algorithm/hex.hpp>
+#include <limits>
+
+#include "model/names.hpp"
+#include "model/permanent_slot.hpp"
+#include "postgres/files/data_directory.hpp"
+#include "postgres/formats/session_options.hpp"
+#include "postgres/health/observe.hpp"
+#include "postgres/lifecycle/start.hpp"
+#include "postgres/lifecycle/stop.hpp"
+#include "postgres/repair/source_server.hpp"
+#include "postgres/slots/slot_wal.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+asio::awaitable<model::Result<std::unique_ptr<Connection>, std::string>> connect_to(Site& site,
+                                                                                    const ports::Source& leader) {
+  const auto& p = site.postgresql();
+  auto conninfo = source_conninfo(*site.settings, leader, p.rewind ? *p.rewind : p.superuser);
+  if (!conninfo)
+    co_return tl::unexpected(fmt::format("the connection URL of {} cannot be read: {}", leader.name, leader.conn_url));
+  (*conninfo)["connect_timeout"] = "3";
+  (*conninfo)["options"] = session_options({.version = site.version(), .statement_timeout = std::chrono::seconds(10)});
+  auto connection = co_await Connection::open(*conninfo, site.tool_deadline());
+  if (!connection) co_return tl::unexpected(connection.error().what);
+  co_return std::move(*connection);
+}
+
+// From version 19 on a position prints with leading zeros; the names of snapshots have none.
+constexpr const char* kSlotFiles =
+    "SELECT slot_name, encode(pg_read_binary_file('pg_replslot/' || slot_name || '/state'), 'hex'), "
+    "confirmed_flush_lsn, restart_lsn, snapshot, encode(pg_read_binary_file('pg_logical/snapshots/' || snapshot, 0, "
+    "16777216, true), 'hex') FROM pg_replication_slots, LATERAL (SELECT CASE slot_type WHEN 'logical' THEN "
+    "regexp_replace(restart_lsn::text, '/0*(?=.)', '-') || '.snap' END AS snapshot) AS file WHERE restart_lsn IS NOT "
+    "NULL AND ";
+
+asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_slot_files(Connection& leader,
+                                                                                    std::string condition,
+                                                                                    std::vector<std::string> parameters,
+                                                                                    Deadline deadline) {
+  // The copy of an invalidated slot would be dropped, and made again.
+  if (leader.server_version() >= 130000) condition += " AND wal_status <> 'lost'";
+  const auto rows = co_await leader.query(kSlotFiles + condition, std::move(parameters), deadline);
+  if (!rows) co_return tl::unexpected(rows.error().what);
+  std::vector<SlotFile> files;
+  for (const auto& row : *rows) {
+    const auto position = [&](std::size_t column) {
+      return model::parse_lsn(row[column].value_or("")).value_or(model::Lsn{});
+    };
+    SlotFile file{.name = row[0].value_or(""), .state = {}, .confirmed = position(2), .restart = position(3)};
+    boost::algorithm::unhex(row[1].value_or(""), std::back_inserter(file.state));
+    file.snapshot_name = row[4].value_or("");
+    boost::algorithm::unhex(row[5].value_or(""), std::back_inserter(file.snapshot));
+    files.push_back(std::move(file));
+  }
+  co_return files;
+}
+
+// Those of `names` that the leader has and does not synchronise by itself.
+asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_logical(Connection& leader,
+                                                                                 const std::vector<std::string>& names,
+                                                                                 Deadline deadline) {
+  // Names have no comma.
+  std::string condition =
+      "NOT pg_is_in_recovery() AND slot_type = 'logical' AND slot_name = ANY (string_to_array($1, ','))";
+  if (leader.server_version() >= 170000) condition += " AND NOT failover";
+  std::vector<std::string> parameters{fmt::format("{}", fmt::join(names, ","))};
+  co_return co_await fetch_slot_files(leader, std::move(condition), std::move(parameters), deadline);
+}
+
+asio::awaitable<model::Result<std::vector<SlotFile>, std::string>> fetch_physical(const Site& site, Connection& source,
+                                                                                  std::uint64_t most_wal) {
+  std::string condition =
+      "slot_type = 'physical' AND NOT temporary AND slot_name <> $1 AND pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() "
+      "THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, restart_lsn) <= $2::numeric";
+  std::vector<std::string> parameters{model::slot_name_of(site.settings->name), std::to_string(most_wal)};
+  co_return co_await fetch_slot_files(source, std::move(condition), std::move(parameters), site.tool_deadline());
+}
+
+// The leader keeps a slot of another kind while that is in use, and what it has published may be older than the change.
+asio::awaitable<Outcome> are_as_configured(const Site& site, Connection& leader, const std::vector<SlotFile>& files) {
+  const std::string query = "SELECT slot_name, database, plugin FROM pg_replication_slots WHERE slot_type = 'logical'";
+  const auto rows = co_await leader.query(query, {}, site.tool_deadline());
+  if (!rows) co_return failure("could not read the leader's replication slots: " + rows.error().what);
+  for (const auto& row : *rows) {
+    const std::string name = row[0].value_or("");
+    const auto* written = site.settings->dynamic.slots.if_contains(name);
+    if (written == nullptr || std::ranges::count(files, name, &SlotFile::name) == 0) continue;
+    const auto wanted = model::read_permanent_slot(*written);
+    if (wanted && (wanted->database != row[1] || wanted->plugin != row[2]))
+      co_return failure(fmt::format("the leader's slot '{}' has another database or plugin than is configured", name));
+  }
+  co_return Outcome();
+}
+
+// A slot ahead of this standby's WAL would skip what another primary writes in place of the WAL between.
+asio::awaitable<bool> has_all_up_to(std::shared_ptr<Site> site, model::Lsn position) {
+  const Deadline deadline = site->tool_deadline();
+  while (left_until(deadline).count() > 0) {
+    const auto queried = co_await query_status(site, deadline);
+    if (!queried) co_return false;
+    if (std::max(site->board.now().received, site->board.now().replayed) >= position) co_return true;
+    co_await sleep_for(model::Milliseconds(50));
+  }
+  co_return false;
+}
+
+FileResult write_slot(const std::string& data_directory, const SlotFile& file) {
+  const std::string slots = data_directory + "/pg_replslot", target = slots + "/" + file.name,
+                    temporary = target + ".tmp";
+  const bool is_there = ::access(target.c_str(), F_OK) == 0;
+  if (is_there && !file.replaces) return {};  // made meanwhile
+  if (auto removed = system::remove_tree(temporary); !removed) return tl::unexpected(removed.error().message());
+  const mode_t mode = file_mode_in(data_directory);
+  if (!file.snapshot.empty()) {
+    const std::string snapshot = data_directory + "/pg_logical/snapshots/" + file.snapshot_name;
+    if (auto written = system::write_atomically(snapshot, file.snapshot, mode); !written)
+      return tl::unexpected(written.error().message());
+  }
+  if (is_there)
+    return system::write_atomically(target + "/state", file.state, mode).map_error(&system::SystemError::message);
+  if (::mkdir(temporary.c_str(), mode == 0640 ? 0750 : 0700) != 0)
+    return tl::unexpected("could not create " + temporary);
+  if (auto written = system::write_atomically(temporary + "/state", file.state, mode); !written)
+    return tl::unexpected(written.error().message());
+  if (auto renamed = system::rename_durably(temporary, target); !renamed)
+    return tl::unexpected(renamed.error().message());
+  return {};
+}
+
+FileResult write_slots(const std::string& data_directory, const std::vector<SlotFile>& files) {
+  for (const auto& file : files) {
+    if (auto written = write_slot(data_directory, file); !written) return written;
+  }
+  return system::sync_path(data_directory + "/pg_replslot").map_error([](const system::SystemError& error) {
+    return error.message();
+  });
+}
+
+model::Lsn first_needed(const std::vector<SlotFile>& files) {
+  const auto sooner = [](const SlotFile& a, const SlotFile& b) { return a.restart < b.restart; };
+  return std::min_element(files.begin(), files.end(), sooner)->restart;
+}
+
+FileResult put_in_place(const std::string& data_directory, const std::vector<SlotFile>& files) {
+  if (auto placed = put_older_wal_in_place(data_directory); !placed) return placed;
+  return write_slots(data_directory, files);
+}
+
+asio::awaitable<Outcome> fetch_and_restart(std::shared_ptr<Site> site, ports::Source leader,
+                                           std::vector<std::string> names) {
+  const auto turn = co_await site->of_slots.turn.take(site->tool_deadline());
+  if (!turn) co_return failure("the replication slots are being advanced");
+  const auto connection = co_await connect_to(*site, leader);
+  if (!connection) co_return failure("could not ask the leader for its replication slots: " + connection.error());
+  auto files = co_await fetch_logical(**connection, names, site->tool_deadline());
+  if (!files) co_return failure("could not read the leader's replication slots: " + files.error());
+  if (files->empty()) {
+    co_return failure(
+        fmt::format("{} has no replication slot to copy under the names {}: one with failover = true is synchronised "
+                    "by PostgreSQL itself, with "
+                    "sync_replication_slots on this standby",
+                    leader.name, fmt::join(names, ", ")));
+  }
+  const auto are_of_use = co_await are_as_configured(*site, **connection, *files);
+  if (!are_of_use) co_return are_of_use;
+  for (SlotFile& file : *files)
+    file.replaces = std::ranges::count(site->board.now().slots, file.name, &model::PhysicalOrLogicalSlot::name) > 0;
+  const auto furthest = std::max_element(
+      files->begin(), files->end(), [](const SlotFile& a, const SlotFile& b) { return a.confirmed < b.confirmed; });
+  const bool is_complete = co_await has_all_up_to(site, furthest->confirmed);
+  if (!is_complete)
+    co_return failure(fmt::format(
+        "this standby does not have the WAL yet that the consumer of replication slot '{}' has", furthest->name));
+  const auto fetched = co_await fetch_older_wal(*site, **connection, first_needed(*files));
+  if (!fetched) co_return fetched;
+  const auto role = site->board.now().role;
+  const auto upstream = site->configuration.upstream;
+  site->set_state(model::PostgresState::kRestarting);
+  StopOptions stop{.request = {.mode = ports::StopMode::kFast, .checkpoint_first = true}, .is_restart = true};
+  const auto stopped = co_await stop_server(site, std::move(stop));
+  if (!stopped) {
+    site->set_state(model::PostgresState::kRestartFailed);
+    co_return failure(stopped.error().what);
+  }
+  auto write = [files = *files, path = site->data_directory()] { return put_in_place(path, files); };
+  const auto written = co_await on_file_thread(site->files, std::move(write));
+  site->board.change([](model::PostgresNode& n) { n.slots_to_copy.clear(); });
+  StartRequest start{.role = role, .upstream = upstream, .callback = "on_restart"};
+  const auto started = co_await start_server(site, std::move(start));
+  if (!written) co_return failure("could not write the replication slots: " + written.error());
+  co_return started;
+}
+
+}  // namespace
+
+asio::awaitable<Outcome> copy_logical_slots(std::shared_ptr<Site> site, ports::Source leader,
+                                            std::vector<std::string> names) {
+  auto copied = co_await fetch_and_restart(site, std::move(leader), std::move(names));
+  if (!copied) site->journal.event("slot_copy_failed", {{"reason", copied.error().what}});
+  co_return copied;
+}
+
+asio::awaitable<Outcome> copy_member_slots(Site& site, ports::Source source, std::uint64_t most_wal) {
+  const auto connection = co_await connect_to(site, source);
+  if (!connection) co_return failure(connection.error());
+  auto files = co_await fetch_physical(site, **connection, most_wal);
+  if (!files) co_return failure(files.error());
+  if (files->empty()) co_return Outcome();
+  const auto fetched = co_await fetch_older_wal(site, **connection, first_needed(*files));
+  if (!fetched) co_return fetched;
+  auto place = [files = std::move(*files), path = site.data_directory()] { return put_in_place(path, files); };
+  const auto placed = co_await on_file_thread(site.files, std::move(place));
+  if (!placed) co_return failure(placed.error());
+  co_return Outcome();
+}
+
+asio::awaitable<MemberSlots> read_member_slots(Site& site, ports::Source source) {
+  const auto connection = co_await connect_to(site, source);
+  if (!connection) co_return tl::unexpected(connection.error());
+  co_return co_await fetch_physical(site, **connection, std::numeric_limits<std::int64_t>::max());
+}
+
+asio::awaitable<Outcome> place_member_slots(Site& site, MemberSlots slots) {
+  if (!slots) co_return failure(slots.error());
+  auto place = [files = std::move(*slots), path = site.data_directory()] { return write_slots(path, files); };
+  const auto placed = co_await on_file_thread(site.files, std::move(place));
+  if (!placed) co_return failure(placed.error());
+  co_return Outcome();
+}
+
+}  // namespace matriarch::postgres
