@@ -11,7 +11,7 @@ target_compile_definitions(matriarch_net PRIVATE BOOST_ENABLE_ASSERT_HANDLER)  #
 
 # One library, so that modules can share a batch. Each batch takes about half a minute without optimisation.
 matriarch_library(modules
-  MODULES agent checks consensus ctl model node operations peers postgres rest rules runtime settings setup store succession tools
+  MODULES agent checks consensus ctl model node operations peers poolers postgres rest rules runtime settings setup store succession tools
   LIBRARIES matriarch_guardian matriarch_net CLI11::CLI11 OpenSSL::Crypto PkgConfig::CARES PkgConfig::LIBPQ PkgConfig::LIBUV PkgConfig::RAFT
             PkgConfig::SASL ${spdlog} yaml-cpp
   BATCHES "model/|succession/|rules/" "checks/|settings/|setup/" "agent/|peers/|rest/|runtime/" "store/" "consensus/|tools/"

@@ -6,7 +6,7 @@
 #include "operations/steps/stopping.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/config_text.hpp"
-#include "postgres/pgbouncers.hpp"
+#include "postgres/formats/conninfo.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::operations {

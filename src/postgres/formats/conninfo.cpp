@@ -178,4 +178,14 @@ std::optional<std::string> passfile_content(const Conninfo& conninfo) {
   return content;
 }
 
+Conninfo console_conninfo(const model::PgBouncerSettings& login, const model::HostPort& address) {
+  return {{"host", address.host},
+          {"port", std::to_string(address.port)},
+          {"dbname", "pgbouncer"},
+          {"user", login.username},
+          {"password", login.password},
+          {"sslmode", login.sslmode},
+          {"sslrootcert", login.sslrootcert}};
+}
+
 }  // namespace matriarch::postgres

@@ -47,4 +47,7 @@ void give_up_after(Conninfo& conninfo, std::chrono::seconds silence);
 // One line for each host of a comma list, plus "localhost" beside a socket directory; nothing without a password.
 std::optional<std::string> passfile_content(const Conninfo& conninfo);
 
+// For PgBouncer's console.
+Conninfo console_conninfo(const model::PgBouncerSettings& login, const model::HostPort& address);
+
 }  // namespace matriarch::postgres

@@ -5,7 +5,7 @@
 #include "model/member_view.hpp"
 #include "model/pooler_tables.hpp"
 #include "postgres/connection/connection.hpp"
-#include "postgres/pgbouncers.hpp"
+#include "postgres/formats/conninfo.hpp"
 #include "postgres/rehearsal/router_looks.hpp"
 
 namespace matriarch::postgres {

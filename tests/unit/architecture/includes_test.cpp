@@ -29,6 +29,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"store", {"model", "ports", "net"}},
     {"consensus", {"model", "net", "system"}},
     {"postgres", {"model", "ports", "system"}},
+    {"poolers", {"model", "ports", "postgres"}},
     {"peers", {"model", "ports", "net"}},
     {"guardian", {"system"}},
     {"runtime", {"model", "ports", "system", "guardian"}},
@@ -40,7 +41,7 @@ const std::map<std::string, Rooms> kMayInclude{
     {"ctl", {"model", "ports", "rules", "checks", "operations", "store", "peers", "settings", "setup", "net", "system"}},
     {"tools", {"model", "net", "postgres", "system"}},
     {"node", {"model", "ports", "agent", "checks", "ctl", "operations", "store", "postgres", "rest", "runtime", "guardian", "settings", "setup", "net", "system"}},
-    {"main", {"node", "system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "operations", "tools"}},
+    {"main", {"node", "system", "model", "rules", "ports", "agent", "net", "store", "consensus", "postgres", "poolers", "peers", "guardian", "runtime", "rest", "settings", "setup", "checks", "ctl", "operations", "tools"}},
 };
 
 struct Include {

@@ -1,4 +1,4 @@
-#include "postgres/pgbouncers.hpp"
+#include "poolers/pgbouncers.hpp"
 
 #include <fmt/format.h>
 
@@ -8,8 +8,10 @@
 
 #include "postgres/connection/connection.hpp"
 
-namespace matriarch::postgres {
+namespace matriarch::poolers {
 namespace {
+
+using namespace postgres;  // its console speaks the same protocol
 
 // PgBouncer tells nobody that it has read its file again.
 constexpr model::Milliseconds kBetweenLooksAtRoutes{20};
@@ -37,16 +39,6 @@ void report_pooler(ports::Journal& journal, const std::string& pooler, const std
 }
 
 }  // namespace
-
-Conninfo console_conninfo(const model::PgBouncerSettings& login, const model::HostPort& address) {
-  return {{"host", address.host},
-          {"port", std::to_string(address.port)},
-          {"dbname", "pgbouncer"},
-          {"user", login.username},
-          {"password", login.password},
-          {"sslmode", login.sslmode},
-          {"sslrootcert", login.sslrootcert}};
-}
 
 struct PgBouncers::Console {
   std::shared_ptr<const model::Settings> settings;
@@ -162,4 +154,4 @@ asio::awaitable<void> PgBouncers::resume_what_was_left(Console console, std::uin
   }
 }
 
-}  // namespace matriarch::postgres
+}  // namespace matriarch::poolers

@@ -9,12 +9,12 @@
 #include "ports/board.hpp"
 #include "ports/journal.hpp"
 #include "ports/poolers.hpp"
-#include "postgres/formats/conninfo.hpp"
 #include "postgres/process/waiting.hpp"
 
-namespace matriarch::postgres {
+namespace matriarch::poolers {
 
-Conninfo console_conninfo(const model::PgBouncerSettings& login, const model::HostPort& address);
+namespace asio = boost::asio;
+using postgres::Event;
 
 // All on the agent's executor, which must not run any more once this is gone.
 class PgBouncers final : public ports::Poolers {
@@ -42,4 +42,4 @@ class PgBouncers final : public ports::Poolers {
   std::uint64_t tenure_ = 0;  // grows when this node begins or ceases to serve
 };
 
-}  // namespace matriarch::postgres
+}  // namespace matriarch::poolers
