@@ -18,7 +18,7 @@ using operations::Answer;
 
 namespace {
 
-class SimDriverWorld final : public operations::WorldWithStore {
+class SimDriverWorld final : public operations::ServicesWithStore {
  public:
   SimDriverWorld(Stage& stage, NodeId node, AgentProcess& process) : stage_(stage), node_(node), process_(process) {}
 

@@ -74,7 +74,7 @@ class SimMember final : public operations::Host {
   std::function<bool()> step_goes_on_;  // of the one whose turn it is
   int passes_until_hang_ = 0;           // 0: never
   int steps_under_way_ = 0;
-  std::shared_ptr<operations::WorldWithStore> world_;
+  std::shared_ptr<operations::ServicesWithStore> world_;
   operations::StepGate gate_;
   operations::Dispatcher of_cluster_, of_backups_;
 };

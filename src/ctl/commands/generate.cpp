@@ -232,19 +232,20 @@ std::string authority_file(const model::Settings& settings) {
 }
 
 // The text of a program's file at this moment.
-using Render = std::function<std::string(Lookout& lookout)>;
+using Render = std::function<std::string(ClusterMonitor& monitor)>;
 
 Render render_for(Context& context, const Arguments& arguments, const Wishes& wishes, const ProgramRow& row) {
   const auto port = wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port;
   const auto lag = lag_of(arguments, wishes.lag);
-  if (row.program == Program::kAlerts) return [](Lookout& lookout) { return alert_rules(lookout.cluster()); };
-  if (row.program == Program::kDirect) return [](Lookout& lookout) { return members_document(lookout.cluster()); };
+  if (row.program == Program::kAlerts) return [](ClusterMonitor& monitor) { return alert_rules(monitor.cluster()); };
+  if (row.program == Program::kDirect)
+    return [](ClusterMonitor& monitor) { return members_document(monitor.cluster()); };
   if (row.program == Program::kHaproxy) {
     const std::string before = wishes.follow ? WrittenFile(wishes.output.value_or(""), {}, 0644).text() : "";
     const auto addresses = std::make_shared<Addresses>(context, addresses_in_haproxy_file(before));
-    return [=, &context](Lookout& lookout) {
+    return [=, &context](ClusterMonitor& monitor) {
       const auto& settings = context.settings();
-      return haproxy_file(lookout.cluster(),
+      return haproxy_file(monitor.cluster(),
                           {.port = port,
                            .lag = lag,
                            .ca_file = wishes.ca_file.value_or(authority_file(settings)),
@@ -252,13 +253,13 @@ Render render_for(Context& context, const Arguments& arguments, const Wishes& wi
                            .verifies_certificate = wishes.ca_file || !settings.ctl.insecure,
                            .is_started_by_root = !wishes.is_unprivileged,
                            .tells_state = wishes.router.has_value(),
-                           .addresses = wishes.follow ? addresses->of(lookout.cluster()) : Addresses::ByName()});
+                           .addresses = wishes.follow ? addresses->of(monitor.cluster()) : Addresses::ByName()});
     };
   }
-  return [=](Lookout& lookout) {
-    const auto targets = lookout.targets(wishes.databases.empty() ? std::nullopt : std::optional(lag));
+  return [=](ClusterMonitor& monitor) {
+    const auto targets = monitor.targets(wishes.databases.empty() ? std::nullopt : std::optional(lag));
     if (!targets) throw Failure{"no member says that it is the primary: see `matriarch why-no-leader`"};
-    return pgbouncer_file(lookout.cluster().scope, *targets,
+    return pgbouncer_file(monitor.cluster().scope, *targets,
                           {.port = port,
                            .databases = wishes.databases,
                            .ca_file = wishes.ca_file.value_or(""),
@@ -356,13 +357,13 @@ int run_generate(Context& context, Words words) {
   const auto forget_after = duration_of(arguments, "--forget-after", wishes.forget_after, 10min);
   const auto render = render_for(context, arguments, wishes, row);
   if (wishes.remember && system::exists(*wishes.remember)) wishes.from = {*wishes.remember};
-  Lookout lookout(context, members_for(context, wishes, row.program), forget_after, wishes.router.value_or(""));
+  ClusterMonitor monitor(context, members_for(context, wishes, row.program), forget_after, wishes.router.value_or(""));
   if (wishes.follow && !context.is_dry_run()) {
     Words readers;
     for (const auto& database : wishes.databases) readers.push_back(database + "_ro");
     follow(context,
            {.router = model::parse_router_kind(row.name),
-            .render = [&] { return render(lookout); },
+            .render = [&] { return render(monitor); },
             .output = wishes.output.value_or(""),
             .reload = reload_by_shell(wishes.reload),
             .remember = wishes.remember,
@@ -371,9 +372,9 @@ int run_generate(Context& context, Words words) {
             .own_users = wishes.own_users,
             .port = wishes.port ? port_of(arguments, "--port", *wishes.port) : row.port,
             .readers = readers},
-           lookout);
+           monitor);
   }
-  deliver(context, wishes, render(lookout), 0644);
+  deliver(context, wishes, render(monitor), 0644);
   return 0;
 }
 

@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "ctl/commands/commands.hpp"
-#include "ctl/operations/command_world.hpp"
+#include "ctl/operations/command_services.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"

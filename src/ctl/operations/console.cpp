@@ -29,8 +29,8 @@ void add_attached(Arguments& arguments, bool& attached) {
 Console::Console(Context& context, const std::string& cluster, operations::Lane lane)
     : context_(context),
       cluster_(cluster),
-      world_(std::make_shared<CommandWorld>(context, cluster)),
-      follower_(world_, lane, [this](const std::string& line) { say(line); }) {
+      services_(std::make_shared<CommandServices>(context, cluster)),
+      follower_(services_, lane, [this](const std::string& line) { say(line); }) {
   context.read(cluster);  // says so at once if there is no such cluster
 }
 
@@ -47,7 +47,7 @@ void Console::say(const std::string& text) {
 }
 
 std::optional<Operation> Console::find() {
-  return world_->run(follower_.find());
+  return services_->run(follower_.find());
 }
 
 std::optional<Operation> Console::find(const std::string& name) {
@@ -68,25 +68,25 @@ void Console::require_free_lane() {
 
 Operation Console::check(Operation operation) {
   operation.actor = own_actor();
-  Operation checked = world_->run(follower_.drive_here(
+  Operation checked = services_->run(follower_.drive_here(
       std::move(operation), [](const Operation& now) { return !now.only_checks() && !now.is_dry_run; }));
   checked.lines.clear();
   return checked;
 }
 
 Operation Console::run_here(Operation operation) {
-  return world_->run(follower_.drive_here(std::move(operation), [](const Operation&) { return false; }));
+  return services_->run(follower_.drive_here(std::move(operation), [](const Operation&) { return false; }));
 }
 
 Operation Console::submit(Operation operation) {
   if (context_.asks_member()) return run_here(std::move(operation));
-  world_->run(follower_.submit(std::move(operation)));
+  services_->run(follower_.submit(std::move(operation)));
   return follow(false);
 }
 
 Operation Console::pass_on(const operations::Word& word, const operations::Unwritten& unwritten) {
   wants_way_back_ = word.what == operations::Word::What::kRollback;
-  world_->run(follower_.pass_on(word, unwritten));
+  services_->run(follower_.pass_on(word, unwritten));
   return follow(false);
 }
 
@@ -95,7 +95,7 @@ Operation Console::follow(bool is_patient) {
     say_what_interrupt_means(now);
     return (has_patience(now) || is_patient) && (!wants_way_back_ || now.refusal.empty());
   };
-  Operation followed = world_->run(follower_.follow());
+  Operation followed = services_->run(follower_.follow());
   say_on_interrupt(nullptr);
   return followed;
 }
@@ -118,7 +118,7 @@ int Console::go_on(const Operation& found, const OperationOptions& options, cons
                         options.attached, options.without};
   if (context_.is_dry_run() && found.state != State::kEnded) {
     try {
-      Operation planned = operations::after(word, found, operations::reports_of(*world_, context_.read(cluster_)));
+      Operation planned = operations::after(word, found, operations::reports_of(*services_, context_.read(cluster_)));
       planned.is_dry_run = true;
       planned.runner.clear();
       return exit_code(check(std::move(planned)));

@@ -3,7 +3,7 @@
 
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/operations/command_world.hpp"
+#include "ctl/operations/command_services.hpp"
 #include "ctl/tally.hpp"
 #include "operations/driver/follower.hpp"
 
@@ -55,7 +55,7 @@ class Console {
   int exit_code(const Operation& operation);
   void say(const std::string& text);
   boost::json::object& details() { return tally_.details; }
-  std::string in_words(const std::string& text) const { return world_->in_words(text); }
+  std::string in_words(const std::string& text) const { return services_->in_words(text); }
 
  private:
   bool has_patience(const Operation& operation);
@@ -63,7 +63,7 @@ class Console {
   Context& context_;
   std::string cluster_;
   Tally tally_{context_};
-  std::shared_ptr<CommandWorld> world_;
+  std::shared_ptr<CommandServices> services_;
   operations::Follower follower_;
   std::optional<std::chrono::steady_clock::time_point> stuck_since_;
   bool wants_way_back_ = false;

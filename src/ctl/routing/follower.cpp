@@ -19,8 +19,8 @@ constexpr auto kBetweenLooks = 100ms, kWhileSuccessorIsDue = 20ms;
 
 class Follower {
  public:
-  Follower(Context& context, const Following& what, Lookout& lookout)
-      : context_(context), what_(what), lookout_(lookout), file_(what.output, reload(), 0644) {
+  Follower(Context& context, const Following& what, ClusterMonitor& monitor)
+      : context_(context), what_(what), monitor_(monitor), file_(what.output, reload(), 0644) {
     if (what.remember) memory_.emplace(*what.remember, nullptr, 0644);
     if (what.console) console_.emplace(context, *what.console, what.port);
     if (!console_ || !what.console || !what.users || !what.own_users) return;
@@ -66,20 +66,20 @@ class Follower {
   }
 
   void follow_members() {
-    lookout_.refresh(!users_ ? "" : users_->are_stale() ? "stale" : "fresh");
+    monitor_.refresh(!users_ ? "" : users_->are_stale() ? "stale" : "fresh");
     if (file_.update(what_.render())) fmt::print(context_.out(), "{} is written\n", what_.output);
     // HAProxy's processes from before a reload keep their clients, and make no more checks.
     if (what_.router == RouterKind::kDirect || (what_.router == RouterKind::kHaproxy && may_end_connections()))
-      lookout_.targets(std::nullopt);
-    const auto former = lookout_.take_former_primary();
+      monitor_.targets(std::nullopt);
+    const auto former = monitor_.take_former_primary();
     if (former && !console_) end_connections_to(context_, *former);
     if (former && console_ && console_->runs()) console_->free_stuck_clients(what_.readers);
-    if (memory_) memory_->update(members_document(lookout_.cluster()));
+    if (memory_) memory_->update(members_document(monitor_.cluster()));
   }
 
   void free_waiting_clients() {
     if (what_.router == RouterKind::kDirect) {
-      for (const model::HostPort& server : lookout_.silent_servers()) end_attempts_at(server);
+      for (const model::HostPort& server : monitor_.silent_servers()) end_attempts_at(server);
     }
     const auto now = std::chrono::steady_clock::now();
     if (!users_ || !console_ || users_->served_for() < PgbouncerConsole::kLongestRefusal || now < pools_due_) return;
@@ -89,7 +89,7 @@ class Follower {
 
   Context& context_;
   const Following& what_;
-  Lookout& lookout_;
+  ClusterMonitor& monitor_;
   WrittenFile file_;
   std::optional<WrittenFile> memory_;
   std::optional<PgbouncerConsole> console_;
@@ -100,14 +100,14 @@ class Follower {
 
 }  // namespace
 
-void follow(Context& context, const Following& what, Lookout& lookout) {
+void follow(Context& context, const Following& what, ClusterMonitor& monitor) {
   if (what.router == RouterKind::kDirect) {
     if (const std::string why = why_connections_cannot_be_ended(context); !why.empty()) throw Failure{why};
   }
-  Follower follower(context, what, lookout);
+  Follower follower(context, what, monitor);
   while (true) {
     follower.look_once();
-    context.sleep_for(lookout.successor_is_due() ? kWhileSuccessorIsDue : kBetweenLooks);
+    context.sleep_for(monitor.successor_is_due() ? kWhileSuccessorIsDue : kBetweenLooks);
   }
 }
 

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "ctl/routing/lookout.hpp"
+#include "ctl/routing/cluster_monitor.hpp"
 #include "model/routers.hpp"
 
 namespace matriarch::ctl {
@@ -21,6 +21,6 @@ struct Following {
 };
 
 // Until somebody ends it. What is wrong is said once; the last good file stays.
-[[noreturn]] void follow(Context& context, const Following& what, Lookout& lookout);
+[[noreturn]] void follow(Context& context, const Following& what, ClusterMonitor& monitor);
 
 }  // namespace matriarch::ctl

@@ -2,8 +2,8 @@
 
 #include <boost/asio/detached.hpp>
 
-#include "ctl/operations/command_world.hpp"
-#include "operations/driver/errand.hpp"
+#include "ctl/operations/command_services.hpp"
+#include "operations/driver/assignment.hpp"
 #include "operations/tables/members.hpp"
 
 namespace matriarch::ctl {
@@ -24,18 +24,21 @@ boost::json::object MemberSteps::run_on(const std::string& name, const std::stri
                                         const boost::json::object& arguments) const {
   using Outcome = operations::Report::Outcome;
   if (!api_urls.contains(name)) throw Failure{name + " runs Patroni, and this needs Matriarch there"};
-  const auto world = std::make_shared<CommandWorld>(context, cluster);
-  const auto errand = std::make_shared<operations::Errand>(operations::Errand{.api_url = api_urls.at(name)});
-  boost::asio::co_spawn(context.io(), operations::ask_for_step(world, errand, {{name}, step, arguments}, random_id()),
+  const auto services = std::make_shared<CommandServices>(context, cluster);
+  const auto assignment =
+      std::make_shared<operations::Assignment>(operations::Assignment{.api_url = api_urls.at(name)});
+  boost::asio::co_spawn(context.io(),
+                        operations::ask_for_step(services, assignment, {{name}, step, arguments}, random_id()),
                         boost::asio::detached);
   for (auto wait = context.waiting(system::kNoLimit, model::Milliseconds(10));
-       wait.again() && errand->report.outcome == Outcome::kUnderWay;) {
-    const model::Instant now = world->clock().now();
-    errand->is_dropped = now > errand->unheard_since.value_or(now) + std::chrono::seconds(20);
-    if (errand->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, errand->report.text)};
+       wait.again() && assignment->report.outcome == Outcome::kUnderWay;) {
+    const model::Instant now = services->clock().now();
+    assignment->is_dropped = now > assignment->unheard_since.value_or(now) + std::chrono::seconds(20);
+    if (assignment->is_dropped) throw Failure{fmt::format("{} does not answer: {}", name, assignment->report.text)};
   }
-  if (errand->report.outcome == Outcome::kFailed) throw Failure{fmt::format("{}: {}", name, errand->report.text)};
-  return errand->report.result;
+  if (assignment->report.outcome == Outcome::kFailed)
+    throw Failure{fmt::format("{}: {}", name, assignment->report.text)};
+  return assignment->report.result;
 }
 
 }  // namespace matriarch::ctl

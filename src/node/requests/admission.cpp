@@ -109,12 +109,12 @@ setup::Result<setup::Subject> subject_for(const json::object& guest, const model
 
 setup::Result<std::shared_ptr<store::etcd::Client>> Admission::client(const model::Settings& settings) {
   if (client_ && client_made_for_ == settings.store) return client_;
-  auto access = store_client_settings(settings, world_.run_directory);
+  auto access = store_client_settings(settings, services_.run_directory);
   if (!access) return tl::unexpected(access.error());
   if (client_) client_->close();
   client_made_for_ = settings.store;
-  client_ = std::make_shared<store::etcd::Client>(world_.executor, std::move(*access), settings.key_prefix() + "leader",
-                                                  nullptr);
+  client_ = std::make_shared<store::etcd::Client>(services_.executor, std::move(*access),
+                                                  settings.key_prefix() + "leader", nullptr);
   return client_;
 }
 
@@ -151,14 +151,14 @@ asio::awaitable<std::optional<Answer>> Admission::change_invitations(const model
 }
 
 asio::awaitable<Answer> Admission::invite() {
-  const auto snapshot = world_.board.latest();
+  const auto snapshot = services_.board.latest();
   if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started");
   const auto settings = snapshot->seen.settings;
   const auto authority = read_authority(*settings);
   if (!authority) co_return rest::text(503, authority.error());
   const auto invitation = setup::make_invitation(authority->certificate);
   if (!invitation) co_return rest::text(500, invitation.error());
-  const auto now = world_.wall_now();
+  const auto now = services_.wall_now();
   const auto expires_at = now + kInvitationLife;
   Change add = [&](json::object kept) { return setup::with_invitation(std::move(kept), *invitation, expires_at, now); };
   const auto refused = co_await change_invitations(*settings, std::move(add));
@@ -177,7 +177,7 @@ asio::awaitable<setup::Result<std::string>> Admission::find_replaced(const json:
   const std::string named = model::text_at(guest, "replace");
   if (!named.empty()) co_return named;
   if (cluster == nullptr) co_return tl::unexpected(std::string("this node has not read the store yet: try again"));
-  const auto status = co_await ask_for_store_members(world_.run_directory);
+  const auto status = co_await ask_for_store_members(services_.run_directory);
   co_return checks::member_to_replace(*cluster, checks::read_store_status(status), model::text_at(guest, "name"));
 }
 
@@ -190,7 +190,7 @@ asio::awaitable<setup::Result<std::string>> Admission::remove_member(std::string
 }
 
 asio::awaitable<Answer> Admission::admit(json::object guest) {
-  const auto snapshot = world_.board.latest();
+  const auto snapshot = services_.board.latest();
   if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started: try again");
   const auto settings = snapshot->seen.settings;
   const auto* cluster = snapshot->seen.store.cluster.get();
@@ -214,11 +214,11 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   const auto certificate = setup::sign(model::text_at(guest, "request"), *subject, *authority);
   if (!certificate) co_return rest::text(400, certificate.error());
 
-  const auto own = settings::load(world_.source);
+  const auto own = settings::load(services_.source);
   if (!own.usable()) co_return rest::text(503, "the configuration file of this node cannot be read: see its log");
   const auto replaced = co_await find_replaced(guest, cluster);
   if (!replaced) co_return rest::text(409, replaced.error());
-  const auto members = co_await names_in_store(world_.run_directory);
+  const auto members = co_await names_in_store(services_.run_directory);
   if (place.name != *replaced && std::find(members.begin(), members.end(), place.name) != members.end()) {
     co_return rest::text(409, fmt::format("the store of this cluster has a member {0} already: choose another name "
                                           "with --name, or, if it is lost, take its place with --replace",
@@ -227,7 +227,7 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
 
   const bool is_dry_run = model::flag_at(guest, "dry_run");
   Change take = [&](json::object kept) {
-    auto changed = setup::with_guest(kept, *invitation, place.name, world_.wall_now());
+    auto changed = setup::with_guest(kept, *invitation, place.name, services_.wall_now());
     return changed && is_dry_run ? setup::Result<json::object>(std::move(kept)) : changed;
   };
   const auto refused = co_await change_invitations(*settings, std::move(take));
@@ -262,8 +262,8 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   answer["certificate"] = *certificate;
   answer["authority"] = authority->certificate;
   answer["authority_key"] = is_witness ? std::string() : authority->key;
-  world_.journal.event("node_admitted", {{"name", place.name}, {"address", place.address}, {"witness", is_witness}});
-  world_.journal.log(ports::Level::kInfo, fmt::format("let a node in: {} at {}", place.name, place.address));
+  services_.journal.event("node_admitted", {{"name", place.name}, {"address", place.address}, {"witness", is_witness}});
+  services_.journal.log(ports::Level::kInfo, fmt::format("let a node in: {} at {}", place.name, place.address));
   co_return rest::document(200, answer);
 }
 

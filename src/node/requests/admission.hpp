@@ -23,7 +23,7 @@ namespace matriarch::node {
 
 class Admission {
  public:
-  struct World {
+  struct Services {
     boost::asio::any_io_executor executor;
     const ports::Board& board;
     ports::Journal& journal;
@@ -31,7 +31,7 @@ class Admission {
     settings::LocalSource source;  // the configuration of this node, which that of another one is made of
     std::string run_directory;
   };
-  explicit Admission(World world) : world_(std::move(world)) {}
+  explicit Admission(Services services) : services_(std::move(services)) {}
 
   boost::asio::awaitable<rest::Answer> invite();
   boost::asio::awaitable<rest::Answer> admit(boost::json::object guest);
@@ -47,8 +47,8 @@ class Admission {
                                                                    const model::Cluster* cluster);
   boost::asio::awaitable<setup::Result<std::string>> remove_member(std::string name, bool is_dry_run);
 
-  World world_;
-  rest::RunCommand run_command_ = own_commands(world_.source);
+  Services services_;
+  rest::RunCommand run_command_ = own_commands(services_.source);
   std::shared_ptr<store::etcd::Client> client_;
   decltype(model::Settings::store) client_made_for_;
   boost::json::object own_invitations_;  // where the store does not keep them: only this agent takes its tokens

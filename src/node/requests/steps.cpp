@@ -42,10 +42,10 @@ asio::awaitable<bool> at_once(bool answer) {
 Steps::Steps(StepsPlace place)
     : place_(std::move(place)),
       is_held_(operations::is_held(*place_.configuration.settings())),
-      world_(world_of_agent(place_)),
+      services_(agent_services(place_)),
       gate_(place_.executor, place_.clock, place_.store, place_.journal, *this),
-      of_cluster_(world_, operations::Lane::kCluster, place_.journal),
-      of_backups_(world_, operations::Lane::kBackups, place_.journal) {
+      of_cluster_(services_, operations::Lane::kCluster, place_.journal),
+      of_backups_(services_, operations::Lane::kBackups, place_.journal) {
   asio::co_spawn(place_.executor, of_cluster_.run(), agent::EndsTheAgent{});
   asio::co_spawn(place_.executor, of_backups_.run(), agent::EndsTheAgent{});
 }
@@ -77,7 +77,7 @@ asio::awaitable<rest::Answer> Steps::answer(net::HttpRequest request, std::strin
   if (last == "steps") co_return for_api(co_await gate_.begin(std::move(body)));
   operations::DeskRequest asked{last == "operation" ? "submit" : last, std::move(body), std::move(actor),
                                 why_files_are_closed()};
-  co_return for_api(co_await operations::answer_at_desk(world_, std::move(asked)));
+  co_return for_api(co_await operations::answer_at_desk(services_, std::move(asked)));
 }
 
 std::optional<operations::Guard> Steps::guard_of(std::string_view step) const {

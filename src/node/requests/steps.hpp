@@ -55,7 +55,7 @@ class Steps final : public operations::Host {
 
   StepsPlace place_;
   bool is_held_;
-  std::shared_ptr<operations::WorldWithStore> world_;
+  std::shared_ptr<operations::ServicesWithStore> services_;
   operations::StepGate gate_;
   operations::Dispatcher of_cluster_, of_backups_;
   ports::Postgres* postgres_ = nullptr;
@@ -64,6 +64,6 @@ class Steps final : public operations::Host {
   std::optional<postgres::FileThreads> files_;  // most nodes never need the thread
 };
 
-std::shared_ptr<operations::WorldWithStore> world_of_agent(StepsPlace place);
+std::shared_ptr<operations::ServicesWithStore> agent_services(StepsPlace place);
 
 }  // namespace matriarch::node

@@ -80,13 +80,13 @@ DeskBody read_body(const DeskRequest& request) {
   return decode<DeskBody>(request.body);
 }
 
-Restore restore_in(const DeskBody& body, World& world) {
+Restore restore_in(const DeskBody& body, DriverServices& services) {
   Restore restore;
   const auto time = model::parse_timestamp(body.to);
   const auto lsn = model::parse_lsn(body.to);
   require(body.to_name.empty() ? time || lsn : body.to.empty() && body.to_name.size() < 64,
           R"(expected "to", a time as in 2030-05-29T14:32:00+02:00 or an LSN, or "to_name")");
-  require(time <= world.clock().wall_now(), "that time is in the future");
+  require(time <= services.clock().wall_now(), "that time is in the future");
   static_cast<RecoveryTarget&>(restore.aim) = {time  ? "time"
                                                : lsn ? "lsn"
                                                      : "name",
@@ -94,11 +94,11 @@ Restore restore_in(const DeskBody& body, World& world) {
                                                : lsn ? model::format_lsn(*lsn)
                                                      : body.to_name,
                                                body.timeline, body.backup};
-  restore.member = body.member.empty() ? world.name() : body.member;
+  restore.member = body.member.empty() ? services.name() : body.member;
   return restore;
 }
 
-Operation::Kind kind_in(const DeskBody& body, World& world) {
+Operation::Kind kind_in(const DeskBody& body, DriverServices& services) {
   if (body.kind == "rolling-restart") {
     require(body.since.empty() || model::parse_timestamp(body.since),
             R"("since" is a time as in 2030-05-29T14:32:00Z)");
@@ -124,7 +124,7 @@ Operation::Kind kind_in(const DeskBody& body, World& world) {
   if (body.kind == "rotate-password")
     return Rotation{
         .users = body.users, .without = body.without, .timeout_ms = 60'000, .allow_plain_http = body.allow_plain_http};
-  return restore_in(body, world);
+  return restore_in(body, services);
 }
 
 Word word_in(const std::string& action, const DeskBody& body) {
@@ -138,29 +138,31 @@ Answer document(unsigned status, const Operation& operation, std::int64_t from_l
   return {status, model::write_json(operation_document(operation, from_line), model::JsonSpacing::kSpaced)};
 }
 
-asio::awaitable<Answer> submit(std::shared_ptr<World> world, DeskRequest request, DeskBody body) {
-  Operation operation = begun(Operation(kind_in(body, *world)), *world);
-  const auto view = co_await world->read();
+asio::awaitable<Answer> submit(std::shared_ptr<DriverServices> services, DeskRequest request, DeskBody body) {
+  Operation operation = begun(Operation(kind_in(body, *services)), *services);
+  const auto view = co_await services->read();
   if (!view) throw Failed(view.error().what);
   if (body.kind == "restore" && !body.member.empty()) require_host_of_restore(**view, body.member);
   operation.actor = request.actor;
   operation.finishes = body.finish;
   operation.is_dry_run = body.dry_run;
-  Follower follower(world, lane_of(operation), [](const std::string&) { throw Failed("a backup is under way"); });
+  Follower follower(services, lane_of(operation), [](const std::string&) { throw Failed("a backup is under way"); });
   co_await follower.submit(operation);
   co_return document(202, operation);
 }
 
-asio::awaitable<Answer> serve(std::shared_ptr<World> world, DeskRequest request) {
+asio::awaitable<Answer> serve(std::shared_ptr<DriverServices> services, DeskRequest request) {
   const DeskBody body = read_body(request);
   if (request.action != "follow" && !request.why_files_are_closed.empty()) throw Failed(request.why_files_are_closed);
-  if (request.action == "submit") co_return co_await submit(world, request, body);
-  Follower follower(world, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
+  if (request.action == "submit") co_return co_await submit(services, request, body);
+  Follower follower(services, body.kind == "backup" ? Lane::kBackups : Lane::kCluster, [](const std::string&) {});
   auto operation = co_await follower.find();
   if (!operation) co_return Answer{404, "no operation is under way, or has ended lately"};
   if (request.action == "follow") {
-    const model::Instant until = world->clock().now() + 10s;
-    follower.goes_on = [&](const Operation& now) { return now.said <= body.from_line && world->clock().now() < until; };
+    const model::Instant until = services->clock().now() + 10s;
+    follower.goes_on = [&](const Operation& now) {
+      return now.said <= body.from_line && services->clock().now() < until;
+    };
     follower.notes_end = request.actor == operation->actor;  // a monitor does not look for the operator
     const Operation followed = co_await follower.follow();
     co_return document(200, followed, body.from_line);
@@ -202,9 +204,9 @@ json::object operation_document(const Operation& operation, std::int64_t from_li
   return shown;
 }
 
-asio::awaitable<Answer> answer_at_desk(std::shared_ptr<World> world, DeskRequest request) {
+asio::awaitable<Answer> answer_at_desk(std::shared_ptr<DriverServices> services, DeskRequest request) {
   try {
-    co_return co_await serve(std::move(world), std::move(request));
+    co_return co_await serve(std::move(services), std::move(request));
   } catch (const BadRequest& wrong) {
     co_return Answer{400, wrong.what()};
   } catch (const Failed& failure) {

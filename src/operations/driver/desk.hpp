@@ -1,7 +1,7 @@
 // The routes of the API by which an admin submits an operation, follows it, and has a word in it (docs/rest.md).
 #pragma once
 
-#include "operations/driver/world.hpp"
+#include "operations/driver/services.hpp"
 
 namespace matriarch::operations {
 
@@ -13,7 +13,7 @@ struct DeskRequest {
 };
 
 // A document for 200 and 202, else a sentence. REQUIRES: access was granted.
-boost::asio::awaitable<Answer> answer_at_desk(std::shared_ptr<World> world, DeskRequest request);
+boost::asio::awaitable<Answer> answer_at_desk(std::shared_ptr<DriverServices> services, DeskRequest request);
 
 // A line of an operation for a reader who has not called the program, and so is told its plain name.
 std::string with_program(const std::string& text);

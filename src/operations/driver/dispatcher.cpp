@@ -23,24 +23,25 @@ std::string version_of(const json::object& record) {
 
 }  // namespace
 
-Dispatcher::Dispatcher(std::shared_ptr<WorldWithStore> world, Lane lane, ports::Journal& journal, Driver::Tables tables)
-    : world_(std::move(world)),
+Dispatcher::Dispatcher(std::shared_ptr<ServicesWithStore> services, Lane lane, ports::Journal& journal,
+                       Driver::Tables tables)
+    : services_(std::move(services)),
       lane_(lane),
       journal_(journal),
       tables_(std::move(tables)),
-      alarm_(world_->executor(), world_->clock()) {}
+      alarm_(services_->executor(), services_->clock()) {}
 
 void Dispatcher::wake() {
   if (driver_) return driver_->wake();
-  if (const View view = world_->store().view(); view && version_of(record_in(*view, lane_)) != seen_) alarm_.ring();
+  if (const View view = services_->store().view(); view && version_of(record_in(*view, lane_)) != seen_) alarm_.ring();
 }
 
 asio::awaitable<void> Dispatcher::run() {
-  ports::Clock& clock = world_->clock();
+  ports::Clock& clock = services_->clock();
   while (true) {
     std::string trouble;
     try {
-      co_await look(world_->store().view());
+      co_await look(services_->store().view());
     } catch (const std::exception& failure) {
       trouble = failure.what();
     }
@@ -56,17 +57,17 @@ asio::awaitable<void> Dispatcher::run() {
 asio::awaitable<void> Dispatcher::look(View view) {
   if (!view) co_return;
   const json::object& record = record_in(*view, lane_);
-  const model::Instant now = world_->clock().now();
+  const model::Instant now = services_->clock().now();
   // A lease cannot be renewed while the store is away, and does not run out meanwhile.
   if (const std::string version = version_of(record);
-      version != std::exchange(seen_, version) || !world_->store().connected())
+      version != std::exchange(seen_, version) || !services_->store().connected())
     seen_since_ = now;
   if (view->is_closed()) co_return;
   const bool is_wanted = lane_ == Lane::kCluster && !record.contains("was_seen");
   if (text_at(record, "state") == name_of(State::kEnded) &&
       now > seen_since_ + (is_wanted ? kUnseenEndStays : kSeenEndStays)) {
     auto [kind, ledger] = ledger_with(*view, lane_, json::object());
-    const auto cleared = co_await world_->write_ledger(kind, std::move(ledger));
+    const auto cleared = co_await services_->write_ledger(kind, std::move(ledger));
     if (!cleared) seen_since_ = now;  // another has been quicker, or the store is away
   }
   auto operation = is_free(record) ? read_record(record) : std::nullopt;
@@ -75,25 +76,25 @@ asio::awaitable<void> Dispatcher::look(View view) {
 
 // With lock_commands, who may write to the store is not to be obeyed.
 bool Dispatcher::is_free(const json::object& record) const {
-  if (text_at(record, "state") != name_of(State::kRunning) || world_->settings().lock_commands) return false;
+  if (text_at(record, "state") != name_of(State::kRunning) || services_->settings().lock_commands) return false;
   // Under this member's name it is that of the agent before, which a hold or a release has ended.
   const std::string driver = text_at(record, "driver");
-  return driver.empty() || driver == world_->name() || world_->clock().now() > seen_since_ + kLeaseOfDriver;
+  return driver.empty() || driver == services_->name() || services_->clock().now() > seen_since_ + kLeaseOfDriver;
 }
 
 asio::awaitable<void> Dispatcher::drive(Operation operation, json::object record) {
   std::int64_t told = operation.said;
-  std::string lost = operation.driver == world_->name() ? "" : operation.driver;
+  std::string lost = operation.driver == services_->name() ? "" : operation.driver;
   Driver::Watch watch = [&](const Operation& now) {
     if (!lost.empty())
       journal_.event("operation_taken_over", {{"operation", now.name()}, {"from", std::exchange(lost, {})}});
     keep_in_journal(now, told);
     return true;
   };
-  co_await driver_.emplace(world_, std::move(operation), std::move(watch), delegate, tables_)
+  co_await driver_.emplace(services_, std::move(operation), std::move(watch), delegate, tables_)
       .drive(std::move(record), false);
   alarm_.ring();
-  co_await world_->clock().sleep_until(world_->clock().now() + 10ms);
+  co_await services_->clock().sleep_until(services_->clock().now() + 10ms);
 }
 
 void Dispatcher::keep_in_journal(const Operation& operation, std::int64_t& told) {

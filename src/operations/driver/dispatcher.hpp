@@ -8,7 +8,7 @@ namespace matriarch::operations {
 
 class Dispatcher {
  public:
-  Dispatcher(std::shared_ptr<WorldWithStore> world, Lane lane, ports::Journal& journal,
+  Dispatcher(std::shared_ptr<ServicesWithStore> services, Lane lane, ports::Journal& journal,
              Driver::Tables tables = table_of);
 
   // For as long as the agent lives.
@@ -22,7 +22,7 @@ class Dispatcher {
   boost::asio::awaitable<void> drive(Operation operation, json::object record);
   void keep_in_journal(const Operation& operation, std::int64_t& told);
 
-  std::shared_ptr<WorldWithStore> world_;
+  std::shared_ptr<ServicesWithStore> services_;
   Lane lane_;
   ports::Journal& journal_;
   Driver::Tables tables_;

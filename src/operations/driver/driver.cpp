@@ -16,17 +16,17 @@ namespace {
 constexpr model::Milliseconds kPatienceWithStore = 30s;
 constexpr int kMostRowsAtOnce = 1'000;
 
-void spawn(World& world, const std::shared_ptr<Errand>& errand, asio::awaitable<void> work) {
-  asio::co_spawn(world.executor(), std::move(work), [errand](const std::exception_ptr& thrown) {
+void spawn(DriverServices& services, const std::shared_ptr<Assignment>& assignment, asio::awaitable<void> work) {
+  asio::co_spawn(services.executor(), std::move(work), [assignment](const std::exception_ptr& thrown) {
     try {
       if (thrown) std::rethrow_exception(thrown);
     } catch (const std::exception& failure) {
-      errand->end(Report::Outcome::kFailed, failure.what());
+      assignment->end(Report::Outcome::kFailed, failure.what());
     }
   });
 }
 
-World::InStore<void> reserve(ports::Store& next) {
+DriverServices::InStore<void> reserve(ports::Store& next) {
   auto erased = co_await next.delete_cluster(5s);
   if (!erased) co_return erased;
   const auto made = co_await next.create_initialize(std::string(model::kReservedForMove), model::SessionToken(), 5s);
@@ -35,24 +35,25 @@ World::InStore<void> reserve(ports::Store& next) {
 
 }  // namespace
 
-Reports reports_of(World& world, View cluster) {
+Reports reports_of(DriverServices& services, View cluster) {
   return {.cluster = std::move(cluster),
-          .cluster_name = world.cluster_name(),
-          .store = world.settings().store_kind(),
-          .lock_commands = world.settings().lock_commands,
-          .now = world.clock().wall_now()};
+          .cluster_name = services.cluster_name(),
+          .store = services.settings().store_kind(),
+          .lock_commands = services.settings().lock_commands,
+          .now = services.clock().wall_now()};
 }
 
-Driver::Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Delegation delegation, Tables tables)
-    : world_(std::move(world)),
+Driver::Driver(std::shared_ptr<DriverServices> services, Operation operation, Watch watch, Delegation delegation,
+               Tables tables)
+    : services_(std::move(services)),
       operation_(std::move(operation)),
       watch_(std::move(watch)),
       delegation_(delegation),
       tables_(std::move(tables)),
-      alarm_(world_->executor(), world_->clock()) {}
+      alarm_(services_->executor(), services_->clock()) {}
 
 Driver::~Driver() {
-  drop_errands();
+  drop_assignments();
 }
 
 asio::awaitable<void> Driver::drive(json::object found, bool hands_over) {
@@ -70,26 +71,26 @@ asio::awaitable<void> Driver::drive_without_record() {
 }
 
 asio::awaitable<void> Driver::run() {
-  ports::Clock& clock = world_->clock();
+  ports::Clock& clock = services_->clock();
   model::Instant store_seen_at = row_began_at_ = clock.now();
   while (!is_done_) {
     collect_reports();  // first: the view is to show what they tell of
-    const auto view = co_await world_->read();
+    const auto view = co_await services_->read();
     if (!view) {
       if (has_record_ && view.error().failure == ports::StoreFailure::kConflict) break;
-      if (!world_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore) throw Failed(view.error().what);
+      if (!services_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore) throw Failed(view.error().what);
       co_await clock.sleep_until(clock.now() + 200ms);
       continue;
     }
     if (has_record_ && !is_mine(record_in(**view, lane_of(operation_)))) break;
-    Reports fresh = reports_of(*world_, *view);
+    Reports fresh = reports_of(*services_, *view);
     fresh.next_store = reports_.next_store;
     fresh.by_member = std::move(reports_.by_member);
     reports_ = std::move(fresh);
     std::optional<Order> order = advance();
     const bool is_saved = co_await save();
     if (!is_saved) {
-      if (!world_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore)
+      if (!services_->is_agent() && clock.now() > store_seen_at + kPatienceWithStore)
         throw Failed("the store takes no note of this");
       co_await clock.sleep_until(clock.now() + 50ms);
       continue;
@@ -99,18 +100,19 @@ asio::awaitable<void> Driver::run() {
     operation_.unwritten.lines.clear();
     if (order && !is_done_) co_await carry_out(std::move(*order));
   }
-  drop_errands();
+  drop_assignments();
 }
 
 void Driver::collect_reports() {
-  const model::Instant now = world_->clock().now();
+  const model::Instant now = services_->clock().now();
   reports_.by_member.clear();
-  for (const auto& [member, errand] : errands_) {
-    Report& report = reports_.by_member[member] = errand->report;
-    if (report.outcome == Report::Outcome::kUnderWay && errand->unheard_since && now > *errand->unheard_since + 500ms)
-      report.silent_for = std::chrono::duration_cast<model::Milliseconds>(now - *errand->unheard_since);
-    if (errand->is_refused && has_record_ && world_->is_agent() && !std::exchange(operation_.is_attached, true))
-      operation_.say(fmt::format("{} does not let {} in, so only a command can drive this", member, world_->name()));
+  for (const auto& [member, assignment] : assignments_) {
+    Report& report = reports_.by_member[member] = assignment->report;
+    if (report.outcome == Report::Outcome::kUnderWay && assignment->unheard_since &&
+        now > *assignment->unheard_since + 500ms)
+      report.silent_for = std::chrono::duration_cast<model::Milliseconds>(now - *assignment->unheard_since);
+    if (assignment->is_refused && has_record_ && services_->is_agent() && !std::exchange(operation_.is_attached, true))
+      operation_.say(fmt::format("{} does not let {} in, so only a command can drive this", member, services_->name()));
   }
 }
 
@@ -120,14 +122,14 @@ bool Driver::is_mine(const json::object& record) const {
 
 bool Driver::has_to_let_go() const {
   if (operation_.state != State::kRunning) return true;
-  return has_record_ && (world_->is_agent() ? needs_command(operation_) : hands_over_ && !needs_command(operation_));
+  return has_record_ && (services_->is_agent() ? needs_command(operation_) : hands_over_ && !needs_command(operation_));
 }
 
 // Up to the next order. Nothing: there is none for this driver.
 std::optional<Order> Driver::advance() {
   for (int rows = 0; !has_to_let_go(); ++rows) {
     if (rows == kMostRowsAtOnce) throw Failed("its table goes round in a circle at " + operation_.row);
-    reports_.waited = std::chrono::duration_cast<model::Milliseconds>(world_->clock().now() - row_began_at_);
+    reports_.waited = std::chrono::duration_cast<model::Milliseconds>(services_->clock().now() - row_began_at_);
     const Table& table = tables_(operation_);
     Move move = next(table, std::move(operation_), reports_);
     operation_ = std::move(move.operation);
@@ -140,27 +142,27 @@ std::optional<Order> Driver::advance() {
 }
 
 void Driver::begin_row() {
-  if (!errands_.empty()) follows_lost_driver_ = false;
-  drop_errands();
+  if (!assignments_.empty()) follows_lost_driver_ = false;
+  drop_assignments();
   reports_.by_member.clear();
   looks_ = 0;
-  row_began_at_ = world_->clock().now();
+  row_began_at_ = services_->clock().now();
 }
 
-void Driver::drop_errands() {
-  keep_only_errands_for({});
+void Driver::drop_assignments() {
+  keep_only_assignments_for({});
 }
 
-void Driver::keep_only_errands_for(const Words& members) {
-  std::erase_if(errands_, [&](const auto& entry) { return entry.second->is_dropped = !has(members, entry.first); });
+void Driver::keep_only_assignments_for(const Words& members) {
+  std::erase_if(assignments_, [&](const auto& entry) { return entry.second->is_dropped = !has(members, entry.first); });
 }
 
 asio::awaitable<bool> Driver::save() {
   if (!has_record_) co_return true;
   const Lane lane = lane_of(operation_);
-  const model::Instant now = world_->clock().now();
+  const model::Instant now = services_->clock().now();
   const bool lets_go = has_to_let_go();
-  operation_.driver = lets_go ? "" : world_->name();
+  operation_.driver = lets_go ? "" : services_->name();
   operation_.runner = lets_go ? "" : fmt::format("{}-{}", token_, operation_.sequence);
   // What changes with every look can wait for the beat.
   const bool has_news = lets_go || operation_.runner != model::text_at(record_in(*reports_.cluster, lane), "runner") ||
@@ -170,7 +172,7 @@ asio::awaitable<bool> Driver::save() {
   json::object record = write_record(operation_);
   saved_lines_ = operation_.said;
   auto [kind, ledger] = ledger_with(*reports_.cluster, lane, record);
-  const auto written = co_await world_->write_ledger(kind, std::move(ledger));
+  const auto written = co_await services_->write_ledger(kind, std::move(ledger));
   saved_at_ = written ? now : model::Instant();
   co_return written.has_value();
 }
@@ -180,9 +182,9 @@ std::string Driver::id_of_row() const {
                      looks_ == 0 ? "" : fmt::format("-{}-{}", token_, looks_));
 }
 
-std::shared_ptr<Errand> Driver::errand_for(const std::string& member) {
-  const auto [at, is_new] = errands_.try_emplace(member);
-  if (is_new) at->second = std::make_shared<Errand>(Errand{.on_end = [this] { wake(); }});
+std::shared_ptr<Assignment> Driver::assignment_for(const std::string& member) {
+  const auto [at, is_new] = assignments_.try_emplace(member);
+  if (is_new) at->second = std::make_shared<Assignment>(Assignment{.on_end = [this] { wake(); }});
   // A Pod that is made anew has another address.
   const model::Member* key = reports_.cluster->find(model::MemberName(member));
   const auto noted = operation_.members.find(member);
@@ -197,39 +199,40 @@ std::shared_ptr<Errand> Driver::errand_for(const std::string& member) {
 }
 
 asio::awaitable<void> Driver::carry_out(Order order) {
-  ports::Clock& clock = world_->clock();
+  ports::Clock& clock = services_->clock();
   model::Milliseconds pause = 500ms;
   if (const auto* run = std::get_if<RunStep>(&order)) {
-    keep_only_errands_for(run->members);
+    keep_only_assignments_for(run->members);
     for (const std::string& member : run->members) {
-      const auto errand = errand_for(member);
-      if (!errand) continue;
-      errand->report.was_interrupted = follows_lost_driver_;
-      spawn(*world_, errand, ask_for_step(world_, errand, *run, id_of_row()));
+      const auto assignment = assignment_for(member);
+      if (!assignment) continue;
+      assignment->report.was_interrupted = follows_lost_driver_;
+      spawn(*services_, assignment, ask_for_step(services_, assignment, *run, id_of_row()));
     }
   } else if (const auto* calls = std::get_if<CallMembers>(&order)) {
     for (const auto& [member, one] : calls->calls) {
-      if (const auto errand = errand_for(member)) spawn(*world_, errand, make_call(world_, errand, one));
+      if (const auto assignment = assignment_for(member))
+        spawn(*services_, assignment, make_call(services_, assignment, one));
     }
   } else if (const auto* other = std::get_if<Delegate>(&order)) {
-    if (const auto errand = errand_for("")) {
+    if (const auto assignment = assignment_for("")) {
       Operation inner = *other->operation;
       inner.id = id_of_row();
       inner.actor = operation_.actor;
       inner.is_attached = operation_.is_attached;
-      Tell tell = [this, errand](const std::string& line) {
-        if (!errand->is_dropped) operation_.say(line);
+      Tell tell = [this, assignment](const std::string& line) {
+        if (!assignment->is_dropped) operation_.say(line);
       };
-      spawn(*world_, errand, delegation_(world_, errand, std::move(inner), has_record_, std::move(tell)));
+      spawn(*services_, assignment, delegation_(services_, assignment, std::move(inner), has_record_, std::move(tell)));
     }
   } else if (const auto* wait = std::get_if<Wait>(&order)) {
-    drop_errands();
+    drop_assignments();
     ++looks_;
     if (wait->pause > 0ms) {
       co_await clock.sleep_until(clock.now() + wait->pause);
       co_return;
     }
-    if (!world_->is_agent() && reports_.waited < 10s) pause = 50ms;
+    if (!services_->is_agent() && reports_.waited < 10s) pause = 50ms;
   } else if (const auto* passwords = std::get_if<MakePasswords>(&order)) {
     co_return make_passwords(passwords->users);
   } else {
@@ -239,13 +242,13 @@ asio::awaitable<void> Driver::carry_out(Order order) {
 }
 
 void Driver::make_passwords(const Words& users) {
-  const auto errand = errand_for("");
+  const auto assignment = assignment_for("");
   for (const std::string& user : users) {
-    const auto password = world_->make_password();
-    if (!password) return errand->end(Report::Outcome::kFailed, password.error());
-    errand->report.result[user] = *password;
+    const auto password = services_->make_password();
+    if (!password) return assignment->end(Report::Outcome::kFailed, password.error());
+    assignment->report.result[user] = *password;
   }
-  errand->end(Report::Outcome::kDone, {});
+  assignment->end(Report::Outcome::kDone, {});
 }
 
 // A write that has met another version, or whose answer is lost, is decided anew on the next view.
@@ -254,26 +257,26 @@ asio::awaitable<void> Driver::carry_out_in_store(Order order) {
       std::holds_alternative<ReadNextStore>(order) || std::holds_alternative<ReserveNextStore>(order);
   const auto written = co_await write(std::move(order));
   const bool may_pass = !written && !is_of_next && written.error().failure != ports::StoreFailure::kRejected &&
-                        (world_->is_agent() || reports_.waited < kPatienceWithStore);
+                        (services_->is_agent() || reports_.waited < kPatienceWithStore);
   if (may_pass)
-    co_await world_->clock().sleep_until(world_->clock().now() + (reports_.waited < 1s ? 5ms : 200ms));
+    co_await services_->clock().sleep_until(services_->clock().now() + (reports_.waited < 1s ? 5ms : 200ms));
   else
-    errand_for("")->end(written ? Report::Outcome::kDone : Report::Outcome::kFailed,
-                        written ? "" : written.error().what);
+    assignment_for("")->end(written ? Report::Outcome::kDone : Report::Outcome::kFailed,
+                            written ? "" : written.error().what);
 }
 
-World::InStore<void> Driver::write(Order order) {
+DriverServices::InStore<void> Driver::write(Order order) {
   const View view = reports_.cluster;
   if (auto* config = std::get_if<WriteConfig>(&order))
-    co_return co_await world_->write_config(view, std::move(config->document));
+    co_return co_await services_->write_config(view, std::move(config->document));
   if (auto* mark = std::get_if<ReplaceInitialize>(&order))
-    co_return co_await world_->replace_initialize(view, std::move(mark->text));
+    co_return co_await services_->replace_initialize(view, std::move(mark->text));
   if (const auto* note = std::get_if<NoteBackups>(&order)) {
     model::Ledger ledger = view->backups;
     for (const auto& [key, text] : note->news) ledger.document[key] = text;
-    co_return co_await world_->write_ledger(model::Ledger::Kind::kBackups, std::move(ledger));
+    co_return co_await services_->write_ledger(model::Ledger::Kind::kBackups, std::move(ledger));
   }
-  const auto next_store = world_->next_store();
+  const auto next_store = services_->next_store();
   if (!next_store) co_return tl::unexpected(ports::StoreError{.what = next_store.error()});
   if (std::holds_alternative<ReserveNextStore>(order)) co_return co_await reserve(**next_store);
   const auto there = co_await (*next_store)->read(2s);

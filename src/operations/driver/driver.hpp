@@ -6,7 +6,7 @@
 #pragma once
 
 #include "agent/alarm.hpp"
-#include "operations/driver/errand.hpp"
+#include "operations/driver/assignment.hpp"
 #include "operations/driver/record.hpp"
 #include "operations/tables/next.hpp"
 
@@ -20,11 +20,11 @@ class Driver {
   using Watch = std::function<bool(const Operation&)>;
   using Tables = std::function<const Table&(const Operation&)>;
   using Tell = std::function<void(const std::string& line)>;
-  // Sees an operation through that a row of this one asks for, and ends the errand.
-  using Delegation = boost::asio::awaitable<void> (*)(std::shared_ptr<World>, std::shared_ptr<Errand>, Operation,
-                                                      bool has_record, Tell);
+  // Sees an operation through that a row of this one asks for, and ends the assignment.
+  using Delegation = boost::asio::awaitable<void> (*)(std::shared_ptr<DriverServices>, std::shared_ptr<Assignment>,
+                                                      Operation, bool has_record, Tell);
 
-  Driver(std::shared_ptr<World> world, Operation operation, Watch watch, Delegation delegation,
+  Driver(std::shared_ptr<DriverServices> services, Operation operation, Watch watch, Delegation delegation,
          Tables tables = table_of);
   Driver(const Driver&) = delete;
   Driver& operator=(const Driver&) = delete;
@@ -46,34 +46,34 @@ class Driver {
   bool has_to_let_go() const;
   std::optional<Order> advance();
   void begin_row();
-  void drop_errands();
+  void drop_assignments();
   boost::asio::awaitable<bool> save();
   boost::asio::awaitable<void> carry_out(Order order);
   boost::asio::awaitable<void> carry_out_in_store(Order order);
-  World::InStore<void> write(Order order);
+  DriverServices::InStore<void> write(Order order);
   void make_passwords(const Words& users);
   // Null: it has begun before.
-  std::shared_ptr<Errand> errand_for(const std::string& member);
-  void keep_only_errands_for(const Words& members);
+  std::shared_ptr<Assignment> assignment_for(const std::string& member);
+  void keep_only_assignments_for(const Words& members);
   std::string id_of_row() const;
 
-  std::shared_ptr<World> world_;
+  std::shared_ptr<DriverServices> services_;
   Operation operation_;
   Watch watch_;
   Delegation delegation_;
   Tables tables_;
   agent::Alarm alarm_;
-  std::string token_ = world_->random_id();
+  std::string token_ = services_->random_id();
   bool has_record_ = false, hands_over_ = false, is_done_ = false;
   bool follows_lost_driver_ = false;          // in its first row
   json::object known_;                        // the record as it was found
   std::int64_t saved_lines_ = 0, looks_ = 0;  // the latter in this row
   model::Instant saved_at_{}, row_began_at_{};
   Reports reports_;
-  std::map<std::string, std::shared_ptr<Errand>> errands_;  // by member
+  std::map<std::string, std::shared_ptr<Assignment>> assignments_;  // by member
 };
 
 // Without what only the driver knows.
-Reports reports_of(World& world, View cluster);
+Reports reports_of(DriverServices& services, View cluster);
 
 }  // namespace matriarch::operations

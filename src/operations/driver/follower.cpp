@@ -20,10 +20,10 @@ constexpr model::Milliseconds kLongestWaitForTurn = 24h;
 
 }  // namespace
 
-asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Operation operation,
-                               bool has_record, Driver::Tell tell) {
-  Follower follower(world, lane_of(operation), std::move(tell));
-  follower.goes_on = [errand](const Operation&) { return !errand->is_dropped; };
+asio::awaitable<void> delegate(std::shared_ptr<DriverServices> services, std::shared_ptr<Assignment> assignment,
+                               Operation operation, bool has_record, Driver::Tell tell) {
+  Follower follower(services, lane_of(operation), std::move(tell));
+  follower.goes_on = [assignment](const Operation&) { return !assignment->is_dropped; };
   Operation ended;
   if (has_record) {
     co_await follower.submit(std::move(operation));
@@ -32,13 +32,14 @@ asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Err
     const Driver::Watch is_dropped = std::not_fn(follower.goes_on);
     ended = co_await follower.drive_here(std::move(operation), is_dropped);
   }
-  errand->end(ended.state == State::kEnded && ended.failure.empty() ? Report::Outcome::kDone : Report::Outcome::kFailed,
-              ended.failure.empty() ? ended.stopped : ended.failure);
+  assignment->end(
+      ended.state == State::kEnded && ended.failure.empty() ? Report::Outcome::kDone : Report::Outcome::kFailed,
+      ended.failure.empty() ? ended.stopped : ended.failure);
 }
 
-Operation begun(Operation operation, World& world) {
-  const auto now = world.clock().wall_now().time_since_epoch();
-  if (operation.id.empty()) operation.id = world.random_id();
+Operation begun(Operation operation, DriverServices& services) {
+  const auto now = services.clock().wall_now().time_since_epoch();
+  if (operation.id.empty()) operation.id = services.random_id();
   if (operation.began == 0) operation.began = now / 1s;
   operation.resumed_ms = now / 1ms;
   return operation;
@@ -58,14 +59,14 @@ void require_free_lane(const model::Cluster& cluster, model::WallTime now) {
   if (is_driven) throw Failed(fmt::format("{} is under way, by {}", other->name(), other->driver));
 }
 
-Follower::Follower(std::shared_ptr<World> world, Lane lane, Tell tell)
-    : world_(std::move(world)), lane_(lane), tell_(std::move(tell)) {}
+Follower::Follower(std::shared_ptr<DriverServices> services, Lane lane, Tell tell)
+    : services_(std::move(services)), lane_(lane), tell_(std::move(tell)) {}
 
 asio::awaitable<View> Follower::read() {
-  ports::Clock& clock = world_->clock();
+  ports::Clock& clock = services_->clock();
   const model::Instant began = clock.now();
   for (bool has_told = false;;) {
-    auto view = co_await world_->read();
+    auto view = co_await services_->read();
     if (view) co_return std::move(*view);
     // Before there is something to follow, nobody wants to wait.
     if (id_.empty() || clock.now() > began + kPatienceWithAbsentStore) throw Failed(view.error().what);
@@ -77,10 +78,10 @@ asio::awaitable<View> Follower::read() {
 
 asio::awaitable<bool> Follower::write(View over, json::object record) {
   auto [kind, ledger] = ledger_with(*over, lane_, record);
-  const auto written = co_await world_->write_ledger(kind, std::move(ledger));
+  const auto written = co_await services_->write_ledger(kind, std::move(ledger));
   if (!written && written.error().failure == ports::StoreFailure::kRejected)
     throw Failed("the store takes no note of this: " + written.error().what);
-  if (!written) co_await world_->clock().sleep_until(world_->clock().now() + 20ms);
+  if (!written) co_await services_->clock().sleep_until(services_->clock().now() + 20ms);
   co_return written.has_value();
 }
 
@@ -93,9 +94,9 @@ asio::awaitable<std::optional<Operation>> Follower::find() {
 
 asio::awaitable<Operation> Follower::drive_here(Operation operation, std::function<bool(const Operation&)> is_enough) {
   told_ = operation.said;
-  progress_told_at_ = world_->clock().now();
+  progress_told_at_ = services_->clock().now();
   Driver driver(
-      world_, begun(std::move(operation), *world_),
+      services_, begun(std::move(operation), *services_),
       [&](const Operation& now) {
         tell_news(now);
         return !is_enough(now);
@@ -106,8 +107,8 @@ asio::awaitable<Operation> Follower::drive_here(Operation operation, std::functi
 }
 
 asio::awaitable<void> Follower::submit(Operation operation) {
-  ports::Clock& clock = world_->clock();
-  operation = begun(std::move(operation), *world_);
+  ports::Clock& clock = services_->clock();
+  operation = begun(std::move(operation), *services_);
   id_ = operation.id;
   unwritten_ = operation.unwritten;
   told_ = operation.said;
@@ -140,18 +141,18 @@ asio::awaitable<void> Follower::submit(Operation operation) {
 asio::awaitable<void> Follower::pass_on(Word word, Unwritten unwritten) {
   unwritten_ = std::move(unwritten);
   has_spoken_ = true;
-  const model::Instant deadline = world_->clock().now() + 30s;
-  for (std::string written_at; world_->clock().now() < deadline;) {
+  const model::Instant deadline = services_->clock().now() + 30s;
+  for (std::string written_at; services_->clock().now() < deadline;) {
     const View view = co_await read();
     const auto found = read_record(record_in(*view, lane_));
     if (!found || found->id != id_ || found->state == State::kEnded) co_return;
     // The answer to the last attempt was lost.
     if (!written_at.empty() && std::to_string(found->resumed_ms) == written_at) co_return;
     told_ = found->said;
-    Operation wished = after(word, *found, reports_of(*world_, view));
+    Operation wished = after(word, *found, reports_of(*services_, view));
     if (wished.resumed_ms == found->resumed_ms) co_return;
     written_at = std::to_string(wished.resumed_ms);
-    wished.beat_at = model::format_timestamp(world_->clock().wall_now());
+    wished.beat_at = model::format_timestamp(services_->clock().wall_now());
     const bool is_written = co_await write(view, write_record(wished));
     if (is_written) co_return;
   }
@@ -164,15 +165,15 @@ void Follower::tell_news(const Operation& operation) {
   for (std::int64_t i = std::max(told_, first); i < operation.said; ++i)
     tell_(operation.lines.at(static_cast<std::size_t>(i - first)));
   for (const std::string& line : operation.unwritten.lines) tell_(line);
-  const model::Instant now = world_->clock().now();
+  const model::Instant now = services_->clock().now();
   if (std::exchange(told_, std::max(told_, operation.said)) < operation.said) progress_told_at_ = now;
-  if (world_->is_agent() || operation.progress.empty() || now < progress_told_at_ + kBetweenProgress) return;
+  if (services_->is_agent() || operation.progress.empty() || now < progress_told_at_ + kBetweenProgress) return;
   for (const auto& [member, text] : operation.progress) tell_(fmt::format("    {}: {}", member, text));
   progress_told_at_ = now;
 }
 
 bool Follower::has_to_drive(const Operation& operation, model::Milliseconds unchanged_for) const {
-  if (world_->is_agent() || !has_spoken_) return false;
+  if (services_->is_agent() || !has_spoken_) return false;
   if (!operation.driver.empty()) return unchanged_for > kLeaseOfDriver + kForAnAgentToBegin;
   return needs_command(operation) || unchanged_for > kForAnAgentToBegin;
 }
@@ -180,7 +181,7 @@ bool Follower::has_to_drive(const Operation& operation, model::Milliseconds unch
 asio::awaitable<void> Follower::drive(Operation& operation, json::object record, bool hands_over) {
   operation.unwritten = unwritten_;
   Driver driver(
-      world_, operation,
+      services_, operation,
       [this](const Operation& now) {
         tell_news(now);
         return goes_on(now);
@@ -190,7 +191,7 @@ asio::awaitable<void> Follower::drive(Operation& operation, json::object record,
 }
 
 asio::awaitable<Operation> Follower::follow() {
-  ports::Clock& clock = world_->clock();
+  ports::Clock& clock = services_->clock();
   model::Instant changed_at = progress_told_at_ = clock.now(), moved_at = changed_at;
   std::int64_t sequence = 0;
   bool lacks_agents = false;

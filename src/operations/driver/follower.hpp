@@ -11,7 +11,7 @@ namespace matriarch::operations {
 class Follower {
  public:
   using Tell = std::function<void(const std::string& line)>;
-  Follower(std::shared_ptr<World> world, Lane lane, Tell tell);
+  Follower(std::shared_ptr<DriverServices> services, Lane lane, Tell tell);
 
   // False: stop following. The operation goes on.
   std::function<bool(const Operation&)> goes_on = [](const Operation&) { return true; };
@@ -36,7 +36,7 @@ class Follower {
   bool has_to_drive(const Operation& operation, model::Milliseconds unchanged_for) const;
   boost::asio::awaitable<void> drive(Operation& operation, json::object record, bool hands_over);
 
-  std::shared_ptr<World> world_;
+  std::shared_ptr<DriverServices> services_;
   Lane lane_;
   Tell tell_;
   std::string id_;
@@ -47,10 +47,10 @@ class Follower {
 };
 
 // A Driver::Delegation.
-boost::asio::awaitable<void> delegate(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Operation operation,
-                                      bool has_record, Driver::Tell tell);
+boost::asio::awaitable<void> delegate(std::shared_ptr<DriverServices> services, std::shared_ptr<Assignment> assignment,
+                                      Operation operation, bool has_record, Driver::Tell tell);
 // Its id and times.
-Operation begun(Operation operation, World& world);
+Operation begun(Operation operation, DriverServices& services);
 // Throws Failed if another is under way in the cluster's lane.
 void require_free_lane(const model::Cluster& cluster, model::WallTime now);
 

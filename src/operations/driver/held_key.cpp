@@ -5,7 +5,7 @@
 
 #include "model/held.hpp"
 #include "model/version.hpp"
-#include "operations/driver/world.hpp"
+#include "operations/driver/services.hpp"
 
 namespace matriarch::operations {
 namespace {

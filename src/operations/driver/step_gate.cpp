@@ -7,7 +7,7 @@
 #include "agent/unexpected.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
-#include "operations/driver/errand.hpp"
+#include "operations/driver/assignment.hpp"
 
 namespace matriarch::operations {
 

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "agent/alarm.hpp"
-#include "operations/driver/world.hpp"
+#include "operations/driver/services.hpp"
 #include "ports/journal.hpp"
 
 namespace matriarch::operations {

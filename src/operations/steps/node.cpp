@@ -144,7 +144,7 @@ Login Node::login(const std::string& database) const {
 }
 
 Words Node::environment() const {
-  const Login variables{
+  const Texts variables{
       {"host", "PGHOST"},       {"port", "PGPORT"},       {"user", "PGUSER"},     {"password", "PGPASSWORD"},
       {"sslmode", "PGSSLMODE"}, {"sslcert", "PGSSLCERT"}, {"sslkey", "PGSSLKEY"}, {"sslrootcert", "PGSSLROOTCERT"},
       {"options", "PGOPTIONS"}};

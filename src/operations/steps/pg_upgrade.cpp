@@ -41,7 +41,7 @@ std::string options_of_sessions(const Upgrade& upgrade) {
                      std::stoi(upgrade.from) >= 17 ? " -c event_triggers=off" : "");
 }
 
-void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Login& settings, Words command) {
+void call_pg_upgrade(const Upgrade& upgrade, const fs::path& data, const Texts& settings, Words command) {
   require_plain_paths(upgrade);
   const PrivateServer server = new_server_on(upgrade, data);
   const fs::path new_file = server.configure(settings);
@@ -104,8 +104,8 @@ model::Lsn start_of_wal_in(const fs::path& wal, std::uint64_t segment_size) {
 
 }  // namespace
 
-Login settings_of_quiet_server(const Upgrade& upgrade) {
-  Login settings = silence_of(upgrade.to);
+Texts settings_of_quiet_server(const Upgrade& upgrade) {
+  Texts settings = silence_of(upgrade.to);
   // Extensions may not load, or not be created, without their own settings.
   for (const Words& row : ask(upgrade.node.login(), R"(
 SELECT name, setting FROM pg_file_settings WHERE name ~ '\.' AND applied
@@ -143,12 +143,12 @@ void require_plain_paths(const Upgrade& upgrade) {
   refuse_for(reasons);
 }
 
-void check_with_pg_upgrade(const Upgrade& upgrade, const fs::path& new_data, const Login& settings) {
+void check_with_pg_upgrade(const Upgrade& upgrade, const fs::path& new_data, const Texts& settings) {
   call_pg_upgrade(upgrade, new_data, settings,
                   {"--check", fmt::format("--old-port={}", upgrade.node.settings.postgresql.port)});
 }
 
-void run_pg_upgrade(const Upgrade& upgrade, const Login& settings) {
+void run_pg_upgrade(const Upgrade& upgrade, const Texts& settings) {
   call_pg_upgrade(upgrade, upgrade.new_data(), settings, std::stoi(upgrade.to) >= 15 ? Words{"--no-sync"} : Words());
 }
 

@@ -10,14 +10,14 @@
 namespace matriarch::operations {
 
 // What the new server needs of the running one's settings, and what keeps it quiet. They may hold secrets.
-Login settings_of_quiet_server(const Upgrade& upgrade);
+Texts settings_of_quiet_server(const Upgrade& upgrade);
 PrivateServer new_server_on(const Upgrade& upgrade, const fs::path& data);
 
 // pg_upgrade hands these paths to a shell. Throws if one of them would be read as more than a name.
 void require_plain_paths(const Upgrade& upgrade);
 // With the running old server.
-void check_with_pg_upgrade(const Upgrade& upgrade, const fs::path& new_data, const Login& settings);
-void run_pg_upgrade(const Upgrade& upgrade, const Login& settings);
+void check_with_pg_upgrade(const Upgrade& upgrade, const fs::path& new_data, const Texts& settings);
+void run_pg_upgrade(const Upgrade& upgrade, const Texts& settings);
 
 // The counters in a control file that any transaction, new object or shared lock moves.
 std::string counters_of(const fs::path& bin_dir, const fs::path& data);

@@ -35,7 +35,7 @@ std::string PrivateServer::psql_command() const {
                      model::quoted_shell_word(user));
 }
 
-fs::path PrivateServer::configure(Login settings) const {
+fs::path PrivateServer::configure(Texts settings) const {
   must(system::make_private_directory(home));
   fs::permissions(home, fs::perms::owner_all);
   must(system::write_atomically(home / "pg_hba.conf", "local all all trust\n"));
@@ -48,7 +48,7 @@ fs::path PrivateServer::configure(Login settings) const {
   return home / "postgresql.conf";
 }
 
-system::Fd PrivateServer::launch(Login settings, const Words& environment) const {
+system::Fd PrivateServer::launch(Texts settings, const Words& environment) const {
   settings.insert({{"config_file", configure({})},
                    {"hba_file", home / "pg_hba.conf"},
                    {"listen_addresses", ""},
@@ -83,7 +83,7 @@ system::Fd PrivateServer::launch(Login settings, const Words& environment) const
       .pidfd;
 }
 
-void PrivateServer::start(Login settings, model::Milliseconds limit) const {
+void PrivateServer::start(Texts settings, model::Milliseconds limit) const {
   const system::Fd process = launch(std::move(settings));
   const auto deadline = std::chrono::steady_clock::now() + limit;
   while (!has_ended(process, std::chrono::milliseconds(10)) && std::chrono::steady_clock::now() < deadline) {
@@ -95,8 +95,8 @@ void PrivateServer::start(Login settings, model::Milliseconds limit) const {
 
 // Without a place for background workers none starts, whichever library asks for one. The WAL is kept for the
 // proof of an upgrade.
-Login silence_of(const std::string& version) {
-  Login settings{{"max_worker_processes", "0"}, {"max_logical_replication_workers", "0"}, {"autovacuum", "off"}};
+Texts silence_of(const std::string& version) {
+  Texts settings{{"max_worker_processes", "0"}, {"max_logical_replication_workers", "0"}, {"autovacuum", "off"}};
   if (std::stoi(version) >= 13)
     settings["wal_keep_size"] = "1GB";
   else
@@ -105,7 +105,7 @@ Login silence_of(const std::string& version) {
   return settings;
 }
 
-Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data) {
+Texts room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data) {
   const std::uint64_t megabytes = std::stoull(control_lines(bin_dir, data).at("Bytes per WAL segment")) >> 20U;
   if (megabytes <= 16) return {};
   return {{"min_wal_size", fmt::format("{}MB", 5 * megabytes)}, {"max_wal_size", fmt::format("{}MB", 64 * megabytes)}};

@@ -13,19 +13,19 @@ struct PrivateServer {
   Login login(const std::string& database = "template1") const;
   std::string psql_command() const;
   // Its settings as a file, whose path is returned.
-  fs::path configure(Login settings) const;
+  fs::path configure(Texts settings) const;
   // Returns its pidfd at once. These settings win over ALTER SYSTEM.
-  system::Fd launch(Login settings, const Words& environment = {}) const;
+  system::Fd launch(Texts settings, const Words& environment = {}) const;
   // Returns when it takes connections.
-  void start(Login settings, model::Milliseconds limit = kLongestStep) const;
+  void start(Texts settings, model::Milliseconds limit = kLongestStep) const;
   std::string end_of_log() const;
   void stop(const std::string& mode = "fast") const { stop_server(bin_dir, data, mode); }
 };
 
 // The settings under which a server of that version does nothing by itself.
-Login silence_of(const std::string& version);
+Texts silence_of(const std::string& version);
 // With large WAL files, a server does not start on its defaults. These are the settings that initdb would write.
-Login room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data);
+Texts room_for_wal_files_of(const fs::path& bin_dir, const fs::path& data);
 // Reaps it then.
 bool has_ended(const system::Fd& child, model::Milliseconds within);
 

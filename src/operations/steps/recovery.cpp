@@ -101,8 +101,8 @@ class RecoveryLog {
 };
 
 // Replay needs as much of these as the primary had. False: they were high enough.
-bool raise_limits(const model::ControlData& control, Login& settings) {
-  const Login before = settings;
+bool raise_limits(const model::ControlData& control, Texts& settings) {
+  const Texts before = settings;
   for (const auto& [line, value] : control.settings) {
     if (!line.starts_with("max_")) continue;
     std::string& ours = settings[boost::replace_all_copy(line, "xact", "transaction")];
@@ -225,9 +225,9 @@ void Recovery::fetch_in_place() {
 }
 
 // Libraries and commands are never taken from a request.
-Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
+Texts Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
   const RecoveryPlan& planned = plan();
-  Login settings{{"restore_command", tool_->wal_source(server.data).restore_command},
+  Texts settings{{"restore_command", tool_->wal_source(server.data).restore_command},
                  {"recovery_target_timeline",
                   planned.line.history.empty() ? "current" : std::to_string(planned.line.timeline.value)},
                  {"recovery_target_inclusive", "on"},
@@ -267,7 +267,7 @@ Login Recovery::settings_for(const PrivateServer& server, bool keeps_wal) {
 }
 
 void Recovery::replay(PrivateServer& server, bool keeps_wal) {
-  Login settings = settings_for(server, keeps_wal);
+  Texts settings = settings_for(server, keeps_wal);
   raise_limits(control_of(server.bin_dir, server.data), settings);
   if (has_been_promoted(server)) return server.start(settings);
   must(postgres::make_standby_signal(server.data));

@@ -41,7 +41,7 @@ class Recovery {
   void fetch_by(const std::function<void()>& work);
   // Data of before the cluster's own superuser is opened as the first one: that changes `server.user`.
   Words ask_as_superuser(PrivateServer& server, const std::string& sql) const;
-  Login settings_for(const PrivateServer& server, bool keeps_wal);
+  Texts settings_for(const PrivateServer& server, bool keeps_wal);
 
   const Node& node_;
   Aim aim_;

@@ -97,7 +97,7 @@ void ServerTrial::start() {
         {.limit = kPatienceWithTrial});
   const std::string version = major_version_in(server_.data);
   // Beyond what makes any server private: whatever would reach the files, or do the work, of the one that serves.
-  Login settings{{"config_file", server_.data / "postgresql.conf"},
+  Texts settings{{"config_file", server_.data / "postgresql.conf"},
                  {"data_directory", server_.data},
                  {"external_pid_file", server_.home / "pid"},
                  {"fsync", "off"}};
@@ -106,7 +106,7 @@ void ServerTrial::start() {
   const std::string failure = failure_of([&] {
     write_configuration();
     require_paths();
-    Login as_configured = settings;
+    Texts as_configured = settings;
     for (const char* name : {"ssl", "hba_file"}) as_configured[name] = value_of(name);
     for (const std::string& name : has_host_to_itself ? Words{"shared_buffers", "huge_pages"} : Words())
       as_configured[name] = value_of(name);

@@ -120,7 +120,7 @@ class UpgradeCheck {
     });
     if (!passes("initdb", [&] { upgrade_.initdb(server.data, {}); })) return;
     passes("the archive", [&] { check_archive(upgrade_, server); });
-    Login settings = settings_of_quiet_server(upgrade_);
+    Texts settings = settings_of_quiet_server(upgrade_);
     if (is(order_.primary)) passes("with pg_upgrade", [&] { check_with_pg_upgrade(upgrade_, server.data, settings); });
     settings["fsync"] = "off";
     if (!passes("libraries", [&] { server.start(settings); })) return;

@@ -22,8 +22,8 @@ fs::path note_of_tablespaces(const Upgrade& upgrade) {
 }
 
 // The directory of the present data in each, by OID.
-Login remembered_tablespaces(const Upgrade& upgrade) {
-  return json::value_to<Login>(json::parse(must(system::read_file(note_of_tablespaces(upgrade), 1U << 20U))));
+Texts remembered_tablespaces(const Upgrade& upgrade) {
+  return json::value_to<Texts>(json::parse(must(system::read_file(note_of_tablespaces(upgrade), 1U << 20U))));
 }
 
 void remove_present_state(const Upgrade& upgrade) {
@@ -37,7 +37,7 @@ void remove_present_state(const Upgrade& upgrade) {
   if (!fs::exists(data / "pg_wal")) fs::create_directory(data / "pg_wal", data);
 }
 
-void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const CopySource& source, const Login& places,
+void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const CopySource& source, const Texts& places,
                       const fs::path& into) {
   const model::Settings& settings = upgrade.node.settings;
   const auto login =
@@ -64,7 +64,7 @@ void take_base_backup(const Upgrade& upgrade, const fs::path& bin_dir, const Cop
       {.environment = handed.environment, .on_error_line = [](auto line) { tell_progress(std::string(line)); }});
 }
 
-void move_copy_in(const Upgrade& upgrade, const Login& places, const fs::path& copy) {
+void move_copy_in(const Upgrade& upgrade, const Texts& places, const fs::path& copy) {
   const fs::path data = upgrade.node.data();
   if (fs::exists(copy / "pg_tblspc")) {
     for (const auto& [oid, place] : places) {
@@ -111,7 +111,7 @@ void copy_anew(const Upgrade& upgrade, const fs::path& bin_dir, const CopySource
   const fs::path work = upgrade.node.work(), growing = work / "copying", complete = work / "copy";
   if (is_fresh_copy_of(source, bin_dir, upgrade)) return;
   remember_tablespaces(upgrade);
-  Login places = source.tablespaces;
+  Texts places = source.tablespaces;
   for (const auto& [oid, directory] : remembered_tablespaces(upgrade)) {
     if (places.contains(oid)) places[oid] = fs::path(directory).parent_path();
   }

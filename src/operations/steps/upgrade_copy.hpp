@@ -11,7 +11,7 @@ void remember_tablespaces(const Upgrade& upgrade);
 
 struct CopySource {
   std::string conn_url, system_id;
-  Login tablespaces;  // their directories there, by OID
+  Texts tablespaces;  // their directories there, by OID
 };
 // Removes the present state first, to make room. Can be repeated after a kill; a copy that is complete is not.
 void copy_anew(const Upgrade& upgrade, const fs::path& bin_dir, const CopySource& source);

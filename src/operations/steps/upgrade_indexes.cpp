@@ -96,7 +96,7 @@ Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
   Words changes;
   for (const std::string& database : upgrade.node.databases()) {
     const Login own = upgrade.node.login(database);
-    Login later;
+    Texts later;
     for (const Words& row : collations_of_indexes(trial.login(database))) later[row[0]] = row[1];
     for (const Words& row : collations_of_indexes(own)) {
       if (row[1].empty() || later[row[0]].empty() || later[row[0]] == row[1]) continue;

@@ -203,7 +203,7 @@ Login quiet_login(const PrivateServer& server, const std::string& database) {
   return login;
 }
 
-void while_it_runs(const PrivateServer& server, const Login& settings, const std::function<void()>& work) {
+void while_it_runs(const PrivateServer& server, const Texts& settings, const std::function<void()>& work) {
   server.start(settings);
   const std::string failure = failure_of(work);
   server.stop();
@@ -280,7 +280,7 @@ void move_drained_slots_to_the_end(const Upgrade& upgrade) {
   if (std::stoi(upgrade.from) < 17 || !read_note_of_drain(upgrade).contains("last_xid")) return;
   const PrivateServer server{upgrade.old_bin, upgrade.node.data(), upgrade.node.run_directory / "upgrade",
                              upgrade.old.username};
-  Login settings = silence_of(upgrade.from);
+  Texts settings = silence_of(upgrade.from);
   // What is not archived stays, and no standby is waited for.
   settings.insert({{"config_file", upgrade.config_file()},
                    {"archive_mode", "on"},
@@ -294,7 +294,7 @@ void move_drained_slots_to_the_end(const Upgrade& upgrade) {
   });
 }
 
-void carry_replication_over(const Upgrade& upgrade, const Login& settings) {
+void carry_replication_over(const Upgrade& upgrade, const Texts& settings) {
   const json::object note = read_note_of_drain(upgrade);
   if (!note.contains("statements")) return;
   const PrivateServer server = new_server_on(upgrade, upgrade.new_data());

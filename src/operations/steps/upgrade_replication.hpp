@@ -22,6 +22,6 @@ std::string objection_to_drain(const Upgrade& upgrade);
 // In the old data, from version 17 on: then pg_upgrade looks at the slots itself. REQUIRES: there is no objection.
 void move_drained_slots_to_the_end(const Upgrade& upgrade);
 // In the new data, by a server that nobody else reaches. What pg_upgrade has carried over itself stays as it is.
-void carry_replication_over(const Upgrade& upgrade, const Login& settings);
+void carry_replication_over(const Upgrade& upgrade, const Texts& settings);
 
 }  // namespace matriarch::operations

@@ -35,10 +35,10 @@ std::optional<model::Lsn> new_checkpoint_in(const UpgradeOrder& order) {
 }
 
 // They are read while the old server still runs. An earlier release has put the two that it needed into the record.
-Login settings_noted_for(const Upgrade& upgrade) {
+Texts settings_noted_for(const Upgrade& upgrade) {
   const fs::path note = upgrade.node.work() / "settings";
-  if (fs::exists(note)) return json::value_to<Login>(json::parse(must(system::read_file(note, 1U << 20U))));
-  Login settings = silence_of(upgrade.to);
+  if (fs::exists(note)) return json::value_to<Texts>(json::parse(must(system::read_file(note, 1U << 20U))));
+  Texts settings = silence_of(upgrade.to);
   settings.insert(
       {{"shared_preload_libraries", upgrade.old.libraries}, {"max_locks_per_transaction", upgrade.old.locks}});
   return settings;
@@ -89,7 +89,7 @@ Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   require_free_places(upgrade);
   fs::remove(node.work() / "untouched");
   must(system::sync_path(node.work()));
-  const Login settings = settings_noted_for(upgrade);
+  const Texts settings = settings_noted_for(upgrade);
   move_drained_slots_to_the_end(upgrade);
   tell_progress("pg_upgrade");
   run_pg_upgrade(upgrade, settings);

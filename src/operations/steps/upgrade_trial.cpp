@@ -16,9 +16,9 @@ constexpr std::string_view kTranslatedParameter = "wal_keep_segments";
 void keep_versions_of_extensions(const Upgrade& upgrade, const PrivateServer& trial, const fs::path& dump,
                                  const fs::path& to) {
   const auto offered = ask(trial.login(), "SELECT name, version FROM pg_available_extension_versions");
-  std::map<std::string, Login> versions;  // by the line that begins a database, and that of the statement
+  std::map<std::string, Texts> versions;  // by the line that begins a database, and that of the statement
   for (const std::string& database : upgrade.node.databases()) {
-    Login& of_database = versions[fmt::format("-- Database \"{}\" dump", database)];
+    Texts& of_database = versions[fmt::format("-- Database \"{}\" dump", database)];
     for (const Words& row : ask(upgrade.node.login(database), R"(
 SELECT extname, extversion, format('CREATE EXTENSION IF NOT EXISTS %I WITH SCHEMA %s;', extname, extnamespace::regnamespace)
 FROM pg_extension)")) {
@@ -27,7 +27,7 @@ FROM pg_extension)")) {
   }
   std::ifstream lines(dump);
   std::ofstream changed(to);
-  Login here;
+  Texts here;
   for (std::string line; std::getline(lines, line); changed << line << '\n') {
     if (versions.contains(line)) here = versions.at(line);
     if (here.contains(line)) line.insert(line.size() - 1, " VERSION " + sql_literal(here.at(line)));

@@ -8,7 +8,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/session_options.hpp"
-#include "postgres/rehearsal/glance.hpp"
+#include "postgres/rehearsal/spot_check.hpp"
 
 namespace matriarch::postgres {
 namespace {

@@ -6,7 +6,7 @@
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/recovery_settings.hpp"
 #include "postgres/formats/session_options.hpp"
-#include "postgres/rehearsal/glance.hpp"
+#include "postgres/rehearsal/spot_check.hpp"
 #include "postgres/repair/source_server.hpp"
 
 namespace matriarch::postgres {

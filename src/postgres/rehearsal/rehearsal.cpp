@@ -9,17 +9,17 @@
 #include "postgres/formats/census.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/trial.hpp"
-#include "postgres/rehearsal/glance.hpp"
 #include "postgres/rehearsal/inventory.hpp"
 #include "postgres/rehearsal/logins.hpp"
 #include "postgres/rehearsal/routers.hpp"
+#include "postgres/rehearsal/spot_check.hpp"
 
 namespace matriarch::postgres {
 namespace {
 
 constexpr model::Milliseconds kAskerWaits{700};
-constexpr model::Milliseconds kChangesSettle{1'000};  // a failover has the processor first, and is many changes
-constexpr model::Milliseconds kBetweenGlances{50};    // anybody may ask, as often as they like
+constexpr model::Milliseconds kChangesSettle{1'000};   // a failover has the processor first, and is many changes
+constexpr model::Milliseconds kBetweenSpotChecks{50};  // anybody may ask, as often as they like
 
 Deadline steady_now() {
   return std::chrono::steady_clock::now();
@@ -30,23 +30,23 @@ struct Trials {
   std::optional<ProcessId> postmaster;
   bool is_primary = false;
   Deadline in_role_since = steady_now();
-  Glance glanced;  // the last that was answered
-  Trial glance, census, inventory, routers;
+  SpotCheck seen;  // the last that was answered
+  Trial spot_check, census, inventory, routers;
   std::map<model::MemberName, std::shared_ptr<Trial>> logins;
   std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
 
-  bool has_glanced() const { return !glanced.access_stamp.empty(); }
+  bool has_spot_checked() const { return !seen.access_stamp.empty(); }
   bool is_any_under_way_since(Deadline since) const {
     return inventory.is_under_way_since(since) || routers.is_under_way_since(since) ||
            std::ranges::any_of(logins, [&](const auto& one) { return one.second->is_under_way_since(since); });
   }
 };
 
-Probed without_glance(const QueryError& error) {
+Probed without_spot_check(const QueryError& error) {
   Probed probed;
   if (error.sqlstate == kTooManyConnections)
     probed.findings["connections_used_up"].push_back({.says = causes_in(error.what)});
-  for (const char* check : kChecksAtAGlance) {
+  for (const char* check : kSpotChecks) {
     probed.findings[check].push_back(
         {.says = "could not ask its server: " + causes_in(error.what), .kind = ProbeFinding::Kind::kUnknown});
   }
@@ -86,13 +86,13 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
       seen = self->stirred_.count();
       const std::uint64_t asked = self->asked_.count();
       const Deadline began = steady_now();
-      co_await self->glance();
+      co_await self->spot_check();
       self->begin_what_is_due();
       self->answered_ = asked;
       self->progressed_.notify_all();
-      // Health checks share its session: a slow glance leaves them most of the time.
+      // Health checks share its session: a slow spot check leaves them most of the time.
       const auto took = std::chrono::ceil<model::Milliseconds>(steady_now() - began);
-      co_await sleep_for(std::clamp(5 * took, kBetweenGlances, model::Milliseconds(20'000)));
+      co_await sleep_for(std::clamp(5 * took, kBetweenSpotChecks, model::Milliseconds(20'000)));
     }
   }
 
@@ -117,10 +117,10 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     return lease.armed && lease.holds(boot_now());
   }
   std::vector<LoginTarget> targets() const {
-    return login_targets(*site_->settings, *cluster_, trials_->glanced.can_be_rewound);
+    return login_targets(*site_->settings, *cluster_, trials_->seen.can_be_rewound);
   }
 
-  asio::awaitable<void> glance() {
+  asio::awaitable<void> spot_check() {
     if (!serves() || trials_->postmaster != site_->postmaster.process) trials_ = std::make_shared<Trials>();
     if (!serves()) co_return;
     Trials& trials = *trials_;
@@ -129,11 +129,11 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
       trials.in_role_since = steady_now();
     const auto in_role_for = std::chrono::duration_cast<std::chrono::seconds>(steady_now() - trials.in_role_since);
     const auto cluster = cluster_;
-    glanced_at_ = steady_now();
-    trials.glance.begin({}, steady_now());
-    const auto glanced = co_await glance_at_server(*site_, *cluster, in_role_for);
-    if (glanced) trials.glanced = *glanced;
-    Probed probed = glanced ? glanced->probed : without_glance(glanced.error());
+    spot_checked_at_ = steady_now();
+    trials.spot_check.begin({}, steady_now());
+    const auto seen = co_await spot_check_server(*site_, *cluster, in_role_for);
+    if (seen) trials.seen = *seen;
+    Probed probed = seen ? seen->probed : without_spot_check(seen.error());
     ProbeFindings of_address = co_await look_for_virtual_ip(*site_, holds_lease());
     if (virtual_ip_waits_)
       of_address.push_back({.says = "has a change of the virtual IP (matriarch.vip) in its file that is not in force"});
@@ -141,8 +141,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     ProbeFindings& of_file = probed.findings["file_refused"] = {};
     for (const std::string& mistake : mistakes_in_file_)
       of_file.push_back({.says = "would not start again: " + mistake});
-    if (glanced) {
-      Probed of_files = co_await look_at_server_files(*site_, glanced->tls);
+    if (seen) {
+      Probed of_files = co_await look_at_server_files(*site_, seen->tls);
       probed.findings.merge(of_files.findings);
     }
     ProbeFindings of_scripts = co_await look_for_scripts(*site_);
@@ -150,11 +150,11 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     ProbeFindings of_program = co_await look_for_newer_program(*site_);
     probed.findings["old_program"] = std::move(of_program);
     probed.inventory.virtual_ip = site_->settings->vip.address;
-    trials.glance.end(std::move(probed), steady_now());
-    if (glanced) publish(glanced->access_stamp);
+    trials.spot_check.end(std::move(probed), steady_now());
+    if (seen) publish(seen->access_stamp);
     trials.census.begin({}, steady_now());
     std::optional<Probed> counted;
-    if (glanced) counted = co_await take_census(*site_, *cluster, in_role_for);
+    if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);
     trials.census.end(std::move(counted), steady_now());
   }
 
@@ -166,14 +166,14 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 
   void begin_what_is_due() {
     Trials& trials = *trials_;
-    if (!serves() || !trials.has_glanced()) return;
-    const std::string own = fmt::format("{} {} {} ", round_, trials.is_primary, trials.glanced.access_stamp);
-    if (const std::string occasion = own + trials.glanced.inventory_stamp;
+    if (!serves() || !trials.has_spot_checked()) return;
+    const std::string own = fmt::format("{} {} {} ", round_, trials.is_primary, trials.seen.access_stamp);
+    if (const std::string occasion = own + trials.seen.inventory_stamp;
         trials.inventory.is_due(occasion, steady_now())) {
       begin({trials_, &trials.inventory}, occasion, take_inventory(*site_, trials.memory, trials.inventory.is_retry()));
     }
-    // Nothing tells when a router changes: it is asked with a glance, at most once a second.
-    const auto second = std::chrono::floor<std::chrono::seconds>(glanced_at_.time_since_epoch()).count();
+    // Nothing tells when a router changes: it is asked with a spot check, at most once a second.
+    const auto second = std::chrono::floor<std::chrono::seconds>(spot_checked_at_.time_since_epoch()).count();
     if (looks_at_routers() && trials.routers.is_due(own + std::to_string(second), steady_now()))
       begin({trials_, &trials.routers}, own + std::to_string(second),
             look_at_routers(*site_, cluster_, trials.is_primary));
@@ -199,13 +199,13 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
 
   boost::json::object document() const {
     RehearsalReport report(steady_now());
-    report.add(trials_->glance, kChecksAtAGlance);
+    report.add(trials_->spot_check, kSpotChecks);
     report.add(trials_->census, kChecksOfCensus);
     report.add(trials_->inventory, kChecksOfInventory);
     report.mention(kChecksOfRouters);
     if (looks_at_routers()) report.add(trials_->routers, kChecksOfRouters);
     report.mention(kChecksOfLogins);
-    if (!trials_->has_glanced()) report.add(Trial(), kChecksOfLogins);
+    if (!trials_->has_spot_checked()) report.add(Trial(), kChecksOfLogins);
     for (const auto& [name, trial] : trials_->logins)
       report.add(*trial, kChecksOfLogins, cluster_->members.contains(name) ? name.text : "");
     return report.document();
@@ -218,9 +218,9 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
   std::string situation_;
   bool virtual_ip_waits_ = false;
   std::vector<std::string> mistakes_in_file_;
-  Deadline glanced_at_;
+  Deadline spot_checked_at_;
   std::uint64_t round_ = 0;     // a new one makes everything due
-  std::uint64_t answered_ = 0;  // the count of asked_ before the last glance
+  std::uint64_t answered_ = 0;  // the count of asked_ before the last spot check
   Event stirred_, asked_, progressed_;
   std::shared_ptr<Trials> trials_ = std::make_shared<Trials>();
 };

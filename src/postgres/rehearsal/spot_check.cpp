@@ -1,4 +1,4 @@
-#include "postgres/rehearsal/glance.hpp"
+#include "postgres/rehearsal/spot_check.hpp"
 
 #include <fmt/format.h>
 #include <net/if.h>
@@ -18,7 +18,7 @@
 namespace matriarch::postgres {
 namespace {
 
-enum class Glanced {
+enum class SpotColumn {
   kAccess,
   kInventory,
   kCanBeRewound,
@@ -35,7 +35,7 @@ enum class Glanced {
 };
 
 // Health checks queue behind it, so it waits for no lock. The stamps are made of row versions, not of passwords.
-constexpr std::string_view kGlanceQuery = R"(SET LOCAL lock_timeout = 50;
+constexpr std::string_view kSpotCheckQuery = R"(SET LOCAL lock_timeout = 50;
 SELECT left(md5(concat(pg_conf_load_time(),
     ARRAY(SELECT xmin FROM pg_authid WHERE rolname IN (SESSION_USER, '{replication}', '{rewind}') ORDER BY oid),
     ARRAY(SELECT xmin FROM pg_proc WHERE proname IN ('pg_ls_dir', 'pg_stat_file', 'pg_read_binary_file') ORDER BY oid),
@@ -61,39 +61,41 @@ FROM pg_stat_get_archiver(),
    WHERE f LIKE '%.ready'
      AND current_setting('archive_mode') IN ('always', CASE WHEN NOT pg_is_in_recovery() THEN 'on' END)) ready)";
 
-std::string glance_query(const Site& site) {
+std::string spot_check_query(const Site& site) {
   const auto escaped = [](const model::Credentials& user) { return boost::replace_all_copy(user.username, "'", "''"); };
-  return fmt::format(fmt::runtime(kGlanceQuery), fmt::arg("replication", escaped(site.postgresql().replication)),
+  return fmt::format(fmt::runtime(kSpotCheckQuery), fmt::arg("replication", escaped(site.postgresql().replication)),
                      fmt::arg("rewind", escaped(rewind_user(site))), fmt::arg("ours", kRehearsalApplication));
 }
 
-Glance read_glance(const Row& row, const Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for) {
-  const auto text = [&](Glanced column) { return row.at(static_cast<std::size_t>(column)).value_or(""); };
-  const auto number = [&](Glanced column) { return to_number<std::uint64_t>(text(column)).value_or(0); };
-  Glance glance{.access_stamp = text(Glanced::kAccess),
-                .inventory_stamp = text(Glanced::kInventory),
-                .can_be_rewound = text(Glanced::kCanBeRewound) == "t"};
-  glance.tls = {
-      .certificate = text(Glanced::kCertificate),
-      .key = text(Glanced::kKey),
-      .loaded_at = std::chrono::system_clock::time_point(std::chrono::milliseconds(number(Glanced::kLoadedAt)))};
-  auto& findings = glance.probed.findings;
-  if (text(Glanced::kIsFull) == "t") findings["connections_used_up"].push_back({.says = "has no free connection"});
-  const ArchiveQueue queue{.files = number(Glanced::kReadyFiles),
-                           .oldest_waits = std::min(std::chrono::seconds(number(Glanced::kOldestWaits)), in_role_for),
-                           .since_last_success = std::chrono::seconds(number(Glanced::kSinceSuccess)),
-                           .is_failing = text(Glanced::kArchiverFails) == "t",
-                           .has_command = text(Glanced::kHasCommand) == "t"};
+SpotCheck read_spot_check(const Row& row, const Site& site, const model::Cluster& cluster,
+                          std::chrono::seconds in_role_for) {
+  const auto text = [&](SpotColumn column) { return row.at(static_cast<std::size_t>(column)).value_or(""); };
+  const auto number = [&](SpotColumn column) { return to_number<std::uint64_t>(text(column)).value_or(0); };
+  SpotCheck spot_check{.access_stamp = text(SpotColumn::kAccess),
+                       .inventory_stamp = text(SpotColumn::kInventory),
+                       .can_be_rewound = text(SpotColumn::kCanBeRewound) == "t"};
+  spot_check.tls = {
+      .certificate = text(SpotColumn::kCertificate),
+      .key = text(SpotColumn::kKey),
+      .loaded_at = std::chrono::system_clock::time_point(std::chrono::milliseconds(number(SpotColumn::kLoadedAt)))};
+  auto& findings = spot_check.probed.findings;
+  if (text(SpotColumn::kIsFull) == "t") findings["connections_used_up"].push_back({.says = "has no free connection"});
+  const ArchiveQueue queue{
+      .files = number(SpotColumn::kReadyFiles),
+      .oldest_waits = std::min(std::chrono::seconds(number(SpotColumn::kOldestWaits)), in_role_for),
+      .since_last_success = std::chrono::seconds(number(SpotColumn::kSinceSuccess)),
+      .is_failing = text(SpotColumn::kArchiverFails) == "t",
+      .has_command = text(SpotColumn::kHasCommand) == "t"};
   const bool is_named_already = site.board.now().archive.trouble.starts_with("cannot archive");
   if (!is_named_already) findings["archive_behind"] = judge_archiver(queue);
   const Status status = site.observed.status.value_or(Status{});
   const auto* published = cluster.is_led_by(site.settings->name) ? nullptr : &cluster.status;
-  findings["slot_holds_wal"] = slots_holding_wal(status, number(Glanced::kUsualWal), published,
+  findings["slot_holds_wal"] = slots_holding_wal(status, number(SpotColumn::kUsualWal), published,
                                                  static_cast<std::uint64_t>(site.settings->dynamic.slot_wal_budget));
   if (const std::string& warning = site.board.now().health_warning; !warning.empty())
     findings["health_command"].push_back({.says = warning});
   findings["slot_lost"] = lost_slots(status, site.settings->dynamic.slots);
-  return glance;
+  return spot_check;
 }
 
 ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
@@ -117,11 +119,11 @@ ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
 
 }  // namespace
 
-asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::Cluster& cluster,
-                                                      std::chrono::seconds in_role_for) {
-  const auto rows = co_await site.session.query(glance_query(site), site.tool_deadline());
+asio::awaitable<QueryResult<SpotCheck>> spot_check_server(Site& site, const model::Cluster& cluster,
+                                                          std::chrono::seconds in_role_for) {
+  const auto rows = co_await site.session.query(spot_check_query(site), site.tool_deadline());
   if (!rows) co_return tl::unexpected(rows.error());
-  co_return read_glance(rows->at(0), site, cluster, in_role_for);
+  co_return read_spot_check(rows->at(0), site, cluster, in_role_for);
 }
 
 asio::awaitable<Probed> take_census(Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for) {

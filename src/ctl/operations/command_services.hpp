@@ -5,13 +5,13 @@
 #include <deque>
 
 #include "ctl/context.hpp"
-#include "operations/driver/world.hpp"
+#include "operations/driver/services.hpp"
 
 namespace matriarch::ctl {
 
-class CommandWorld final : public operations::World, private ports::Clock {
+class CommandServices final : public operations::DriverServices, private ports::Clock {
  public:
-  CommandWorld(Context& context, std::string cluster) : context_(context), cluster_(std::move(cluster)) {}
+  CommandServices(Context& context, std::string cluster) : context_(context), cluster_(std::move(cluster)) {}
 
   // To its end. Throws Failure, also for what the operation has thrown.
   void run(boost::asio::awaitable<void> work);

@@ -1,4 +1,4 @@
-#include "operations/driver/world.hpp"
+#include "operations/driver/services.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -9,25 +9,25 @@ ports::StoreResult<void> without_revision(const ports::StoreResult<model::Revisi
 
 }  // namespace
 
-World::InStore<View> WorldWithStore::read() {
+DriverServices::InStore<View> ServicesWithStore::read() {
   auto view = co_await store().read(kForStore);
   if (view && (*view)->is_closed())
     co_return tl::unexpected(ports::StoreError{ports::StoreFailure::kConflict, "the cluster is between two stores"});
   co_return view;
 }
 
-World::InStore<void> WorldWithStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger) {
+DriverServices::InStore<void> ServicesWithStore::write_ledger(model::Ledger::Kind kind, model::Ledger ledger) {
   const auto written = co_await store().write_ledger(kind, std::move(ledger), kForStore);
   co_return without_revision(written);
 }
 
-World::InStore<void> WorldWithStore::write_config(View over, json::object document) {
+DriverServices::InStore<void> ServicesWithStore::write_config(View over, json::object document) {
   const model::Revision revision = over->config.value_or(model::ConfigKey()).revision;
   const auto written = co_await store().write_config(std::move(document), revision, kForStore);
   co_return without_revision(written);
 }
 
-World::InStore<void> WorldWithStore::replace_initialize(View over, std::string text) {
+DriverServices::InStore<void> ServicesWithStore::replace_initialize(View over, std::string text) {
   const auto written = co_await store().replace_initialize(std::move(text), over->initialize_revision, kForStore);
   co_return without_revision(written);
 }

@@ -1,4 +1,4 @@
-#include "ctl/operations/command_world.hpp"
+#include "ctl/operations/command_services.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/as_tuple.hpp>
@@ -17,7 +17,7 @@ std::string random_id() {
   return fmt::format("{:08x}{:08x}", std::random_device{}(), std::random_device{}());
 }
 
-void CommandWorld::run(asio::awaitable<void> work) {
+void CommandServices::run(asio::awaitable<void> work) {
   const auto ended = std::make_shared<std::optional<std::exception_ptr>>();
   asio::co_spawn(context_.io(), std::move(work), [ended](std::exception_ptr thrown) { *ended = std::move(thrown); });
   while (!ended->has_value()) {
@@ -38,21 +38,21 @@ void CommandWorld::run(asio::awaitable<void> work) {
   }
 }
 
-asio::awaitable<void> CommandWorld::between_handlers(std::function<void()> work) {
+asio::awaitable<void> CommandServices::between_handlers(std::function<void()> work) {
   Job job{std::move(work), asio::steady_timer(context_.io(), asio::steady_timer::time_point::max())};
   jobs_.push_back(&job);
   co_await job.done.async_wait(asio::as_tuple(asio::use_awaitable));
 }
 
-std::string CommandWorld::in_words(const std::string& text) const {
+std::string CommandServices::in_words(const std::string& text) const {
   return boost::replace_all_copy(text, "{matriarch}", context_.invocation());
 }
 
-std::string CommandWorld::name() {
+std::string CommandServices::name() {
   return "a command on " + asio::ip::host_name();
 }
 
-CommandWorld::InStore<operations::View> CommandWorld::read() {
+CommandServices::InStore<operations::View> CommandServices::read() {
   ports::StoreResult<operations::View> view;
   std::function<void()> work = [&] { view = context_.try_read(cluster_); };
   co_await between_handlers(std::move(work));
@@ -63,7 +63,7 @@ CommandWorld::InStore<operations::View> CommandWorld::read() {
 }
 
 // Who only has a member to ask leaves no notes.
-CommandWorld::InStore<void> CommandWorld::write_ledger(model::Ledger::Kind kind, model::Ledger ledger) {
+CommandServices::InStore<void> CommandServices::write_ledger(model::Ledger::Kind kind, model::Ledger ledger) {
   ports::StoreResult<model::Revision> written;
   std::function<void()> work = [&] {
     written = context_.wait(context_.store(cluster_).write_ledger(kind, ledger, context_.store_timeout()));
@@ -72,7 +72,7 @@ CommandWorld::InStore<void> CommandWorld::write_ledger(model::Ledger::Kind kind,
   co_return written.map([](model::Revision) {});
 }
 
-CommandWorld::InStore<void> CommandWorld::write_config(operations::View over, boost::json::object document) {
+CommandServices::InStore<void> CommandServices::write_config(operations::View over, boost::json::object document) {
   std::string failure;
   std::function<void()> work = [&] {
     failure = failure_in([&] { write_configuration(context_, cluster_, *over, document); });
@@ -82,13 +82,13 @@ CommandWorld::InStore<void> CommandWorld::write_config(operations::View over, bo
   co_return tl::unexpected(ports::StoreError{ports::StoreFailure::kUnknown, failure});
 }
 
-CommandWorld::InStore<void> CommandWorld::replace_initialize(operations::View over, std::string text) {
+CommandServices::InStore<void> CommandServices::replace_initialize(operations::View over, std::string text) {
   const auto written = co_await context_.store(cluster_).replace_initialize(std::move(text), over->initialize_revision,
                                                                             context_.store_timeout());
   co_return written.map([](model::Revision) {});
 }
 
-model::Result<ports::Store*, std::string> CommandWorld::next_store() {
+model::Result<ports::Store*, std::string> CommandServices::next_store() {
   try {
     return &context_.next_store();
   } catch (const Failure& failure) {
@@ -96,7 +96,7 @@ model::Result<ports::Store*, std::string> CommandWorld::next_store() {
   }
 }
 
-CommandWorld::Answered CommandWorld::call(std::string api_url, operations::Call call) {
+CommandServices::Answered CommandServices::call(std::string api_url, operations::Call call) {
   Call request{std::move(api_url), std::move(call.method), std::move(call.endpoint), std::move(call.body),
                call.timeout};
   auto answer = co_await context_.begin_call(std::move(request));
@@ -104,19 +104,19 @@ CommandWorld::Answered CommandWorld::call(std::string api_url, operations::Call 
   co_return operations::Answer{answer->status, std::move(answer->body)};
 }
 
-std::string CommandWorld::random_id() {
+std::string CommandServices::random_id() {
   return ctl::random_id();
 }
 
-model::Result<std::string, std::string> CommandWorld::make_password() {
+model::Result<std::string, std::string> CommandServices::make_password() {
   return setup::make_password();
 }
 
-model::Instant CommandWorld::now() const {
+model::Instant CommandServices::now() const {
   return model::Instant(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-asio::awaitable<bool> CommandWorld::sleep_until(model::Instant when) {
+asio::awaitable<bool> CommandServices::sleep_until(model::Instant when) {
   asio::steady_timer timer(context_.io(), asio::steady_timer::time_point(when.time_since_epoch()));
   const auto [cancelled] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
   co_return !cancelled;

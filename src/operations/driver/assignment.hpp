@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "operations/driver/world.hpp"
+#include "operations/driver/services.hpp"
 
 namespace matriarch::operations {
 
@@ -14,7 +14,7 @@ inline constexpr const char* kNotTheDriver = "another command has taken this ope
 inline constexpr const char* kStepUnderWay = "under-way";
 
 // Shared by the driver and the coroutine that runs it.
-struct Errand {
+struct Assignment {
   std::string api_url, runner;  // the driver keeps them current
   Report report = {};
   std::optional<model::Instant> unheard_since = {};  // of a step
@@ -26,8 +26,9 @@ struct Errand {
 };
 
 // Whoever asks with the same `id` finds the step that runs already. It goes on asking a member that is silent.
-boost::asio::awaitable<void> ask_for_step(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, RunStep step,
-                                          std::string id);
-boost::asio::awaitable<void> make_call(std::shared_ptr<World> world, std::shared_ptr<Errand> errand, Call call);
+boost::asio::awaitable<void> ask_for_step(std::shared_ptr<DriverServices> services,
+                                          std::shared_ptr<Assignment> assignment, RunStep step, std::string id);
+boost::asio::awaitable<void> make_call(std::shared_ptr<DriverServices> services, std::shared_ptr<Assignment> assignment,
+                                       Call call);
 
 }  // namespace matriarch::operations

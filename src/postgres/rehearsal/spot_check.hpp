@@ -11,11 +11,11 @@
 namespace matriarch::postgres {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
-inline constexpr std::array kChecksAtAGlance{
+inline constexpr std::array kSpotChecks{
     "archive_behind", "slot_holds_wal", "slot_lost",         "health_command",         "script_missing", "virtual_ip",
     "old_program",    "file_refused",   "tls_file_unusable", "certificate_not_loaded", "hba_edited"};
 
-struct Glance {
+struct SpotCheck {
   Probed probed;
   std::string access_stamp;     // changes with a reload, and with the cluster's users
   std::string inventory_stamp;  // changes with ALTER SYSTEM, and with databases and their defaults
@@ -24,8 +24,8 @@ struct Glance {
 };
 
 // `in_role_for`: files that are older have not waited for this archiver.
-asio::awaitable<QueryResult<Glance>> glance_at_server(Site& site, const model::Cluster& cluster,
-                                                      std::chrono::seconds in_role_for);
+asio::awaitable<QueryResult<SpotCheck>> spot_check_server(Site& site, const model::Cluster& cluster,
+                                                          std::chrono::seconds in_role_for);
 
 // formats/census.hpp. In a query of its own: DROP SUBSCRIPTION locks a catalog for as long as its publisher is silent.
 asio::awaitable<Probed> take_census(Site& site, const model::Cluster& cluster, std::chrono::seconds in_role_for);

@@ -15,13 +15,13 @@ struct Answer {
 };
 
 // All on one executor.
-class World {
+class DriverServices {
  public:
   template <typename T>
   using InStore = boost::asio::awaitable<ports::StoreResult<T>>;
   using Answered = boost::asio::awaitable<model::Result<Answer, std::string>>;
 
-  virtual ~World() = default;
+  virtual ~DriverServices() = default;
 
   virtual boost::asio::any_io_executor executor() = 0;
   virtual ports::Clock& clock() = 0;
@@ -47,7 +47,7 @@ class World {
 };
 
 // The store's part of that, for who has a port to it.
-class WorldWithStore : public World {
+class ServicesWithStore : public DriverServices {
  public:
   InStore<View> read() override;
   InStore<void> write_ledger(model::Ledger::Kind kind, model::Ledger ledger) override;

@@ -1,4 +1,4 @@
-#include "ctl/routing/lookout.hpp"
+#include "ctl/routing/cluster_monitor.hpp"
 
 #include <algorithm>
 
@@ -21,18 +21,19 @@ bool says_yes(const CallResult& answer) {
 
 }  // namespace
 
-Lookout::Lookout(Context& context, RoutedCluster known, model::Milliseconds forget_after, std::string router)
+ClusterMonitor::ClusterMonitor(Context& context, RoutedCluster known, model::Milliseconds forget_after,
+                               std::string router)
     : context_(context), known_(std::move(known)), forget_after_(forget_after), router_(std::move(router)) {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& member : known_.members) last_seen_[member.name] = now;
 }
 
-bool Lookout::successor_is_due() const {
+bool ClusterMonitor::successor_is_due() const {
   return missed_since_ &&
          std::chrono::steady_clock::now() < *missed_since_ + known_.takeover_after.value_or(0s) + kSuccessorIsDue;
 }
 
-std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
+std::vector<CallResult> ClusterMonitor::ask_everybody(const std::string& endpoint) {
   std::vector<Call> calls;
   calls.reserve(known_.members.size());
   for (const auto& member : known_.members) {
@@ -51,7 +52,7 @@ std::vector<CallResult> Lookout::ask_everybody(const std::string& endpoint) {
   return answers;
 }
 
-std::vector<model::HostPort> Lookout::silent_servers() const {
+std::vector<model::HostPort> ClusterMonitor::silent_servers() const {
   std::vector<model::HostPort> servers;
   for (const auto& member : known_.members) {
     const bool is_silent = misses_.contains(member.name) && misses_.at(member.name) == kMissesOfSilence;
@@ -60,7 +61,7 @@ std::vector<model::HostPort> Lookout::silent_servers() const {
   return servers;
 }
 
-bool Lookout::primary_stays() {
+bool ClusterMonitor::primary_stays() {
   const auto member = std::ranges::find(known_.members, primary_, &RoutedMember::postgres);
   if (member == known_.members.end() || missed_since_) return false;
   if (says_yes(context_.call({.api_url = member->api_url(), .endpoint = "primary", .timeout = kAnswerLimit})))
@@ -69,7 +70,7 @@ bool Lookout::primary_stays() {
   return false;
 }
 
-void Lookout::refresh(const std::string& users) {
+void ClusterMonitor::refresh(const std::string& users) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_refresh_ || successor_is_due()) return;
   next_refresh_ = now + kBetweenRefreshes;
@@ -87,7 +88,7 @@ void Lookout::refresh(const std::string& users) {
   }
 }
 
-void Lookout::take_over(const RoutedCluster& found) {
+void ClusterMonitor::take_over(const RoutedCluster& found) {
   const auto now = std::chrono::steady_clock::now();
   RoutedCluster next = found;
   for (const auto& member : found.members) last_seen_[member.name] = now;
@@ -101,7 +102,7 @@ void Lookout::take_over(const RoutedCluster& found) {
   known_ = std::move(next);
 }
 
-std::optional<PgbouncerTargets> Lookout::targets(const std::optional<std::string>& lag) {
+std::optional<PgbouncerTargets> ClusterMonitor::targets(const std::optional<std::string>& lag) {
   if (primary_stays() && !lag) return PgbouncerTargets{primary_.value_or(model::HostPort()), {}};
   const auto writing = ask_everybody("primary");
   if (std::count_if(writing.begin(), writing.end(), says_yes) != 1) return std::nullopt;

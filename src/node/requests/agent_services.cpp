@@ -3,16 +3,16 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "ctl/context.hpp"
-#include "ctl/operations/command_world.hpp"
+#include "ctl/operations/command_services.hpp"
 #include "node/requests/steps.hpp"
 #include "setup/node_file.hpp"
 
 namespace matriarch::node {
 namespace {
 
-class AgentWorld final : public operations::WorldWithStore {
+class AgentServices final : public operations::ServicesWithStore {
  public:
-  explicit AgentWorld(StepsPlace place) : place_(std::move(place)) {}
+  explicit AgentServices(StepsPlace place) : place_(std::move(place)) {}
 
   boost::asio::any_io_executor executor() override { return place_.executor; }
   ports::Clock& clock() override { return place_.clock; }
@@ -49,8 +49,8 @@ class AgentWorld final : public operations::WorldWithStore {
 
 }  // namespace
 
-std::shared_ptr<operations::WorldWithStore> world_of_agent(StepsPlace place) {
-  return std::make_shared<AgentWorld>(std::move(place));
+std::shared_ptr<operations::ServicesWithStore> agent_services(StepsPlace place) {
+  return std::make_shared<AgentServices>(std::move(place));
 }
 
 }  // namespace matriarch::node

@@ -10,11 +10,11 @@
 
 namespace matriarch::ctl {
 
-class Lookout {
+class ClusterMonitor {
  public:
   // `forget_after`: a member that the cluster no longer has stays that long. Health checks keep clients away from it,
   // and a host that is started anew is no reason to change a file. `router`: the members are told that it is followed.
-  Lookout(Context& context, RoutedCluster known, model::Milliseconds forget_after, std::string router = {});
+  ClusterMonitor(Context& context, RoutedCluster known, model::Milliseconds forget_after, std::string router = {});
 
   const RoutedCluster& cluster() const { return known_; }
   // Asks for the members, every two seconds at most. The last known ones stay if nobody answers.
