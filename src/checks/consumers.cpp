@@ -1,10 +1,118 @@
 #include "checks/consumers.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 
-#include "model/ignored_slots.hpp"
+#include "model/harms.hpp"
+#include "model/json_fields.hpp"
+#include "model/shell_word.hpp"
+#include "model/slots.hpp"
+#include "settings/dynamic.hpp"
 
 namespace matriarch::checks {
+namespace {
+
+using LiveSlot = model::PhysicalOrLogicalSlot;
+
+// An idle slot that the primary does not drop may have a consumer that comes now and then.
+bool is_in_use(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  return slot.active || slot.failover || !dynamic.use_slots || dynamic.pause || dynamic.keep_logical_slots;
+}
+
+bool is_permanent(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  const auto* written = dynamic.slots.if_contains(slot.name);
+  const auto permanent = written ? model::read_permanent_slot(*written) : std::nullopt;
+  return dynamic.use_slots && permanent && permanent->database == slot.database && permanent->plugin == slot.plugin &&
+         permanent->cluster_type != "standby";
+}
+
+// Its old names win over `slots`.
+std::string_view key_of_slots(const boost::json::object& document) {
+  for (const char* key : {"permanent_replication_slots", "permanent_slots"}) {
+    if (!model::object_at(document, key).empty()) return key;
+  }
+  return "slots";
+}
+
+std::string options_that_keep(const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  if (slot.failover) return "-p sync_replication_slots=on -p hot_standby_feedback=on";
+  const std::string setting =
+      fmt::format("{}.{}={{type: logical, database: {}, plugin: {}}}", key_of_slots(dynamic.document), slot.name,
+                  boost::json::serialize(boost::json::string(slot.database)),
+                  boost::json::serialize(boost::json::string(slot.plugin)));
+  return "-s " + model::shell_word(setting);
+}
+
+// With use_slots the primary drops every slot that is not named: so one command has to name them all.
+std::string options_that_keep_all(const std::vector<LiveSlot>& slots, const model::DynamicSettings& dynamic) {
+  std::string options = "-s postgresql.use_slots=true";
+  for (const auto& slot : slots) options += " " + options_that_keep(slot, dynamic);
+  return options + "        (name your physical slots too: use_slots drops the others)";
+}
+
+bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::DynamicSettings& dynamic) {
+  if (!slot.failover) return !is_permanent(slot, dynamic);
+  // Such a slot is PostgreSQL's to copy.
+  const auto& copies = standby.live.logical_slots;
+  const auto is_its_copy = [&](const LiveSlot& copy) { return copy.name == slot.name && copy.is_lasting; };
+  return standby.live.has_positions && copies && std::ranges::none_of(*copies, is_its_copy) &&
+         !says_it_lacks(standby, slot.name);
+}
+
+}  // namespace
+
+bool says_it_lacks(const MemberFacts& standby, const std::string& slot) {
+  return (", " + standby.stored.notes.lacks_slots + ",").find(" " + slot + ",") != std::string::npos;
+}
+
+std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
+  const auto* leader = facts.leader();
+  if (!leader || !leader->live.runs_as_primary() || !leader->live.logical_slots || !facts.cluster.config) return {};
+  const auto accepted = settings::accept_dynamic(facts.configuration(), timing_limits_of(facts));
+  if (!accepted) return {};  // which is a finding of its own
+  const auto& dynamic = accepted->settings;
+  auto slots = *leader->live.logical_slots;
+  std::erase_if(slots, [&](const LiveSlot& slot) {
+    return !slot.is_lasting || !is_in_use(slot, dynamic) || model::is_ignored(slot, dynamic) ||
+           model::copies_a_table(slot);
+  });
+
+  std::vector<UnkeptSlot> unkept;
+  for (const auto& slot : slots) {
+    std::vector<std::string> without;
+    for (const auto& member : facts.members) {
+      if (&member != leader && !member.stored.tags.nofailover() && would_lose(member, slot, dynamic))
+        without.push_back(member.name);
+    }
+    if (without.empty()) continue;
+    const std::string options =
+        dynamic.use_slots ? options_that_keep(slot, dynamic) : options_that_keep_all(slots, dynamic);
+    unkept.push_back(
+        {.name = slot.name,
+         .says = fmt::format(
+             "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
+             slot.database, fmt::join(without, " or "),
+             dynamic.use_slots && !slot.failover && !dynamic.keep_logical_slots ? ", or once it is idle" : ""),
+         .remedy = fmt::format("edit-config {} {}", model::shell_word(facts.cluster_name), options),
+         .restarts_standbys = !slot.failover});
+  }
+  return unkept;
+}
+
+std::vector<std::string> find_unmade_slots(const Facts& facts) {
+  const auto* leader = facts.leader();
+  const model::DynamicSettings dynamic = dynamic_of(facts);
+  if (!leader || !leader->live.runs_as_primary() || !leader->live.logical_slots || !dynamic.use_slots || dynamic.pause)
+    return {};
+  std::vector<std::string> unmade;
+  for (const auto& [name, definition] : dynamic.slots) {
+    const auto slot = model::read_permanent_slot(definition);
+    const bool exists = std::ranges::count(*leader->live.logical_slots, std::string(name), &LiveSlot::name) > 0;
+    const bool is_withheld = model::has_harm(facts.cluster.harms.document, {model::kSlotLost, std::string(name)});
+    if (slot && slot->logical && slot->cluster_type != "standby" && !exists && !is_withheld) unmade.emplace_back(name);
+  }
+  return unmade;
+}
 
 std::vector<Consumer> consumers_of(const Facts& facts) {
   const model::DynamicSettings dynamic = dynamic_of(facts);

@@ -7,7 +7,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 #include "model/timestamp.hpp"
 #include "settings/locked_commands.hpp"
 #include "settings/postgresql_section.hpp"

@@ -8,10 +8,9 @@
 #include "checks/promises/promises.hpp"
 #include "checks/times.hpp"
 #include "model/harms.hpp"
-#include "model/ignored_slots.hpp"
 #include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 
 namespace matriarch::checks {
 namespace {

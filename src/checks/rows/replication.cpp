@@ -6,7 +6,6 @@
 #include "checks/consumers.hpp"
 #include "checks/rows/rows.hpp"
 #include "checks/rows/steps.hpp"
-#include "checks/unkept_slots.hpp"
 #include "checks/words.hpp"
 
 namespace matriarch::checks {

@@ -17,7 +17,7 @@
 #include "consensus/log.hpp"
 #include "consensus/machine/lease_clock.hpp"
 #include "consensus/machine/machine.hpp"
-#include "consensus/raft/disk_times.hpp"
+#include "consensus/raft/disks.hpp"
 #include "consensus/raft/member.hpp"
 
 namespace matriarch::consensus::raft {

@@ -4,8 +4,8 @@
 
 #include "checks/times.hpp"
 #include "ctl/asking/arguments.hpp"
-#include "ctl/commands/commands.hpp"
 #include "ctl/asking/durations.hpp"
+#include "ctl/commands/commands.hpp"
 #include "ctl/failure.hpp"
 #include "ctl/reaching/member_events.hpp"
 #include "model/timestamp.hpp"

@@ -5,8 +5,8 @@
 
 #include "checks/times.hpp"
 #include "ctl/asking/arguments.hpp"
-#include "ctl/commands/commands.hpp"
 #include "ctl/asking/durations.hpp"
+#include "ctl/commands/commands.hpp"
 #include "ctl/reaching/member_events.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/showing/screen.hpp"

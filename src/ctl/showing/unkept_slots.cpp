@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "checks/unkept_slots.hpp"
+#include "checks/consumers.hpp"
 #include "model/json_fields.hpp"
 
 namespace matriarch::ctl {

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "model/ignored_slots.hpp"
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 
 namespace matriarch::postgres {
 namespace {

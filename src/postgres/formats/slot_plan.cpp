@@ -5,8 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "model/ignored_slots.hpp"
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {

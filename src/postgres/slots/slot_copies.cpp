@@ -9,7 +9,7 @@
 #include <limits>
 
 #include "model/names.hpp"
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 #include "postgres/files/data_directory.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/health/observe.hpp"

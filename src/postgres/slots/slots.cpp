@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "model/ignored_slots.hpp"
+#include "model/slots.hpp"
 #include "postgres/archive/archive_upkeep.hpp"
 #include "postgres/configuration/configure.hpp"
 #include "postgres/formats/local_address.hpp"

@@ -1,6 +1,6 @@
 #include "rules/election/failover_slots.hpp"
 
-#include "model/ignored_slots.hpp"
+#include "model/slots.hpp"
 
 namespace matriarch::rules {
 namespace {

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <fmt/format.h>
 
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 #include "succession/electorate.hpp"
 
 namespace matriarch::rules {

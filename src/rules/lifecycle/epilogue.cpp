@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <array>
 
-#include "model/permanent_slot.hpp"
+#include "model/slots.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/following/archive.hpp"

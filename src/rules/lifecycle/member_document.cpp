@@ -4,7 +4,7 @@
 #include <array>
 #include <fmt/format.h>
 
-#include "model/ignored_slots.hpp"
+#include "model/slots.hpp"
 #include "model/version.hpp"
 #include "rules/election/failover_slots.hpp"
 #include "rules/engine/facts.hpp"

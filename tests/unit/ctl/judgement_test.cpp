@@ -2,9 +2,9 @@
 
 #include <gmock/gmock.h>
 
+#include "checks/consumers.hpp"
 #include "checks/migration.hpp"
 #include "checks/offers.hpp"
-#include "checks/unkept_slots.hpp"
 #include "checks/times.hpp"
 #include "checks/words.hpp"
 #include "ctl/showing/status_report.hpp"

@@ -1,4 +1,4 @@
-#include "consensus/raft/disk_times.hpp"
+#include "consensus/raft/disks.hpp"
 
 #include <gtest/gtest.h>
 
