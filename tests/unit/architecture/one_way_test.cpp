@@ -1,0 +1,73 @@
+// Each of these is done in one way (CONTRIBUTING.md, "One way to do each thing"). A second one fails here.
+#include <gmock/gmock.h>
+
+#include <filesystem>
+#include <fstream>
+#include <regex>
+#include <string>
+#include <vector>
+
+namespace {
+
+struct Way {
+  std::string name;
+  std::string sign;     // of another way, in a line of the source
+  std::string planted;  // such a line
+  std::string within;   // the files that are looked at
+  std::string except;   // those that are the way itself, or have a reason
+};
+
+const std::vector<Way> kWays{
+    {"RunningAProgram", R"(\b(popen|posix_spawnp?|fork|system)\(|system::spawn\()",
+     "auto child = system::spawn(options);", ".*",
+     "guardian/.*|system/.*|"
+     // These start what goes on running: a postmaster, the copier of its log, pgBackRest's server.
+     "postgres/process/(direct_launcher|server_log|server_process)|operations/steps/(private_server|pgbackrest)"},
+    {"QuotingForAShell", R"("\(?'\\\\?'')", R"(replace_all(word, "'", "'\\''");)", ".*", "model/shell_word"},
+    {"Waiting", R"((this_thread::|context_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);", ".*",
+     "system/wait|"
+     "ctl/(commands/events|routing/follower|showing/watch)|"  // loops without an end
+     "operations/steps/(pgbackrest|recovery)|"                // a pause before another attempt
+     "runtime/(guarded_postmaster|journal)|system/interface_address"},
+    {"BackingOff", R"(std::(min|clamp)(<[\w:]+>)?\((2 \* [\w>-]*(pause|rest|delay)|[\w>-]*(pause|rest|delay)_? \* 2))",
+     "rest = std::min(rest * 2, kLongest);", ".*", "model/backoff"},
+    {"ReadingAField",
+     R"(return .*value->is_(string|object|array|bool)\(\) \? (std::string\()?value->(get|as)_\w+\(\)\)? : (std::string\(\)|""|\w+;))",
+     "return value && value->is_object() ? value->get_object() : none;", ".*", "model/json_fields"},
+    {"FieldsInRulesAndChecks",
+     R"(\b(text|flag|value|object|array|field)_at[(<]|\b(data|document|details|own)(\.|->)(contains|if_contains|at)\()",
+     R"(member.data.contains("disk_trouble"))", "rules/.*|succession/.*|checks/(rows|promises)/.*",
+     // These edit or quote the dynamic configuration, which is the user's document.
+     "rules/modes/maintenance|checks/promises/data"},
+    {"ReadingControlData", R"("pg_controldata"\s*[,}])", R"(run({bin_dir / "pg_controldata", data});)",
+     "postgres/.*|operations/.*", "postgres/site|operations/steps/node"},
+    {"TakingABaseBackup", R"("--pgdata=" \+ .*"(--wal-method|-X))", R"({"--pgdata=" + into, "-X", "stream"})", ".*",
+     "postgres/formats/tool_options"},
+};
+
+void PrintTo(const Way& way, std::ostream* out) {  // NOLINT(readability-identifier-naming): GoogleTest looks for it
+  *out << way.name;
+}
+
+class OneWay : public testing::TestWithParam<Way> {};
+
+TEST_P(OneWay, NoFileHasAnother) {
+  const std::regex sign(GetParam().sign), within(GetParam().within), except(GetParam().except);
+  EXPECT_TRUE(std::regex_search(GetParam().planted, sign));
+  int files = 0;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(MATRIARCH_SOURCE_DIR)) {
+    const std::string name = entry.path().lexically_relative(MATRIARCH_SOURCE_DIR).replace_extension();
+    if (!entry.path().string().ends_with("pp") || !std::regex_match(name, within) || std::regex_match(name, except))
+      continue;
+    ++files;
+    std::ifstream file(entry.path());
+    for (std::string line; std::getline(file, line);)
+      EXPECT_FALSE(std::regex_search(line.substr(0, line.find("// ")), sign)) << entry.path() << ": " << line;
+  }
+  EXPECT_GT(files, 50) << "the sources were not found";
+}
+
+INSTANTIATE_TEST_SUITE_P(Architecture, OneWay, testing::ValuesIn(kWays),
+                         [](const auto& way) { return way.param.name; });
+
+}  // namespace
