@@ -30,9 +30,18 @@ std::string standby_not_running(const Look& look, const MemberFacts& member) {
       !look.facts.leads(member) && member.live.state != "running" && !member.live.has_no_free_connection();
   return is_down ? state_of(member) + complaint_of(member) : "";
 }
+// In a pause without a leader it would start as a primary, although another has led since.
+bool would_start_outdated(const Look& look, const MemberFacts& member) {
+  const model::Cluster& cluster = look.facts.cluster;
+  if (cluster.leader || !look.dynamic.pause || member.live.role == "replica") return false;
+  const std::string last =
+      cluster.history && !cluster.history->lines.empty() ? cluster.history->lines.back().new_leader : "";
+  return !last.empty() && last != member.name;
+}
 std::optional<Steps> steps_to_start(const Look& look, const MemberFacts& member) {
   const Answered& live = member.live;
   if (!look.facts.cluster.leader && !primary_without_key(look.facts).empty()) return Steps{};  // it might be a second
+  if (would_start_outdated(look, member)) return Steps{};
   if (auto copy = steps_for_a_new_copy(member)) return copy;
   if (live.keeps_agent_out()) return Steps{mend_the_setting()};
   if (has_disk_trouble(member)) return Steps{};  // that comes first

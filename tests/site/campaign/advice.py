@@ -51,7 +51,9 @@ class Operator:
 
     @staticmethod
     def answers_to(step):
-        """`switchover` first proposes the primary, the candidate and the time."""
+        """`switchover` first proposes the primary, the candidate and the time; `restart` the time, and later the version."""
+        if re.match(r"matriarch restart ", step.action):
+            return "\ny\n\n\n"
         return "\n\n\ny\n" if " switchover" in step.action and "flush" not in step.action else "y\n" * 4
 
     def do_by_hand(self, status):

@@ -238,6 +238,19 @@ TEST(Judgement, AdvisesNoFailoverInPause) {
   EXPECT_EQ(next[1], "start the agent of pg-a again: in maintenance mode its PostgreSQL may still run and take writes");
 }
 
+TEST(Judgement, AdvisesInAPauseToStartOnlyThePrimaryThatLedLast) {
+  auto facts = healthy();
+  facts.cluster.config->document["pause"] = true;
+  facts.cluster.leader.reset();
+  facts.cluster.history = model::HistoryKey{.lines = {{.timeline = {7}, .new_leader = "pg-b"}}};
+  for (const char* name : {"pg-a", "pg-b"}) {
+    static_cast<model::MemberState&>(member(facts, name).live) = {.state = "stopped", .role = "primary", .complaint = "FATAL: its last words"};
+  }
+  const auto next = judge(facts, "matriarch").next();
+  EXPECT_THAT(next, testing::Contains(HasSubstr("restart orders pg-b")));
+  EXPECT_THAT(next, testing::Not(testing::Contains(HasSubstr("restart orders pg-a"))));
+}
+
 TEST(Judgement, NamesTheVersionThatUpgradeMinorDemands) {
   auto facts = healthy();
   member(facts, "pg-c").live.server_version = 150099;
