@@ -1,5 +1,8 @@
 #include "checks/rows/steps.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace matriarch::checks {
 
 Step mend_the_setting() {
@@ -13,6 +16,13 @@ Step choose_one_half() {
 }
 
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {
+  // PostgreSQL's words for a standby that has replayed beyond the beginning of its leader's timeline.
+  const bool is_forked = std::ranges::any_of(
+      std::array{" forked off current database system timeline ", " is not a child of this server's history"},
+      [&](const char* words) { return member.live.complaint.find(words) != std::string::npos; });
+  if (is_forked && !member.live.needs_copy && !member.live.lacks_wal)
+    return Steps{{"{matriarch} reinit {cluster} {member}",
+                  "if no rewind mends it within a minute; it deletes that data: first save what only this member has"}};
   if (!member.live.lacks_wal && !member.live.needs_copy) return std::nullopt;
   return Steps{{"{matriarch} reinit {cluster} {member}",
                 member.live.lacks_wal ? "its leader has removed the WAL that it needs"
