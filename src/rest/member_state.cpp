@@ -107,7 +107,8 @@ void describe_decision(const Reading& reading, const NodeStatus& status, MemberS
       seen.divergence->verdict == model::DivergenceReport::Verdict::kUnknown)
     state.cannot_compare = seen.divergence->says;
   state.has_diverged = status.has_diverged;
-  state.has_strayed = succession::has_strayed(memory.comparison, *reading.postgres);
+  state.has_strayed =
+      reading.cluster() != nullptr && succession::has_strayed(memory.comparison, *reading.postgres, *reading.cluster());
   state.needs_copy = status.has_diverged && memory.comparison.only_a_copy_helps;
   const model::PostgresSettings& settings = reading.settings->postgresql;
   if (status.has_diverged && !succession::can_be_rewound(settings, *reading.postgres))

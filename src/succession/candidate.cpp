@@ -65,7 +65,7 @@ Candidate own_candidate(const model::Observation& seen, const model::Memory& mem
           .lacks_watchdog = seen.settings->watchdog.mode == model::WatchdogMode::kRequired && !seen.watchdog_healthy,
           .disk_trouble = server.disk_trouble,
           .has_cut = seen.cut_for == seen.cluster().sync.revision,
-          .has_strayed = has_strayed(memory.comparison, server)};
+          .has_strayed = has_strayed(memory.comparison, server, seen.cluster())};
 }
 
 }  // namespace matriarch::succession

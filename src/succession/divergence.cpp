@@ -1,5 +1,7 @@
 #include "succession/divergence.hpp"
 
+#include <algorithm>
+
 namespace matriarch::succession {
 
 bool can_be_rewound(const model::PostgresSettings& settings, const model::PostgresNode& server) {
@@ -14,6 +16,18 @@ bool has_diverged(const model::Comparison& comparison, const model::PostgresNode
   const bool follows = server.replication_state == model::ReplicationState::kStreaming && leader != nullptr &&
                        leader->timeline == server.received_timeline;
   return comparison.only_a_copy_helps || !follows;
+}
+
+bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server,
+                 const model::Cluster& cluster) {
+  if (!server.may_have_own_wal || server.is_primary) return false;
+  if (comparison.state == model::RewindState::kNeeded) return true;
+  const model::Timeline own = server.replica_timeline, last = std::max(cluster.timeline(), cluster.claimed_timeline);
+  if (!own.known() || !last.known() || own >= last) return last.known() && own > last;
+  // The beginning of the history may have been cut off.
+  const auto lines = cluster.history.value_or(model::HistoryKey()).lines;
+  return !lines.empty() && own > lines.front().timeline &&
+         std::ranges::count(lines, own, &model::HistoryLine::timeline) == 0;
 }
 
 }  // namespace matriarch::succession

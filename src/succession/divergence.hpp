@@ -15,9 +15,7 @@ bool has_diverged(const model::Comparison& comparison, const model::PostgresNode
                   const model::Cluster& cluster);
 
 // It has written as a primary what the last leader did not have. So its position does not say how much it has of that
-// leader's WAL. This stays known when the leader is gone.
-inline bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server) {
-  return comparison.state == model::RewindState::kNeeded && server.may_have_own_wal && !server.is_primary;
-}
+// leader's WAL. Without a leader to compare with, a timeline tells that no leader has had.
+bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server, const model::Cluster& cluster);
 
 }  // namespace matriarch::succession

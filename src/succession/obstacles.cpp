@@ -171,6 +171,7 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
   if (has(Reason::kNoWatchdog)) return it("is not watchdog capable");
   if (member.disk_trouble == model::kFailsHealthCommand) return it("fails its health command");
   if (!member.disk_trouble.empty()) return it("has trouble with its disk: " + member.disk_trouble);
+  if (member.has_strayed && !all.is_in_set(member.name)) return it("has diverged by writes of its own");
   if (has(Reason::kOutsideFailsafe)) return it("is not in the failsafe topology");
   if (has(Reason::kWentBack) || has(Reason::kLagging)) return it("exceeds maximum replication lag");
   if (!has(Reason::kTimelineUnknown) && !has(Reason::kTimelineBehind)) return {};

@@ -99,7 +99,8 @@ def test_a_switchover_by_hand_in_a_pause_keeps_its_writes(build, successor):
         system.wait_until(lambda: [node.query("SELECT * FROM by_hand") for node in herd.nodes] == [[(1,)]] * 3, 20, "all have its row")
 
 
-def test_a_standby_with_writes_of_its_own_does_not_win_a_failover_by_them(build):
+@pytest.mark.parametrize("ending", ["crash", "crash of all", "switchover", "switchover without the other"])
+def test_a_standby_with_writes_of_its_own_does_not_win_a_failover_by_them(build, ending):
     with Herd(build, dynamic=PATIENT | {"synchronous_mode": False}) as herd:
         for node in herd.nodes:
             node.extra["postgresql"] = {"use_pg_rewind": False}
@@ -113,9 +114,20 @@ def test_a_standby_with_writes_of_its_own_does_not_win_a_failover_by_them(build)
         psql(primary, "CREATE TABLE confirmed AS SELECT 1")
         system.wait_until(lambda: sound.rows_so_far("SELECT * FROM confirmed"), 20, "the other standby has the row")
         promised = herd.ctl("status").stdout
-        primary.kill_everything()
-        system.wait_until(lambda: astray.is_leader() or sound.is_leader(), 40, "a failover")
-        assert sound.is_leader() and f"ready: {sound.name} " in promised and f"{astray.name} (0 B" not in promised, promised
+        assert f"ready: {sound.name} " in promised and f"{astray.name} (0 B" not in promised, promised
+        if ending == "switchover without the other":
+            sound.stop()
+            refused = herd.ctl("switchover", "--force")
+            assert refused.returncode == 1 and "has diverged" in refused.stdout + refused.stderr and primary.is_leader(), refused
+            return
+        if ending == "switchover":
+            herd.ctl("switchover", "--force")
+        for node in {"crash": [primary], "crash of all": herd.nodes}.get(ending, []):
+            node.kill_everything()
+        for node in (astray, sound) if ending == "crash of all" else ():
+            node.start()
+        system.wait_until(lambda: astray.is_leader() or sound.is_leader(), 60, "a new leader")
+        assert sound.is_leader(), astray.tail()
 
 
 def test_a_primary_that_is_restarted_by_hand_confirms_no_commit_that_is_lost(build):

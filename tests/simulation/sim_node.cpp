@@ -352,7 +352,7 @@ model::PeerStatus SimNode::status_for_peers() const {
     status.is_complete = succession::is_complete(live, last->decision.memory.evidence);
     status.cut_for = last->seen.cut_for;
   }
-  if (const auto last = snapshot()) status.has_strayed = succession::has_strayed(last->decision.memory.comparison, last->seen.postgres);
+  if (const auto last = snapshot(); last && last->seen.store.cluster) status.has_strayed = succession::has_strayed(last->decision.memory.comparison, last->seen.postgres, last->seen.cluster());
   status.tags = process_->settings->tags;
   if (instance.troubles().disk_is_full) status.disk_trouble = "no room is left";
   status.watchdog_failed = !process_->watchdog.is_healthy();
