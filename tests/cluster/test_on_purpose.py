@@ -96,7 +96,7 @@ def test_a_switchover_by_hand_in_a_pause_keeps_its_writes(build, successor):
         command(herd, *failover.split(), "--force")
         command(herd, "resume")
         assert herd.wait_healthy() is promoted
-        system.wait_until(lambda: [node.query("SELECT * FROM by_hand") for node in herd.nodes] == [[(1,)]] * 3, 20, "all have its row")
+        system.wait_until(lambda: [node.rows_so_far("SELECT * FROM by_hand") for node in herd.nodes] == [[(1,)]] * 3, 20, "all have its row")
 
 
 @pytest.mark.parametrize("ending", ["crash", "crash of all", "switchover", "switchover without the other"])
