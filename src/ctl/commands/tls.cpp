@@ -34,7 +34,7 @@ std::string altered_by_hand(const model::Settings& settings) {
   constexpr std::size_t kLongestConfiguration = 1 << 20;
   const std::string altered =
       system::read_file(settings.postgresql.data_dir + "/postgresql.auto.conf", kLongestConfiguration).value_or("");
-  for (const std::string name : {"ssl_cert_file", "ssl_key_file"}) {
+  for (std::string name : {"ssl_cert_file", "ssl_key_file"}) {
     if (("\n" + altered).find("\n" + name) != std::string::npos) return name;
   }
   return {};
