@@ -173,7 +173,7 @@ def address_added_by_a_reload(scene):
         for host in scene.hosts:
             host.write(f"/run/systemd/system/{SERVICE}.service.d/vip.conf", "[Service]\nAmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW\n")
         restart_all()
-        until(lambda: "virtual IP" not in scene.primary.type("matriarch status --events 0", may_fail=True), 30, "the restarts have mended it")
+        until(lambda: scene.primary.type("matriarch status --events 0", may_fail=True).split()[1] == "OK", 30, "the restarts have mended it")
         assert "10.0.0.100" in scene.cluster.settle().type("cat /proc/net/fib_trie", quiet=True)
 
 
