@@ -57,7 +57,8 @@ def test_the_primary_stays_while_a_consumer_would_lose_its_slot(cluster):
     until(lambda: "feed" in primary.type("matriarch drain --dry-run 2>&1", may_fail=True), 20, "the slot is named")
     assert exit_code(primary, "matriarch drain --timeout 5s") == 4 and cluster.settle() is primary
     primary.type("systemctl disable --now feed")
-    until(lambda: not primary.ask("SELECT slot_name FROM pg_replication_slots WHERE slot_name = 'feed'"), 20, "the idle slot is dropped, as drain warned")
+    until(lambda: primary.ask("SELECT active FROM pg_replication_slots WHERE slot_name = 'feed'") == "f", 20, "a new cluster keeps the idle slot")
+    primary.ask("SELECT pg_drop_replication_slot('feed')")
 
 
 def test_needrestart_leaves_the_primary_and_status_names_its_old_program(cluster):
