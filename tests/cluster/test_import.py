@@ -344,6 +344,31 @@ def test_no_session_on_a_standby_outlasts_the_cut(build):
         assert is_open(source.port)
 
 
+def test_a_standby_that_cannot_be_closed_calls_the_cut_off(build):
+    with sides(build) as (source, target):
+        def refusal():
+            said = target.refuses("import", "back", "--force")
+            assert is_open(target.port) and not is_open(source.port)
+            return said
+
+        start(source, target)
+        target.do("import", "cut", "--force")
+        [standby] = [node for node in target.nodes if node is not target.leader()]
+        with contextlib.closing(standby.connect()) as session:
+            run = session.cursor().execute
+            run("ALTER SYSTEM SET pre_auth_delay = 3")
+            run("SELECT pg_reload_conf()")
+            assert f"{standby.name} does not let us in" in refusal()
+            run("ALTER SYSTEM RESET pre_auth_delay")
+            run("SELECT pg_reload_conf(), pg_wal_replay_pause()")
+            assert "is behind" in refusal()
+            run("SELECT pg_wal_replay_resume()")
+
+        target.do("import", "back", "--force")
+
+        assert is_open(source.port) and not is_open(target.port)
+
+
 def test_a_slot_that_the_closed_side_has_lost_is_made_anew(build):
     with sides(build) as (source, target):
         start(source, target)

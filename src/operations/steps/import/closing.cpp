@@ -64,16 +64,30 @@ void end_all_sessions(const Sides& sides, Session& server, const system::Wait& p
   }
 }
 
+// The name of the member at that host, if it streams from the open side; otherwise empty. What streams from a foreign
+// source cannot be told apart.
+std::string streaming_member_at(const Sides& sides, const Login& host, const Words& streaming) {
+  const bool is_source = sides.order.open == Side::kSource;
+  const model::ClusterAddress cluster = is_source ? sides.offer().cluster : sides.order.cluster;
+  for (const model::ListedMember& member : cluster.members) {
+    if (member.host == host.at("host") && std::to_string(member.port) == host.at("port") && has(streaming, member.name))
+      return member.name;
+  }
+  return {};
+}
+
 // A standby that is delayed on purpose is none to fail over to.
-std::unique_ptr<Session> session_if_standby(const Login& host) {
+std::unique_ptr<Session> session_if_standby(const Login& host, const std::string& streaming_member) {
   std::unique_ptr<Session> session;
-  // A host that is down has no sessions.
-  failure_of([&] {
-    auto server = std::make_unique<Session>(host, 1s);
+  const std::string failure = failure_of([&] {
+    auto server = std::make_unique<Session>(host, streaming_member.empty() ? 1s : kLongestPause);
     if (server->ask_one("SELECT pg_is_in_recovery() AND current_setting('recovery_min_apply_delay') = '0'") == "t")
       session = std::move(server);
   });
-  return session;
+  // A host that is down has no sessions, but one that streams is not down.
+  if (failure.empty() || streaming_member.empty()) return session;
+  throw Failed(fmt::format("{} does not let us in, so its sessions cannot be ended. Mend or stop that member: {}",
+                           streaming_member, failure));
 }
 
 // A session on a standby outlasts its promotion, and could write then.
@@ -148,8 +162,10 @@ std::string why_not_closable(const Sides& sides, Session& server) {
 
 void hand_over(Sides& sides) {
   std::vector<std::future<std::unique_ptr<Session>>> standbys;
+  const Words streaming = sides.databases.front().open().ask_column("SELECT application_name FROM pg_stat_replication");
   for (const Login& host : sides.hosts(sides.order.open))
-    standbys.push_back(std::async(std::launch::async, session_if_standby, host));
+    standbys.push_back(
+        std::async(std::launch::async, session_if_standby, host, streaming_member_at(sides, host, streaming)));
   for (Database& database : sides.databases) {
     for (const Side side : kBothSides) database.at(side);
   }
