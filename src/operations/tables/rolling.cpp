@@ -55,6 +55,11 @@ std::string doubt(const Turn& turn, const Seen& seen) {
     if (!member.live.there) return fmt::format("{} does not answer: {}", member.name, member.live.error);
     if (!member.follows_as_meant()) return member.name + " does not stream";
   }
+  // What follows, a step or the operator's next command, goes by the store. A member writes there a moment later.
+  for (const checks::MemberFacts& member : seen) {
+    const bool has_told = &member == leader ? serving_primary(turn.cluster()) != nullptr : member.stored.is_running();
+    if (!has_told) return fmt::format("the store does not say yet that {} runs", member.name);
+  }
   const bool is_synchronous = model::modes_of(turn.cluster()).synchronous != model::SynchronousMode::kOff;
   return is_synchronous && seen.size() > 1 && turn.cluster().sync.voters.empty() ? "no standby is synchronous" : "";
 }
