@@ -17,6 +17,7 @@ def live_through_its_days(herd, store, on_leader=lambda node: None):
         time.sleep(3)
         store.thaw()
         assert herd.wait_leader(20) is first
+        assert herd.wait_healthy(20) is first  # which also waits until it has the store again
 
         done = herd.ctl("switchover", herd.scope, "--leader", first.name, "--candidate", herd.candidate().name, "--force")
         assert done.returncode == 0, done.stdout + done.stderr
