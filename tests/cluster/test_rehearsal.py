@@ -41,7 +41,8 @@ def begins_and_ends_well(herd):
 
 
 def status(herd):
-    return json.loads(herd.ctl("status", "--json").stdout)
+    """With the leader's file, because a test breaks that of the standby."""
+    return json.loads(herd.ctl("status", "--json", node=herd.leader()).stdout)
 
 
 def named(herd, *codes, within_s=20):
