@@ -84,7 +84,8 @@ def play_bad_day(trouble, cluster, repository, residents):
     primary, stops = residents.settle(), {}
     with getattr(repository, trouble)():
         residents.wait_for_writes()
-        primary.ask("SELECT pg_switch_wal()")  # a segment that this host will not get into the archive
+        # A segment that this host will not get into the archive. A commit follows, since pg_receivewal cannot leave a timeline that ends there.
+        primary.ask("SELECT pg_switch_wal(); COMMENT ON SCHEMA public IS 'switched'")
         with residents.stops() as stops["power cut"]:
             primary.cut_power()
         successor = cluster.settle()
