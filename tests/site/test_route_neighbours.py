@@ -119,7 +119,7 @@ def test_failed_logins_hold_no_slot(cluster, gate):
     before = ways(cluster)[6432]["clients"]
     for login in ("user=monitor dbname=pgbouncer", "dbname=pgbouncer", "password=wrong dbname=postgres", "dbname=nowhere"):
         gate.type(f"for _ in $(seq 5); do timeout 5 psql -c 'SHOW POOLS' '{POOLED} {login}'; [ $? = 2 ] || exit 1; done", quiet=True)
-    assert ways(cluster)[6432]["clients"] <= before
+    until(lambda: ways(cluster)[6432]["clients"] <= before, 10, "the primary's next look counts none of them")
     wait_for(cluster)
 
 
