@@ -207,10 +207,13 @@ def test_a_hanging_disk_below_the_store_costs_no_lease(build, what):
             hang = {"device": hanging(below), "journal": hanging_in_a_commit(place, below), "file system": hanging(place)}[what]
             with Uneventful(herd) as calm, hang:
                 calm.last(5)
-            leader = herd.leader()
-            system.wait_until(lambda: "fsync of the consensus directory" in leader.log.read_text(), 20, leader.tail)
-            system.wait_until(lambda: any(float(line.split()[-1]) > 1 for line in leader.get("/metrics")[1].splitlines()
-                                          if line.startswith("matriarch_store_fsync_seconds")), 20, "a metric shows the slow write")
+
+            def tells_of_slow_write(node):
+                metrics = [line for line in node.get("/metrics")[1].splitlines() if line.startswith("matriarch_store_fsync_seconds")]
+                return "fsync of the consensus directory" in node.log.read_text() and any(float(line.split()[-1]) > 1 for line in metrics)
+
+            # One node may have ended its write just in time, and gets no other until a second one has.
+            system.wait_until(lambda: sum(map(tells_of_slow_write, herd.nodes)) >= 2, 20, herd.leader().tail)
             for node in herd.nodes:
                 node.kill_everything()
 
