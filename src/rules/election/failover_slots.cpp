@@ -14,7 +14,7 @@ bool must_be_kept(const Situation& s, const model::PhysicalOrLogicalSlot& slot) 
 std::set<std::string> failover_slots(const Situation& s) {
   std::set<std::string> names;
   for (const auto& slot : s.seen.postgres.slots) {
-    if (s.seen.postgres.is_primary && slot.is_lasting && must_be_kept(s, slot)) names.insert(slot.name);
+    if (slot.is_lasting && must_be_kept(s, slot)) names.insert(slot.name);
   }
   return names;
 }

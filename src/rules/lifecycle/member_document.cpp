@@ -64,6 +64,14 @@ bool stays_behind(const model::PhysicalOrLogicalSlot& slot, const model::Dynamic
   return slot.logical && slot.is_lasting && !is_copied && !model::is_ignored(slot, dynamic) && !model::copies_a_table(slot);
 }
 
+void note_slots_of_primary(const Situation& s, model::MemberNotes& notes) {
+  notes.failover_slots = failover_slots(s);
+  for (const auto& slot : s.seen.postgres.slots) {
+    if (stays_behind(slot, s.seen.dynamic())) notes.unkept_slots.push_back(slot.name);
+    if (slot.two_phase && s.seen.dynamic().slots.contains(slot.name)) notes.two_phase_slots.push_back(slot.name);
+  }
+}
+
 // The others count on it that a primary of the pause which says that it is over takes no more writes without the lease.
 bool leads_on_from_pause(const Situation& s) { return s.memory.evidence.pause.ended_at && may_write(s) && !s.seen.is_leader(); }
 
@@ -81,13 +89,9 @@ model::MemberNotes own_notes(const Situation& s) {
       .completes_archive = node.is_primary && node.archive.has_the_rest,
       .own_wal = is_standby(s) && node.may_have_own_wal && sync_requested(s),
       .lacks_slots = fmt::format("{}", fmt::join(lacking, ", ")),
-      .failover_slots = failover_slots(s),
       .unit = s.seen.settings->unit};
-  for (const auto& slot : node.slots) {
-    if (node.is_primary && stays_behind(slot, s.seen.dynamic())) notes.unkept_slots.push_back(slot.name);
-    if (node.is_primary && slot.two_phase && s.seen.dynamic().slots.contains(slot.name))
-      notes.two_phase_slots.push_back(slot.name);
-  }
+  // Also while it stops or is down: a standby would take silence to mean that there are none, and miss their loss.
+  if (node.is_primary || node.role == model::PostgresRole::kPrimary) note_slots_of_primary(s, notes);
   return notes;
 }
 

@@ -1,6 +1,7 @@
 // Permanent logical slots on standbys, what is published of slots, and requests around a promotion.
 #include <gtest/gtest.h>
 
+#include "rules/lifecycle/member_document.hpp"
 #include "unit/rules/observations.hpp"
 
 namespace matriarch::rules::testing {
@@ -46,6 +47,23 @@ TEST(LogicalSlots, AFailoverSlotIsLackingUntilItsCopyWouldLast) {
   EXPECT_TRUE(lacks_it());
   scene.seen.postgres.slots.front().is_lasting = true;
   EXPECT_FALSE(lacks_it());
+}
+
+TEST(LogicalSlots, AreNamedForAsLongAsTheKeySaysPrimary) {
+  auto scene = a_crashed_leader();
+  scene.seen.postgres.slots = {{.name = "copied", .logical = true, .failover = true, .is_lasting = true},
+                               {.name = "unkept", .logical = true, .is_lasting = true}};
+  const auto published = [&] { return member_document({scene.observation(), scene.memory}); };
+  ASSERT_EQ(published().at("role"), "primary");
+  model::Member& key = scene.member("n1");
+  key.set_document(published());
+  EXPECT_THAT(key.notes.failover_slots, ::testing::ElementsAre("copied"));
+  EXPECT_THAT(key.notes.unkept_slots, ::testing::ElementsAre("unkept"));
+
+  scene.seen.postgres.role = model::PostgresRole::kDemoted;
+  key.set_document(published());
+  EXPECT_THAT(key.notes.failover_slots, ::testing::IsEmpty());
+  EXPECT_THAT(key.notes.unkept_slots, ::testing::IsEmpty());
 }
 
 TEST(LogicalSlots, StandbysAreRestartedOneAfterAnother) {
