@@ -90,6 +90,7 @@ struct DynamicSettings {
   std::int64_t slot_wal_budget = 0;                // bytes; 0: none
   bool keep_logical_slots = false;                 // the primary drops none for being idle
   bool derive_parameters = false;                  // each member fits memory, WAL and workers to its host
+  bool api_login_optional = false;                 // some members have no login for the API yet
   BackupSettings backup;
   std::map<MemberName, MaintenanceNote> maintenance;  // of single members
   std::optional<StandbyClusterSettings> standby_cluster;
@@ -190,14 +191,17 @@ struct RestSettings {
   HostPort listen;
   HostPort connect_address;
   std::string username, password;  // both or none
+  std::string second_password;     // accepted too, and never sent: for the time of a change
+  bool login_optional = false;     // whoever comes without a login is treated as if the node had none
   std::map<std::string, ApiUser> users;  // beside that one, who is an admin
-  std::optional<bool> insecure;    // other hosts may change things where nothing guards the API; not said: they may, with a warning
+  bool insecure = false;           // where nothing guards the API, all hosts may change things, and not only members
   TlsFiles tls;
   VerifyClient verify_client = VerifyClient::kNone;
   std::vector<std::string> allowlist;
   bool allowlist_include_members = false;
   std::map<std::string, std::string> http_extra_headers, https_extra_headers;
   std::string server_tokens = "original";
+  bool demands_login() const { return !username.empty() && !login_optional; }
   std::string api_url() const;     // "http://host:port/patroni"
   bool operator==(const RestSettings&) const = default;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <fmt/format.h>
 
 #include "model/visible_text.hpp"
 #include "net/basic_auth.hpp"
@@ -48,19 +49,19 @@ std::optional<std::string> to_latin1(std::string_view utf8) {
   return latin;
 }
 
-bool credentials_match(const AccessRules& rules, std::string_view header) {
-  const auto given = net::parse_basic_auth(header);
-  const std::string pair = given ? given->username + ":" + given->password : std::string();
-  const std::string wanted = rules.username + ":" + rules.password;
-  bool good = net::equals_in_constant_time(pair, wanted);
-  if (const auto latin = to_latin1(wanted)) good |= net::equals_in_constant_time(pair, *latin);
-  return good && given;
+bool is_login(std::string_view given, const std::string& username, const std::string& password) {
+  const std::string wanted = username + ":" + password;
+  bool good = net::equals_in_constant_time(given, wanted);
+  if (const auto latin = to_latin1(wanted)) good |= net::equals_in_constant_time(given, *latin);
+  return good;
 }
 
-bool is_of_this_host(const net::PeerInfo& peer) {
+// An agent that was started while the store is away knows no members. Its refusal of a failsafe round would stop the primary.
+bool is_of_the_cluster(const AccessRules& rules, const net::PeerInfo& peer, bool from_member) {
+  if (is_of_this_host(peer) || (from_member && !rules.knows_members)) return true;
   boost::system::error_code error;
   const auto from = boost::asio::ip::make_address(peer.address, error);
-  return peer.is_unix || (!error && (from.is_loopback() || Network::parse("127.0.0.0/8")->contains(from)));
+  return !error && matches(rules.cluster, from);
 }
 
 // A page of another site, open in the browser of somebody who may reach this node. Behind a proxy only the browser's own word
@@ -117,28 +118,46 @@ Answer unauthorized(std::string body) {
   return answer;
 }
 
+bool has_own_login(const AccessRules& rules, const std::vector<net::Header>& headers) {
+  const auto given = net::parse_basic_auth(net::find_header(headers, "Authorization").value_or(""));
+  if (!given || (rules.username.empty() && rules.password.empty())) return false;
+  const std::string pair = given->username + ":" + given->password;
+  const bool is_second = !rules.second_password.empty() && is_login(pair, rules.username, rules.second_password);
+  return is_login(pair, rules.username, rules.password) || is_second;
+}
+
+bool is_of_this_host(const net::PeerInfo& peer) {
+  boost::system::error_code error;
+  const auto from = boost::asio::ip::make_address(peer.address, error);
+  return peer.is_unix || (!error && (from.is_loopback() || Network::parse("127.0.0.0/8")->contains(from)));
+}
+
 bool is_unguarded(const model::RestSettings& settings) {
   const auto& host = settings.listen.host;
   const bool is_local = host == "localhost" || host == "::1" || host.starts_with("127.");
   const bool verifies_clients = settings.tls.enabled() && settings.verify_client != model::VerifyClient::kNone;
-  return !is_local && settings.username.empty() && !verifies_clients && settings.allowlist.empty() && !settings.allowlist_include_members;
+  return !is_local && !settings.demands_login() && !verifies_clients && settings.allowlist.empty() && !settings.allowlist_include_members;
 }
 
 std::optional<Answer> refuse_origin(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member) {
   if (!is_allowed_address(rules, peer, from_member)) return text(403, "Access is denied");
   if (comes_from_another_site(headers)) return text(403, "a page of another site may change nothing here");
   if (rules.client_certificate_required && !peer.has_client_certificate && !peer.is_unix) return text(403, "client certificate required");
-  if (rules.only_this_host && !is_of_this_host(peer)) return text(403, "nothing guards this API, so it takes changes by loopback only: set restapi.authentication");
   return std::nullopt;
 }
 
 std::optional<Answer> refuse(const AccessRules& rules, const net::PeerInfo& peer, const std::vector<net::Header>& headers, bool from_member) {
   if (auto refused = refuse_origin(rules, peer, headers, from_member)) return refused;
-  if (rules.username.empty() && rules.password.empty()) return std::nullopt;
-  const auto header = net::find_header(headers, "Authorization");
-  if (!header) return unauthorized("no auth header received");
-  if (!credentials_match(rules, *header)) return unauthorized("not authenticated");
-  return std::nullopt;
+  if (has_own_login(rules, headers)) return std::nullopt;
+  const bool is_stranger = rules.only_members && !is_of_the_cluster(rules, peer, from_member);
+  const bool has_login = !rules.username.empty() || !rules.password.empty();
+  if (has_login && (is_stranger || !rules.login_optional)) {
+    return unauthorized(net::find_header(headers, "Authorization") ? "not authenticated" : "no auth header received");
+  }
+  if (!is_stranger) return std::nullopt;
+  return text(403, fmt::format("nothing guards this API, so it takes changes only from loopback and from members, and {} is neither. "
+                               "Set restapi.authentication on every node; or matriarch.insecure_api: true, which lets every host change the cluster",
+                               peer.address));
 }
 
 }  // namespace matriarch::rest

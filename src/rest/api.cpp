@@ -43,6 +43,7 @@ constexpr std::size_t kLongestGuest = 16 << 10;  // of a request that needs no l
 constexpr std::size_t kLongestOfUser = 64 << 10;  // it is read before the password is known to be right
 constexpr Milliseconds kForFirstLook{2'000};
 constexpr Milliseconds kHousekeeping{60'000};
+constexpr Milliseconds kBetweenResolvings{2'000};
 // Anybody can be refused, as often as they like: that must not fill the events, of which only so many are kept.
 constexpr Milliseconds kBetweenRefusals{60'000};
 
@@ -123,19 +124,19 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
   }
 
  private:
-  // A Patroni file may say so, and then the node starts; but nobody should believe that it is protected.
+  // A Patroni file may say so, and then the node starts; but its operator should know why other hosts are refused.
   void warn_if_open() {
-    if (!is_unguarded(settings_->restapi) || settings_->restapi.insecure.has_value()) return;
-    world_.journal.log(Level::kWarning, fmt::format("restapi: whoever reaches {}:{} may change this cluster; set restapi.authentication, or verify_client with a cafile",
-                                                    settings_->restapi.listen.host, settings_->restapi.listen.port));
+    if (!gate_.rules().only_members) return;
+    world_.journal.log(Level::kWarning, fmt::format("restapi: {}:{} demands no login, so every user of a member's host may change this cluster, and no other host; {}",
+                                                    settings_->restapi.listen.host, settings_->restapi.listen.port,
+                                                    settings_->restapi.username.empty() ? "set restapi.authentication" : "matriarch.api_login_optional is on"));
   }
 
   void take_settings() {
     if (stopped_) return;
     const auto snapshot = world_.board.latest();
     if (!snapshot || !snapshot->seen.settings) return;
-    const auto cluster = snapshot->seen.store.cluster;
-    bool resolve = cluster && gate_.learn_members(*cluster);
+    bool resolve = false;
     if (snapshot->seen.settings != settings_) {
       const bool changed = !(snapshot->seen.settings->restapi == settings_->restapi);
       settings_ = snapshot->seen.settings;
@@ -147,11 +148,27 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
         resolve = true;
       }
     }
-    if (resolve) idle_.ring();
+    if (const auto cluster = snapshot->seen.store.cluster) resolve |= gate_.learn_members(*cluster);
+    if (resolve) resolve_soon();
+  }
+
+  // The bell is not heard while names are being resolved.
+  void resolve_soon() {
+    must_resolve_ = true;
+    idle_.ring();
+  }
+
+  // A member's name may have got another address, as that of a Pod does.
+  void resolve_after_refusal() {
+    const auto now = world_.clocks.now();
+    if (now < next_resolving_) return;
+    next_resolving_ = now + kBetweenResolvings;
+    resolve_soon();
   }
 
   static asio::awaitable<void> keep_house(std::shared_ptr<Impl> self) {
     while (!self->stopped_) {
+      self->must_resolve_ = false;
       try {
         co_await self->gate_.refresh();
       } catch (const std::exception& error) {
@@ -159,7 +176,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
       }
       self->listeners_.reload_if_changed();
       self->tell_refusals();
-      if (!self->stopped_) co_await self->idle_.wait(kHousekeeping);
+      if (!self->stopped_ && !self->must_resolve_) co_await self->idle_.wait(kHousekeeping);
     }
   }
 
@@ -392,6 +409,7 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     world_.journal.log(Level::kDebug, fmt::format("API: {} - \"{}\" {} {} ms", details["from"].as_string().c_str(), details["request"].as_string().c_str(), answer.status,
                                                   std::chrono::duration_cast<Milliseconds>(took).count()));
     const bool is_refused = answer.status == 401 || answer.status == 403 || answer.status == 429, tells_itself = routed.route == Route::kCommand && !is_refused;
+    if (is_refused && gate_.rules().only_members) resolve_after_refusal();
     if (!routed.is_unsafe || routed.route == Route::kPostFailsafe || tells_itself) return;
     if ((routed.route == Route::kLookAtLogins || routed.route == Route::kLookAtStep) && !is_refused) return;
     if (routed.route == Route::kStep && answer.shape == Answer::Shape::kStatusOnly) return;  // routine
@@ -438,9 +456,9 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     std::optional<model::Instant> told = {};
   };
   Refusals refusals_;
-  model::Instant first_look_due_{};
+  model::Instant first_look_due_{}, next_resolving_{};
   int running_actions_ = 0, followers_ = 0, guests_ = 0;
-  bool stopped_ = false;
+  bool stopped_ = false, must_resolve_ = false;
 };
 
 Api::Api(asio::any_io_executor executor, World world, std::shared_ptr<const model::Settings> settings)

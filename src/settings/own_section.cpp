@@ -94,7 +94,6 @@ void read_vip(Reader section, model::Settings& settings) {
 void read_own_section(const boost::json::object& local, model::Settings& settings, Complaints& complaints) {
   Reader own(model::object_at(local, "matriarch"), "matriarch", complaints);
   read_api_users(own.section("users"), settings.restapi);
-  if (own.has("insecure_api")) settings.restapi.insecure = own.flag("insecure_api");
   if (own.has("pgbouncer")) read_pgbouncer(own.section("pgbouncer"), settings);
   for (Reader section : {own.section("failover"), own.section("health")}) fill(section, local_keys(), settings);
   if (own.has("vip")) read_vip(own.section("vip"), settings);

@@ -182,6 +182,8 @@ void read_restapi(const json::object& local, bool required, model::Settings& set
   model::RestSettings& restapi = settings.restapi;
   read_rest_addresses(reader, required, restapi);
   std::tie(restapi.username, restapi.password) = read_authentication(reader);
+  if (reader.has("authentication")) restapi.second_password = reader.section("authentication").password("second_password");
+  restapi.login_optional = settings.dynamic.api_login_optional;
   restapi.allowlist = reader.texts_or_commas("allowlist");
   fill(reader, local_keys(), settings);
   check_client_verification(reader, restapi);

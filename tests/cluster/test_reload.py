@@ -157,7 +157,7 @@ def member_key(node):
         return base64.b64decode(json.load(answer)["kvs"][0]["value"]).decode()
 
 
-@covers("restapi", "allowlist allowlist_include_members authentication.username authentication.password")
+@covers("restapi", "allowlist allowlist_include_members authentication.username authentication.password authentication.second_password")
 @covers("ctl.authentication", "username password")
 @covers("matriarch", "users lock_commands")
 def test_who_may_change_something(node):
@@ -170,6 +170,10 @@ def test_who_may_change_something(node):
     answers(node, 404)
     reload(node, "restapi.authentication", username="nodes", password="new")
     answers(node, 401)
+    answers(node, 404, auth=("nodes", "new"))
+    answers(node, 401, auth=("nodes", "newer"))
+    reload(node, "restapi.authentication", second_password="newer")
+    answers(node, 404, auth=("nodes", "newer"))
     answers(node, 404, auth=("nodes", "new"))
     digest = node.herd.ctl("hash-password", input="hers\n").stdout.strip()
     reload(node, "matriarch.users.anna", role="operator", password=digest)
@@ -187,7 +191,7 @@ def test_other_hosts(build):
         said = command(node, "reload").stderr
         assert "has changed" in said and "would fail" not in said
         answers(node, 404)
-        reload(node, "matriarch", insecure_api=False)
+        reload(node, "matriarch", insecure_api=None)
         answers(node, 403)
 
 

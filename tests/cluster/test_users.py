@@ -11,6 +11,7 @@ import pytest
 import requests
 from herd import system
 from herd.cluster import Herd
+from herd.reloading import change, reload
 
 ROLES = ("viewer", "operator", "admin")
 PASSWORD = "sesam: ü"
@@ -175,10 +176,11 @@ def test_each_role_on_each_route(node, least, method, path, body):
 def test_an_api_that_nothing_guards(build):
     with Herd(build, size=1, scope="open", networked=True) as herd:
         node = herd.nodes[0]
+        change(node, "matriarch", insecure_api=None)
         herd.start(90)
         assert "may change this cluster" in node.log.read_text()
-        node.extra = {"matriarch": {"insecure_api": False}}
-        node.write_settings()
-        assert send(node, None, "POST", "/reload").status_code == 202
-        system.wait_until(lambda: send(node, None, "DELETE", "/restart").status_code == 403, 10, "other hosts are refused")
+        refusal = send(node, None, "DELETE", "/restart")
+        assert refusal.status_code == 403 and "matriarch.insecure_api: true" in refusal.text
+        reload(node, "matriarch", insecure_api=True)
+        system.wait_until(lambda: send(node, None, "DELETE", "/restart").status_code == 404, 10, "other hosts are let in")
         assert node.is_leader()

@@ -68,6 +68,8 @@ class Node:
                 "use_pg_rewind": True,
             },
         }
+        if self.place:
+            tree["matriarch"] = {"insecure_api": True}  # the tests call from an address that is no member's
         tree.update(herd.store_section(self))
         for section, content in self.extra.items():
             if isinstance(content, dict):

@@ -1,11 +1,15 @@
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
+
+#include <boost/asio/io_context.hpp>
 
 #include "net/base64.hpp"
+#include "net/basic_auth.hpp"
 #include "rest/access.hpp"
 #include "rest/bodies.hpp"
 #include "rest/gate.hpp"
 #include "model/timestamp.hpp"
 #include "rest/routes.hpp"
+#include "unit/rest/fakes.hpp"
 #include "unit/rest/situation.hpp"
 
 namespace matriarch::rest {
@@ -261,6 +265,82 @@ TEST(Access, MembersCountForOperatorsAndTheStaticListForFailsafe) {
   rules.failsafe = {*Network::parse("10.0.0.3")};
   EXPECT_FALSE(refuse(rules, {.address = "10.0.0.3"}, {}, true)) << "the failsafe topology does";
   EXPECT_TRUE(refuse(rules, {.address = "10.0.0.3"}, {}, false));
+}
+
+std::vector<net::Header> as_admin(const std::string& password) { return authorization(net::make_basic_auth({"adm", password})); }
+
+TEST(Access, TakesASecondPasswordOnlyWhileThereIsOne) {
+  AccessRules rules{.username = "adm", .password = "old", .second_password = "new"};
+  const net::PeerInfo peer{.address = "10.0.0.1"};
+  EXPECT_FALSE(refuse(rules, peer, as_admin("old"), false));
+  EXPECT_FALSE(refuse(rules, peer, as_admin("new"), false));
+  EXPECT_TRUE(refuse(rules, peer, as_admin("third"), false));
+  rules.second_password.clear();
+  EXPECT_TRUE(refuse(rules, peer, as_admin("new"), false));
+  EXPECT_TRUE(refuse(rules, peer, as_admin(""), false));
+}
+
+// The gate of 10.0.0.1, which listens on all addresses.
+class UnguardedGate : public testing::Test {
+ protected:
+  UnguardedGate() {
+    cluster_.members[model::MemberName("b")] = {.conn_url = "postgres://10.0.1.2:5432/postgres", .api_url = "http://10.0.0.2:8008/patroni"};
+    cluster_.failsafe.emplace()[model::MemberName("c")] = "http://10.0.0.3:8008/patroni";
+    cluster_.roster.entries[model::MemberName("d")] = {.state = model::RosterEntry::State::kLost, .api_url = "http://10.0.0.4:8008/patroni"};
+    cluster_.roster.entries[model::MemberName("e")] = {.state = model::RosterEntry::State::kRemoved, .api_url = "http://10.0.0.5:8008/patroni"};
+  }
+  void open() {
+    gate_.apply(settings_);
+    gate_.learn_members(cluster_);
+  }
+  unsigned status_for(const char* address, const std::vector<net::Header>& headers = {}, bool is_failsafe = false) const {
+    const auto refused = refuse(gate_.rules(), {.address = address}, headers, is_failsafe);
+    return refused ? refused->status : 200;
+  }
+
+  model::RestSettings settings_{.listen = {"0.0.0.0", 8008}, .connect_address = {"10.0.0.1", 8008}};
+  model::Cluster cluster_;
+  boost::asio::io_context context_;
+  FakeJournal journal_;
+  Gate gate_{context_.get_executor(), journal_};
+};
+
+TEST_F(UnguardedGate, TakesChangesOnlyFromLoopbackAndMembers) {
+  open();
+  for (const bool is_failsafe : {false, true}) {
+    for (const char* own : {"127.0.0.1", "::1", "10.0.0.1", "10.0.0.2", "::ffff:10.0.0.2", "10.0.1.2", "10.0.0.3", "10.0.0.4"}) EXPECT_EQ(status_for(own, {}, is_failsafe), 200u) << own;
+    for (const char* other : {"10.0.0.5", "10.0.0.9", ""}) EXPECT_EQ(status_for(other, as_admin("any"), is_failsafe), 403u) << other;
+  }
+  EXPECT_THAT(refuse(gate_.rules(), {.address = "10.0.0.9"}, {}, false)->body, testing::HasSubstr("matriarch.insecure_api: true"));
+  cluster_.members.clear();
+  gate_.learn_members(cluster_);
+  EXPECT_EQ(status_for("10.0.0.2"), 403u);
+  settings_.insecure = true;
+  open();
+  EXPECT_EQ(status_for("10.0.0.9"), 200u);
+}
+
+TEST_F(UnguardedGate, TakesAFailsafeRoundAndNothingElseWhileItKnowsNoMembers) {
+  gate_.apply(settings_);
+  EXPECT_EQ(status_for("10.0.0.2", {}, true), 200u);
+  EXPECT_EQ(status_for("10.0.0.2"), 403u);
+  EXPECT_EQ(status_for("10.0.0.1"), 200u);
+}
+
+TEST_F(UnguardedGate, DemandsAnOptionalLoginOnlyOfStrangers) {
+  settings_.username = "adm";
+  settings_.password = "pw";
+  settings_.login_optional = true;
+  open();
+  EXPECT_EQ(status_for("10.0.0.2", {}, true), 200u);
+  EXPECT_EQ(status_for("10.0.0.2", as_admin("other")), 200u);
+  EXPECT_EQ(status_for("10.0.0.9"), 401u);
+  EXPECT_EQ(status_for("10.0.0.9", as_admin("other")), 401u);
+  EXPECT_EQ(status_for("10.0.0.9", as_admin("pw")), 200u);
+  settings_.login_optional = false;
+  open();
+  EXPECT_EQ(status_for("10.0.0.2", {}, true), 401u);
+  EXPECT_EQ(status_for("127.0.0.1"), 401u);
 }
 
 TEST(Network, RefusesWhatIsNone) {
