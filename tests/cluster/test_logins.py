@@ -103,6 +103,21 @@ def test_a_lock_out_is_named_and_refused(herd):
     assert [found["lines"] for found in json.loads(run(herd, "hba", "list", "--json"))["lists"]] == [LINES]
 
 
+def test_a_connected_application_is_not_shut_out_unasked(herd):
+    leader, own_users, of_group = herd.leader(), "host all postgres,rewind all scram-sha-256", "host all +staff all scram-sha-256"
+    execute(leader, "CREATE ROLE staff; CREATE ROLE clerks IN ROLE staff; CREATE USER clerk PASSWORD 'secret' IN ROLE clerks")
+    run(herd, "hba", "add", own_users, "--force")
+    with closing(psycopg2.connect(host=leader.host, port=leader.postgres_port, user="clerk", password="secret", dbname="postgres")):
+        assert "would lock out a client that is connected now (user clerk" in run(herd, "hba", "remove", LINES[2], "--force", code=1)
+        assert "user clerk" in run(herd, "hba", "add", "--first", "host all +staff all reject", "--dry-run")
+        assert "user clerk" in run(herd, "hba", "remove", LINES[2], "--allow-lock-out", "--dry-run")
+        run(herd, "hba", "add", of_group, "--force")
+        assert "lock out" not in run(herd, "hba", "remove", LINES[2], "--dry-run")
+    for line in (own_users, of_group):
+        run(herd, "hba", "remove", line, "--force")
+    see(leader, lambda: all(hba_of(node) == LINES for node in herd.nodes))
+
+
 def test_a_line_is_refused_if_postgresql_would_refuse_it(herd):
     lines = ["host a b 10.0.0.1 md5", "host a b 10.0.0.0/33 md5", "host a b 10.0.0.0 255.0.0.0 md5", "host a b ::1 255.0.0.0 md5", "host a b all",
              "local a b all md5", "host a b all peer", "host a b all cert", "host a b all scram", "HOST a b all md5", 'host "a b", c +d ::1/128 md5 # e',

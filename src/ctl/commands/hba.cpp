@@ -7,6 +7,7 @@
 
 #include "ctl/commands/commands.hpp"
 #include "ctl/configuring/config_write.hpp"
+#include "ctl/configuring/hba_sessions.hpp"
 #include "ctl/configuring/hba_trial.hpp"
 #include "ctl/configuring/hba_warning.hpp"
 #include "ctl/showing/output.hpp"
@@ -255,7 +256,7 @@ int change_hba(Context& context, Tally& tally, const std::string& cluster_name, 
   const ClusterHba before = gather_hba(context, *cluster, silent, sought);
   ClusterHba after = before;
   const auto changes = plan_hba_changes(context, after, request);
-  const auto found = lock_outs(before, after);
+  const auto found = all_lock_outs(context, *cluster, before, after, request.adds() ? request.line : "");
   json::array places;
   for (const auto& change : changes) places.emplace_back(change.list.place());
   tally.details = {{"step", request.step},

@@ -48,10 +48,6 @@ HbaList list_in_force(const ClusterHba& hba, const std::string& member, bool lea
   return list.value_or(HbaList{.owner = member, .key = kHbaFile});
 }
 
-std::vector<model::HbaRule> rules_in_force(const ClusterHba& hba, const std::string& member, bool leads) {
-  return model::parse_hba(list_in_force(hba, member, leads).lines, field_at<int>(hba.members.at(member), "version"));
-}
-
 model::HbaLogin hba_login(const json::object& needed, const json::object& server, bool is_its_own) {
   const std::string sslmode = model::text_at(needed, "sslmode"), system_user = model::text_at(server, "system_user");
   const std::string user = model::text_at(needed, "user");
@@ -168,6 +164,10 @@ std::vector<HbaList> hba_lists(const ClusterHba& hba) {
     }
   }
   return lists;
+}
+
+std::vector<model::HbaRule> rules_in_force(const ClusterHba& hba, const std::string& member, bool leads) {
+  return model::parse_hba(list_in_force(hba, member, leads).lines, field_at<int>(hba.members.at(member), "version"));
 }
 
 std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member) {

@@ -33,6 +33,8 @@ struct HbaList {
 std::vector<HbaList> hba_lists(const ClusterHba& hba);
 void replace_list(ClusterHba& hba, const HbaList& list);
 
+// Those that this member would go by as the leader, or as a standby.
+std::vector<model::HbaRule> rules_in_force(const ClusterHba& hba, const std::string& member, bool leads);
 // The file that this member has written for its server.
 std::optional<HbaList> hba_file_of(const ClusterHba& hba, const std::string& member);
 

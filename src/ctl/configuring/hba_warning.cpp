@@ -4,6 +4,7 @@
 #include <fmt/ostream.h>
 
 #include "checks/lost_members.hpp"
+#include "ctl/configuring/hba_sessions.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {
@@ -76,7 +77,7 @@ boost::json::array warn_of_lock_out(Context& context, const model::Cluster& clus
       fmt::print(context.streams().err, "Warning: {} overrides the shared lines; `{} hba` changes it too\n",
                  list.place(), context.invocation());
   }
-  return tell_lock_outs(context, lock_outs(before, after));
+  return tell_lock_outs(context, all_lock_outs(context, cluster, before, after));
 }
 
 }  // namespace matriarch::ctl

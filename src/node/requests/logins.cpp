@@ -4,6 +4,7 @@
 #include "model/json_fields.hpp"
 #include "model/secrets.hpp"
 #include "postgres/logins/needed_logins.hpp"
+#include "postgres/logins/present_logins.hpp"
 #include "rest/access.hpp"
 #include "rest/bodies.hpp"
 #include "rest/target.hpp"
@@ -95,6 +96,14 @@ model::Result<setup::FileTexts> files_with_passwords(const settings::LocalSource
   return files;
 }
 
+asio::awaitable<Answer> look_at_sessions(std::shared_ptr<const model::Settings> settings) {
+  const auto present = co_await postgres::present_logins(std::move(settings), login_deadline());
+  if (!present) co_return rest::text(503, present.error());
+  json::object found;
+  found["sessions"] = *present;
+  co_return rest::document(200, found);
+}
+
 }  // namespace
 
 // Who sets the superuser's password or pg_hba can run programs on this host.
@@ -119,7 +128,8 @@ asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
   if (path == "/matriarch/logins") {
     if (about == "hba") co_return co_await look_at_hba(*body);
     if (about == "passwords") co_return co_await look_at_passwords();
-    co_return rest::text(400, R"("about" is "hba" or "passwords")");
+    if (about == "sessions") co_return co_await look_at_sessions(configuration_.settings());
+    co_return rest::text(400, R"("about" is "hba", "passwords" or "sessions")");
   }
   const auto settings = configuration_.settings();
   if (auto why = why_files_are_closed(*settings); !why.empty()) co_return rest::text(409, std::move(why));
