@@ -144,6 +144,14 @@ model::Member inviting_member(Context& context) {
   return *leader;
 }
 
+std::string strings_to_print_again(const Context& context, std::string_view member) {
+  return fmt::format(
+      "A connection string that lists the former members finds no primary while {} leads. Once it has joined, print "
+      "each again that came from `{} dsn` with --all, --for or --via direct, and each file of `generate` that nothing "
+      "follows. Strings for a router or a virtual IP stay right",
+      member, context.program());
+}
+
 struct Invited {
   std::string address, token;
   std::string command() const {
@@ -179,6 +187,8 @@ int run_invite(Context& context, Words words) {
     fmt::print(context.out(), "{} would be asked for a token\n", inviting_member(context).name);
   else
     fmt::print(context.out(), "{}\n", invited.command());
+  context.out().flush();
+  fmt::print(context.streams().err, "Note: {}\n", strings_to_print_again(context, "the new one"));
   auto document = context.begin_document("invitation", context.cluster_name(std::nullopt));
   document.insert(
       {{"join", or_null(invited.command())}, {"address", or_null(invited.address)}, {"token", or_null(invited.token)}});
@@ -282,12 +292,10 @@ int run_join(Context& context, Words words) {
     begin(node, context, is_witness);
   else
     fmt::print(context.out(), "Start it: systemctl enable --now {}\n", host::service_of(cluster));
-  if (const std::string former = model::text_at(shown, "former_address"); !former.empty() && !is_witness)
-    fmt::print(
-        context.out(),
-        "The member was at {} before. Lists of hosts that were printed earlier do not lead here: print them again "
-        "with `{} dsn --all` or `generate PROGRAM`\n",
-        former, context.program());
+  const std::string former = model::text_at(shown, "former_address");
+  if (!former.empty() && !is_witness) fmt::print(context.progress(), "The member was at {} before.\n", former);
+  if (!is_witness && (!replaces || !former.empty()))
+    fmt::print(context.progress(), "{}\n", strings_to_print_again(context, place.name));
   if (context.answers_in_json()) context.print_json(node.document());
   return 0;
 }
