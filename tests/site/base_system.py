@@ -59,7 +59,7 @@ def base_root(suite="bookworm"):
 
 def download_for(root, package):
     """Hosts have no internet: what apt will want for that package lies in its cache."""
-    download(root, ", ".join(output("dpkg-deb", "--field", package, field) for field in ("Depends", "Recommends")))
+    download(root, ", ".join(filter(None, (output("dpkg-deb", "--field", package, field) for field in ("Depends", "Recommends", "Suggests")))))
 
 
 @alone()

@@ -38,7 +38,7 @@ def bare():
 @pytest.fixture(scope="module")
 def app(bare):
     app, *_ = bare.begin("app", "db1", "db2", "db3")
-    app.type("apt-get install -qq --no-install-recommends ansible-core postgresql-client-15 && cp -r /src/ansible /src/matriarch.deb /root", quiet=True)
+    app.type("apt-get install -qq --no-install-recommends ansible-core && cp -r /src/ansible /src/matriarch.deb /root", quiet=True)
     app.write("/root/ansible/inventory.yml", re.search(r"```yaml\n(.*?)```", PAGE, re.S)[1])
     app.write("/root/ansible/group_vars/all.json", json.dumps(VARIABLES))
     return app
@@ -91,6 +91,7 @@ def test_it_builds_a_cluster_with_backups_and_pgbouncer(app):
     db1 = member(app, "db1")
     assert sorted(row["State"] for row in members(app).values()) == ["running", "streaming", "streaming"]
     shop(app, "CREATE TABLE orders AS SELECT generate_series(1, 100)")
+    assert "PgBouncer" in app.type("matriarch route console 'SHOW VERSION'")
     assert shop(app, "SHOW work_mem") == "8MB" and "hostssl shop shop" in db1.type("matriarch hba list")
     assert len(json.loads(db1.type("matriarch backup list --json"))["backups"]) == 1 and PASSPHRASE in db1.read("/etc/pgbackrest.conf")
 

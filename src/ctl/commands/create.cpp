@@ -375,6 +375,7 @@ int run_create(Context& context, Words words) {
   choose_ports(place, options.node.port.has_value());
   check_ports(setup::first_node(options.cluster, place, {}));
   if (!options.vip.empty()) value_of(host::require_unused(options.vip));
+  if (!options.from) install_missing_postgresql(context, place);
   std::optional<Adoption> former;
   if (options.from) former.emplace(context, *options.from, options.may_empty_unlogged).describe(place);
   std::optional<FirstRepository> repository;

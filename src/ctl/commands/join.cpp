@@ -224,6 +224,7 @@ int run_join(Context& context, Words words) {
   if (!host::is_this_host(place.address))
     throw Failure{fmt::format("--address {} does not lead other hosts to this one, which has {}", place.address,
                               fmt::join(host::own_addresses(), ", "))};
+  if (!is_witness) install_missing_postgresql(context, place);
   const std::string key = value_of(setup::make_key());
   boost::json::object guest{
       {"token", setup::to_token(invitation)},

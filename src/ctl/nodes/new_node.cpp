@@ -264,6 +264,18 @@ bool streams_or_leads(const boost::json::object& status) {
   return model::text_at(status, "replication_state") == "streaming" || model::text_at(status, "role") == "primary";
 }
 
+void install_missing_postgresql(Context& context, const setup::Place& place) {
+  if (context.is_dry_run() || !place.bin_dir.empty() || !host::has_apt() || !host::installed_postgresql().empty())
+    return;
+  // Debian's package would take data that lies there for a cluster of its own, and start it.
+  const auto is_hidden = [](const fs::path& entry) { return entry.filename().string().starts_with('.'); };
+  if (!std::ranges::all_of(host::sorted_entries(host::postgresql_home()), is_hidden)) return;
+  fmt::print(context.progress(), "This host has no PostgreSQL: installing the package postgresql\n");
+  context.progress().flush();
+  if (const auto installed = host::install({"postgresql"}); !installed)
+    throw Failure{fmt::format("{}. Run `{}`, and then this again", installed.error(), host::how_to_install(0))};
+}
+
 int major_version_of(const setup::Place& place) {
   const auto major = host::major_version_in(place.bin_dir);
   if (!major) throw Failure{fmt::format("{}. Name PostgreSQL's programs with --bin-dir", major.error())};

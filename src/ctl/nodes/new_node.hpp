@@ -78,6 +78,9 @@ bool streams_or_leads(const boost::json::object& status);
 // `given`, or else the address of the interface with the default route. Throws Failure if `given` is not this host's.
 std::string address_of_this_host(const std::optional<std::string>& given);
 
+// Matriarch's package brings no server, since it is also installed on applications' hosts. So a host without any gets
+// Debian's now, except in a dry run. Throws Failure.
+void install_missing_postgresql(Context& context, const setup::Place& place);
 // Of the programs in its `bin_dir`; throws Failure when there are none.
 int major_version_of(const setup::Place& place);
 // Throws Failure if an earlier node has left its store here: that would wait for its former peers.

@@ -11,6 +11,11 @@
     name: "{{ [matriarch_postgresql_package] + (['pgbackrest'] if matriarch_backup_repo else []) }}"
   when: inventory_hostname in matriarch_members and not matriarch_witness | bool
 
+- name: Install psql for PgBouncer's console
+  ansible.builtin.apt:
+    name: postgresql-client
+  when: inventory_hostname in matriarch_routers and (inventory_hostname not in matriarch_members or matriarch_witness | bool)
+
 - name: Copy Matriarch's package
   ansible.builtin.copy:
     src: "{{ matriarch_package }}"
