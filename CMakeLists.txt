@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(matriarch VERSION 0.4.0 LANGUAGES C CXX)
+project(matriarch VERSION 0.5.0 LANGUAGES C CXX)
 
 include(cmake/toolchain.cmake)
 include(cmake/dependencies.cmake)

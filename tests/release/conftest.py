@@ -14,7 +14,7 @@ from site_fixtures import pytest_exception_interact, site  # noqa: E402, F401
 
 
 def pytest_addoption(parser):
-    parser.addoption("--earlier", default="08c92add", help="the commit of the release before")
+    parser.addoption("--earlier", default="21e7e9f5", help="the commit of the release before")
     parser.addoption("--native", action="store_true", help="leave arm64 out, which halves the time")
 
 
