@@ -10,6 +10,7 @@
 #include "fmgr.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
+#include "pool_guard.h"
 #include "replication/logicalworker.h"
 #include "replication/origin.h"
 #include "replication/slot.h"
@@ -92,6 +93,7 @@ static void on_utility(PlannedStmt* plan, const char* text,
 #endif
                        ProcessUtilityContext context, ParamListInfo parameters, QueryEnvironment* environment,
                        DestReceiver* receiver, QueryCompletion* completion) {
+  guard_pooled_statement(plan->utilityStmt);
   if (finishes_prepared_transaction(plan->utilityStmt, context)) before_commit_record();
   next_process_utility(plan, text,
 #if PG_VERSION_NUM >= 140000
@@ -288,6 +290,7 @@ void _PG_init(void) {
                            &is_member, false, PGC_BACKEND, GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, NULL);
   DefineCustomStringVariable("matriarch.members", "The names that only a member may stream under.", NULL, &members, "",
                              PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, name_stranger, NULL);
+  define_pool_guard();
   // Added on the command line, we leave the list again: it would differ from the files at each reload, and be copied.
   if (site_libraries != NULL) SetConfigOption("shared_preload_libraries", site_libraries, PGC_POSTMASTER, PGC_S_ARGV);
 

@@ -1,0 +1,179 @@
+// In a pool of transactions, refuses state that would outlive its transaction. The pool resets the session after each,
+// so a client would go on without its role, search path or lock, and not know it. See README.md.
+#include "postgres.h"
+
+#include "pool_guard.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/namespace.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/guc_tables.h"
+#include "utils/memutils.h"
+
+// The settings that the pool itself gives back to each client, between commas. NULL: this session is in no such pool.
+// It is kept apart from the setting that brings it, which the pool's reset would empty.
+static const char* kept_by_pool = NULL;
+static bool may_have_set = false;  // in this transaction
+static object_access_hook_type next_object_access;
+
+static void refuse(const char* what, const char* instead) {
+  ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+                  errmsg("%s would be lost after this transaction, in a transaction pool: use the session pool", what),
+                  errhint("%s`matriarch dsn --via pgbouncer --pool session` prints the address of the session pool.",
+                          instead)));
+}
+
+// ---- settings ------------------------------------------------------------------------------------------------------
+
+static bool is_listed(const char* name, const char* list) {
+  for (;;) {
+    const size_t length = strcspn(list, ", ");
+
+    if (length == strlen(name) && pg_strncasecmp(list, name, length) == 0) return true;
+    if (list[length] == '\0') return false;
+    list += length + 1;
+  }
+}
+
+// The first three end with their transaction. Without the last a client gets other notices, and the same results.
+static bool is_harmless(const char* name) {
+  return is_listed(name, "transaction_isolation,transaction_read_only,transaction_deferrable,client_min_messages");
+}
+
+static bool is_same_text(const char* one, const char* other) {
+  return strcmp(one != NULL ? one : "", other != NULL ? other : "") == 0;
+}
+
+// `masked`: the value that SET has given it before a SET LOCAL; NULL: the present one counts.
+static bool is_as_after_reset(const struct config_generic* setting, const union config_var_val* masked) {
+#define VALUE_AS(type, field) (masked != NULL ? masked->field : *((const struct type*)setting)->variable)
+#define RESET_AS(type) (((const struct type*)setting)->reset_val)
+  switch (setting->vartype) {
+    case PGC_BOOL:
+      return VALUE_AS(config_bool, boolval) == RESET_AS(config_bool);
+    case PGC_INT:
+      // Drivers ask for 2 or 3, and all above 0 mean the shortest exact form.
+      if (strcmp(setting->name, "extra_float_digits") == 0 && RESET_AS(config_int) > 0)
+        return VALUE_AS(config_int, intval) > 0;
+      return VALUE_AS(config_int, intval) == RESET_AS(config_int);
+    case PGC_REAL:
+      return VALUE_AS(config_real, realval) == RESET_AS(config_real);
+    case PGC_STRING:
+      return is_same_text(VALUE_AS(config_string, stringval), RESET_AS(config_string));
+    case PGC_ENUM:
+      return VALUE_AS(config_enum, enumval) == RESET_AS(config_enum);
+  }
+  return false;
+}
+
+// The stack says what this transaction has done to a setting, and what its commit leaves (guc.c, AtEOXact_GUC).
+static bool outlives_commit(const struct config_generic* setting) {
+  const GucStack* change = setting->stack;
+
+  if (change == NULL || (change->state != GUC_SET && change->state != GUC_SET_LOCAL)) return false;
+  // The pool learns only of those that the server reports.
+  if (is_harmless(setting->name) || ((setting->flags & GUC_REPORT) != 0 && is_listed(setting->name, kept_by_pool)))
+    return false;
+  return !is_as_after_reset(setting, change->state == GUC_SET_LOCAL ? &change->masked.val : NULL);
+}
+
+static void refuse_lasting_settings(void) {
+#if PG_VERSION_NUM >= 160000
+  int count = 0;
+  struct config_generic** settings = get_guc_variables(&count);
+#else
+  const int count = GetNumConfigOptions();
+  struct config_generic** settings = get_guc_variables();
+#endif
+
+  for (int i = 0; i < count; ++i) {
+    if (outlives_commit(settings[i]))
+      refuse(psprintf("the setting \"%s\"", settings[i]->name), "SET LOCAL and ALTER ROLE ... SET work here. ");
+  }
+}
+
+// ---- temporary objects ---------------------------------------------------------------------------------------------
+
+static void refuse_temporary_objects(void) {
+  Oid schema = InvalidOid, toast_schema = InvalidOid;
+  ScanKeyData keys[2];
+  Relation dependencies = NULL;
+  SysScanDesc scan = NULL;
+  bool has_any = false;
+
+  GetTempNamespaceState(&schema, &toast_schema);
+  if (!OidIsValid(schema)) return;
+  PreCommit_on_commit_actions();  // the commit would drop these next
+  CommandCounterIncrement();
+  ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+              ObjectIdGetDatum(NamespaceRelationId));
+  ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(schema));
+  dependencies = table_open(DependRelationId, AccessShareLock);
+  scan = systable_beginscan(dependencies, DependReferenceIndexId, true, NULL, 2, keys);
+  has_any = HeapTupleIsValid(systable_getnext(scan));
+  systable_endscan(scan);
+  table_close(dependencies, AccessShareLock);
+  if (has_any) refuse("a temporary table or other temporary object", "ON COMMIT DROP works here. ");
+}
+
+// ---- hooks ---------------------------------------------------------------------------------------------------------
+
+// The state at the commit is judged, and not the statements before it. So whatever a transaction takes back is allowed.
+static void on_pooled_transaction(XactEvent event, void* arg) {
+  if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE) {
+    if (may_have_set) refuse_lasting_settings();
+    if ((MyXactFlags & XACT_FLAGS_ACCESSEDTEMPNAMESPACE) != 0 && event == XACT_EVENT_PRE_COMMIT)
+      refuse_temporary_objects();
+  }
+  may_have_set = false;
+}
+
+// By number, for the names of these constants differ between versions (pg_proc.dat).
+enum { kSetConfig = 2078, kFirstLockByOneKey = 2880, kFirstLockByTwoKeys = 2886, kKindsOfLock = 4 };
+
+static void on_object_access(ObjectAccessType access, Oid catalog, Oid object, int part, void* arg) {
+  if (next_object_access != NULL) next_object_access(access, catalog, object, part, arg);
+  if (access != OAT_FUNCTION_EXECUTE) return;
+  if (object == kSetConfig || object >= FirstNormalObjectId) may_have_set = true;  // extensions set some themselves
+  // Not even a rollback would release it.
+  if (object - kFirstLockByOneKey < kKindsOfLock || object - kFirstLockByTwoKeys < kKindsOfLock)
+    refuse("a session's advisory lock", "pg_advisory_xact_lock() works here. ");
+}
+
+void guard_pooled_statement(const Node* statement) {
+  if (kept_by_pool == NULL) return;
+  if (IsA(statement, VariableSetStmt) && !((const VariableSetStmt*)statement)->is_local) may_have_set = true;
+  if (IsA(statement, ListenStmt)) refuse("LISTEN", "");
+  if (IsA(statement, LoadStmt)) refuse("LOAD", "");
+  if (IsA(statement, PrepareStmt)) refuse("a statement of PREPARE", "");
+  if (IsA(statement, DeclareCursorStmt) && (((const DeclareCursorStmt*)statement)->options & CURSOR_OPT_HOLD) != 0)
+    refuse("a cursor WITH HOLD", "A cursor inside a transaction works here. ");
+}
+
+static void enter_pool(const char* kept, void* extra) {
+  if (kept_by_pool != NULL || kept == NULL || kept[0] == '\0' || !IsUnderPostmaster) return;
+  kept_by_pool = MemoryContextStrdup(TopMemoryContext, kept);
+  next_object_access = object_access_hook;
+  object_access_hook = on_object_access;
+  RegisterXactCallback(on_pooled_transaction, NULL);  // the last comes first, so nothing has begun to wait
+}
+
+void define_pool_guard(void) {
+  static bool has_guard = true;
+  static char* kept = NULL;
+
+  DefineCustomBoolVariable("matriarch.pools_guarded", "Shows that this matriarch_commits guards transaction pools.",
+                           NULL, &has_guard, true, PGC_INTERNAL, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
+  DefineCustomStringVariable("matriarch.transaction_pool", "Set by a transaction pool, to the settings that it keeps.",
+                             NULL, &kept, "", PGC_USERSET, GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, enter_pool,
+                             NULL);
+}

@@ -1,0 +1,68 @@
+"""preload/pool_guard.c: what a transaction pool's reset would lose gets an error, and nothing else does."""
+import contextlib
+
+import psycopg2
+import pytest
+from test_commit_library import execute, running  # noqa: F401
+
+pytestmark = pytest.mark.smoke
+PREPARATION = """CREATE ROLE tenant; CREATE TABLE rows (n int);
+CREATE FUNCTION become() RETURNS void LANGUAGE plpgsql AS 'BEGIN SET ROLE tenant; END';
+CREATE FUNCTION briefly() RETURNS int SET work_mem = '9MB' LANGUAGE plpgsql AS 'BEGIN CREATE TEMP TABLE t AS SELECT 1; DROP TABLE t; RETURN 1; END'"""
+
+
+@pytest.fixture(scope="module")
+def server(running):  # noqa: F811
+    running.ask(PREPARATION)
+    return running
+
+
+@pytest.fixture
+def pooled(server):
+    """As PgBouncer leaves a connection after its first client."""
+    with contextlib.closing(server.connect()) as connection:
+        execute(connection, "SET matriarch.transaction_pool = 'application_name,TimeZone, work_mem'")
+        execute(connection, "DISCARD ALL")
+        yield connection
+
+
+LASTING = ["SET ROLE tenant", "SET SESSION AUTHORIZATION tenant", "SET search_path = other", "SET app.tenant = 'anna'", "SET work_mem = '9MB'",
+           "SELECT set_config('app.tenant', 'anna', false)", "SELECT become()", "DO 'BEGIN SET statement_timeout = 9000; END'",
+           "UPDATE pg_settings SET setting = 'off' WHERE name = 'jit'", "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE",
+           "SET extra_float_digits = 0", "SET search_path = other; SET LOCAL search_path = DEFAULT",
+           "SAVEPOINT s; SET ROLE tenant; RELEASE s",
+           "CREATE TEMP TABLE t (n int)", "CREATE TEMP TABLE t (n int) ON COMMIT DELETE ROWS", "SELECT 1 INTO TEMP t", "CREATE TEMP SEQUENCE s",
+           "CREATE FUNCTION pg_temp.f() RETURNS int LANGUAGE sql AS 'SELECT 1'",
+           "SELECT pg_advisory_lock(1)", "SELECT pg_try_advisory_lock_shared(1)", "SELECT pg_advisory_lock(1, 2)",
+           "SELECT pg_try_advisory_lock_shared(1, 2)", "LISTEN news", "PREPARE p AS SELECT 1", "DECLARE c CURSOR WITH HOLD FOR SELECT 1"]
+
+
+@pytest.mark.parametrize("statement", LASTING)
+def test_what_would_outlive_its_transaction_is_refused_and_commits_nothing(server, pooled, statement):
+    with pytest.raises(psycopg2.errors.FeatureNotSupported, match="use the session pool"):
+        execute(pooled, f"BEGIN; INSERT INTO rows VALUES (1); {statement}; COMMIT")
+    assert server.ask("SELECT count(*) FROM rows") == [(0,)]
+
+
+@pytest.mark.parametrize("statement", [
+    "SET LOCAL ROLE tenant", "SELECT set_config('app.tenant', 'anna', true)", "SET ROLE tenant; RESET ROLE", "RESET ALL",
+    "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ ONLY, DEFERRABLE", "SAVEPOINT s; SET ROLE tenant; ROLLBACK TO s",
+    "SET application_name = 'shop'", "SET TIME ZONE 'Asia/Tokyo'", "SET extra_float_digits = 3", "SET client_min_messages = warning",
+    "SET jit = on", "CREATE TEMP TABLE t (id serial PRIMARY KEY, line text) ON COMMIT DROP", "SELECT briefly()",
+    "SELECT pg_advisory_xact_lock(1), pg_advisory_unlock_all()", "DECLARE c CURSOR FOR SELECT 1", "NOTIFY news"])
+def test_what_ends_with_its_transaction_or_is_kept_by_the_pool_passes(pooled, statement):
+    for _ in range(2):
+        execute(pooled, f"BEGIN; {statement}; COMMIT")
+        execute(pooled, "DISCARD ALL")
+
+
+def test_no_client_turns_it_off(pooled):
+    with pytest.raises(psycopg2.errors.FeatureNotSupported):
+        execute(pooled, "SET matriarch.transaction_pool = ''; SET ROLE tenant")
+
+
+def test_other_sessions_keep_their_state(server):
+    with contextlib.closing(server.connect()) as connection:
+        for statement in ("CREATE TEMP TABLE t (n int)", "SELECT pg_advisory_lock(1)", "LISTEN news", "SET ROLE tenant"):
+            execute(connection, statement)
+        assert execute(connection, "SELECT current_user") == [("tenant",)]
