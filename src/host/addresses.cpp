@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstring>
 #include <fstream>
 #include <memory>
@@ -90,6 +91,25 @@ std::vector<std::string> own_addresses() {
   addresses.reserve(found.size());
   for (auto& [rank, address] : found) addresses.push_back(std::move(address));
   return addresses;
+}
+
+std::vector<std::string> own_networks() {
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0) return {};
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> all(first, ::freeifaddrs);
+  std::vector<std::string> networks;
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    if (!is_for_other_hosts(*entry) || entry->ifa_netmask == nullptr) continue;
+    int length = 0;
+    if (entry->ifa_addr->sa_family == AF_INET) {
+      length = std::popcount(reinterpret_cast<const sockaddr_in*>(entry->ifa_netmask)->sin_addr.s_addr);
+    } else {
+      for (const std::uint8_t byte : reinterpret_cast<const sockaddr_in6*>(entry->ifa_netmask)->sin6_addr.s6_addr)
+        length += std::popcount(byte);
+    }
+    networks.push_back(text_of(*entry->ifa_addr) + "/" + std::to_string(length));
+  }
+  return networks;
 }
 
 std::string host_name() {

@@ -15,6 +15,8 @@ bool is_host(const std::string& text);
 
 // The addresses by which other hosts may reach this one. Those of the interface with the default route come first.
 std::vector<std::string> own_addresses();
+// Their networks, as "10.0.0.4/24".
+std::vector<std::string> own_networks();
 // Without its domain.
 std::string host_name();
 // host_name(), and the same with each domain that the kernel or the resolver knows it by.

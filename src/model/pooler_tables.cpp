@@ -19,6 +19,27 @@ ConsoleRow by_key(const ConsoleTable& table) {
   return values;
 }
 
+bool pools_sessions(const ConsoleRow& config) {
+  return cell_of(config, "pool_mode") == "session";
+}
+
+bool shares_sessions(const ConsoleRow& config) {
+  return cell_of(config, "server_reset_query").empty() ||
+         (!pools_sessions(config) && number_of(config, "server_reset_query_always") == 0);
+}
+
+std::string question_of_pause(const ConsoleRow& config) {
+  return config.contains("peer_id") ? "SHOW STATE" : kAskWhetherPaused;
+}
+
+bool says_paused(const ConsoleTable& answer) {
+  return cell_of(by_key(answer), "paused") == "yes";
+}
+
+bool says_paused(const std::string& refusal) {
+  return refusal.find(kRefusalIfPaused) != std::string::npos;
+}
+
 std::vector<Pool> pools_in(const ConsoleTable& table) {
   std::vector<Pool> pools;
   for (const ConsoleRow& row : table) {

@@ -1,6 +1,7 @@
 // The tables of PgBouncer's console, read by the names of their columns. Pure.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -21,6 +22,17 @@ std::string cell_of(const ConsoleRow& row, const std::string& column);
 std::int64_t number_of(const ConsoleRow& row, const std::string& column);
 // SHOW CONFIG and SHOW STATE as one row.
 ConsoleRow by_key(const ConsoleTable& table);
+
+// By that row of SHOW CONFIG. Its PAUSE holds new clients at once, but is answered only when all sessions have ended.
+bool pools_sessions(const ConsoleRow& config);
+inline constexpr std::chrono::milliseconds kForPauseOfSessions{10};
+// By SHOW CONFIG, too: a client finds what the one before it has left in the session.
+bool shares_sessions(const ConsoleRow& config);
+
+// SHOW STATE came with `peer_id`, in 1.19. Before, the question leaves a line in PgBouncer's log.
+std::string question_of_pause(const ConsoleRow& config);
+bool says_paused(const ConsoleTable& answer);
+bool says_paused(const std::string& refusal);
 
 // A row of SHOW POOLS.
 struct Pool {

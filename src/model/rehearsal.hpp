@@ -59,6 +59,13 @@ struct ComparedSetting {
 BOOST_DESCRIBE_STRUCT(ComparedSetting, (), (value, altered, local))
 using ComparedSettings = std::map<std::string, ComparedSetting>;
 
+// The primary's pg_hba as far as a proxy can follow it, which sees only addresses.
+struct ProxyHba {
+  std::string access_stamp;  // of the server when it was read
+  std::vector<std::string> lines;
+};
+BOOST_DESCRIBE_STRUCT(ProxyHba, (), (access_stamp, lines))
+
 // What is compared between members. A part is missing while the member has not seen it.
 struct Inventory {
   using Versions = std::map<std::string, std::string>;  // by name
@@ -68,8 +75,10 @@ struct Inventory {
   std::optional<std::string> build = {};  // of the server. A library has no version, only a size in that build
   std::optional<Versions> collations = {}, libraries = {}, extensions = {};
   std::optional<std::vector<boost::json::object>> ways_in = {};  // the routers' ports, as `matriarch route` lists them
+  std::optional<ProxyHba> proxy_hba = {};
 };
-BOOST_DESCRIBE_STRUCT(Inventory, (), (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in))
+BOOST_DESCRIBE_STRUCT(Inventory, (),
+                      (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in, proxy_hba))
 
 struct Rehearsal {
   std::map<std::string, std::vector<ProbeResult>> probes = {};  // by the name of the check. Empty: all is well

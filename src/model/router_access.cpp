@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "model/admission.hpp"
+#include "model/hba_bypass.hpp"
+
 namespace matriarch::model {
 namespace {
 
@@ -83,13 +86,31 @@ std::string_view RouterAccess::danger() const {
                              : "whoever reaches that port gets in without a password";
 }
 
+std::vector<std::string> RouterAccess::bypasses(const std::vector<HbaRule>& rules, bool has_plain_clients) const {
+  auto found = hba_bypasses(router_, origin_, rules, has_plain_clients);
+  std::erase_if(found, [&](const std::string& one) { return std::ranges::count(router_.bypasses, one) > 0; });
+  return found;
+}
+
+HbaLines RouterAccess::widened_lines(const std::vector<HbaRule>& rules) const {
+  if (router_.kind == RouterKind::kDirect || !router_.follows_hba() || router_.is_only_for_its_host() ||
+      !router_.clients.empty())
+    return {};
+  HbaLines lines;
+  for (const HbaRule& rule : rules) {
+    const auto followed = router_.is_pooler() ? std::vector{rule} : parse_hba(lines_for_proxy({rule}));
+    if (has_unknown_addresses(rule) && !admission_by(followed, {}).widened.empty()) lines.push_back(rule.text);
+  }
+  return lines;
+}
+
 // The first edition asks for each user in the database that this user wants.
 HbaVerdict RouterAccess::own_login(const std::vector<HbaRule>& rules) const {
   if (!router_.is_pooler()) return {};
   std::set<std::string> databases{kPoolers};
-  if (router_.is_outdated()) databases = names_in_field(rules, &HbaRule::databases);
+  if (router_.is_first_edition()) databases = names_in_field(rules, &HbaRule::databases);
   HbaLogin login = origin_;
-  login.user = role_of_pooler(router_.host_name());
+  login.user = router_.role();
   login.groups = std::vector<std::string>{kPoolers};
   HbaVerdict worst;
   for (const std::string& database : databases) {
@@ -103,7 +124,7 @@ std::string RouterAccess::line_for_own_login() const {
   const bool is_six = source().find(':') != std::string::npos;
   const bool is_four = source().find_first_not_of("0123456789.") == std::string::npos;
   return fmt::format("{} {} +{} {}{} scram-sha-256", origin_.may_use_tls ? "hostssl" : "host",
-                     router_.is_outdated() ? "all" : kPoolers, kPoolers, source(),
+                     router_.is_first_edition() ? "all" : kPoolers, kPoolers, source(),
                      is_six    ? "/128"
                      : is_four ? "/32"
                                : "");
@@ -135,6 +156,12 @@ std::set<std::string> RouterAccess::databases_lost(const std::vector<HbaRule>& b
     }
   }
   return has_one_left || !lost.empty() ? lost : closed;
+}
+
+std::string first_few(const std::vector<std::string>& texts) {
+  const auto shown = std::min<std::ptrdiff_t>(std::ssize(texts), 3);
+  const std::string rest = shown < std::ssize(texts) ? fmt::format(" and {} more", std::ssize(texts) - shown) : "";
+  return fmt::format("{}{}", fmt::join(texts.begin(), texts.begin() + shown, ", "), rest);
 }
 
 }  // namespace matriarch::model

@@ -19,6 +19,11 @@ class RouterAccess {
   // What follows from such a line, for a message.
   std::string_view danger() const;
 
+  // Whom it lets in that pg_hba keeps out (hba_bypass.hpp), without those that an operator has accepted.
+  std::vector<std::string> bypasses(const std::vector<HbaRule>& rules, bool has_plain_clients = false) const;
+  // Lines that keep out addresses which it cannot know. It applies them to all, but for its own host and `clients`.
+  HbaLines widened_lines(const std::vector<HbaRule>& rules) const;
+
   // Of PgBouncer's own role, the worst; HAProxy has none.
   HbaVerdict own_login(const std::vector<HbaRule>& rules) const;
   std::string line_for_own_login() const;
@@ -35,5 +40,8 @@ class RouterAccess {
   Router router_;
   HbaLogin origin_;
 };
+
+// "a, b, c and 4 more"
+std::string first_few(const std::vector<std::string>& texts);
 
 }  // namespace matriarch::model

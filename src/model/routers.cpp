@@ -28,9 +28,29 @@ std::optional<RouterKind> parse_router_kind(std::string_view text) {
   return std::nullopt;
 }
 
-// Names are cut at 63 bytes.
-std::string role_of_pooler(const std::string& host) {
-  return fmt::format("{}_{}", kPoolers, host).substr(0, 63);
+std::string_view to_text(PoolMode pool) {
+  return pool == PoolMode::kSession ? "session" : "transaction";
+}
+
+std::optional<PoolMode> parse_pool_mode(std::string_view text) {
+  for (const PoolMode pool : {PoolMode::kSession, PoolMode::kTransaction}) {
+    if (to_text(pool) == text) return pool;
+  }
+  return std::nullopt;
+}
+
+bool is_loopback(std::string_view address) {
+  return address.starts_with("127.") || address == "::1";
+}
+
+// Names are cut at 63 bytes. No host's name has a colon.
+std::string Router::role() const {
+  const std::string further = way() == to_text(kind) ? "" : fmt::format("{}:", to_text(pool));
+  return fmt::format("{}_{}{}", kPoolers, further, host_name()).substr(0, 63);
+}
+
+std::string Router::route_words() const {
+  return way() == to_text(kind) ? way() : fmt::format("{} --pool {}", to_text(kind), to_text(pool));
 }
 
 std::string Router::title() const {
@@ -50,7 +70,14 @@ std::vector<Router> routers_in(const boost::json::object& dynamic) {
                   .beside = text_at(*entry, "beside"),
                   .trusted_lines = field_at<std::vector<std::string>>(*entry, "trusted_lines"),
                   .lag = text_at(*entry, "lag"),
-                  .has_tls = flag_at(*entry, "tls")};
+                  .has_tls = flag_at(*entry, "tls"),
+                  .pool = parse_pool_mode(text_at(*entry, "pool")).value_or(PoolMode::kTransaction),
+                  .may_be_unguarded = flag_at(*entry, "may_be_unguarded"),
+                  .listen = text_at(*entry, "listen"),
+                  .clients = field_at<std::vector<std::string>>(*entry, "clients"),
+                  .bypasses = field_at<std::vector<std::string>>(*entry, "bypasses"),
+                  .authority = text_at(*entry, "authority")};
+    if (!router.is_pooler()) router.pool = PoolMode::kSession;
     const auto sources = field_at<boost::json::object>(*entry, "sources");
     for (const auto& source : sources) router.sources[source.key()] = text_at(sources, source.key());
     if (!router.address.host.empty() && (router.address.port != 0 || router.kind == RouterKind::kDirect))
@@ -77,6 +104,12 @@ boost::json::object entry_of(const Router& router) {
   if (!router.trusted_lines.empty()) entry["trusted_lines"] = boost::json::value_from(router.trusted_lines);
   if (!router.lag.empty()) entry["lag"] = router.lag;
   if (router.has_tls) entry["tls"] = true;
+  if (router.is_pooler()) entry["pool"] = to_text(router.pool);
+  if (router.may_be_unguarded) entry["may_be_unguarded"] = true;
+  if (!router.listen.empty()) entry["listen"] = router.listen;
+  if (!router.clients.empty()) entry["clients"] = boost::json::value_from(router.clients);
+  if (!router.bypasses.empty()) entry["bypasses"] = boost::json::value_from(router.bypasses);
+  if (!router.authority.empty()) entry["authority"] = router.authority;
   return entry;
 }
 

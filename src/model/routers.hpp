@@ -16,28 +16,50 @@ enum class RouterKind { kPgbouncer, kHaproxy, kDirect };
 std::string_view to_text(RouterKind kind);  // as `route` takes it
 std::optional<RouterKind> parse_router_kind(std::string_view text);
 
-// Of a router's files and units. Version 0.3.0 wrote the first.
-inline constexpr int kRouterEdition = 2;
+// For how long a client of PgBouncer has a connection to the server to itself.
+enum class PoolMode { kSession, kTransaction };
+std::string_view to_text(PoolMode pool);  // as `--pool` and PgBouncer take it
+std::optional<PoolMode> parse_pool_mode(std::string_view text);
+
+// Of a router's files and units. Version 0.3.0 wrote the first, and 0.4.0 the second.
+inline constexpr int kRouterEdition = 3;
 // The role that each PgBouncer's own is a member of, and the database in which they read the users.
 inline constexpr const char* kPoolers = "matriarch_pgbouncer";
-std::string role_of_pooler(const std::string& host);
 
 // PostgreSQL's GSSENCRequest. It answers with one byte before any login, and logs nothing when the client then leaves.
 inline constexpr std::string_view kHarmlessRequest{"\0\0\0\x08\x04\xd2\x16\x30", 8};
 
+bool is_loopback(std::string_view address);
+
 struct Router {
-  std::string name;  // HOST-KIND
+  std::string name;  // HOST-WAY
   RouterKind kind = RouterKind::kHaproxy;
-  HostPort address = {};
+  HostPort address = {};  // where the members reach it
   int edition = 1;
   std::map<std::string, std::string> sources = {};  // by member: the address from which its server sees the router come
   std::string beside = {};                          // the member on whose host it runs
   std::vector<std::string> trusted_lines = {};      // of pg_hba, that an operator has accepted
   std::string lag = {};                             // of HAProxy's reading port; empty: the default
   bool has_tls = false;                             // PgBouncer demands it of clients
+  PoolMode pool = PoolMode::kSession;
+  bool may_be_unguarded = false;           // an operator has accepted a transaction pool without the guard
+  std::string listen = {};                 // the one address for its clients; empty: all
+  std::vector<std::string> clients = {};   // networks that it admits beside those of pg_hba
+  std::vector<std::string> bypasses = {};  // of pg_hba, that an operator has accepted
+  std::string authority = {};              // the mark of the one that it trusts
 
   bool is_pooler() const { return kind == RouterKind::kPgbouncer; }
-  bool is_outdated() const { return edition < kRouterEdition; }
+  bool pools_transactions() const { return is_pooler() && pool == PoolMode::kTransaction; }
+  bool is_first_edition() const { return edition < 2; }
+  // Earlier editions admit every address.
+  bool follows_hba() const { return edition >= 3; }
+  bool is_only_for_its_host() const { return is_loopback(listen); }
+  HostPort address_for_clients() const { return {listen.empty() ? address.host : listen, address.port}; }
+  // Its kind; for a further PgBouncer of one host, "pgbouncer_" and its pool.
+  std::string way() const { return name.substr(name.rfind('-') + 1); }
+  std::string role() const;  // of a PgBouncer, in the server
+  // What follows `route` to set it up again.
+  std::string route_words() const;
   std::string host_name() const { return name.substr(0, name.rfind('-')); }
   std::string title() const;  // "HAProxy at 10.0.0.4:5000"
   bool operator==(const Router&) const = default;

@@ -34,6 +34,15 @@ std::set<std::string> databases_at(const Rows& databases, const model::HostPort&
   return names;
 }
 
+// SHOW CONFIG begins with key and value.
+model::ConsoleRow settings_in(const Rows& config) {
+  model::ConsoleRow settings;
+  for (const Row& row : config) {
+    if (row.size() >= 2) settings[row[0].value_or("")] = row[1].value_or("");
+  }
+  return settings;
+}
+
 void report_pooler(ports::Journal& journal, const std::string& pooler, const std::string& trouble) {
   journal.log(ports::Level::kWarning, fmt::format("{}: {}", pooler, trouble));
   journal.event("pooler_trouble", {{"pooler", pooler}, {"reason", trouble}});
@@ -92,17 +101,22 @@ asio::awaitable<void> PgBouncers::await_release() {
 }
 
 // A PAUSE that is not answered in time holds new transactions all the same. Only those still running at the stop fail.
+// Sessions are not waited for: they end with the server, and their clients wait when they come again.
 asio::awaitable<void> PgBouncers::hold(Console console, std::shared_ptr<Event> held) {
   const auto began = std::chrono::steady_clock::now();
   const Deadline deadline = began + console.settings->pgbouncer.pause_timeout;
   const auto databases = co_await console.ask("SHOW DATABASES", deadline);
   auto paused = databases;
-  if (databases) paused = co_await console.ask("PAUSE", deadline);
+  if (paused) paused = co_await console.ask("SHOW CONFIG", deadline);
+  const bool has_sessions = paused && model::pools_sessions(settings_in(*paused));
+  const Deadline patience = has_sessions ? deadline_in(model::kForPauseOfSessions) : deadline;
+  if (paused) paused = co_await console.ask("PAUSE", patience);
   held->notify_all();
   const auto complain = [&](const std::string& what) { report_pooler(journal_, console.name(), what); };
   if (!databases || (!paused && !paused.error().connection_lost))
     co_return complain("the change goes on without a PAUSE: " + paused.error().what);
-  if (!paused) complain("transactions that outlast matriarch.pgbouncer.pause_timeout fail: " + paused.error().what);
+  if (!paused && !has_sessions)
+    complain("transactions that outlast matriarch.pgbouncer.pause_timeout fail: " + paused.error().what);
 
   auto routed_here = databases_at(*databases, console.settings->postgresql.connect_address);
   const bool is_routed = co_await await_new_route(console, std::move(routed_here));

@@ -16,7 +16,7 @@ void Followers::heard(std::string_view router, std::string_view users, const mod
                       model::Instant now) {
   follow_list(dynamic, now);
   if (const auto listed = last_words_.find(router); listed != last_words_.end())
-    listed->second = {now, !users.empty(), users == "stale"};
+    listed->second = {now, !users.empty(), users == "stale", users == "closed"};
 }
 
 boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model::Instant now) {
@@ -29,7 +29,7 @@ boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model
     if (now >= word.at + kLongestSilence) {
       findings.push_back(boost::json::object{
           {"says", fmt::format("does not hear from the follower of {}, which may miss the next primary", router)}});
-    } else if (listed.is_pooler() && !listed.is_outdated() && !word.reads_users) {
+    } else if (listed.is_pooler() && !listed.is_first_edition() && !word.reads_users) {
       // `route` of 0.3.0 leaves an entry of the list as it is.
       findings.push_back(boost::json::object{
           {"says", fmt::format("hears that an earlier version has set {} up again", router)},
@@ -37,11 +37,19 @@ boost::json::array Followers::probe(const model::DynamicSettings& dynamic, model
     } else if (word.lacks_users) {
       findings.push_back(boost::json::object{
           {"says",
-           fmt::format("hears that {} cannot read the users: it learns of no new user, and an old password may get in",
+           fmt::format("hears that {} cannot read the users and pg_hba, or cannot apply them: it learns of no change",
                        router)},
           {"next",
-           "on the router's host, once more: {matriarch} route pgbouncer        (if that changes nothing: journalctl "
-           "-u 'matriarch-*')"}});
+           fmt::format("on the router's host, once more: {{matriarch}} route {}        (if that changes nothing: "
+                       "journalctl -u 'matriarch-*')",
+                       listed.route_words())}});
+    } else if (word.lacks_addresses) {
+      findings.push_back(boost::json::object{
+          {"says", fmt::format("hears that {} cannot resolve a name in pg_hba, and applies its line to all other hosts",
+                               router)},
+          {"next",
+           "on the router's host: journalctl -u 'matriarch-*'        (it names that host: write its address "
+           "instead)"}});
     }
   }
   return findings;

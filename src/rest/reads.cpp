@@ -43,6 +43,15 @@ Answer get_health(const Reading& reading, const Target& target, bool with_body) 
   return with_body ? document(code, node_document(reading, status)) : status_only(code);
 }
 
+// A router's follower also learns when the primary's pg_hba may have changed.
+Answer get_cluster(const Reading& reading, const Target& target) {
+  if (!reading.cluster()) return no_store();
+  auto members = cluster_document(*reading.cluster(), reading.settings->scope);
+  const model::Member* leader = reading.cluster()->leader_member();
+  if (leader != nullptr && target.parameter("router")) members["access_stamp"] = leader->notes.access_stamp;
+  return document(200, members);
+}
+
 Answer get_metrics(const Reading& reading, const ApiCounters& counters) {
   Answer answer = text(200, metrics_text(reading, status_of(reading), counters));
   answer.content_type = "text/plain; version=0.0.4; charset=utf-8";
@@ -95,7 +104,7 @@ asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCount
     case Route::kLiveness: co_return status_only(liveness_code(reading, started_at_));
     case Route::kReadiness: co_return status_only(readiness_code(reading, status_of(reading), target, store));
     case Route::kPatroni: co_return document(200, node_document(reading, status_of(reading)));
-    case Route::kCluster: co_return reading.cluster() ? document(200, cluster_document(*reading.cluster(), reading.settings->scope)) : no_store();
+    case Route::kCluster: co_return get_cluster(reading, target);
     case Route::kHistory: co_return reading.cluster() ? document(200, history_document(*reading.cluster())) : no_store();
     case Route::kMetrics: co_return get_metrics(reading, counters);
     case Route::kGetConfig: co_return get_config(reading);

@@ -17,7 +17,8 @@ from herd.routers import Pgbouncer
 @pytest.fixture(scope="module")
 def way(build):
     with Herd(build, scope="pooled", dynamic={"synchronous_mode": True, "ttl": 5}) as herd:
-        pooler = Pgbouncer(herd, settings="pool_mode = transaction\nadmin_users = postgres\n")
+        pooler = Pgbouncer(herd, settings="admin_users = postgres\n")
+        pooler.options = ("--pool", "transaction", "--risk-lost-session-state")
         for node in herd.nodes:
             node.extra = {"matriarch": {"pgbouncer": {"hosts": [f"127.0.0.1:{pooler.port}"], "username": "postgres", "password": PASSWORDS["superuser"]}}}
         herd.start(90)

@@ -11,11 +11,12 @@ from machines import until
 
 POOLED = f"host={CONTROL} port=6432 user=postgres password={PASSWORD} dbname=postgres"
 SETTINGS = """[databases]
-* = host={service}
+* = host={service} connect_query='SET matriarch.transaction_pool = ''application_name,client_encoding,DateStyle,TimeZone'''
 [pgbouncer]
 listen_addr = *
 unix_socket_dir =
 pool_mode = transaction
+server_reset_query_always = 1
 auth_type = scram-sha-256
 auth_file = {users}
 admin_users = postgres

@@ -8,7 +8,7 @@ from hosts import Site
 from manual import until
 from ways_in import answer, logins_failed_by_reloads, route, wait_for
 
-POOLER = "matriarch-main-pgbouncer"
+POOLER = "matriarch-main-pgbouncer_transaction"
 POOLED = "host=app port=6432 user=app password=secret dbname=postgres"
 
 
@@ -32,7 +32,7 @@ def gate(cluster):
     [host] = cluster.site.begin("app")
     host.type("apt-get purge -qq pgbouncer", quiet=True)
     cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")
-    assert "install the package" in route(host, cluster, "pgbouncer")
+    assert "install the package" in route(host, cluster, "pgbouncer --pool transaction --port 6432")
     return host
 
 

@@ -71,3 +71,14 @@ def download(root, wanted):
     run("chroot", root, "apt-get", "update", "-qq")
     run("chroot", root, "apt-get", "satisfy", "-qq", "--download-only", wanted)
     done.touch()
+
+
+def packages_of(commit):
+    """Of an earlier commit, built once below build/; of the present sources without one."""
+    if not commit:
+        return PROJECT / "build/packages"
+    place = PROJECT / "build" / commit
+    if not any(place.glob("build/packages/matriarch_*.deb")):
+        run(PROJECT / "scripts/build-commit", commit)
+        run(place / "package", "native", "deb")
+    return place / "build/packages"

@@ -114,9 +114,9 @@ class Upgrade:
         [self.app] = old.site.begin("app")
         old.configure("-p wal_level=logical")
         old.settle().ask("CREATE DATABASE shop OWNER app")
-        for router in ("pgbouncer", "haproxy"):
+        for router in ("pgbouncer --pool transaction --port 6432", "pgbouncer --port 6433", "haproxy"):
             route(self.app, old, router)
-        self.app.type(f"pgbench --initialize --scale=2 '{POOLED} dbname=shop' && psql '{POOLED} dbname=shop'", SEQUENCES)
+        self.app.type(f"pgbench --initialize --scale=2 '{POOLED} port=6433 dbname=shop' && psql '{POOLED} port=6433 dbname=shop'", SEQUENCES)
         self.old, self.new, self.cuts = old, ClusterBeside(old) if is_beside else NewCluster.on_new_hosts(old.site, 18), []
         self.move = Move(old, self.new)
 
@@ -136,7 +136,7 @@ class Upgrade:
         self.routers_lead_to(side)
 
     def routers_lead_to(self, side, deadline_s=10):
-        for port in (6432, 5000):
+        for port in (6432, 6433, 5000):
             until(lambda: self.app.type(f"psql '{POOLED} port={port} dbname=shop' -Atc '{SERVER}'", may_fail=True).strip()
                   == f"{side.settle().address}|{side.environment.get('PGPORT', 5432)}", deadline_s, f"port {port} leads to the open side")
 

@@ -30,9 +30,10 @@ def serve_routers(host, cluster, routers):
     primary = cluster.settle()
     host.write("/etc/authority.crt", primary.read(AUTHORITY))
     host.write("/etc/pgbouncer/userlist.txt", primary.ask("""SELECT format('"%s" "%s"', rolname, rolpassword) FROM pg_authid WHERE rolname = 'app'""") + "\n")
-    host.write("/etc/pgbouncer/pgbouncer.ini", "[pgbouncer]\n%include /etc/pgbouncer/matriarch.ini\npool_mode = transaction\n")
+    host.write("/etc/pgbouncer/pgbouncer.ini", "[pgbouncer]\n%include /etc/pgbouncer/matriarch.ini\n")
     for router in routers:
         generate = f"env PATRONI_CTL_CACERT=/etc/authority.crt matriarch -d https://db1:8008 generate {router} --output {FILES[router]}"
+        generate += " --pool transaction" if router == "pgbouncer" else ""
         host.type(f"{generate} && systemctl start {router}")
         host.serve(f"matriarch-{router}", f"{generate} --follow --reload 'systemctl reload {router}'")
 

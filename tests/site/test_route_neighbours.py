@@ -4,7 +4,7 @@ import time
 
 import pytest
 from manual import until
-from ways_in import POOLED, POOLER, answer, causes, logins_failed_by_reloads, route, wait_for
+from ways_in import BY_TRANSACTION, POOLED, POOLER, answer, causes, logins_failed_by_reloads, open_session, route, wait_for
 
 PROXIED = "host=app port=5000 user=app password=secret connect_timeout=10"
 EVERYBODY = "hostssl all all all scram-sha-256"
@@ -14,7 +14,7 @@ EVERYBODY = "hostssl all all all scram-sha-256"
 def gate(cluster):
     cluster.type("matriarch edit-config --force -s matriarch.failover.backoff_after=0")
     [host] = cluster.site.begin("app")
-    for program in ("pgbouncer", "haproxy"):
+    for program in ("pgbouncer", "pgbouncer --pool transaction", "haproxy"):
         route(host, cluster, program)
     return host
 
@@ -33,19 +33,12 @@ def follow_advice(cluster, check, command="status"):
     return cause["next"][0].split("        ")[0]
 
 
-def open_session(gate, name, dsn):
-    """It has answered once. What is appended to /root/NAME.sql it runs, and /root/NAME has the answers."""
-    gate.write(f"/root/{name}.sql", "SELECT 'first';\n")
-    gate.write(f"/root/{name}", "")
-    gate.type(f"(tail -f /root/{name}.sql | psql -At '{dsn}' > /root/{name} 2>&1) > /dev/null 2>&1 &")
-    until(lambda: "first" in gate.read(f"/root/{name}"), 10, lambda: gate.read(f"/root/{name}"))
-
-
 def test_the_ways_in_are_listed_as_the_routers_tell(cluster, gate):
     primary = cluster.settle()
     for name, dsn in (("pooled", POOLED), ("proxied", PROXIED)):
         open_session(gate, name, f"{dsn} dbname=postgres")
-    expected = {6432: ([primary.name], 1, 0), 5000: ([primary.name], 1, 0), 5001: ([host.name for host in cluster.hosts if host is not primary], 0, 0)}
+    expected = {6432: ([primary.name], 1, 0), 6433: ([primary.name], 0, 0),
+                5000: ([primary.name], 1, 0), 5001: ([host.name for host in cluster.hosts if host is not primary], 0, 0)}
     until(lambda: {port: (way["leads_to"], way["clients"], way["waiting"]) for port, way in ways(cluster).items()} == expected, 10, lambda: ways(cluster))
     assert f"{gate.address}:6432 | {primary.name}" in cluster.type("matriarch route")
     promises = json.loads(cluster.type("matriarch status --json", quiet=True))["promises"]
@@ -139,9 +132,9 @@ def test_a_warm_pool_lets_nobody_in_whom_the_server_now_refuses(cluster, gate, b
 
 def test_a_long_pause_ends_nobody(cluster, gate):
     """Before any switchover: a new primary ends a pause."""
-    open_session(gate, "patient", f"{POOLED} dbname=postgres")
+    open_session(gate, "patient", f"{BY_TRANSACTION} dbname=postgres")
     for held in ("", " postgres"):
-        gate.type(f"matriarch route console 'PAUSE{held}'; echo 'SELECT 2;' >> /root/patient.sql; sleep 8; matriarch route console 'RESUME{held}'")
+        gate.type(f"matriarch route console --pool transaction 'PAUSE{held}'; echo 'SELECT 2;' >> /root/patient.sql; sleep 8; matriarch route console --pool transaction 'RESUME{held}'")
     until(lambda: gate.read("/root/patient") == "first\n2\n2\n", 10, lambda: gate.read("/root/patient"))
 
 
@@ -150,21 +143,21 @@ def test_a_changed_password_hangs_no_session_and_ends_no_other(cluster, gate, is
     primary, user = cluster.settle(), f"clerk_{is_shared}".lower()
     primary.ask(f"CREATE USER {user} PASSWORD 'secret'")
     primary.ask(f"CREATE DATABASE {user}")
-    until(lambda: answer(gate, f"{POOLED} user={user} dbname={user}") == "f", 10, "it gets in")
-    open_session(gate, user, f"{POOLED} user={user} dbname={user}")
-    open_session(gate, f"beside_{user}", f"{POOLED} dbname={user if is_shared else 'postgres'}")
+    until(lambda: answer(gate, f"{BY_TRANSACTION} user={user} dbname={user}") == "f", 10, "it gets in")
+    open_session(gate, user, f"{BY_TRANSACTION} user={user} dbname={user}")
+    open_session(gate, f"beside_{user}", f"{BY_TRANSACTION} dbname={user if is_shared else 'postgres'}")
     primary.ask(f"ALTER USER {user} PASSWORD 'other'")
     cluster.type("matriarch switchover --force")
     gate.type(f"echo 'SELECT 2;' >> /root/{user}.sql")
     until(lambda: gate.read(f"/root/{user}") != "first\n", 30, "an answer or an error")
     gate.type(f"echo 'SELECT 2;' >> /root/beside_{user}.sql")
     until(lambda: gate.read(f"/root/beside_{user}") == "first\n2\n", 10, lambda: gate.read(f"/root/beside_{user}"))
-    assert "authentication failed" in answer(gate, f"{POOLED} user={user} dbname={user}")
-    assert answer(gate, f"{POOLED} user={user} password=other dbname={user}") == "f"
+    assert "authentication failed" in answer(gate, f"{BY_TRANSACTION} user={user} dbname={user}")
+    assert answer(gate, f"{BY_TRANSACTION} user={user} password=other dbname={user}") == "f"
 
 
 def test_a_changed_password_makes_nobody_wait_for_an_open_transaction(cluster, gate):
-    primary, dsn = cluster.settle(), f"{POOLED} user=teller dbname=postgres"
+    primary, dsn = cluster.settle(), f"{BY_TRANSACTION} user=teller dbname=postgres"
     primary.ask("CREATE USER teller PASSWORD 'secret'")
     until(lambda: answer(gate, dsn) == "f", 10, "it gets in")
     for name in ("open", "other"):
@@ -172,7 +165,7 @@ def test_a_changed_password_makes_nobody_wait_for_an_open_transaction(cluster, g
     gate.type("echo 'BEGIN;' >> /root/open.sql")
     until(lambda: "BEGIN" in gate.read("/root/open"), 10, "its transaction is open")
     primary.ask("ALTER USER teller PASSWORD 'other'")
-    until(lambda: primary.ask("SELECT rolpassword FROM pg_authid WHERE rolname = 'teller'") in gate.read(f"/var/lib/{POOLER}/users"), 10, "it is known")
+    until(lambda: primary.ask("SELECT rolpassword FROM pg_authid WHERE rolname = 'teller'") in gate.read(f"/var/lib/{POOLER}_transaction/users"), 10, "it is known")
     gate.type("sleep 1; echo 'SELECT 2;' >> /root/other.sql")
     until(lambda: gate.read("/root/other") != "first\n", 24, "an answer or an error")
     gate.type("echo 'COMMIT;' >> /root/open.sql")
@@ -180,13 +173,13 @@ def test_a_changed_password_makes_nobody_wait_for_an_open_transaction(cluster, g
 
 
 def test_a_full_pool_ends_nobody_after_a_changed_password(cluster, gate):
-    dsn = f"{POOLED} user=teller password=other dbname=postgres"
+    dsn = f"{BY_TRANSACTION} user=teller password=other dbname=postgres"
     assert gate.type(f"for _ in $(seq 22); do psql -Atc 'SELECT 1 FROM pg_sleep(9)' '{dsn}' 2>&1 & done; wait") == "1\n" * 22
 
 
 def test_a_limit_of_the_role_ends_nobody_who_has_the_new_password(cluster, gate):
     cluster.settle().ask("ALTER USER teller CONNECTION LIMIT 2; SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'teller'")
-    dsn = f"{POOLED} user=teller password=other dbname=postgres"
+    dsn = f"{BY_TRANSACTION} user=teller password=other dbname=postgres"
     assert gate.type(f"sleep 1; for _ in $(seq 3); do psql -Atc 'SELECT 1 FROM pg_sleep(9)' '{dsn}' 2>&1 & done; wait") == "1\n" * 3
 
 
@@ -197,7 +190,7 @@ def test_users_that_do_not_reach_pgbouncer_are_named(cluster, gate, trouble, men
     gate.type(trouble)
     cluster.settle().ask("DROP USER IF EXISTS newcomer; CREATE USER newcomer PASSWORD 'secret'")
     try:
-        until(lambda: "old password" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
+        until(lambda: "learns of no change" in causes(cluster).get("router_not_followed", ""), 30, lambda: causes(cluster))
     finally:
         gate.type(mend)
     until(lambda: answer(gate, f"{POOLED} user=newcomer dbname=postgres") == "f", 30, "the new user gets in")
@@ -251,13 +244,6 @@ def test_a_reload_of_haproxy_fails_no_login(cluster, gate):
     assert logins_failed_by_reloads(gate) == ""
 
 
-def test_pools_that_can_fill_the_server_are_named(cluster, gate):
-    assert "pools may open" in route(gate, cluster, "pgbouncer 2>&1")
-    setting = follow_advice(cluster, "pools_exceed_server", "doctor").partition(": ")[2]
-    gate.type(f"echo '{setting}' >> /etc/{POOLER}/site.ini && systemctl reload {POOLER}")
-    until(lambda: "pools_exceed_server" not in causes(cluster, "doctor"), 30, "doctor is content")
-
-
 def test_lag_stops_only_new_sessions(cluster, gate):
     primary = cluster.settle()
     route(gate, cluster, "haproxy --lag 1MB")
@@ -302,7 +288,7 @@ def test_status_names_the_command_that_renews_a_router_of_the_first_edition(clus
 def test_status_names_a_router_that_an_earlier_version_has_set_up_again(cluster, gate):
     """That leaves the entry in the list as it is, and gives the follower no users to read."""
     assert f"{POOLER}-follower.service does not start" in gate.type("/var/lib/dpkg/info/matriarch.prerm upgrade 0.3.0 2>&1")
-    gate.change(f"/etc/systemd/system/{POOLER}-follower.service", (r' "?--users.*', ""))
+    gate.change(f"/etc/systemd/system/{POOLER}-follower.service", (r' --hba \S+', ""), (r' "?--users.*', ""))
     gate.type(f"systemctl daemon-reload && systemctl restart {POOLER}-follower")
     until(lambda: "earlier version" in causes(cluster).get("router_not_followed", ""), 20, lambda: causes(cluster))
     route(gate, cluster, "pgbouncer")
@@ -318,7 +304,7 @@ def test_the_follower_alone_is_refused_where_it_could_end_nothing(cluster, gate)
 
 
 def test_the_follower_alone_frees_a_client_that_names_all_hosts(cluster, gate):
-    for program in ("pgbouncer", "haproxy"):
+    for program in ("pgbouncer", "pgbouncer --pool transaction", "haproxy"):
         route(gate, cluster, f"{program} --remove")
     dsn = json.loads(route(gate, cluster, "direct --json"))["dsn"] + " user=app password=secret dbname=postgres"
     assert "tcp_user_timeout" not in dsn and "Nothing to change" in route(gate, cluster, "direct")

@@ -8,6 +8,7 @@ from manual import blocks, until
 VIP = "10.0.0.100"
 POOLER = "matriarch-main-pgbouncer"
 POOLED = "host=app port=6432 user=app password=secret connect_timeout=10"
+BY_TRANSACTION = f"{POOLED} port=6433"
 
 
 def route(host, cluster, words, **options):
@@ -28,6 +29,22 @@ def add_virtual_ip(cluster):
 
 def answer(host, dsn, statement="SELECT pg_is_in_recovery()"):
     return host.type(f"psql -Atc '{statement}' '{dsn}' 2>&1", may_fail=True).strip()
+
+
+def open_session(gate, name, dsn):
+    """It has answered once. What is appended to /root/NAME.sql it runs, and /root/NAME has the answers."""
+    gate.write(f"/root/{name}.sql", "SELECT 'first';\n")
+    gate.write(f"/root/{name}", "")
+    gate.type(f"(tail -f /root/{name}.sql | psql -At '{dsn}' > /root/{name} 2>&1) > /dev/null 2>&1 &")
+    until(lambda: "first" in gate.read(f"/root/{name}"), 10, lambda: gate.read(f"/root/{name}"))
+
+
+def say(gate, name, statements):
+    """What that session answers."""
+    before = gate.read(f"/root/{name}")
+    with open(gate.root / f"root/{name}.sql", "a") as file:
+        file.write(f"{statements}\n\\echo done\n")
+    return until(lambda: (said := gate.read(f"/root/{name}").removeprefix(before)).endswith("done\n") and said, 10, lambda: gate.read(f"/root/{name}"))[:-5]
 
 
 def causes(cluster, command="status"):

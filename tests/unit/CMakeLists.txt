@@ -20,6 +20,7 @@ matriarch_unit_test(checks    LIBRARIES matriarch_modules)
 target_compile_definitions(test_checks PRIVATE MATRIARCH_PROJECT_DIR="${PROJECT_SOURCE_DIR}")
 matriarch_unit_test(ctl       LIBRARIES matriarch_modules)
 target_sources(test_ctl PRIVATE net/certificates.cpp)
+matriarch_unit_test(routers   LIBRARIES matriarch_modules)
 matriarch_unit_test(setup     LIBRARIES matriarch_modules)
 target_sources(test_setup PRIVATE host/disks_test.cpp host/node_card_test.cpp host/patroni_unit_test.cpp)  # one program less to build
 matriarch_unit_test(tools     LIBRARIES matriarch_modules)

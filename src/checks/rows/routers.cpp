@@ -11,11 +11,11 @@ namespace {
 Findings routers_outdated(const Look& look) {
   Findings findings;
   for (const model::Router& router : model::routers_in(look.dynamic.document)) {
-    if (!router.is_outdated()) continue;
+    if (router.follows_hba() || (router.kind == model::RouterKind::kDirect && !router.is_first_edition())) continue;
     findings.push_back(
-        {.text =
-             fmt::format("{} was set up by an earlier version, and it is not known whom it lets in", router.title()),
-         .next = Steps{{fmt::format("on {}: {{matriarch}} route {}", router.host_name(), to_text(router.kind)),
+        {.text = fmt::format("{} was set up by an earlier version, and does not apply pg_hba to its clients",
+                             router.title()),
+         .next = Steps{{fmt::format("on {}: {{matriarch}} route {}", router.host_name(), router.route_words()),
                         "upgrade the package there first; this restarts the router"}}});
   }
   return findings;
@@ -43,10 +43,24 @@ std::vector<Check> router_rows() {
        by_probe("router_trusted")},
       {"router_shut_out",
        Verdict::kRisk,
-       "each member's pg_hba, for PgBouncer's own login",
-       "A PgBouncer is kept from reading the users.",
+       "each member's pg_hba, for PgBouncer's own login and for addresses that no router can know",
+       "A PgBouncer is kept from reading the users, or a router keeps out more clients than pg_hba means.",
        {"{matriarch} hba add LINE", "for +matriarch_pgbouncer"},
        by_probe("router_shut_out")},
+      {"router_bypasses_hba",
+       Verdict::kRisk,
+       "each member's pg_hba, for clients that a router cannot tell apart",
+       "A router lets in somebody whom pg_hba keeps out.",
+       {"{matriarch} hba list",
+        "give the router's address no more than its clients have, or take PgBouncer, which sees users"},
+       by_probe("router_bypasses_hba")},
+      {"pool_unguarded",
+       Verdict::kRisk,
+       "each PgBouncer's reset, and each member's library",
+       "In a transaction pool, a client's session passes to the next client, or is lost without an error.",
+       {"on the router's host: {matriarch} route pgbouncer --pool session",
+        "or restart the servers with matriarch.protect_commits; or accept the loss with --risk-lost-session-state"},
+       by_probe("pool_unguarded")},
       {"router_outdated",
        Verdict::kWarn,
        "the list of routers",
@@ -60,15 +74,8 @@ std::vector<Check> router_rows() {
        "each PgBouncer's prepared statements",
        "A PgBouncer in transaction mode cannot carry prepared statements.",
        {"take PgBouncer 1.21 or later, with max_prepared_statements above 0",
-        "or turn them off in the drivers: prepareThreshold=0 for JDBC"},
+        "or take the session pool, or the strings of `dsn --via pgbouncer --for DRIVER`"},
        by_probe("prepared_statements"),
-       Depth::kDoctor},
-      {"pools_exceed_server",
-       Verdict::kWarn,
-       "the limits of each PgBouncer of `route`",
-       "The pools together can take all connections of the server.",
-       {"lower max_db_connections in each PgBouncer's site.ini", "or raise max_connections"},
-       by_probe("pools_exceed_server"),
        Depth::kDoctor},
   };
 }

@@ -5,17 +5,23 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/ip/address.hpp>
+#include <filesystem>
 
 #include "ctl/asking/arguments.hpp"
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/input.hpp"
 #include "ctl/commands/commands.hpp"
-#include "ctl/routing/addresses.hpp"
-#include "ctl/routing/follower.hpp"
-#include "ctl/routing/written_file.hpp"
+#include "ctl/nodes/new_node.hpp"
+#include "ctl/routing/monitoring_files.hpp"
+#include "ctl/routing/router_world.hpp"
 #include "ctl/showing/output.hpp"
 #include "host/addresses.hpp"
+#include "model/json_fields.hpp"
 #include "model/quantity.hpp"
+#include "routers/addresses.hpp"
+#include "routers/connections.hpp"
+#include "routers/follower.hpp"
+#include "routers/written_file.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 
@@ -23,6 +29,9 @@ namespace matriarch::ctl {
 namespace {
 
 using namespace std::chrono_literals;
+using routers::ClusterMonitor;
+using routers::Learnt;
+using routers::RoutedCluster;
 
 enum class Program { kHaproxy, kPgbouncer, kDirect, kPgpool, kVipManager, kAlerts, kGrafana };
 
@@ -35,10 +44,11 @@ struct ProgramRow {
 
 constexpr std::array kPrograms{
     ProgramRow{"haproxy", Program::kHaproxy, 5000,
-               "--from --follow --forget-after --remember --router --port --lag --ca-file --cert-file --unprivileged"},
+               "--from --follow --forget-after --remember --router --port --lag --ca-file --cert-file --unprivileged "
+               "--listen --hba --clients"},
     ProgramRow{"pgbouncer", Program::kPgbouncer, 6432,
                "--from --follow --forget-after --remember --router --port --lag --database --auth-database --ca-file "
-               "--console --users --own-users"},
+               "--console --users --own-users --pool --risk-lost-session-state --listen --hba --clients"},
     ProgramRow{"direct", Program::kDirect, 0, "--from --follow --forget-after --remember --router"},
     ProgramRow{"pgpool", Program::kPgpool, 9999, "--port --haproxy --ca-file"},
     ProgramRow{"vip-manager", Program::kVipManager, 0, "--address --interface"},
@@ -51,10 +61,10 @@ constexpr std::string_view kSummary =
 
 // As it was written on the command line.
 struct GenerateOptions {
-  Words names, from, databases;
+  Words names, from, databases, listen, clients;
   std::optional<std::string> output, reload, forget_after, port, lag, ca_file, cert_file, haproxy, address, interface;
-  std::optional<std::string> remember, router, console, auth_database, users, own_users;
-  bool follow = false, is_unprivileged = false;
+  std::optional<std::string> remember, router, console, auth_database, users, own_users, pool, hba;
+  bool follow = false, is_unprivileged = false, risks_state = false;
 };
 
 void declare(Arguments& arguments, GenerateOptions& options) {
@@ -70,6 +80,13 @@ void declare(Arguments& arguments, GenerateOptions& options) {
       .option("--users", options.users, "pgbouncer, with --console: keep the users of the database in this auth_file",
               "FILE")
       .option("--own-users", options.own_users, "With --users: the lines of its own role and its console", "FILE")
+      .option("--hba", options.hba, "For `route`: admit clients as pg_hba does, and keep its lines in this file",
+              "FILE")
+      .option("--clients", options.clients, "With --hba: admit this network too; may be repeated", "NETWORK")
+      .option("--listen", options.listen, "Only this address; may be repeated. A loopback one comes first", "ADDRESS")
+      .option("--pool", options.pool,
+              "pgbouncer: a client keeps its connection for a session (default) or a transaction")
+      .flag("--risk-lost-session-state", options.risks_state, "With --pool transaction: go on without the guard")
       .flag("--unprivileged", options.is_unprivileged, "haproxy: it is not started by root, and keeps its user")
       .option("--from", options.from, "Members of this file: an answer of GET /cluster, or a node's configuration",
               "FILE")
@@ -108,6 +125,11 @@ void check_options(const Arguments& arguments, const GenerateOptions& options, c
       {"--console", options.console.has_value()},
       {"--users", options.users.has_value()},
       {"--own-users", options.own_users.has_value()},
+      {"--hba", options.hba.has_value()},
+      {"--clients", !options.clients.empty()},
+      {"--listen", !options.listen.empty()},
+      {"--pool", options.pool.has_value()},
+      {"--risk-lost-session-state", options.risks_state},
       {"--unprivileged", options.is_unprivileged},
       {"--from", !options.from.empty()},
       {"--port", options.port.has_value()},
@@ -131,6 +153,19 @@ void check_options(const Arguments& arguments, const GenerateOptions& options, c
     arguments.fail("Options '--remember', '--router' and '--console' need '--follow'.");
   if (options.users.has_value() != options.own_users.has_value() || (options.users && !options.console))
     arguments.fail("Options '--users' and '--own-users' go together, and need '--console'.");
+  if ((options.hba && (!options.router || (row.program == Program::kPgbouncer && !options.users))) ||
+      (!options.clients.empty() && !options.hba))
+    arguments.fail("Option '--clients' needs '--hba', and that needs '--router', for PgBouncer also '--users'.");
+  if (options.pool && !model::parse_pool_mode(*options.pool))
+    arguments.fail_choice("'--pool'", *options.pool, "'session', 'transaction'");
+  for (const std::string& address : options.listen) {
+    if (!host::is_host(address))
+      arguments.fail(fmt::format("Invalid value for '--listen': '{}' is no address.", address));
+  }
+  for (const std::string& network : options.clients) {
+    if (!model::parse_network(network))
+      arguments.fail(fmt::format("Invalid value for '--clients': '{}' is not a network as in 10.0.0.0/24.", network));
+  }
   if (options.console && options.reload) arguments.fail("Option '--console' reloads by itself: leave '--reload' out.");
   if (options.router && !host::is_plain_name(options.router->substr(0, 63)))
     arguments.fail("Invalid value for '--router': letters, digits, '.', '-' and '_'.");
@@ -148,7 +183,7 @@ std::uint16_t port_of(const Arguments& arguments, const char* option, const std:
 
 std::string lag_of(const Arguments& arguments, const std::optional<std::string>& text) {
   if (!text) return "10MB";
-  if (!is_lag(*text)) {
+  if (!routers::is_lag(*text)) {
     arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size as in 10MB.", *text));
   }
   return *text;
@@ -171,7 +206,7 @@ model::HostPort haproxy_of(const Arguments& arguments, const std::string& text) 
   return {host, port_of(arguments, "--haproxy", text.substr(colon + 1))};
 }
 
-VipOptions vip_of(const Arguments& arguments, const GenerateOptions& options) {
+routers::VipOptions vip_of(const Arguments& arguments, const GenerateOptions& options) {
   if (!options.address) arguments.fail("Missing option '--address'.");
   if (!options.interface) arguments.fail("Missing option '--interface'.");
   const auto slash = options.address->find('/');
@@ -192,7 +227,7 @@ VipOptions vip_of(const Arguments& arguments, const GenerateOptions& options) {
 RoutedCluster members_of_files(const Words& files) {
   RoutedCluster all;
   for (const auto& file : files) {
-    auto found = read_members(read_input_file(file, kLongestConfiguration), file);
+    auto found = routers::read_members(read_input_file(file, kLongestConfiguration), file);
     if (!found) throw Failure{found.error()};
     if (all.scope.empty()) all.scope = found->scope;
     if (found->scope != all.scope)
@@ -218,7 +253,7 @@ RoutedCluster members_for(Context& context, const GenerateOptions& options, Prog
   if (makes_calls) load_for_calls(context, !cluster.members.empty());
   if (options.from.empty()) {
     const auto name = context.cluster_name(options.names.size() > 1 ? std::optional(options.names[1]) : std::nullopt);
-    cluster = routed_members(*context.read(name), name);
+    cluster = routers::routed_members(*context.read(name), name);
   }
   for (const auto& sentence : cluster.left_out) fmt::print(context.streams().err, "Warning: {}\n", sentence);
   if (cluster.members.empty())
@@ -226,43 +261,64 @@ RoutedCluster members_for(Context& context, const GenerateOptions& options, Prog
   return cluster;
 }
 
-// The text of a program's file at this moment.
-using Render = std::function<std::string(ClusterMonitor& monitor)>;
-
-Render render_for(Context& context, const Arguments& arguments, const GenerateOptions& options, const ProgramRow& row) {
-  const auto port = options.port ? port_of(arguments, "--port", *options.port) : row.port;
-  const auto lag = lag_of(arguments, options.lag);
-  if (row.program == Program::kAlerts) return [](ClusterMonitor& monitor) { return alert_rules(monitor.cluster()); };
-  if (row.program == Program::kDirect)
-    return [](ClusterMonitor& monitor) { return members_document(monitor.cluster()); };
-  if (row.program == Program::kHaproxy) {
-    const std::string before = options.follow ? WrittenFile(options.output.value_or(""), {}, 0644).text() : "";
-    const auto addresses = std::make_shared<Addresses>(context, addresses_in_haproxy_file(before));
-    return [=, &context](ClusterMonitor& monitor) {
-      const auto& settings = context.settings();
-      return haproxy_file(monitor.cluster(),
-                          {.port = port,
-                           .lag = lag,
-                           .ca_file = monitor.authority().empty() ? options.ca_file.value_or(settings.api_authority())
-                                                                  : monitor.authority(),
-                           .cert_file = options.cert_file.value_or(""),
-                           .verifies_certificate = options.ca_file || !settings.ctl.insecure,
-                           .is_started_by_root = !options.is_unprivileged,
-                           .tells_state = options.router.has_value(),
-                           .addresses = options.follow ? addresses->of(monitor.cluster()) : Addresses::ByName()});
-    };
-  }
-  return [=](ClusterMonitor& monitor) {
-    const auto targets = monitor.targets(options.databases.empty() ? std::nullopt : std::optional(lag));
-    if (!targets) throw Failure{"no member says that it is the primary: see `matriarch why-no-leader`"};
-    return pgbouncer_file(monitor.cluster().scope, *targets,
-                          {.port = port,
-                           .databases = options.databases,
-                           .ca_file = options.ca_file && !monitor.authority().empty() ? monitor.authority()
-                                                                                      : options.ca_file.value_or(""),
-                           .auth_database = options.auth_database.value_or(""),
-                           .reads_users = options.users.has_value()});
+routers::Render haproxy_render(Context& context, const routers::World& world, const GenerateOptions& options,
+                               std::uint16_t port, const std::string& lag) {
+  const std::string before = options.follow ? routers::text_of_file(options.output.value_or("")).value_or("") : "";
+  const auto addresses = std::make_shared<routers::Addresses>(world, 2s, routers::addresses_in_haproxy_file(before));
+  return [=, &context](ClusterMonitor& monitor, const Learnt& learnt) {
+    const auto& settings = context.settings();
+    return routers::haproxy_file(
+        monitor.cluster(),
+        {.port = port,
+         .lag = lag,
+         .ca_file =
+             monitor.authority().empty() ? options.ca_file.value_or(settings.api_authority()) : monitor.authority(),
+         .cert_file = options.cert_file.value_or(""),
+         .verifies_certificate = options.ca_file || !settings.ctl.insecure,
+         .is_started_by_root = !options.is_unprivileged,
+         .tells_state = options.router.has_value(),
+         .addresses = options.follow ? addresses->of(monitor.cluster()) : routers::Addresses::ByName(),
+         .listen = options.listen,
+         .admission = learnt.admission});
   };
+}
+
+routers::Render pgbouncer_render(const GenerateOptions& options, std::uint16_t port, const std::string& lag) {
+  return [=](ClusterMonitor& monitor, const Learnt& learnt) -> model::Result<std::string> {
+    const auto targets = monitor.targets(options.databases.empty() ? std::nullopt : std::optional(lag));
+    if (!targets)
+      return tl::unexpected(std::string("no member says that it is the primary: see `matriarch why-no-leader`"));
+    return routers::pgbouncer_file(
+        monitor.cluster().scope, *targets,
+        {.port = port,
+         .databases = options.databases,
+         .ca_file =
+             options.ca_file && !monitor.authority().empty() ? monitor.authority() : options.ca_file.value_or(""),
+         .auth_database = options.auth_database.value_or(""),
+         .reads_users = options.users.has_value(),
+         .pool = model::parse_pool_mode(options.pool.value_or("")).value_or(model::PoolMode::kSession),
+         .duties = learnt.duties,
+         .listen = options.listen});
+  };
+}
+
+routers::Render render_for(Context& context, const routers::World& world, const GenerateOptions& options,
+                           Program program, std::uint16_t port, const std::string& lag) {
+  if (program == Program::kHaproxy) return haproxy_render(context, world, options, port, lag);
+  if (program == Program::kPgbouncer) return pgbouncer_render(options, port, lag);
+  return [program](ClusterMonitor& monitor, const Learnt&) {
+    return program == Program::kAlerts ? alert_rules(monitor.cluster()) : routers::members_document(monitor.cluster());
+  };
+}
+
+// `route` has asked the servers themselves. A follower starts also while no primary answers.
+void require_guard(const GenerateOptions& options, ClusterMonitor& monitor) {
+  if (options.pool != "transaction" || options.risks_state || options.router) return;
+  const auto dynamic = monitor.configuration_of_primary();
+  if (!dynamic || model::flag_at(model::object_at(*dynamic, "matriarch"), "protect_commits")) return;
+  throw Failure{
+      "without matriarch.protect_commits nothing guards a transaction pool: a client's SET ROLE or search_path would "
+      "end with its transaction, and no error say so.\nTake --pool session, or insist with --risk-lost-session-state"};
 }
 
 std::string fixed_text(Context& context, const Arguments& arguments, const GenerateOptions& options,
@@ -272,7 +328,7 @@ std::string fixed_text(Context& context, const Arguments& arguments, const Gener
     const auto haproxy = haproxy_of(arguments, options.haproxy.value_or("127.0.0.1:5000"));
     const auto port = options.port ? port_of(arguments, "--port", *options.port) : row.port;
     context.load();
-    return pgpool_file(context.cluster_name(name), haproxy, port, options.ca_file.value_or(""));
+    return routers::pgpool_file(context.cluster_name(name), haproxy, port, options.ca_file.value_or(""));
   }
   const auto vip = row.program == Program::kVipManager ? std::optional(vip_of(arguments, options)) : std::nullopt;
   context.load();
@@ -281,24 +337,54 @@ std::string fixed_text(Context& context, const Arguments& arguments, const Gener
     throw Failure{
         "vip-manager runs beside a node: name the configuration of that node with -c FILE, as root or postgres"};
   }
-  return vip_manager_file(context.settings(), *vip);
+  return routers::vip_manager_file(context.settings(), *vip);
 }
 
-std::function<void()> reload_by_shell(const std::optional<std::string>& command) {
+std::function<model::Result<void>()> reload_by_shell(const std::optional<std::string>& command) {
   if (!command) return {};
-  return [line = *command] {
+  return [line = *command]() -> model::Result<void> {
     const auto result =
         system::run({.argv = {"/bin/sh", "-c", line}, .captures_output = false}, std::chrono::seconds(30));
     if (const std::string wrong = failure_of(result); !wrong.empty())
-      throw Failure{fmt::format("`{}` failed: {}", line, wrong)};
+      return tl::unexpected(fmt::format("`{}` failed: {}", line, wrong));
+    return {};
   };
+}
+
+void require_regular_file(const std::string& path) {
+  std::error_code missing;
+  if (const auto status = std::filesystem::status(path, missing); exists(status) && !is_regular_file(status))
+    throw Failure{fmt::format("{} is no regular file: name one, or leave --output out to print the text", path)};
+}
+
+routers::Following following(const GenerateOptions& options, const ProgramRow& row, std::uint16_t port) {
+  routers::Following what{
+      .router = model::parse_router_kind(row.name),
+      .is_listed = options.router.has_value(),
+      .output = options.output.value_or(""),
+      .reload = reload_by_shell(options.reload),
+      .remember = options.remember,
+      .hba = options.hba,
+      .is_only_for_its_host = !options.listen.empty() && model::is_loopback(options.listen.front()),
+      .console = options.console,
+      .users = options.users,
+      .own_users = options.own_users ? read_input_file(*options.own_users, kLongestConfiguration) : "",
+      .pool = model::parse_pool_mode(options.pool.value_or("")),
+      .port = port};
+  for (const auto& network : options.clients) what.clients.push_back(model::parse_network(network).value_or(""));
+  for (const auto& database : options.databases) what.readers.push_back(database + "_ro");
+  return what;
 }
 
 void deliver(Context& context, const GenerateOptions& options, const std::string& text, mode_t mode) {
   bool is_new = false;
   if (options.output) {
-    WrittenFile file(*options.output, reload_by_shell(options.reload), mode);
-    is_new = context.is_dry_run() ? !file.has(text) : file.update(text);
+    is_new = routers::text_of_file(*options.output) != text;
+    if (is_new && !context.is_dry_run()) {
+      value_of(routers::replace_file(*options.output, text, mode));
+      if (const auto told = options.reload ? reload_by_shell(options.reload)() : model::Result<void>(); !told)
+        throw Failure{fmt::format("{} is written, but {}", *options.output, told.error())};
+    }
     fmt::print(context.out(), "{} {}\n", *options.output,
                !is_new                ? "needs no change"
                : context.is_dry_run() ? "would be written"
@@ -315,10 +401,10 @@ void deliver(Context& context, const GenerateOptions& options, const std::string
 }
 
 void check_texts(const Arguments& arguments, const GenerateOptions& options) {
-  if (options.auth_database && !is_pgbouncer_name(*options.auth_database))
+  if (options.auth_database && !routers::is_pgbouncer_name(*options.auth_database))
     arguments.fail("Invalid value for '--auth-database': letters, digits and _.- only.");
   for (const auto& name : options.databases) {
-    if (is_pgbouncer_name(name)) continue;
+    if (routers::is_pgbouncer_name(name)) continue;
     arguments.fail(
         fmt::format("Invalid value for '--database': PgBouncer has no way to write '{}'; it takes letters, "
                     "digits and _.- in a name.",
@@ -344,6 +430,7 @@ int run_generate(Context& context, Words words) {
   check_texts(arguments, options);
   if (options.follow && context.answers_in_json())
     arguments.fail("Option '--follow' never ends, and has no result for '--json'.");
+  if (options.output) require_regular_file(*options.output);
   const bool names_members = row.takes.find("--from") != std::string_view::npos;
   if (!names_members) {
     const std::string text = fixed_text(context, arguments, options, row);
@@ -353,27 +440,20 @@ int run_generate(Context& context, Words words) {
     return 0;
   }
   const auto forget_after = duration_of(arguments, "--forget-after", options.forget_after, 10min);
-  const auto render = render_for(context, arguments, options, row);
+  const auto port = options.port ? port_of(arguments, "--port", *options.port) : row.port;
+  const routers::World world = world_for_routers(context);
+  const auto render = render_for(context, world, options, row.program, port, lag_of(arguments, options.lag));
   if (options.remember && system::exists(*options.remember)) options.from = {*options.remember};
-  ClusterMonitor monitor(context, members_for(context, options, row.program), forget_after,
-                         options.router.value_or(""));
+  ClusterMonitor monitor(world, members_for(context, options, row.program), forget_after, options.router.value_or(""));
+  require_guard(options, monitor);
   if (options.follow && !context.is_dry_run()) {
-    Words readers;
-    for (const auto& database : options.databases) readers.push_back(database + "_ro");
-    follow(context,
-           {.router = model::parse_router_kind(row.name),
-            .render = render,
-            .output = options.output.value_or(""),
-            .reload = reload_by_shell(options.reload),
-            .remember = options.remember,
-            .console = options.console,
-            .users = options.users,
-            .own_users = options.own_users,
-            .port = options.port ? port_of(arguments, "--port", *options.port) : row.port,
-            .readers = readers},
-           monitor);
+    if (row.program == Program::kDirect) value_of(routers::try_ending_a_connection(context.io()));
+    routers::Following what = following(options, row, port);
+    what.render = render;
+    routers::follow(world, what, monitor);
   }
-  deliver(context, options, render(monitor), 0644);
+  const Learnt learnt{.duties = {.resets_transactions = options.pool == "transaction"}};
+  deliver(context, options, value_of(render(monitor, learnt)), 0644);
   return 0;
 }
 

@@ -15,13 +15,13 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/migration/review.hpp"
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/routing/quoting.hpp"
 #include "ctl/showing/output.hpp"
 #include "ctl/turn.hpp"
 #include "host/own_unit.hpp"
 #include "host/patroni_unit.hpp"
 #include "host/systemd.hpp"
 #include "model/json_fields.hpp"
+#include "routers/quoting.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -195,7 +195,7 @@ class Migration : HostTurn {
     std::vector<std::string> command{std::filesystem::read_symlink("/proc/self/exe"), "run"};
     if (!unit_.source.path.empty()) command.push_back(unit_.source.path);
     const auto started = software == Software::kPatroni ? host::switch_to_patroni(unit_)
-                                                        : host::switch_to_matriarch(unit_, unit_line(command));
+                                                        : host::switch_to_matriarch(unit_, routers::unit_line(command));
     if (!started || software == Software::kMatriarch) return started ? "" : started.error();
     for (auto wait = context_.waiting(kAnswersWithin, 1s); !answers_as(look(), software);) {
       if (host::has_ended(unit_)) return "it has ended";

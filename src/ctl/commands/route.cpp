@@ -7,7 +7,6 @@
 #include "ctl/commands/commands.hpp"
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/reaching/facts.hpp"
-#include "ctl/routing/files.hpp"
 #include "ctl/routing/router_setup.hpp"
 #include "ctl/showing/ways_in.hpp"
 #include "host/addresses.hpp"
@@ -18,6 +17,7 @@
 #include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/routers.hpp"
+#include "routers/files.hpp"
 #include "setup/yaml_edit.hpp"
 #include "system/file.hpp"
 
@@ -31,8 +31,17 @@ RouteOptions read_route_options(Context& context, Words words) {
       "Set up a way in that follows the primary, on this host. Without one, list the ways in. `console` "
       "opens that of this host's PgBouncer (/usr/share/doc/matriarch/routing.md)");
   arguments.rest(options.words)
-      .option("--port", options.port, "Where clients connect [default: 6432; for HAProxy 5000, and 5001 for reading]",
-              "INTEGER")
+      .option(
+          "--port", options.port,
+          "Where clients connect [default: 6432; 6433 for a transaction pool; for HAProxy 5000, and 5001 for reading]",
+          "INTEGER")
+      .option("--pool", options.pool,
+              "pgbouncer: a client keeps its connection for a session, or a transaction [default: session]",
+              "[session|transaction]")
+      .option("--listen", options.listen, "The one address where clients connect, such as localhost [default: all]",
+              "ADDRESS")
+      .option("--clients", options.clients,
+              "Admit this network too, beside those of pg_hba; may be repeated. `none` ends that", "NETWORK")
       .option("--address", options.address,
               "Where the nodes reach this host [default: of the interface that leads out]")
       .option("--lag", options.lag, "haproxy: a standby that is further behind gets no new sessions [default: 10MB]",
@@ -40,6 +49,11 @@ RouteOptions read_route_options(Context& context, Words words) {
       .option("--tls-name", options.tls_names, "pgbouncer: another name for its certificate; may be repeated")
       .option("--interface", options.interface, "vip: the interface [default: that of the address's network]", "NAME")
       .flag("--risk-logins-without-password", options.risks_trust, "Go on although pg_hba trusts this host's address")
+      .flag("--risk-bypassing-hba", options.risks_bypass,
+            "haproxy: go on although it lets in users whom pg_hba keeps out")
+      .flag("--risk-lost-session-state", options.risks_state,
+            "With --pool transaction: go on although no error tells a client that its SET is lost")
+      .flag("--force", options.force, "Do not ask before a router of version 0.4.0 excludes clients")
       .flag("--remove", options.removes, "Take it away again")
       .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST");
   arguments.parse(std::move(words));
@@ -56,6 +70,12 @@ RouteOptions read_route_options(Context& context, Words words) {
   refuse("--port", options.port.has_value(), gets_port);
   refuse("--address", options.address.has_value(), gets_port);
   refuse("--risk-logins-without-password", options.risks_trust, gets_port);
+  refuse("--risk-bypassing-hba", options.risks_bypass, gets_port && way == "haproxy");
+  refuse("--risk-lost-session-state", options.risks_state,
+         gets_port && way == "pgbouncer" && options.pool != "session");
+  refuse("--pool", options.pool.has_value(), way == "pgbouncer" || way == "console");
+  refuse("--listen", options.listen.has_value(), gets_port);
+  refuse("--clients", !options.clients.empty(), gets_port);
   refuse("--lag", options.lag.has_value(), gets_port && way == "haproxy");
   refuse("--tls-name", !options.tls_names.empty(), gets_port && way == "pgbouncer");
   refuse("--interface", options.interface.has_value(), is_vip && !options.removes);
@@ -63,7 +83,17 @@ RouteOptions read_route_options(Context& context, Words words) {
   refuse("--name", options.name.has_value(), is_service);
   refuse("--json", context.answers_in_json(), way != "console");
   refuse("--dry-run", context.is_dry_run(), way != "console");
-  if (options.lag && !is_lag(*options.lag))
+  if (options.pool && !model::parse_pool_mode(*options.pool))
+    arguments.fail_choice("'--pool'", *options.pool, "'session', 'transaction'");
+  if (options.listen && options.listen != "all" && options.listen != "localhost" &&
+      !host::is_ip_address(*options.listen))
+    arguments.fail(
+        fmt::format("Invalid value for '--listen': '{}' is not an IP address, localhost or all.", *options.listen));
+  for (const std::string& network : options.clients) {
+    if (network != "none" && !model::parse_network(network))
+      arguments.fail(fmt::format("Invalid value for '--clients': '{}' is not a network as in 10.0.0.0/24.", network));
+  }
+  if (options.lag && !routers::is_lag(*options.lag))
     arguments.fail(fmt::format("Invalid value for '--lag': '{}' is not a size as in 10MB.", *options.lag));
   if (const std::string host = options.name.value_or(host::host_name()); is_service && !host::is_plain_name(host))
     arguments.fail(fmt::format("'{}' is no name for a host: choose one with --name", host));
@@ -135,7 +165,7 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
     throw Failure{
         fmt::format("this node has {} already: take that away first, with --remove", model::text_at(has, "address"))};
   const auto view = context.read(cluster);
-  for (const auto& member : routed_members(*view, cluster).members) {
+  for (const auto& member : routers::routed_members(*view, cluster).members) {
     if (member.postgres.host == host) throw Failure{fmt::format("{} is the address of {}", host, member.name)};
   }
   const auto others = virtual_ips_of_others(context, cluster);
@@ -177,7 +207,8 @@ std::string route_by_virtual_ip(Context& context, const RouteOptions& options, C
 int run_route(Context& context, Words words) {
   const RouteOptions options = read_route_options(context, std::move(words));
   if (!options.words.empty()) require_root(context.command());
-  if (options.way() == "console") open_console(context, options.words.size() > 1 ? options.words[1] : "");
+  if (options.way() == "console")
+    open_console(context, options.pool.value_or(""), options.words.size() > 1 ? options.words[1] : "");
   context.load();
   if (options.words.empty()) return list_ways_in(context);
   Changes changes(context, context.is_dry_run());

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "model/admission.hpp"
 #include "model/json_fields.hpp"
 #include "model/member_view.hpp"
 #include "model/router_access.hpp"
@@ -79,7 +80,8 @@ std::set<std::string> users_of_members(const ClusterHba& hba) {
   return users;
 }
 
-// A new line that trusts a router's address is marked as unsure: it locks nobody out, so it must not stop the change.
+// A line that trusts a router's address, or that it cannot follow, is marked as unsure: it locks nobody out, so it must
+// not stop the change.
 std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const model::RouterAccess& access,
                                            const std::vector<model::HbaRule>& before,
                                            const std::vector<model::HbaRule>& after,
@@ -97,6 +99,18 @@ std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const mo
                              database == "*" ? "each database that no line names" : "the database " + database),
          .why = fmt::format("they come from {}", access.source())});
   }
+  const auto widened = access.widened_lines(before);
+  for (const std::string& line : access.widened_lines(after)) {
+    if (std::ranges::count(widened, line) > 0) continue;
+    troubles.push_back({.what = fmt::format("would lock out the clients of {} on other hosts", router.title()),
+                        .why = fmt::format("it cannot know the addresses of '{}', and would apply that to all", line)});
+  }
+  auto bypasses = access.bypasses(after);
+  std::erase_if(bypasses,
+                [old = access.bypasses(before)](const auto& one) { return std::ranges::count(old, one) > 0; });
+  if (!bypasses.empty())
+    troubles.push_back(
+        {true, fmt::format("would keep out whom {} lets in", router.title()), model::first_few(bypasses)});
   const auto known = access.trusting_lines(before);
   for (const model::TrustingLine& line : access.trusting_lines(after)) {
     if (std::ranges::any_of(known, [&](const auto& one) { return one.rule.text == line.rule.text; })) continue;
@@ -195,7 +209,7 @@ std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after
   return found;
 }
 
-RouterObjections objections_to(const model::Router& router, const ClusterHba& hba) {
+RouterObjections objections_to(const model::Router& router, const ClusterHba& hba, bool has_plain_clients) {
   RouterObjections found;
   for (const auto& [server, told] : hba.members) {
     const model::RouterAccess access(router, server, field_at(told, "takes_tls", true));
@@ -204,6 +218,9 @@ RouterObjections objections_to(const model::Router& router, const ClusterHba& hb
       const auto rules = rules_in_force(hba, server, leads);
       for (const model::TrustingLine& line : access.trusting_lines(rules))
         (line.is_certain ? found.trusting : found.perhaps_trusting)[line.rule.text].insert(server);
+      for (std::string& one : access.bypasses(rules, has_plain_clients)) found.bypasses.insert(std::move(one));
+      for (std::string& line : access.widened_lines(rules)) found.widened.insert(model::without_secrets(line));
+      if (leads) found.of_proxy = model::lines_for_proxy(rules);
       const model::HbaVerdict login = access.own_login(rules);
       if (!leads || login.kind != model::HbaVerdict::kRefused) continue;
       found.refusal = fmt::format("pg_hba of {} would keep it out: {}", server, model::without_secrets(login.why));

@@ -51,7 +51,9 @@ struct RouterObjections {
   std::map<std::string, std::set<std::string>> trusting, perhaps_trusting;  // lines, and at which members
   std::string danger;
   std::string refusal, remedy;  // why its own login is refused, and the line that lets it in; empty: it gets in
+  std::set<std::string> bypasses, widened;  // see model::RouterAccess
+  model::HbaLines of_proxy;                 // the addresses that one of the members admits
 };
-RouterObjections objections_to(const model::Router& router, const ClusterHba& hba);
+RouterObjections objections_to(const model::Router& router, const ClusterHba& hba, bool has_plain_clients = false);
 
 }  // namespace matriarch::ctl

@@ -13,6 +13,8 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "ports/sql_session.hpp"
+
 namespace matriarch::ctl {
 
 struct StatementAnswer {
@@ -33,13 +35,7 @@ struct StatementFailure {
 using RunStatement = std::function<tl::expected<StatementAnswer, StatementFailure>(const std::map<std::string, std::string>& conninfo,
                                                                                    const std::string& sql, std::optional<bool> in_recovery)>;
 
-// For who asks again and again. It connects when it has to, and blocks nothing. One question at a time.
-class SqlSession {
- public:
-  using Answer = tl::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
-  virtual ~SqlSession() = default;
-  virtual boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) = 0;
-};
-using OpenSession = std::function<std::unique_ptr<SqlSession>(std::map<std::string, std::string> conninfo)>;
+using ports::OpenSession;
+using ports::SqlSession;
 
 }  // namespace matriarch::ctl

@@ -5,11 +5,14 @@
 #include <cctype>
 
 #include "checks/judgement.hpp"
-#include "ctl/routing/files.hpp"
-#include "ctl/routing/quoting.hpp"
+#include "ctl/routing/monitoring_files.hpp"
+#include "routers/quoting.hpp"
 
 namespace matriarch::ctl {
 namespace {
+
+using routers::double_quoted;
+using routers::RoutedCluster;
 
 struct Alert {
   std::string_view name, severity, lasts;  // it must last that long

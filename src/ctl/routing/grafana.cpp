@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "ctl/routing/files.hpp"
+#include "ctl/routing/monitoring_files.hpp"
 #include "model/json_text.hpp"
 
 namespace matriarch::ctl {

@@ -4,13 +4,16 @@
 #include <fmt/ostream.h>
 
 #include <algorithm>
+#include <regex>
 #include <sstream>
 
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/routing/pooler_users.hpp"
+#include "ctl/routing/router_world.hpp"
 #include "host/programs.hpp"
 #include "model/json_fields.hpp"
 #include "net/renewed_tls.hpp"
+#include "routers/followed_pooler.hpp"
+#include "routers/pooler_users.hpp"
 #include "setup/node_file.hpp"
 #include "system/file.hpp"
 
@@ -18,29 +21,29 @@ namespace matriarch::ctl {
 namespace {
 
 namespace json = boost::json;
+using model::PoolMode;
 using model::text_at;
+using routers::line_of_users;
 
-// md5 means SCRAM for a user who has such a password. JDBC sends extra_float_digits. Each pair of user and
-// database has a pool, and without a bound their idle connections would take all that the server has. Before 1.24
-// each reload, as for a new user, replaces the connections to the server: no session is to end with that. After a
-// restart all clients come at once, and those beyond the backlog would wait for TCP to try again.
+// DROP DATABASE waits 5 s for other sessions, and idle ones take the room of other pools. Before 1.24 each reload, as
+// for a new user, replaces the connections to the server: no session is to end with that. After a restart all clients
+// come at once, and those beyond the backlog would wait for TCP to try again.
 constexpr std::string_view kPoolerFile =
     R"(; By `matriarch route pgbouncer`, which writes it anew. Settings of your own: {site}
 [pgbouncer]
 %include {followed}
-pool_mode = transaction
+pool_mode = {pool}
 max_client_conn = 2000
 listen_backlog = 2000
-max_db_connections = {share}
-server_idle_timeout = 30
+server_idle_timeout = 3
 server_fast_close = 0
-ignore_startup_parameters = extra_float_digits
 logfile =
 pidfile =
 log_connections = 0
 log_disconnections = 0
 unix_socket_dir = {run}
-auth_type = md5
+auth_type = hba
+auth_hba_file = {hba}
 auth_file = {users}
 admin_users = {admin}
 {more}%include {site}
@@ -60,18 +63,48 @@ int pooler_version(const std::string& program) {
   return 100 * major + minor;
 }
 
-// A password that this host has already is kept, for other poolers and members may have it too.
-std::string kept_or_new_password(const RouterService& service, std::string_view name_begins) {
-  const std::string kept = login_among(service.read("users"), name_begins).password;
-  return kept.empty() ? value_of(setup::make_password()) : kept;
+std::string settings_for(int version, PoolMode pool) {
+  // Some drivers send extra_float_digits. With it among the ignored, anybody can make 1.20 to 1.26.0 spin
+  // (CVE-2026-107349).
+  std::string lines = version >= 120 ? "track_extra_parameters = IntervalStyle, extra_float_digits\n"
+                                     : "ignore_startup_parameters = extra_float_digits\n";
+  // Only max_db_connections bounds a pool of sessions. With this size it ends each old connection when it is free.
+  if (pool == PoolMode::kSession) lines += "default_pool_size = 100000000\n";
+  // 1.21 does not notice that the reset has dropped them.
+  if (pool == PoolMode::kTransaction && version >= 122) lines += "max_prepared_statements = 200\n";
+  return lines;
 }
 
-bool has_fitting_certificate(const RouterService& service, const setup::TlsNames& names, model::WallTime now) {
-  auto hosts = setup::hosts_in(service.read("server.crt"));
+// The last line of the site's that sets it; empty: none does.
+std::string setting_of_site(const RouterService& service, const std::string& name) {
+  const std::regex setting("\\s*" + name + "\\s*=\\s*(\\S*)\\s*");
+  std::string value;
+  std::istringstream lines(service.read("site.ini"));
+  for (std::string line; std::getline(lines, line);) {
+    if (std::smatch found; std::regex_match(line, found, setting)) value = found[1];
+  }
+  return value;
+}
+
+// A password that this host has already is kept, for other poolers and members may have it too.
+std::string kept_or_new(const std::string& password) {
+  return password.empty() ? value_of(setup::make_password()) : password;
+}
+
+// What follows the first certificate in such a file.
+std::string authority_in(const std::string& chain) {
+  return chain.substr(std::min(chain.find("-----END"), chain.size()));
+}
+
+// `offered`: a new one. After a renewal or a total loss the authority is another.
+bool has_fitting_certificate(const RouterService& service, const setup::TlsNames& names, const std::string& offered,
+                             model::WallTime now) {
+  const std::string chain = service.read("server.crt");
+  auto hosts = setup::hosts_in(chain);
   std::ranges::sort(hosts);
   const auto validity = net::validity_of(service.file("server.crt"));
   return validity && validity->ends > now + std::chrono::days(365) && std::ranges::includes(hosts, names) &&
-         !service.read("server.key").empty();
+         authority_in(chain) == authority_in(offered) && !service.read("server.key").empty();
 }
 
 // Edits matriarch.pgbouncer in each member's file, and has the member reload it. False if a member is down or runs
@@ -100,35 +133,85 @@ bool change_lists(const PoolerSetup& setup, json::object arguments, const char* 
   return are_all_told;
 }
 
-// The login on which all others depend works, and the follower has written what it gives.
-void await_users(Context& context, const RouterService& service, std::uint16_t port, const PoolerLogin& role) {
-  const auto session = session_for_users(context, service.run_directory(), port, role);
+// The login on which all others depend works, and the follower has seen PgBouncer load what it gives.
+void await_users(Context& context, const RouterService& service, std::uint16_t port, const routers::PoolerLogin& role) {
+  const routers::World world = world_for_routers(context);
+  const auto session = routers::session_for_users(world, service.run_directory(), port, role);
   std::string failure;
-  for (auto wait = context.waiting(std::chrono::seconds(8), model::Milliseconds(100)); wait.again();) {
-    const auto users = read_users_once(context, *session);
-    const auto written = system::read_file(service.followed_file("users"), 64 << 20);
-    if (users && written && users_of_database_in(*written) == *users) return;
-    failure = users ? "its follower does not write the users" : users.error();
+  for (auto wait = context.waiting(std::chrono::seconds(15), model::Milliseconds(100)); wait.again();) {
+    const auto users = routers::read_users_once(world, *session);
+    const auto kept = routers::text_of_file(service.followed_file("users.json"));
+    const auto loaded = model::decode<routers::PoolerMemory>(model::read_json_object(kept.value_or("")));
+    if (users && loaded.connections > 0 && loaded.roles == users->access.roles &&
+        system::exists(service.followed_file("hba.json")))
+      return;
+    failure = !users        ? users.error()
+              : !users->hba ? "pg_hba.conf has a mistake there"
+                            : "its follower does not load the users";
   }
   throw Failure{
       fmt::format("PgBouncer does not get into the primary: {}\nMore: journalctl -u '{}*'", failure, service.name())};
 }
 
+Words members_without_guard(const MemberSteps& members) {
+  Words names;
+  for (const auto& member : members.api_urls) {
+    json::object told;
+    const std::string failure = failure_in([&] { told = members.run_on(member.first, "describe-for-routers", {}); });
+    if (!model::flag_at(told, "guards_pools"))
+      names.push_back(failure.empty() ? member.first : fmt::format("{} ({})", member.first, failure));
+  }
+  return names;
+}
+
 }  // namespace
 
+bool has_own_certificate(const RouterService& service) {
+  return !setting_of_site(service, "client_tls_cert_file").empty();
+}
+
+bool PoolerSetup::choose_pool(const RouteOptions& options, const RouterService& service, bool is_listed,
+                              model::Router& router) const {
+  const auto asked = model::parse_pool_mode(options.pool.value_or(""));
+  const auto of_site = model::parse_pool_mode(setting_of_site(service, "pool_mode"));
+  if (of_site && asked && of_site != asked)
+    throw Failure{
+        fmt::format("{} has pool_mode = {}: take that out first", service.file("site.ini"), to_text(*of_site))};
+  router.pool = asked.value_or(of_site.value_or(router.pool));
+  router.may_be_unguarded = router.pools_transactions() && (router.may_be_unguarded || options.risks_state);
+  if (!router.pools_transactions() || router.may_be_unguarded) return true;
+  const Words lacking = members_without_guard(members);
+  if (lacking.empty()) return true;
+  const std::string danger = fmt::format(
+      "the library that guards a transaction pool is not loaded on {}. Without it, a client's SET ROLE or search_path "
+      "ends with its transaction, and no error says so",
+      fmt::join(lacking, ", "));
+  const std::string choices = fmt::format(
+      "Choose one:\n  pool sessions:     {0} route pgbouncer --pool session\n"
+      "  load the library:  {0} edit-config -s matriarch.protect_commits=true, then {0} rolling-restart\n"
+      "  accept that:       {0} route pgbouncer --pool transaction --risk-lost-session-state",
+      members.context.invocation());
+  if (asked || !is_listed) throw Failure{fmt::format("{}.\nNothing was changed. {}", danger, choices)};
+  fmt::print(members.context.streams().err, "Warning: {}. `status` says RISK until you have chosen. {}\n", danger,
+             choices);
+  return false;
+}
+
 void PoolerSetup::set_up(RouterService& service, const std::string& program, model::Router& router,
-                         const setup::TlsNames& names) const {
+                         const setup::TlsNames& names, bool is_guarded) const {
   const int version = program.empty() ? 0 : pooler_version(program);
-  const std::string password = kept_or_new_password(service, "matriarch_pgbouncer_"), key = value_of(setup::make_key());
+  const routers::OwnLogins kept = routers::own_logins_in(service.read("users"));
+  const std::string password = kept_or_new(kept.role.password), key = value_of(setup::make_key());
   auto all_names = setup::hosts_in(service.read("server.crt"));  // those of earlier commands stay
   all_names.insert(all_names.end(), names.begin(), names.end());
-  json::object asked{{"host", host},
+  json::object asked{{"host", router.host_name()},
+                     {"role", router.role()},
                      {"password", password},
                      {"only_looks", true},
                      {"request", value_of(setup::make_request(key))},
                      {"tls_names", fmt::format("{}", fmt::join(all_names, ","))}};
   json::object given = members.run_on(members.primary, "admit-pooler", asked);
-  if (!given.contains("edition"))
+  if (model::field_at<int>(given, "edition") < model::kRouterEdition)
     throw Failure{fmt::format("{} runs an earlier version of Matriarch: upgrade the nodes first", members.primary)};
   const std::string role = text_at(given, "role");
   if (given.at("changed") == true) {
@@ -141,14 +224,13 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
   const bool has_console = given.contains("console_user");
   const std::string admin = has_console ? text_at(given, "console_user") : "matriarch_console";
   const std::string admin_password =
-      has_console ? text_at(given, "console_password") : kept_or_new_password(service, admin);
+      has_console ? text_at(given, "console_password") : kept_or_new(kept.console.password);
   if (admin_password.empty()) throw Failure{"matriarch.pgbouncer has no password: give it one on every member"};
   service.write("users", line_of_users(role, password) + line_of_users(admin, admin_password));
-  std::string more;
-  if (version >= 121) more += "max_prepared_statements = 200\n";
+  std::string more = settings_for(version, router.pool);
   router.has_tls = given.contains("certificate");
   if (router.has_tls) {
-    if (!has_fitting_certificate(service, names, members.context.wall_now())) {
+    if (!has_fitting_certificate(service, names, text_at(given, "certificate"), members.context.wall_now())) {
       service.write("server.key", key);
       service.write("server.crt", text_at(given, "certificate"));
     }
@@ -157,32 +239,35 @@ void PoolerSetup::set_up(RouterService& service, const std::string& program, mod
         "client_tls_sslmode = require\nclient_tls_key_file = {0}\nclient_tls_cert_file = {1}\nclient_tls_ca_file = "
         "{1}\n",
         service.file("server.key"), service.file("server.crt"));
-  } else if (service.read("site.ini").find("\nclient_tls_cert_file") == std::string::npos) {
-    fmt::print(members.context.streams().err,
-               "Warning: this cluster has no authority of its own. Clients get TLS once {} has client_tls_sslmode, "
-               "client_tls_key_file and client_tls_cert_file\n",
-               service.file("site.ini"));
+  } else if (!has_own_certificate(service)) {
+    fmt::print(
+        members.context.streams().err,
+        "Warning: this cluster has no authority of its own. Clients get TLS once {} has client_tls_sslmode, "
+        "client_tls_key_file and client_tls_cert_file. Until then a hostssl line of pg_hba admits nobody through it\n",
+        service.file("site.ini"));
   }
   if (service.read("site.ini").empty())
     service.write("site.ini", "; Settings of your own, without [pgbouncer]. They win over the others.\n");
-  service.write("pgbouncer.ini",
-                fmt::format(kPoolerFile, fmt::arg("site", service.file("site.ini")),
-                            fmt::arg("followed", service.followed_file()), fmt::arg("run", service.run_directory()),
-                            fmt::arg("users", service.followed_file("users")),
-                            fmt::arg("share", given.at("max_connections").to_number<int>() / 2),
-                            fmt::arg("admin", admin), fmt::arg("more", more)));
+  service.write(
+      "pgbouncer.ini",
+      fmt::format(kPoolerFile, fmt::arg("site", service.file("site.ini")),
+                  fmt::arg("followed", service.followed_file()), fmt::arg("run", service.run_directory()),
+                  fmt::arg("users", service.followed_file("users")), fmt::arg("hba", service.followed_file("hba")),
+                  fmt::arg("pool", to_text(router.pool)), fmt::arg("admin", admin), fmt::arg("more", more)));
 
-  RouterService::Units units{
-      .router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
-      .follower = {"--port", std::to_string(router.address.port), "--console", service.run_directory(), "--users",
-                   service.followed_file("users"), "--own-users", service.file("users")},
-      .of_router = kOfPoolerUnit,
-      .follower_ends_connections = version < 124};
+  RouterService::Units units{.router = {program.empty() ? "pgbouncer" : program, service.file("pgbouncer.ini")},
+                             .follower = {"--console", service.run_directory(), "--users",
+                                          service.followed_file("users"), "--own-users", service.file("users")},
+                             // A reload would not apply these. With them in its unit, a change restarts it.
+                             .of_router = fmt::format("# Pool: {}. Listens at: {}.\n{}", to_text(router.pool),
+                                                      router.listen.empty() ? "*" : router.listen, kOfPoolerUnit),
+                             .follower_ends_connections = version < 124};
+  if (is_guarded) units.follower.insert(units.follower.end(), {"--pool", std::string(to_text(router.pool))});
   if (given.contains("authority_of_servers")) {
     service.write("authority.crt", text_at(given, "authority_of_servers"));
     units.follower.insert(units.follower.end(), {"--ca-file", service.file("authority.crt")});
   }
-  service.run(units, router.name);
+  service.run(units, router);
   change_lists(*this,
                {{"address", router.address.host},
                 {"port", router.address.port},
@@ -205,13 +290,13 @@ void PoolerSetup::drop_old_functions() const {
     changes.note(fmt::format("drop the schema {} in {}", model::kPoolers, fmt::join(databases, ", ")));
 }
 
-void PoolerSetup::drop_login() const {
+void PoolerSetup::drop_login(const model::Router& router) const {
   if (!members.api_urls.contains(members.primary)) {
     return fmt::print(members.context.streams().err,
-                      "Warning: the primary runs Patroni, so its role stays: DROP ROLE \"{}\"\n",
-                      model::role_of_pooler(host));
+                      "Warning: the primary runs Patroni, so its role stays: DROP ROLE \"{}\"\n", router.role());
   }
-  const json::object arguments{{"host", host}, {"only_looks", changes.is_dry_run()}};
+  const json::object arguments{
+      {"host", router.host_name()}, {"role", router.role()}, {"only_looks", changes.is_dry_run()}};
   if (members.run_on(members.primary, "dismiss-pooler", arguments).at("changed") == true)
     changes.note("drop its role, and with the last one the database matriarch_pgbouncer");
 }

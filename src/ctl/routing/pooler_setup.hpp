@@ -3,7 +3,7 @@
 #pragma once
 
 #include "ctl/routing/member_steps.hpp"
-#include "ctl/routing/service.hpp"
+#include "ctl/routing/router_setup.hpp"
 #include "model/routers.hpp"
 #include "setup/tls_names.hpp"
 
@@ -12,17 +12,23 @@ namespace matriarch::ctl {
 struct PoolerSetup {
   const MemberSteps& members;
   Changes& changes;
-  std::string host;  // by which the cluster knows it
 
-  // Notes in `router` whether it has TLS.
-  void set_up(RouterService& service, const std::string& program, model::Router& router,
-              const setup::TlsNames& names) const;
+  // Notes the pool in `router`. Returns whether it may reset each transaction's session: the servers have the guard,
+  // or an operator has accepted that they have none.
+  bool choose_pool(const RouteOptions& options, const RouterService& service, bool is_listed,
+                   model::Router& router) const;
+  // Notes in `router` whether it has TLS. `is_guarded`: as choose_pool() has returned.
+  void set_up(RouterService& service, const std::string& program, model::Router& router, const setup::TlsNames& names,
+              bool is_guarded) const;
   // The members no longer pause it.
   // False: a member is down, and still has it.
   bool unlist(const model::HostPort& address) const;
-  void drop_login() const;
+  void drop_login(const model::Router& router) const;
   // What poolers of the first edition needed in the users' databases. REQUIRES: none is left.
   void drop_old_functions() const;
 };
+
+// The site has given PgBouncer one, in site.ini.
+bool has_own_certificate(const RouterService& service);
 
 }  // namespace matriarch::ctl

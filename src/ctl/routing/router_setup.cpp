@@ -11,17 +11,16 @@
 #include <filesystem>
 
 #include "ctl/configuring/config_write.hpp"
-#include "ctl/configuring/hba_warning.hpp"
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/reaching/facts.hpp"
-#include "ctl/routing/addresses.hpp"
 #include "ctl/routing/connection_strings.hpp"
 #include "ctl/routing/pooler_setup.hpp"
-#include "ctl/routing/quoting.hpp"
-#include "ctl/showing/ways_in.hpp"
+#include "ctl/routing/router_hba.hpp"
 #include "host/addresses.hpp"
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
+#include "routers/addresses.hpp"
+#include "routers/members.hpp"
+#include "routers/quoting.hpp"
 #include "settings/values.hpp"
 #include "setup/node_options.hpp"
 #include "system/file.hpp"
@@ -30,8 +29,10 @@
 namespace matriarch::ctl {
 namespace {
 
+using model::PoolMode;
 using model::Router;
 using model::RouterKind;
+using routers::routed_members;
 
 boost::json::object shared_configuration(Context& context, const std::string& cluster) {
   return context.read(cluster)->configuration();
@@ -46,41 +47,10 @@ void write_entry(Context& context, const std::string& cluster, const std::string
 
 // A member's own name often leads to 127.0.1.1 on its host, and then the router comes from 127.0.0.1.
 void note_sources(Context& context, const std::string& cluster, Router& router) {
-  for (const RoutedMember& member : routed_members(*context.read(cluster), cluster).members) {
-    const auto source = source_towards(context, member.postgres);
+  for (const auto& member : routed_members(*context.read(cluster), cluster).members) {
+    const auto source = routers::source_towards(context.io(), member.postgres);
     if (source) router.sources[member.name] = source->address;
     if (source && source->is_same_host) router.beside = member.name;
-  }
-}
-
-// Refuses if pg_hba trusts the router's address, or shuts it out. With `risks_trust`, the lines that trust it today are
-// noted as accepted; one that is gone is accepted no more.
-void require_fitting_hba(Context& context, const std::string& cluster, bool risks_trust, Router& router) {
-  std::map<std::string, std::string> silent;
-  const model::HbaLines accepted = std::exchange(router.trusted_lines, {});
-  const RouterObjections against = objections_to(router, gather_hba(context, *context.read(cluster), silent));
-  for (const auto& [line, members] : against.perhaps_trusting) {
-    fmt::print(context.streams().err, "Warning: pg_hba of {} has '{}'. If that is this host, {}\n",
-               fmt::join(members, ", "), line, against.danger);
-  }
-  std::string lines;
-  for (const auto& [line, members] : against.trusting) {
-    if (std::ranges::count(accepted, line) == 0)
-      lines += fmt::format("\n  {}    (on {})", line, fmt::join(members, ", "));
-    router.trusted_lines.push_back(line);
-  }
-  const std::string danger =
-      fmt::format("pg_hba trusts this host's address, and every client of {} would come from there. So {}:{}",
-                  router.title(), against.danger, lines);
-  if (!lines.empty() && !risks_trust) {
-    throw Failure{fmt::format(
-        "{}\nNothing was changed. Take that out with `{} hba remove`, or insist with --risk-logins-without-password",
-        danger, context.invocation())};
-  }
-  if (!lines.empty()) fmt::print(context.streams().err, "Warning: {}\n", danger);
-  if (!against.refusal.empty()) {
-    throw Failure{fmt::format("{}\nNothing was changed. First: {} hba add --first '{}'", against.refusal,
-                              context.invocation(), against.remedy)};
   }
 }
 
@@ -89,49 +59,42 @@ void set_up_haproxy(RouterService& service, std::string program, const Router& r
   const std::string pid = service.run_directory() + "/pid";
   RouterService::Units units{
       .router = {program, "-W", "-f", service.followed_file(), "-p", pid},
-      .follower = {"--port", std::to_string(router.address.port), "--reload",
-                   fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
+      .follower = {"--reload", fmt::format("[ ! -e {0} ] || kill -USR2 $(cat {0})", pid), "--unprivileged"},
       .of_router = fmt::format("ExecReload={}\nExecReload=/bin/kill -USR2 $MAINPID\nSuccessExitStatus=143\n",
-                               unit_line({program, "-c", "-q", "-f", service.followed_file()})),
+                               routers::unit_line({program, "-c", "-q", "-f", service.followed_file()})),
       .follower_ends_connections = true};
   if (!router.lag.empty()) units.follower.insert(units.follower.end(), {"--lag", router.lag});
-  service.run(units, router.name);
+  service.run(units, router);
 }
 
-void await_primary_behind(Context& context, const RouterService& service, std::uint16_t port) {
+// The follower keeps the lines of pg_hba in a file, once the primary has told them.
+void await_primary_behind(Context& context, const RouterService& service, const Router& router) {
   using namespace std::chrono_literals;
+  const std::uint16_t port = router.address.port;
+  const auto address = boost::asio::ip::make_address(router.listen.empty() ? "127.0.0.1" : router.listen);
+  for (auto wait = context.waiting(10s, 100ms); wait.again() && !system::exists(service.followed_file("hba.json"));) {
+  }
   // HAProxy takes all servers for good until it has asked them.
   constexpr int kAnswersInARow = 4;
   int answers = 0;
   for (auto wait = context.waiting(10s, 200ms); wait.again();) {
     boost::asio::ip::tcp::socket socket(context.io());
     boost::system::error_code failed;
-    socket.connect({boost::asio::ip::address_v4::loopback(), port}, failed);
+    socket.connect({address, port}, failed);
     if (!failed) boost::asio::write(socket, boost::asio::buffer(model::kHarmlessRequest), failed);
     pollfd readable{.fd = socket.native_handle(), .events = POLLIN, .revents = 0};
     answers = !failed && ::poll(&readable, 1, 2'000) == 1 && socket.available(failed) > 0 ? answers + 1 : 0;
-    if (answers == kAnswersInARow) return;
+    if (answers < kAnswersInARow) continue;
+    if (system::exists(service.followed_file("hba.json")) || !router.clients.empty() || router.is_only_for_its_host())
+      return;
+    throw Failure{
+        "the primary does not tell its pg_hba, so HAProxy would admit no other host. Upgrade the nodes first, "
+        "or name the clients with --clients NETWORK"};
   }
   throw Failure{
       fmt::format("port {} leads to no primary. This host must reach PostgreSQL and the REST API of each node. More: "
                   "journalctl -u {}",
                   port, service.name())};
-}
-
-// The primary judges the pools' sizes, as for `doctor`, once it knows this pooler.
-void warn_of_large_pools(Context& context, const std::string& cluster, const Router& router) {
-  for (auto wait = context.waiting(model::Milliseconds(2'500), model::Milliseconds(400)); wait.again();) {
-    const Facts facts = gather(context, cluster, kProbe);
-    const auto is_told = [&](const boost::json::value& way) {
-      return way.at("name") == boost::json::value(router.name) && !way.at("clients").is_null();
-    };
-    if (facts.leader() == nullptr || std::ranges::none_of(ways_in_json(facts), is_told)) continue;
-    for (const auto& one : facts.leader()->live.found_by("pools_exceed_server")) {
-      fmt::print(context.streams().err, "Warning: {} {}. `{} doctor` says what to set\n", facts.leader()->name,
-                 one.says, context.invocation());
-    }
-    return;
-  }
 }
 
 // While a member that is down still has the pooler in its file, its address is kept as `leaving`, for the next run.
@@ -152,12 +115,47 @@ void unlist_router(const PoolerSetup& pooler, Router router, bool is_listed) {
   });
 }
 
+// A host's first pool of sessions is "pgbouncer". So is the pool of transactions that version 0.4.0 has set up, until
+// it is told to pool sessions on its port.
+std::string choose_way(const RouteOptions& options, const std::string& host, const std::vector<Router>& listed) {
+  if (options.way() != "pgbouncer") return options.way();
+  const auto find = [&](const std::string& way) { return std::ranges::find(listed, host + "-" + way, &Router::name); };
+  const auto first = find("pgbouncer");
+  const std::string pool = options.pool.value_or(options.removes ? "transaction" : "session"),
+                    further = "pgbouncer_" + pool;
+  if (first != listed.end() && (!options.pool || to_text(first->pool) == pool)) return "pgbouncer";
+  if (find(further) != listed.end()) return further;
+  if (!options.pool) return "pgbouncer";
+  const bool is_beside_first =
+      first != listed.end() &&
+      (options.removes || (options.port && options.port != std::to_string(first->address.port)));
+  return pool == "session" && !is_beside_first ? "pgbouncer" : further;
+}
+
+// By which the cluster knows this host; empty: it has no such router.
+std::string name_of_this_host(Context& context, Changes& changes, const std::string& cluster, const std::string& kind) {
+  for (const char* further : {"", "_transaction", "_session"}) {
+    const std::string name(settings::trimmed(RouterService(context, changes, cluster, kind + further).read("name")));
+    if (!name.empty()) return name;
+  }
+  return {};
+}
+
 void choose_address(const RouteOptions& options, const RouterService& service, bool is_listed, Router& router) {
   const model::HostPort before = router.address;
   const bool has_port = router.kind != RouterKind::kDirect;
-  if (!is_listed && has_port) router.address.port = router.is_pooler() ? 6432 : 5000;
+  if (!is_listed && has_port)
+    router.address.port = !router.is_pooler() ? 5000 : router.way() == "pgbouncer" ? 6432 : 6433;
   if (options.port) router.address.port = value_of(setup::read_port(*options.port));
-  if (options.address || !is_listed) router.address.host = address_of_this_host(options.address);
+  if (options.listen)
+    router.listen = options.listen == "all" ? "" : options.listen == "localhost" ? "127.0.0.1" : *options.listen;
+  // The members ask and pause it, so they must reach it where it listens.
+  const bool is_at_one = !router.listen.empty() && !router.is_only_for_its_host();
+  if (is_at_one && (std::ranges::count(host::own_addresses(), router.listen) == 0 ||
+                    options.address.value_or(router.listen) != router.listen))
+    throw Failure{fmt::format("--listen {} must be an address of this host, and the one of --address", router.listen)};
+  if (options.address || !is_listed || is_at_one)
+    router.address.host = is_at_one ? router.listen : address_of_this_host(options.address);
   if (is_listed && before != router.address)
     throw Failure{
         fmt::format("{} is set up at {}: to move it, --remove it first", router.name, model::host_and_port(before))};
@@ -166,26 +164,52 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
   if (!router.is_pooler()) service.require_free(router.address.port + 1);
 }
 
-void start_router(const PoolerSetup& pooler, const RouteOptions& options, RouterService& service, Router& router) {
+void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool is_guarded, RouterService& service,
+                  Router& router) {
   const std::string program = service.install();
-  service.write("name", pooler.host + "\n");
+  service.write("name", router.host_name() + "\n");
   switch (router.kind) {
     case RouterKind::kPgbouncer: {
       const auto names = value_of(setup::parse_tls_names(options.tls_names));
-      return pooler.set_up(service, program, router,
-                           setup::subject_of("", {{router.address.host}, host::own_names(), names}).hosts);
+      const Words own{router.address.host, router.address_for_clients().host};
+      return pooler.set_up(service, program, router, setup::subject_of("", {own, host::own_names(), names}).hosts,
+                           is_guarded);
     }
     case RouterKind::kHaproxy:
       set_up_haproxy(service, program, router);
-      if (!pooler.changes.is_dry_run()) await_primary_behind(pooler.members.context, service, router.address.port);
+      if (!pooler.changes.is_dry_run()) await_primary_behind(pooler.members.context, service, router);
       return;
     case RouterKind::kDirect:
-      return service.run({.router = {}, .follower = {}, .follower_ends_connections = true}, router.name);
+      return service.run({.router = {}, .follower = {}, .follower_ends_connections = true}, router);
+  }
+}
+
+// The primary tells its pg_hba only while a router is listed. So HAProxy is listed first, and a new one that does not
+// work goes again: it must not serve where `status` does not look.
+void start_and_list(const PoolerSetup& pooler, const RouteOptions& options, bool is_guarded, RouterService& service,
+                    const std::optional<Router>& listed, Router& router) {
+  const auto list = [&] {
+    if (router == listed) return;
+    pooler.changes.make(listed ? "renew its entry in matriarch.routers" : "add it to matriarch.routers", [&] {
+      write_entry(pooler.members.context, pooler.members.cluster, router.name, model::entry_of(router));
+    });
+  };
+  if (listed || router.kind != RouterKind::kHaproxy) {
+    start_router(pooler, options, is_guarded, service, router);
+    return list();
+  }
+  list();
+  try {
+    start_router(pooler, options, is_guarded, service, router);
+  } catch (const Failure&) {
+    service.remove();
+    unlist_router(pooler, router, true);
+    throw;
   }
 }
 
 std::pair<std::string, std::string> way_through(Context& context, const std::string& cluster, const Router& router) {
-  const model::HostPort& at = router.address;
+  const model::HostPort at = router.address_for_clients();
   if (router.kind == RouterKind::kDirect) {
     std::vector<model::HostPort> servers;
     for (const auto& member : routed_members(*context.read(cluster), cluster).members)
@@ -200,19 +224,20 @@ std::pair<std::string, std::string> way_through(Context& context, const std::str
 }  // namespace
 
 std::pair<std::string, std::string> route_by_service(Context& context, const RouteOptions& options, Changes& changes) {
-  const std::string cluster = context.cluster_name(std::nullopt), way = options.way();
+  const std::string cluster = context.cluster_name(std::nullopt), kind = options.way();
   if (!host::is_plain_name(cluster))
-    throw Failure{fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, way)};
+    throw Failure{fmt::format("no service can be named after the cluster '{}': use `generate {}`", cluster, kind)};
   const MemberSteps members = MemberSteps::running(context, cluster);
-  RouterService service(context, changes, cluster, way);
-  const std::string own_name(settings::trimmed(service.read("name")));
+  const std::string own_name = name_of_this_host(context, changes, cluster, kind);
   const std::string host = options.name.value_or(own_name.empty() ? host::host_name() : own_name);
-  const PoolerSetup pooler{members, changes, host};
+  const PoolerSetup pooler{members, changes};
   auto others = model::routers_in(shared_configuration(context, cluster));
+  const std::string way = choose_way(options, host, others);
+  RouterService service(context, changes, cluster, way);
   const auto found = std::ranges::find(others, host + "-" + way, &Router::name);
   const bool is_listed = found != others.end();
-  const Router before =
-      is_listed ? *found : Router{host + "-" + way, model::parse_router_kind(way).value_or(RouterKind())};
+  Router before = is_listed ? *found : Router{host + "-" + way, model::parse_router_kind(kind).value_or(RouterKind())};
+  if (way == "pgbouncer_transaction") before.pool = PoolMode::kTransaction;
   if (is_listed) others.erase(found);
 
   // Two hosts may have one short name, and would take each other's login.
@@ -224,50 +249,57 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
       throw Failure{fmt::format("the router of this host is named {}: leave --name out", own_name)};
     throw Failure{fmt::format(
         "{} is the router at {}. Give this host another --name; or, if that one is gone: route {} --remove --name {}",
-        before.name, before.address.port == 0 ? before.address.host : model::host_and_port(before.address), way, host)};
+        before.name, before.address.port == 0 ? before.address.host : model::host_and_port(before.address),
+        before.route_words(), host)};
   }
   if (options.removes) {
     unlist_router(pooler, before, is_listed);
     if (is_here) service.remove();
-    if (before.is_pooler()) pooler.drop_login();
+    if (before.is_pooler()) pooler.drop_login(before);
     return {};
   }
 
   Router router = before;
   router.edition = model::kRouterEdition;
   router.lag = options.lag.value_or(router.lag);
+  if (!options.clients.empty()) router.clients = options.clients;
+  std::erase(router.clients, "none");
   choose_address(options, service, is_listed, router);
+  if (router.is_only_for_its_host() && !router.clients.empty())
+    throw Failure{"on a loopback address it has no clients of other hosts: give --listen all, or --clients none"};
+  const bool is_guarded = router.is_pooler() && pooler.choose_pool(options, service, is_listed, router);
   if (router.kind != RouterKind::kDirect) {
     note_sources(context, cluster, router);
-    require_fitting_hba(context, cluster, options.risks_trust, router);
+    const bool has_plain_clients = router.is_pooler() && !router.has_tls && !has_own_certificate(service);
+    require_fitting_hba(context, cluster, options, is_listed && !before.follows_hba(), has_plain_clients, router);
   }
-  start_router(pooler, options, service, router);
-  if (router != before) {
-    changes.make(is_listed ? "renew its entry in matriarch.routers" : "add it to matriarch.routers",
-                 [&] { write_entry(context, cluster, router.name, model::entry_of(router)); });
-  }
-  const auto needs_old_functions = [](const Router& other) { return other.is_pooler() && other.is_outdated(); };
+  start_and_list(pooler, options, is_guarded, service, is_listed ? std::optional(before) : std::nullopt, router);
+  const auto needs_old_functions = [](const Router& other) { return other.is_pooler() && other.is_first_edition(); };
   if (router.is_pooler() && std::ranges::none_of(others, needs_old_functions)) pooler.drop_old_functions();
-  if (router.is_pooler() && !changes.is_dry_run()) warn_of_large_pools(context, cluster, router);
   return way_through(context, cluster, router);
 }
 
 // It asks no member, unless this host has the PgBouncers of several clusters: it is needed most when they are down.
-void open_console(Context& context, const std::string& command) {
+void open_console(Context& context, const std::string& pool, const std::string& command) {
   namespace fs = std::filesystem;
   std::vector<fs::path> sockets;
-  std::error_code none;
-  for (const auto& directory : fs::directory_iterator("/run", none)) {
-    const std::string name = directory.path().filename();
-    if (!name.starts_with("matriarch-") || !name.ends_with("-pgbouncer")) continue;
-    for (const auto& file : fs::directory_iterator(directory, none)) {
-      if (file.is_socket(none)) sockets.push_back(file);
+  std::string way;
+  for (const std::string& one : {"pgbouncer_" + pool, std::string("pgbouncer"), std::string("pgbouncer_transaction")}) {
+    if (!sockets.empty()) break;
+    way = one;
+    std::error_code none;
+    for (const auto& directory : fs::directory_iterator("/run", none)) {
+      const std::string name = directory.path().filename();
+      if (!name.starts_with("matriarch-") || !name.ends_with("-" + way)) continue;
+      for (const auto& file : fs::directory_iterator(directory, none)) {
+        if (file.is_socket(none)) sockets.push_back(file);
+      }
     }
   }
   if (sockets.size() > 1) {
     context.load();
     Changes nothing(context, true);
-    const RouterService service(context, nothing, context.cluster_name(std::nullopt), "pgbouncer");
+    const RouterService service(context, nothing, context.cluster_name(std::nullopt), way);
     std::erase_if(sockets, [&](const fs::path& one) { return one.parent_path() != service.run_directory(); });
   }
   if (sockets.empty()) throw Failure{"no PgBouncer of `route` runs on this host: systemctl status 'matriarch-*'"};

@@ -8,9 +8,9 @@ namespace matriarch::ctl {
 
 struct RouteOptions {
   Words words;
-  std::optional<std::string> port, address, name, interface, lag;
-  Words tls_names;
-  bool removes = false, risks_trust = false;
+  std::optional<std::string> port, address, name, interface, lag, pool, listen;
+  Words tls_names, clients;
+  bool removes = false, force = false, risks_trust = false, risks_bypass = false, risks_state = false;
 
   std::string way() const { return words.empty() ? "" : words.front(); }
 };
@@ -19,6 +19,7 @@ struct RouteOptions {
 std::pair<std::string, std::string> route_by_service(Context& context, const RouteOptions& options, Changes& changes);
 
 // This process becomes psql, in the console of this host's PgBouncer. With a command, psql runs only that.
-[[noreturn]] void open_console(Context& context, const std::string& command);
+// `pool` chooses among two; empty: the first.
+[[noreturn]] void open_console(Context& context, const std::string& pool, const std::string& command);
 
 }  // namespace matriarch::ctl

@@ -7,9 +7,6 @@
 #include <set>
 
 #include "ctl/nodes/new_node.hpp"
-#include "ctl/routing/connections.hpp"
-#include "ctl/routing/members.hpp"
-#include "ctl/routing/quoting.hpp"
 #include "host/files.hpp"
 #include "host/node_service.hpp"
 #include "host/packages.hpp"
@@ -17,6 +14,9 @@
 #include "host/ports.hpp"
 #include "host/systemd.hpp"
 #include "host/users.hpp"
+#include "routers/connections.hpp"
+#include "routers/members.hpp"
+#include "routers/quoting.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::ctl {
@@ -74,11 +74,15 @@ void Changes::note(const std::string& what) {
   context_.progress().flush();
 }
 
-RouterService::RouterService(Context& context, Changes& changes, std::string cluster, std::string program)
-    : context_(context), changes_(changes), cluster_(std::move(cluster)), program_(std::move(program)) {}
+RouterService::RouterService(Context& context, Changes& changes, std::string cluster, std::string way)
+    : context_(context),
+      changes_(changes),
+      cluster_(std::move(cluster)),
+      way_(std::move(way)),
+      program_(way_.substr(0, way_.find('_'))) {}
 
 std::string RouterService::name() const {
-  return fmt::format("matriarch-{}-{}", cluster_, program_);
+  return fmt::format("matriarch-{}-{}", cluster_, way_);
 }
 std::string RouterService::file(std::string_view name) const {
   return fmt::format("/etc/{}/{}", this->name(), name);
@@ -139,11 +143,11 @@ bool RouterService::write(std::string_view name, const std::string& text) {
 }
 
 // The follower's command line. It needs no login, and no file of a node.
-std::vector<std::string> RouterService::follower_line(const Units& units, const std::string& listed_as) {
-  const RoutedCluster cluster = routed_members(*context_.read(cluster_), cluster_);
+std::vector<std::string> RouterService::follower_line(const Units& units, const model::Router& router) {
+  const auto cluster = routers::routed_members(*context_.read(cluster_), cluster_);
   if (cluster.members.empty()) throw Failure{"no member has told its addresses: does a node run?"};
-  if (read("members.json").empty()) write("members.json", members_document(cluster));
-  const auto first = read_members(read("members.json"), file("members.json")).value_or(cluster).members;
+  if (read("members.json").empty()) write("members.json", routers::members_document(cluster));
+  const auto first = routers::read_members(read("members.json"), file("members.json")).value_or(cluster).members;
   const model::Settings& settings = context_.settings();
   const std::string authority = settings.api_authority();
   std::vector<std::string> line;
@@ -156,7 +160,14 @@ std::vector<std::string> RouterService::follower_line(const Units& units, const 
   if (settings.ctl.insecure) line.emplace_back("-k");
   line.insert(line.end(), {"-d", (first.empty() ? cluster.members : first).front().api_url(), "generate", program_,
                            "--follow", "--output", followed_file(), "--from", file("members.json"), "--remember",
-                           followed_file("members.json"), "--router", listed_as});
+                           followed_file("members.json"), "--router", router.name});
+  if (router.kind != model::RouterKind::kDirect)
+    line.insert(line.end(), {"--port", std::to_string(router.address.port), "--hba", followed_file("hba")});
+  if (!router.listen.empty()) line.insert(line.end(), {"--listen", router.listen});
+  // There only the members get an answer, and only to their questions.
+  if (router.is_only_for_its_host() && router.address.host != router.listen)
+    line.insert(line.end(), {"--listen", router.address.host});
+  for (const std::string& network : router.clients) line.insert(line.end(), {"--clients", network});
   line.insert(line.end(), units.follower.begin(), units.follower.end());
   return line;
 }
@@ -173,27 +184,28 @@ void RouterService::bring_up(const std::string& unit, bool is_outdated) {
 // Without a router, ending connections is all that the follower is for: so that is a failure then, not a warning.
 void RouterService::try_ending_connections(const Units& units) const {
   if (changes_.is_dry_run() && host::installed_program("ss").empty()) return;
-  const std::string why = why_connections_cannot_be_ended(context_);
-  if (why.empty()) return;
+  const auto tried = routers::try_ending_a_connection(context_.io());
+  if (tried) return;
+  const std::string& why = tried.error();
   if (units.router.empty()) throw Failure{why + ". On this host, use `route haproxy` instead"};
   fmt::print(context_.streams().err, "Warning: some clients may wait minutes for a lost primary: {}\n", why);
 }
 
-void RouterService::run(const Units& units, const std::string& listed_as) {
+void RouterService::run(const Units& units, const model::Router& router) {
   if (units.follower_ends_connections) try_ending_connections(units);
   const auto put_unit = [&](const std::string& unit, const std::string& description,
                             const std::vector<std::string>& command, const std::string& more) {
     return put(unit_file(unit),
                fmt::format(kRouterUnit, fmt::arg("program", program_), fmt::arg("description", description),
                            fmt::arg("nodes", units_of_nodes(cluster_)), fmt::arg("user", kRouterUser),
-                           fmt::arg("command", unit_line(command)), fmt::arg("more", more)),
+                           fmt::arg("command", routers::unit_line(command)), fmt::arg("more", more)),
                0644);
   };
   const std::string follower = name() + "-follower";
-  const bool has_new_follower = put_unit(
-      follower, fmt::format("Keeps {} true to cluster {}", program_, cluster_), follower_line(units, listed_as),
-      fmt::format("StateDirectory={}\n{}", name(),
-                  units.follower_ends_connections ? "AmbientCapabilities=CAP_NET_ADMIN\n" : ""));
+  const bool has_new_follower =
+      put_unit(follower, fmt::format("Keeps {} true to cluster {}", program_, cluster_), follower_line(units, router),
+               fmt::format("StateDirectory={}\n{}", name(),
+                           units.follower_ends_connections ? "AmbientCapabilities=CAP_NET_ADMIN\n" : ""));
   const bool has_new_router = !units.router.empty() &&
                               put_unit(name(), fmt::format("{} for cluster {}", program_, cluster_), units.router,
                                        fmt::format("{}RuntimeDirectory={}\nKillMode=mixed\n", units.of_router, name()));
@@ -215,6 +227,7 @@ void RouterService::remove() {
     if (!system::exists(unit_file(unit))) continue;
     changes_.make("stop and remove " + unit, [&] {
       value_of(host::systemctl({"--quiet", "disable", "--now", unit}));
+      (void)host::systemctl({"reset-failed", unit});  // its stop times out on open sessions; otherwise this fails
       value_of(host::remove(unit_file(unit)));
       value_of(host::reload_units());
     });

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "ctl/context.hpp"
+#include "model/routers.hpp"
 
 namespace matriarch::ctl {
 
@@ -29,8 +30,8 @@ class Changes {
 
 class RouterService {
  public:
-  // `program` is also the name of its package, and of the unit that comes with that. "direct" has only a follower.
-  RouterService(Context& context, Changes& changes, std::string cluster, std::string program);
+  // `way`: as model::Router has it. It begins with the name of the package. "direct" has only a follower.
+  RouterService(Context& context, Changes& changes, std::string cluster, std::string way);
 
   std::string name() const;  // matriarch-main-pgbouncer
   // Written by root, and read by the service.
@@ -53,18 +54,18 @@ class RouterService {
     bool follower_ends_connections = false;
   };
   // Both run afterwards, with the files as they are now. A router is reloaded; it restarts only for another unit.
-  void run(const Units& units, const std::string& listed_as);
+  void run(const Units& units, const model::Router& router);
   void remove();
 
  private:
   bool put(const std::string& path, const std::string& text, mode_t mode);
-  std::vector<std::string> follower_line(const Units& units, const std::string& listed_as);
+  std::vector<std::string> follower_line(const Units& units, const model::Router& router);
   void try_ending_connections(const Units& units) const;
   void bring_up(const std::string& unit, bool is_outdated);
 
   Context& context_;
   Changes& changes_;
-  std::string cluster_, program_;
+  std::string cluster_, way_, program_;
   bool has_new_files_ = false;
 };
 

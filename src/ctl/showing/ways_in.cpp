@@ -41,7 +41,7 @@ boost::json::array ways_in_json(const checks::Facts& facts) {
   for (const model::Router& router : model::routers_in(facts.configuration())) {
     const auto is_it = [&](const auto& way) { return model::text_at(way, "name") == router.name; };
     if (std::ranges::none_of(ways, is_it))
-      ways.emplace_back(untold_way(router.name, to_text(router.kind), router.address));
+      ways.emplace_back(untold_way(router.name, to_text(router.kind), router.address_for_clients()));
   }
   if (const std::string vip = inventory.virtual_ip.value_or(""); primary != nullptr && !vip.empty()) {
     boost::json::object way =
@@ -64,7 +64,8 @@ std::string ways_in_text(const checks::Facts& facts) {
       return boost::json::value(cannot_tell ? "" : way_cell(way.at(key)));
     };
     records.rows.push_back(
-        {boost::json::value(program), boost::json::value(cell_at(way, "name")),
+        {boost::json::value(way.contains("pool") ? program + ", " + cell_at(way, "pool") + "s" : program),
+         boost::json::value(cell_at(way, "name")),
          boost::json::value(model::bracketed(cell_at(way, "host")) + (port.empty() ? "" : ":" + port)),
          told("leads_to"), told("clients"), told("waiting")});
   }

@@ -33,31 +33,67 @@ constexpr std::string_view kPooledUsers = R"(
     WHERE dbid = ANY (ARRAY(SELECT oid FROM pg_database)) AND classid = 'pg_proc'::regclass AND deptype = 'a'
       AND objid = ANY (ARRAY(SELECT oid FROM pg_proc WHERE oid < 16384
         AND proname IN ('pg_read_file', 'pg_read_binary_file', 'lo_import', 'lo_export'))))
-  SELECT rolname, rolpassword FROM pg_authid asked
+  SELECT oid, rolname, rolpassword FROM pg_authid asked
   WHERE rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
     AND NOT EXISTS (SELECT FROM barred WHERE pg_has_role(asked.oid, barred.oid, 'member')))";
 
+// pg_hba for a pooler: a line for each database, with the names that groups and patterns stand for. Only the server
+// knows those. What asks for more than a password rejects, since a pooler cannot pass it on.
+constexpr std::string_view kPooledHba = R"(
+  SELECT COALESCE(jsonb_agg(concat_ws(' ', line.type, place.word, who.words, line.address, line.netmask,
+      CASE WHEN line.auth_method IN ('scram-sha-256', 'md5', 'password', 'trust')
+        AND NOT EXISTS (SELECT FROM unnest(line.options) one WHERE one LIKE 'clientcert%')
+      THEN line.auth_method ELSE 'reject' END) ORDER BY line.ordinality, place.word, place.members_of), '[]')
+  FROM pg_hba_file_rules() WITH ORDINALITY line, unnest(line.database) given,
+    LATERAL (
+      SELECT given, NULL::oid WHERE given IN ('all', 'sameuser')
+      UNION ALL SELECT '"' || replace(given, '"', '""') || '"', NULL
+        WHERE given NOT IN ('all', 'sameuser', 'samerole', 'samegroup', 'replication')
+      UNION ALL SELECT '"' || replace(datname, '"', '""') || '"', CASE WHEN given NOT LIKE '/%' THEN r.oid END
+        FROM pg_database LEFT JOIN pg_authid r ON rolname = datname
+        WHERE datname !~ '[[:cntrl:]]' AND CASE WHEN given IN ('samerole', 'samegroup') THEN r.oid IS NOT NULL
+          WHEN has_patterns AND given LIKE '/%' THEN datname::text ~ substr(given, 2) END
+    ) place(word, members_of),
+    LATERAL (
+      SELECT CASE WHEN 'all' = ANY (line.user_name) AND place.members_of IS NULL THEN 'all' ELSE (
+        SELECT string_agg('"' || replace(u.rolname, '"', '""') || '"', ',' ORDER BY u.rolname) FROM pooled u
+        WHERE u.rolname !~ '[[:cntrl:]]' AND COALESCE(pg_has_role(u.oid, place.members_of, 'member'), true)
+          AND EXISTS (SELECT FROM unnest(line.user_name) named WHERE named IN ('all', u.rolname::text) OR CASE
+            WHEN named LIKE '+%'
+              THEN pg_has_role(u.oid, (SELECT g.oid FROM pg_authid g WHERE g.rolname = substr(named, 2)), 'member')
+            WHEN has_patterns AND named LIKE '/%' THEN u.rolname::text ~ substr(named, 2) END)) END
+    ) who(words)
+  WHERE line.type <> 'local' AND who.words IS NOT NULL)";
+
 // It is asked several times a second, and gives no row while the stamp is the known one. What the roles' rows do not
 // show, such as a password that expires, comes with the next 5 s. It checks its caller itself, and so needs no grant.
-// The row without a name tells which run of a server this is, and what else decides how a login goes there.
+// The row without a name tells which run of a server this is, and what else decides how a login goes there. A
+// pg_hba.conf with a mistake is not the one in force, so it is not told.
 constexpr std::string_view kUsersBody = R"(
 DECLARE
   access text := md5(pg_postmaster_start_time()::text) || ' ' || md5(concat(pg_conf_load_time(),
     ARRAY(SELECT xmin FROM pg_database ORDER BY oid), ARRAY(SELECT xmin FROM pg_auth_members ORDER BY roleid, member),
     ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)));
-  present text := md5(concat(access, ARRAY(SELECT xmin FROM pg_authid), floor(extract(epoch FROM now()) / 5)));
+  console jsonb := COALESCE((SELECT to_jsonb(c) FROM matriarch.console c LIMIT 1), '{{}}');
+  present text := md5(concat(access, console, ARRAY(SELECT xmin FROM pg_authid), floor(extract(epoch FROM now()) / 5)));
+  has_patterns bool := current_setting('server_version_num')::int >= 160000;
 BEGIN
   IF NOT pg_has_role(session_user, 'matriarch_pgbouncer', 'member') THEN
     RAISE insufficient_privilege USING MESSAGE = 'only the PgBouncers of matriarch route may read the users';
   END IF;
   IF present = known THEN RETURN; END IF;
-  RETURN QUERY SELECT present, NULL::name, access UNION ALL SELECT present, * FROM ({users}) pooled ORDER BY 2;
+  RETURN QUERY WITH pooled AS MATERIALIZED ({users})
+    SELECT present, NULL::name, access, console || CASE
+      WHEN EXISTS (SELECT FROM pg_hba_file_rules() WHERE error IS NOT NULL) THEN '{{}}'
+      ELSE jsonb_build_object('hba', ({hba})) END
+    UNION ALL SELECT present, rolname, rolpassword, NULL FROM pooled ORDER BY 2;
 END)";
 constexpr std::string_view kUsersFunction = R"(
 CREATE SCHEMA IF NOT EXISTS matriarch;
 GRANT USAGE ON SCHEMA matriarch TO PUBLIC;
+CREATE TABLE IF NOT EXISTS matriarch.console (console_user text, console_verifier text);
 DROP FUNCTION IF EXISTS matriarch.users(text);
-CREATE FUNCTION matriarch.users(known text) RETURNS TABLE (stamp text, usename name, passwd text)
+CREATE FUNCTION matriarch.users(known text) RETURNS TABLE (stamp text, usename name, passwd text, facts jsonb)
   LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off AS {body};
 GRANT EXECUTE ON FUNCTION matriarch.users(text) TO PUBLIC;
 GRANT CONNECT ON DATABASE matriarch_pgbouncer TO matriarch_pgbouncer;
@@ -65,35 +101,18 @@ COMMENT ON DATABASE matriarch_pgbouncer IS 'The PgBouncers of matriarch route re
 // Whether the schema is a superuser's, and whether the poolers can use the function as it is meant.
 constexpr std::string_view kStateOfFunction = R"(
 SELECT owner.rolsuper, prosrc = {body} AND prosecdef AND (SELECT rolsuper FROM pg_roles WHERE oid = proowner)
-  AND has_database_privilege(poolers.oid, current_database(), 'connect')
+  AND to_regclass('matriarch.console') IS NOT NULL AND has_database_privilege(poolers.oid, current_database(), 'connect')
   AND has_schema_privilege(poolers.oid, n.oid, 'usage') AND has_function_privilege(poolers.oid, f.oid, 'execute')
 FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner
-  LEFT JOIN pg_proc f ON f.oid = to_regprocedure('{schema}.{function}')
+  LEFT JOIN pg_proc f ON f.oid = to_regprocedure('matriarch.users(text)')
   LEFT JOIN pg_roles poolers ON poolers.rolname = 'matriarch_pgbouncer'
-WHERE nspname = '{schema}')";
-
-// It checks its caller too, for default privileges and restores grant it to others.
-constexpr std::string_view kOldBody =
-    "SELECT * FROM ({users}) pooled WHERE rolname = $1 AND pg_has_role(session_user, 'matriarch_pgbouncer', 'member')";
-constexpr std::string_view kOldFunction = R"(
-CREATE SCHEMA IF NOT EXISTS matriarch_pgbouncer;
-DROP FUNCTION IF EXISTS matriarch_pgbouncer.login(name);
-CREATE FUNCTION matriarch_pgbouncer.login(name) RETURNS TABLE (usename name, passwd text)
-  LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS {body};
-REVOKE ALL ON FUNCTION matriarch_pgbouncer.login(name) FROM PUBLIC;
-GRANT CONNECT ON DATABASE {database} TO matriarch_pgbouncer;
-GRANT USAGE ON SCHEMA matriarch_pgbouncer TO matriarch_pgbouncer;
-GRANT EXECUTE ON FUNCTION matriarch_pgbouncer.login(name) TO matriarch_pgbouncer)";
+WHERE nspname = 'matriarch')";
 
 // Its search_path wins over that which the owner of a database may set. Its questions would fill a log of statements.
 constexpr std::string_view kPoolerRole = R"(
 {verb} ROLE {role} LOGIN PASSWORD {verifier}; GRANT matriarch_pgbouncer TO {role};
 ALTER ROLE {role} SET search_path = pg_catalog; ALTER ROLE {role} SET log_statement = none;
 ALTER ROLE {role} SET log_min_duration_statement = -1; ALTER ROLE {role} SET log_duration = off)";
-
-struct PoolerFunction {
-  std::string_view schema, signature, body, definition;
-};
 
 // Each says whether it has changed anything, or with `only_looks` whether it would. Throws Failed.
 struct PoolerLogins {
@@ -106,24 +125,23 @@ struct PoolerLogins {
   // Drops the database once no pooler has a role. It stays if somebody has put anything else there.
   bool drop_unused_database() const;
 
-  // For the auth_query of poolers that version 0.3.0 sets up.
-  bool make_old_function(const std::string& database) const;
+  // A renewal leaves the console's login in the database. It must stay that of the members' files.
+  bool mend_console() const;
+
+  // What the auth_query of version 0.3.0 has called.
   bool drop_old_function(const std::string& database) const;
 };
 
-bool make_function(const PoolerLogins& logins, const std::string& database, const PoolerFunction& function) {
-  Session session(logins.node.login(database));
+bool make_function(const PoolerLogins& logins) {
+  Session session(logins.node.login(model::kPoolers));
   session.ask("SET search_path = pg_catalog");
-  const std::string body = sql_literal(fmt::format(fmt::runtime(function.body), fmt::arg("users", kPooledUsers)));
-  const auto found =
-      session.ask(fmt::format(kStateOfFunction, fmt::arg("body", body), fmt::arg("schema", function.schema),
-                              fmt::arg("function", function.signature)));
+  const std::string body =
+      sql_literal(fmt::format(kUsersBody, fmt::arg("users", kPooledUsers), fmt::arg("hba", kPooledHba)));
+  const auto found = session.ask(fmt::format(kStateOfFunction, fmt::arg("body", body)));
   if (!found.empty() && found[0][0] != "t")
-    throw Failed(fmt::format("the schema {} in {} belongs to no superuser: drop it", function.schema, database));
+    throw Failed(fmt::format("the schema matriarch in {} belongs to no superuser: drop it", model::kPoolers));
   if (!found.empty() && found[0][1] == "t") return false;
-  if (logins.only_looks) return true;
-  session.ask(fmt::format(fmt::runtime(function.definition), fmt::arg("body", body),
-                          fmt::arg("database", session.connection().identifier(database))));
+  if (!logins.only_looks) session.ask(fmt::format(kUsersFunction, fmt::arg("body", body)));
   return true;
 }
 
@@ -173,7 +191,7 @@ bool PoolerLogins::make_database() const {
   if (is_ours == false) throw Failed("the database matriarch_pgbouncer belongs to no superuser: rename it");
   if (!is_ours && only_looks) return true;
   if (!is_ours) session.ask("CREATE DATABASE matriarch_pgbouncer TEMPLATE template0");
-  return make_function(*this, model::kPoolers, {"matriarch", "users(text)", kUsersBody, kUsersFunction});
+  return make_function(*this);
 }
 
 bool PoolerLogins::drop_unused_database() const {
@@ -183,13 +201,20 @@ bool PoolerLogins::drop_unused_database() const {
     return false;
   const std::string is_bare = ask_one(node.login(model::kPoolers), R"(SET search_path = pg_catalog;
 SELECT ARRAY(SELECT oid FROM pg_proc WHERE oid >= 16384) = ARRAY[to_regprocedure('matriarch.users(text)')::oid]
-  AND NOT EXISTS (SELECT FROM pg_class WHERE oid >= 16384) AND NOT EXISTS (SELECT FROM pg_largeobject_metadata))");
+  AND NOT EXISTS (SELECT FROM pg_class WHERE oid >= 16384 AND relnamespace <> 'pg_toast'::regnamespace
+    AND oid IS DISTINCT FROM to_regclass('matriarch.console'))
+  AND NOT EXISTS (SELECT FROM pg_largeobject_metadata))");
   if (is_bare == "t" && !only_looks) session.ask("DROP DATABASE matriarch_pgbouncer (FORCE)");
   return is_bare == "t";
 }
 
-bool PoolerLogins::make_old_function(const std::string& database) const {
-  return make_function(*this, database, {"matriarch_pgbouncer", "login(name)", kOldBody, kOldFunction});
+bool PoolerLogins::mend_console() const {
+  const model::PgBouncerSettings& console = node.settings.pgbouncer;
+  const auto told = ask(node.login(model::kPoolers), "SELECT console_user, console_verifier FROM matriarch.console");
+  if (told.empty() || (told[0][0] == console.username && setup::verifies(told[0][1], told[0][0], console.password)))
+    return false;
+  if (!only_looks) tell_console_to_poolers(node);
+  return true;
 }
 
 // Nothing is dropped if anything else is in the schema.
@@ -215,19 +240,28 @@ setup::Authority authority_of(const model::Settings& settings) {
           must(system::read_file(settings.authority_keyfile, kLongestPem))};
 }
 
-// On the primary. The command of version 0.3.0 says `in_each_database`, and gets what its files need.
+// The command of version 0.4.0 names only the host.
+std::string role_in(const json::object& arguments) {
+  if (arguments.contains("role")) return text_at(arguments, "role");
+  return model::Router{text_at(arguments, "host") + "-pgbouncer", model::RouterKind::kPgbouncer}.role();
+}
+
+json::object describe_for_routers(const Node& node, const json::object& /*arguments*/) {
+  const std::string guard = ask_one(node.login(), "SELECT pg_catalog.current_setting('matriarch.pools_guarded', true)");
+  return {{"guards_pools", guard == "on"}};
+}
+
+// On the primary.
 json::object admit_pooler(const Node& node, const json::object& arguments) {
+  if (arguments.contains("in_each_database")) throw Failed("this command is of version 0.3.0: upgrade its package");
   const model::Settings& settings = node.settings;
   const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
-  const std::string role = model::role_of_pooler(text_at(arguments, "host")), home = settings.postgresql.database;
+  const std::string role = role_in(arguments);
   bool has_changed = logins.make_role(role, text_at(arguments, "password"));
-  if (arguments.contains("in_each_database")) {
-    for (const std::string& database : model::flag_at(arguments, "in_each_database") ? node.databases() : Words{home})
-      has_changed = logins.make_old_function(database) || has_changed;
-  } else {
-    has_changed = logins.make_database() || has_changed;
-  }
-  json::object answer{{"changed", has_changed}, {"role", role}, {"database", home}, {"edition", model::kRouterEdition}};
+  const bool has_made_database = logins.make_database();
+  has_changed = has_made_database || has_changed;
+  if (!has_made_database || !logins.only_looks) has_changed = logins.mend_console() || has_changed;
+  json::object answer{{"changed", has_changed}, {"role", role}, {"edition", model::kRouterEdition}};
   answer["max_connections"] = std::stoi(ask_one(node.login(), "SHOW max_connections"));
   if (!settings.pgbouncer.hosts.empty()) {
     answer["console_user"] = settings.pgbouncer.username;
@@ -248,7 +282,7 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
 // On the primary.
 json::object dismiss_pooler(const Node& node, const json::object& arguments) {
   const PoolerLogins logins{node, model::flag_at(arguments, "only_looks")};
-  const bool had_role = logins.drop_role(model::role_of_pooler(text_at(arguments, "host")));
+  const bool had_role = logins.drop_role(role_in(arguments));
   return {{"changed", logins.drop_unused_database() || had_role}};
 }
 
@@ -292,6 +326,22 @@ void make_database_of_poolers(const Node& node) {
   PoolerLogins{node, false}.make_database();
 }
 
+void tell_console_to_poolers(const Node& node) {
+  Session server(node.login());
+  if (is_database_a_superusers(server) != true) return;
+  make_database_of_poolers(node);
+  const model::PgBouncerSettings& console = node.settings.pgbouncer;
+  Session session(node.login(model::kPoolers));
+  std::string change = "DELETE FROM matriarch.console";
+  if (!console.hosts.empty()) {
+    const auto verifier = session.connection().encrypt_password(console.username, console.password, "scram-sha-256");
+    if (!verifier) throw Failed("the password of " + console.username + " could not be encrypted");
+    change += fmt::format("; INSERT INTO matriarch.console VALUES ({}, {})", sql_literal(console.username),
+                          sql_literal(*verifier));
+  }
+  session.ask(change);
+}
+
 void write_pooler_section(const Node& node, const json::object& section, bool only_looks) {
   const settings::Loaded loaded = settings::load(node.source);
   const bool has_section = !model::object_at(model::object_at(loaded.raw, "matriarch"), "pgbouncer").empty();
@@ -304,7 +354,8 @@ void write_pooler_section(const Node& node, const json::object& section, bool on
 
 std::vector<StepWork> router_steps() {
   using RouterStep = Step<Options, Options>;
-  return {{RouterStep{"admit-pooler", Guard::kOnFiles}, admit_pooler},
+  return {{RouterStep{"describe-for-routers", Guard::kOnFiles}, describe_for_routers},
+          {RouterStep{"admit-pooler", Guard::kOnFiles}, admit_pooler},
           {RouterStep{"dismiss-pooler", Guard::kOnFiles}, dismiss_pooler},
           {RouterStep{"tidy-after-poolers", Guard::kOnFiles}, tidy_after_poolers},
           {RouterStep{"list-pooler", Guard::kOnFiles}, list_pooler}};

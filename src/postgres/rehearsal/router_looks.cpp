@@ -44,23 +44,41 @@ std::string server_behind(const model::ConsoleTable& databases, const model::Set
   return other;
 }
 
-// SHOW STATE came with `peer_id`, in 1.19. The other question leaves a line in its log, so it is asked only when
-// clients get no server.
-asio::awaitable<bool> is_paused(Connection& console, bool tells_its_state, bool holds_somebody, Deadline deadline) {
-  if (!tells_its_state && !holds_somebody) co_return false;
-  std::string command = tells_its_state ? "SHOW STATE" : model::kAskWhetherPaused;
-  const auto said = co_await console.query_by_name(std::move(command), deadline);
-  if (!said) co_return said.error().what.find(model::kRefusalIfPaused) != std::string::npos;
-  co_return cell_of(model::by_key(*said), "paused") == "yes";
+// Where the question leaves a line in its log, it is asked only when clients get no server.
+asio::awaitable<bool> is_paused(Connection& console, std::string question, bool holds_somebody, Deadline deadline) {
+  if (question == model::kAskWhetherPaused && !holds_somebody) co_return false;
+  const auto said = co_await console.query_by_name(std::move(question), deadline);
+  if (!said) co_return model::says_paused(said.error().what);
+  co_return model::says_paused(*said);
+}
+
+// A router of `route` without the guard has a finding of its own, at each member.
+void judge_pool(const model::ConsoleRow& config, const model::Router& router, Probed& probed) {
+  const std::string title = router.title();
+  const bool is_listed = !router.name.empty();
+  if (is_listed && router.follows_hba() && model::pools_sessions(config) == router.pools_transactions()) {
+    probed.fail("pool_unguarded",
+                fmt::format("is behind {}, which was set up as a {} pool, and is none", title, to_text(router.pool)),
+                "take pool_mode out of its site.ini, and reload its service");
+  } else if (model::shares_sessions(config)) {
+    probed.fail(
+        "pool_unguarded", fmt::format("is behind {}, where a client's settings and statements pass to the next", title),
+        is_listed
+            ? ""
+            : "in its file: pool_mode = session        (or see \"A transaction pool of your own\" in the manual)");
+  }
+  if (!model::pools_sessions(config) && model::number_of(config, "max_prepared_statements") == 0)
+    probed.fail("prepared_statements",
+                fmt::format("is behind {}, where the prepared statements of drivers fail", title));
 }
 
 // The follower, which `route` runs beside the pooler, reads the users through it several times a second. Its pool shows
 // whether logins work.
 void judge_own_pool(const std::vector<model::Pool>& pools, const model::Router& router, Probed& probed) {
-  const auto own = std::ranges::find(pools, model::role_of_pooler(router.host_name()), &model::Pool::user);
+  const auto own = std::ranges::find(pools, router.role(), &model::Pool::user);
   if (own != pools.end() && own->waits_for_login() && own->longest_wait_s >= 3) {
     probed.fail("router_astray", fmt::format("is the primary, but logins through {} fail", router.title()),
-                "on the router's host, once more: {matriarch} route pgbouncer");
+                "on the router's host, once more: {matriarch} route " + router.route_words());
   } else if (own == pools.end() || own->clients == 0 || own->servers == 0) {
     probed.excuse("router_astray", "sees no login through " + router.title());
   }
@@ -90,6 +108,10 @@ void judge_settings_of_site(const model::ConsoleTable& databases, const model::C
   if (method == "trust" || method == "any") {
     probed.fail("router_trusted", fmt::format("is behind {}, which asks nobody for a password", router.title()),
                 "take auth_type out of its site.ini, and reload its service");
+  } else if (router.follows_hba()) {
+    if (method != "hba" || !cell_of(config, "auth_hba_file").ends_with(router.way() + "/hba"))
+      probed.fail("router_bypasses_hba", fmt::format("is behind {}, which does not follow pg_hba", router.title()),
+                  "take auth_type and auth_hba_file out of its site.ini, and reload its service");
   } else if (method == "hba") {
     probed.excuse("router_trusted", "does not read the auth_hba_file of " + router.title());
   }
@@ -145,7 +167,7 @@ asio::awaitable<model::Result<std::string>> ask_port(model::HostPort address, st
   co_return answer.substr(0, size);
 }
 
-// The page of ctl/routing/haproxy.cpp. For "primary" and "standbys": the clients, those that wait, who is up, and how
+// The page of routers/haproxy.cpp. For "primary" and "standbys": the clients, those that wait, who is up, and how
 // many of these take new sessions.
 std::optional<boost::json::object> port_of_proxy(const std::string& page, const char* backend, int port) {
   const auto document = model::read_json(page.substr(std::min(page.find('{'), page.size())));
@@ -184,16 +206,12 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   }
   const model::ConsoleRow config = model::by_key(tables["CONFIG"]);
   const std::vector<model::Pool> pools = model::pools_in(tables["POOLS"]);
-  look.most_for_database = model::number_of(config, "max_db_connections");
-  look.most_for_pool = model::number_of(config, "default_pool_size");
 
   const std::string server = server_behind(tables["DATABASES"], *settings, *cluster, !router.name.empty());
   look.ports.emplace_back(port_of_pooler(router, server, pools));
   if (!server.empty() && server != settings->name.text)
     look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to {}", title, server));
-  if (cell_of(config, "pool_mode") != "session" && model::number_of(config, "max_prepared_statements") == 0)
-    look.probed.fail("prepared_statements",
-                     fmt::format("is behind {}, where the prepared statements of drivers fail", title));
+  judge_pool(config, router, look.probed);
 
   if (!router.name.empty()) {
     judge_entrance(tables["DATABASES"], config, pools, router, look.probed);
@@ -201,7 +219,7 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   }
 
   const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::waits_for_login);
-  const bool is_held = co_await is_paused(**console, config.contains("peer_id"), holds_somebody, deadline);
+  const bool is_held = co_await is_paused(**console, model::question_of_pause(config), holds_somebody, deadline);
   std::string paused = is_held ? "it" : "", next;
   for (const model::ConsoleRow& database : tables["DATABASES"]) {
     if (cell_of(database, "paused") != "1") continue;
@@ -210,7 +228,7 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
   }
   if (!paused.empty())
     look.probed.fail("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused), next);
-  if (paused.empty() && !router.is_outdated()) judge_own_pool(pools, router, look.probed);
+  if (paused.empty() && !router.is_first_edition()) judge_own_pool(pools, router, look.probed);
   co_return look;
 }
 
@@ -220,15 +238,16 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
   // The page comes first: it would count the other request as a client.
   std::string request = "GET / HTTP/1.0\r\n\r\n";
   model::Result<std::string> page;
-  if (!router.is_outdated()) page = co_await ask_port(router.address, request);
+  if (!router.is_first_edition()) page = co_await ask_port(router.address, request);
   request = model::kHarmlessRequest;
+  const bool admits_us = page.value_or("").find(R"("admitted":0)") == std::string::npos;
   auto of_server = page;
-  if (page) of_server = co_await ask_port(router.address, request);
+  if (page && admits_us) of_server = co_await ask_port(router.address, request);
   if (!of_server)
     look.probed.fail("router_astray", fmt::format("cannot reach {}: {}", router.title(), of_server.error()));
   if (of_server && of_server->empty())
     look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to no server", router.title()));
-  if (!of_server || router.is_outdated()) co_return look;
+  if (!of_server || router.is_first_edition()) co_return look;
 
   const auto writing = port_of_proxy(page.value_or(""), "primary", router.address.port);
   const auto reading = port_of_proxy(page.value_or(""), "standbys", router.address.port + 1);
@@ -242,6 +261,12 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
   if (!servers.empty() && std::ranges::count(servers, boost::json::value(primary)) == 0) {
     look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to {}", router.title(),
                                                   std::string_view(servers.front().get_string())));
+  }
+  if (!admits_us) {
+    if (servers.empty())
+      look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to no server", router.title()));
+    look.probed.excuse("router_astray", fmt::format("is no client of {}, and cannot try it", router.title()));
+    co_return look;
   }
   // No alarm: a standby may just have been lost, or a firewall may keep only the nodes from that port.
   ++router.address.port;

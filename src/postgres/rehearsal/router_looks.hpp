@@ -15,8 +15,6 @@ inline constexpr model::Milliseconds kRouterPatience{3'000};
 struct RouterLook {
   Probed probed;
   boost::json::array ports;  // for each: port, leads_to, clients, waiting
-  // Of a PgBouncer's connections to the server; 0: no limit.
-  std::int64_t most_for_database = 0, most_for_pool = 0;
 };
 
 // A router without a name is the site's own, and may serve other clusters too.

@@ -6,50 +6,42 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/co_spawn.hpp>
 
+#include "model/admission.hpp"
 #include "model/import_route.hpp"
 #include "model/router_access.hpp"
 #include "model/secrets.hpp"
-#include "postgres/formats/text.hpp"
 #include "postgres/rehearsal/router_looks.hpp"
 
 namespace matriarch::postgres {
 namespace {
 
-// One row for each line of pg_hba, with what that includes. All rows begin alike: TLS, the connections that there are
-// for users, the applications' databases, and the users that a pooler lets in.
+// One row for each line of pg_hba, with what that includes. All rows begin alike: TLS, and the guard of pools.
 constexpr const char* kAccessQuery = R"(SET LOCAL lock_timeout = 50;
-SELECT current_setting('ssl'), current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int,
-  (SELECT count(*) FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname NOT IN ('postgres', 'matriarch_pgbouncer')),
-  (SELECT count(*) FROM pg_authid WHERE rolcanlogin AND rolpassword IS NOT NULL AND NOT rolsuper AND NOT rolreplication
-     AND rolname NOT LIKE 'matriarch\_pgbouncer%'),
+SELECT current_setting('ssl'), current_setting('matriarch.pools_guarded', true),
   concat_ws(' ', type, (SELECT string_agg(regexp_replace(w, '^(.*[\s,#].*)$', '"\1"'), ',') FROM unnest(database) w),
     (SELECT string_agg(regexp_replace(w, '^(.*[\s,#].*)$', '"\1"'), ',') FROM unnest(user_name) w), address, netmask, auth_method,
     (SELECT string_agg(regexp_replace(w, '^(?!clientcert|clientname)(\w+=).*', '\1'), ' ') FROM unnest(options) w
      WHERE w NOT LIKE 'ldapscope=%'))
 FROM pg_hba_file_rules() WITH ORDINALITY WHERE error IS NULL ORDER BY ordinality)";
 
-constexpr std::array kChecksOfAccess{"router_trusted", "router_shut_out", "pools_exceed_server"};
+constexpr std::array kChecksOfAccess{"router_trusted", "router_shut_out", "router_bypasses_hba", "pool_unguarded"};
 
 struct ServerAccess {
-  bool takes_tls = false;
-  std::int64_t connections = 0, databases = 0, users = 0;
+  bool takes_tls = false, guards_pools = false;
   std::vector<model::HbaRule> rules;
 };
 
 ServerAccess read_access(const Rows& rows, int version) {
   if (rows.empty()) return {};
-  const auto number = [&](std::size_t column) {
-    return std::max<std::int64_t>(to_number<std::int64_t>(rows[0][column].value_or("")).value_or(0), 1);
-  };
   model::HbaLines lines;
-  for (const Row& row : rows) lines.push_back(row[4].value_or(""));
+  for (const Row& row : rows) lines.push_back(row[2].value_or(""));
   auto rules = model::parse_hba(lines, version);
   for (model::HbaRule& rule : rules) {  // the view has a mask, where people write its length
     if (rule.network && rule.fields.size() > 5)
       boost::replace_first(rule.text, fmt::format("{} {}", rule.host.text, rule.fields[4].front().text),
                            fmt::format("{}/{}", rule.host.text, rule.network->size() - 1));
   }
-  return {rows[0][0] == "on", number(1), number(2), number(3), std::move(rules)};
+  return {rows[0][0] == "on", rows[0][1] == "on", std::move(rules)};
 }
 
 void judge_access(const ServerAccess& server, const model::Router& router, const std::string& member, Probed& probed) {
@@ -61,30 +53,27 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
                              router.title(), line.rule.text, access.danger()),
          .kind = line.is_certain ? Kind::kFailed : Kind::kExcused});
   }
+  const std::string again = fmt::format("on {}: {{matriarch}} route {}", router.host_name(), router.route_words());
+  if (const auto bypasses = access.bypasses(server.rules); !bypasses.empty()) {
+    probed.fail("router_bypasses_hba",
+                fmt::format("keeps out whom {} lets in: {}", router.title(), model::first_few(bypasses)),
+                router.follows_hba() ? "" : again);
+  }
+  for (const std::string& line : access.widened_lines(server.rules)) {
+    probed.fail("router_shut_out",
+                fmt::format("has '{}'. {} cannot know those addresses, and applies it to all other hosts",
+                            model::without_secrets(line), router.title()),
+                again + " --clients NETWORK        (or write that line with addresses)");
+  }
+  if (router.pools_transactions() && !server.guards_pools && !router.may_be_unguarded) {
+    probed.fail("pool_unguarded",
+                fmt::format("runs without the library that guards the transaction pool of {}", router.title()));
+  }
   const model::HbaVerdict login = access.own_login(server.rules);
-  if (login.kind != model::HbaVerdict::kRefused || router.is_outdated()) return;
+  if (login.kind != model::HbaVerdict::kRefused || router.is_first_edition()) return;
   probed.fail("router_shut_out",
               fmt::format("keeps {} from reading the users: {}", router.title(), model::without_secrets(login.why)),
               fmt::format("{{matriarch}} hba add --first '{}'", access.line_for_own_login()));
-}
-
-// PgBouncer has no limit for all its pools together.
-ProbeFindings judge_pools(const ServerAccess& server, const std::vector<const RouterLook*>& poolers) {
-  std::int64_t most = 0;
-  for (const RouterLook* pooler : poolers) {
-    const auto or_all = [&](std::int64_t limit) { return limit > 0 ? limit : server.connections; };
-    most +=
-        server.databases * std::min(or_all(pooler->most_for_database), server.users * or_all(pooler->most_for_pool));
-  }
-  if (most < server.connections) return {};
-  const std::int64_t share = server.connections * 9 / 10 / (server.databases * std::ssize(poolers));
-  ProbeFinding finding{
-      .says = fmt::format("takes {} connections, but PgBouncer's pools may open {}", server.connections, most)};
-  if (share > 0) {
-    finding.next =
-        fmt::format("in each PgBouncer's site.ini: max_db_connections = {}        (then reload its service)", share);
-  }
-  return {finding};
 }
 
 // The routers that can be asked. A PgBouncer that only matriarch.pgbouncer lists has no name.
@@ -94,7 +83,7 @@ std::vector<model::Router> routers_to_ask(const model::Settings& settings, Probe
     if (router.is_pooler() && std::ranges::count(settings.pgbouncer.hosts, router.address) == 0) {
       probed.fail("router_astray",
                   fmt::format("lacks {} in matriarch.pgbouncer, and can neither ask nor pause it", router.name),
-                  "on the router's host, once more: {matriarch} route pgbouncer");
+                  "on the router's host, once more: {matriarch} route " + router.route_words());
     } else if (router.kind != model::RouterKind::kDirect) {
       routers.push_back(std::move(router));
     }
@@ -132,7 +121,9 @@ void note_look(const model::Router& router, const RouterLook& look, Probed& prob
   for (const auto& [check, findings] : look.probed.findings)
     std::ranges::copy(findings, std::back_inserter(probed.findings[check]));
   for (boost::json::value port : look.ports) {
-    port.as_object().insert({{"name", router.name}, {"program", to_text(router.kind)}, {"host", router.address.host}});
+    port.as_object().insert(
+        {{"name", router.name}, {"program", to_text(router.kind)}, {"host", router.address_for_clients().host}});
+    if (router.is_pooler() && !router.name.empty()) port.as_object()["pool"] = to_text(router.pool);
     probed.inventory.ways_in->push_back(port.as_object());
   }
 }
@@ -146,6 +137,7 @@ bool has_routers(const model::Settings& settings) {
 asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model::Cluster> cluster, bool is_primary) {
   const auto settings = site.settings;
   Probed probed;
+  const std::string access_stamp = site.board.now().access_stamp;
   const auto rows = co_await site.session.query(kAccessQuery, site.tool_deadline());
   const ServerAccess server = read_access(rows.value_or(Rows()), site.version());
   for (const model::Router& router : model::routers_in(settings->dynamic.document)) {
@@ -154,6 +146,7 @@ asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model:
   if (!rows) probed.could_not_ask(kChecksOfAccess, rows.error().what);
   const std::vector<model::Router> routers = routers_to_ask(*settings, probed);
   if (!is_primary) co_return probed;
+  if (rows) probed.inventory.proxy_hba = model::ProxyHba{access_stamp, model::lines_for_proxy(server.rules)};
   if (model::import_route_in(settings->dynamic.document).is_closed) {
     probed.findings["router_astray"].push_back({.says = "is closed by an import, so the routers lead to its other side",
                                                 .kind = ProbeFinding::Kind::kExcused});
@@ -162,7 +155,6 @@ asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model:
 
   const auto looks = co_await ask_routers(settings, std::move(cluster), routers);
   probed.inventory.ways_in.emplace();
-  std::vector<const RouterLook*> poolers;
   for (std::size_t i = 0; i < routers.size(); ++i) {
     const std::optional<RouterLook>& look = looks[i];
     if (!look) {
@@ -170,9 +162,7 @@ asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model:
       continue;
     }
     note_look(routers[i], *look, probed);
-    if (routers[i].is_pooler() && !routers[i].name.empty() && !look->ports.empty()) poolers.push_back(&*look);
   }
-  if (server.connections > 0) probed.findings["pools_exceed_server"] = judge_pools(server, poolers);
   co_return probed;
 }
 

@@ -12,13 +12,13 @@ from pathlib import Path
 
 sys.path[0] = str(Path(__file__).resolve().parents[1])
 
-from base_system import PROJECT  # noqa: E402
+from base_system import PROJECT, packages_of  # noqa: E402
 from hosts import Site  # noqa: E402
 
 from campaign.generator import story_of  # noqa: E402
 from campaign.play import Play  # noqa: E402
 from campaign.shrink import shrink  # noqa: E402
-from campaign.stage import packages_of, prepare  # noqa: E402
+from campaign.stage import prepare  # noqa: E402
 from campaign.story_file import Mistake, read_story  # noqa: E402
 from campaign.tally import Tally, report  # noqa: E402
 

@@ -10,7 +10,7 @@ from typing import Callable, NamedTuple
 
 import traits
 import yaml
-from base_system import PROJECT, download, run
+from base_system import download, run
 from cluster import AUTHORITY
 from day_two import install
 from manual import until
@@ -201,14 +201,3 @@ class Stage:
 
     def pass_again(self, name):
         run("ip", "netns", "exec", self.site.network, "nft", "delete", "table", "bridge", name)
-
-
-def packages_of(commit):
-    """Of an earlier commit, built once below build/; of the present sources without one."""
-    if not commit:
-        return PROJECT / "build/packages"
-    place = PROJECT / "build" / commit
-    if not any(place.glob("build/packages/matriarch_*.deb")):
-        run(PROJECT / "scripts/build-commit", commit)
-        run(place / "package", "native", "deb")
-    return place / "build/packages"

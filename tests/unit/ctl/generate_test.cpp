@@ -9,9 +9,8 @@
 
 #include "ctl/failure.hpp"
 #include "ctl/routing/connection_strings.hpp"
-#include "ctl/routing/files.hpp"
-#include "ctl/routing/pooler_users.hpp"
 #include "rest/metrics.hpp"
+#include "routers/files.hpp"
 #include "settings/yaml.hpp"
 #include "unit/ctl/desk.hpp"
 
@@ -88,18 +87,12 @@ TEST_F(Generate, HaproxyVerifiesAnApiWithTls) {
 }
 
 TEST(HaproxyFile, HasAddressesInPlaceOfNamesAndGivesThemBack) {
-  const RoutedCluster cluster{.scope = "s", .members = {{"50% a", {"db1", 5432}, {"api1", 8008}}}};
-  const HaproxyOptions wishes{.tells_state = true, .addresses = {{"db1", "fd00::1"}, {"api1", "10.0.0.1"}}};
+  const routers::RoutedCluster cluster{.scope = "s", .members = {{"50% a", {"db1", 5432}, {"api1", 8008}}}};
+  const routers::HaproxyOptions wishes{.tells_state = true, .addresses = {{"db1", "fd00::1"}, {"api1", "10.0.0.1"}}};
   const std::string text = haproxy_file(cluster, wishes);
   EXPECT_THAT(text, HasSubstr("server 50__a [fd00::1]:5432 check port 8008 addr 10.0.0.1\n"));
   EXPECT_THAT(text, HasSubstr(R"("50\u0025\u0020a":%[srv_is_up(primary/50__a)])"));
-  EXPECT_EQ(addresses_in_haproxy_file(text), wishes.addresses);
-}
-
-TEST(PoolerUsers, NoUserSpoilsTheFileForOthers) {
-  EXPECT_EQ(line_of_users("a\" \"b", "c"), "\"a\"\" \"\"b\" \"c\"\n");
-  EXPECT_EQ(line_of_users("a\n\"matriarch_console", "c"), "");
-  EXPECT_EQ(line_of_users("a", "SCRAM-SHA-256$4096:" + std::string(3200, 'A')), "");
+  EXPECT_EQ(routers::addresses_in_haproxy_file(text), wishes.addresses);
 }
 
 TEST(Dsn, ThroughAWayInLimitsNoQuery) {

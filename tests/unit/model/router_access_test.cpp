@@ -94,7 +94,7 @@ TEST(Routers, AnEntryOfTheFirstEditionOpensAndIsReplacedWhole) {
       {"program":"haproxy","host":"10.0.0.1","port":5000,"leaving":{"port":1}}}}})")
                      .as_object();
   ASSERT_EQ(routers_in(dynamic).size(), 1U);
-  EXPECT_TRUE(routers_in(dynamic).front().is_outdated());
+  EXPECT_TRUE(routers_in(dynamic).front().is_first_edition());
   const Router router = router_beside_db1(RouterKind::kHaproxy);
   enter_router(dynamic, router.name, entry_of(router));
   EXPECT_TRUE(routers_in(dynamic) == std::vector{router});

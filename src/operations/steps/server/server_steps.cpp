@@ -1,5 +1,6 @@
 // Taking a member out of service, and back.
 
+#include "model/pooler_tables.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/server/server_trial.hpp"
 #include "operations/steps/server/stopping.hpp"
@@ -25,13 +26,25 @@ void checkpoint(const Node& node) {
   if (server_runs(node.bin_dir(), node.data())) ask(node.login(), "CHECKPOINT", std::chrono::hours(1));
 }
 
+// A pool of sessions holds new clients at once, and answers only when its last session has ended. So that PAUSE is
+// not waited for: the next one is refused if it has come through.
+void begin_pause_of_sessions(const Login& console, model::Milliseconds limit) {
+  Session session(console, limit);
+  model::ConsoleRow config;
+  for (const Words& row : session.ask("SHOW CONFIG", limit)) config[row.at(0)] = row.at(1);
+  if (model::pools_sessions(config)) (void)failure_of([&] { session.ask("PAUSE", model::kForPauseOfSessions); });
+}
+
 void tell_poolers(const Node& node, const PoolerOrder& order) {
   const model::PgBouncerSettings& poolers = node.settings.pgbouncer;
   const std::string asked = order.tell, command = asked == "PAUSE" || asked == "RESUME" ? asked : "SHOW VERSION";
   Words failures;
   for (const model::HostPort& address : poolers.hosts) {
     const Login console = postgres::console_conninfo(poolers, address);
-    const std::string failure = failure_of([&] { ask(console, command, poolers.pause_timeout); });
+    const std::string failure = failure_of([&] {
+      if (asked == "PAUSE") begin_pause_of_sessions(console, poolers.pause_timeout);
+      ask(console, command, poolers.pause_timeout);
+    });
     const bool was_so = mentions(failure, "already") || mentions(failure, "not paused");
     if (!failure.empty() && !was_so)
       failures.push_back(fmt::format("{} of PgBouncer at {}:{}: {}", command, address.host, address.port, failure));

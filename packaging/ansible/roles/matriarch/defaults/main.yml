@@ -36,7 +36,7 @@ matriarch_backup_environment: {}
 # The hosts that get a router. They may be members too.
 matriarch_routers: "{{ groups['routers'] | default([]) }}"
 matriarch_router: pgbouncer
-matriarch_router_options: []
+matriarch_router_options: []  # more words for `matriarch route`, such as [--pool, transaction]
 
 # Of the patch night.
 matriarch_reboot: true

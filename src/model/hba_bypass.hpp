@@ -1,0 +1,16 @@
+// Who gets in through a router, though pg_hba keeps them out at the server. That happens where the router sees less
+// than the line names, as a proxy sees no user, and behind a router of an earlier edition, which admits every address.
+// Pure.
+#pragma once
+
+#include "model/hba_rules.hpp"
+#include "model/routers.hpp"
+
+namespace matriarch::model {
+
+// Sorted, and each like "the user bob in any database from 10.9.0.0/16". Equal rules give equal texts, however they
+// are written. `origin`: the router, as the server sees it. `has_plain_clients`: a PgBouncer offers no TLS.
+std::vector<std::string> hba_bypasses(const Router& router, const HbaLogin& origin, const std::vector<HbaRule>& rules,
+                                      bool has_plain_clients = false);
+
+}  // namespace matriarch::model

@@ -1,0 +1,24 @@
+// A session with a server or a pooler, for who asks again and again.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <tl/expected.hpp>
+#include <vector>
+
+namespace matriarch::ports {
+
+// It connects when it has to, and blocks nothing. One question at a time.
+class SqlSession {
+ public:
+  using Answer = tl::expected<std::vector<std::map<std::string, std::string>>, std::string>;  // rows, by column
+  virtual ~SqlSession() = default;
+  virtual boost::asio::awaitable<Answer> ask(std::string sql, std::chrono::milliseconds limit) = 0;
+};
+using OpenSession = std::function<std::unique_ptr<SqlSession>(std::map<std::string, std::string> conninfo)>;
+
+}  // namespace matriarch::ports

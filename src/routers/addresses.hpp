@@ -1,0 +1,49 @@
+// The addresses behind names. HAProxy looks a name up only when it starts, and its own resolver reads no /etc/hosts;
+// PgBouncer takes no name in its pg_hba. So a followed file has addresses, and changes with them.
+#pragma once
+
+#include <boost/asio/ip/tcp.hpp>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "routers/members.hpp"
+#include "routers/world.hpp"
+
+namespace matriarch::routers {
+
+// Both questions wait only for a name that was never looked up. One that no longer resolves keeps its last addresses.
+class Addresses {
+ public:
+  using ByName = std::map<std::string, std::string>;
+  // `period`: a name is looked up again after that time.
+  Addresses(const World& world, model::Milliseconds period, const ByName& known = {});
+
+  // One for each of the members' names.
+  ByName of(const RoutedCluster& cluster);
+  // All of each name that has any, sorted.
+  std::map<std::string, std::set<std::string>> all_of(const std::set<std::string>& hosts);
+
+ private:
+  struct Name {
+    std::string chosen;
+    std::set<std::string> all = {};
+    bool is_asked = false, was_answered = false;
+    std::chrono::steady_clock::time_point due{};
+  };
+  void look_up(const std::set<std::string>& hosts);
+
+  const World& world_;
+  model::Milliseconds period_;
+  boost::asio::ip::tcp::resolver resolver_;
+  std::map<std::string, std::shared_ptr<Name>> names_;
+};
+
+// From which address of this host a connection to `server` comes.
+struct Source {
+  std::string address;
+  bool is_same_host = false;
+};
+std::optional<Source> source_towards(boost::asio::io_context& io, const model::HostPort& server);
+
+}  // namespace matriarch::routers

@@ -1,0 +1,156 @@
+#include "routers/cluster_monitor.hpp"
+
+#include <algorithm>
+
+#include "model/json_fields.hpp"
+#include "model/json_text.hpp"
+#include "model/rehearsal.hpp"
+
+namespace matriarch::routers {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto kBetweenRefreshes = 2s;
+// While its successor is due, a primary that has just given no answer is hardly waited for.
+constexpr std::chrono::milliseconds kLimitOfSilentPrimary{20};
+constexpr auto kSuccessorIsDue = 2s;  // after the time of a take-over
+constexpr int kMissesOfSilence = 2;
+
+bool says_yes(const Answer& answer) {
+  return answer && answer->status == 200;
+}
+
+std::optional<boost::json::object> object_if_ok(const Answer& answer) {
+  const auto document = says_yes(answer) ? model::read_json(answer->body) : std::nullopt;
+  return document && document->is_object() ? std::optional(document->get_object()) : std::nullopt;
+}
+
+}  // namespace
+
+ClusterMonitor::ClusterMonitor(const World& world, RoutedCluster known, model::Milliseconds forget_after,
+                               std::string router, std::string authority)
+    : world_(world),
+      known_(std::move(known)),
+      forget_after_(forget_after),
+      router_(std::move(router)),
+      authority_(std::move(authority)) {
+  const auto now = std::chrono::steady_clock::now();
+  for (const auto& member : known_.members) last_seen_[member.name] = now;
+}
+
+bool ClusterMonitor::successor_is_due() const {
+  return missed_since_ &&
+         std::chrono::steady_clock::now() < *missed_since_ + known_.takeover_after.value_or(0s) + kSuccessorIsDue;
+}
+
+std::vector<Answer> ClusterMonitor::ask_everybody(const std::string& endpoint) {
+  std::vector<Question> calls;
+  calls.reserve(known_.members.size());
+  for (const auto& member : known_.members) {
+    const bool is_given_up = member.postgres == primary_ && successor_is_due();
+    calls.push_back({.api_url = member.api_url(),
+                     .endpoint = endpoint,
+                     .timeout = is_given_up ? kLimitOfSilentPrimary : kAnswerLimit,
+                     .authority = authority_});
+  }
+  auto answers = world_.ask_members(calls);
+  auto before = std::exchange(misses_, {});
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const auto failure = answers[i] ? net::NetFailure::kClosed : answers[i].error().failure;
+    if (failure == net::NetFailure::kTimedOut || failure == net::NetFailure::kUnreachable)
+      misses_[known_.members[i].name] = std::min(before[known_.members[i].name] + 1, kMissesOfSilence);
+  }
+  return answers;
+}
+
+std::vector<model::HostPort> ClusterMonitor::silent_servers() const {
+  std::vector<model::HostPort> servers;
+  for (const auto& member : known_.members) {
+    const bool is_silent = misses_.contains(member.name) && misses_.at(member.name) == kMissesOfSilence;
+    if (primary_ && member.postgres != primary_ && is_silent) servers.push_back(member.postgres);
+  }
+  return servers;
+}
+
+Answer ClusterMonitor::ask(const RoutedMember& member, const std::string& endpoint, model::Milliseconds limit) {
+  return world_.ask_members({{member.api_url(), endpoint, limit, authority_}}).at(0);
+}
+
+// That document costs the primary a look at its server, so it is not asked for while the stamps agree.
+const std::optional<model::HbaLines>& ClusterMonitor::proxy_hba() {
+  const auto now = std::chrono::steady_clock::now();
+  const auto member = std::ranges::find(known_.members, primary_, &RoutedMember::postgres);
+  if (!has_primary() || member == known_.members.end() || now < next_hba_ ||
+      (proxy_hba_ && stamp_of_proxy_hba_ == access_stamp_))
+    return proxy_hba_;
+  next_hba_ = now + 1s;
+  const auto status = object_if_ok(ask(*member, "matriarch/status", 2s)).value_or(boost::json::object());
+  if (const auto told = model::decode<model::Inventory>(model::object_at(status, "inventory")).proxy_hba) {
+    proxy_hba_ = told->lines;
+    stamp_of_proxy_hba_ = told->access_stamp;
+  }
+  return proxy_hba_;
+}
+
+std::optional<boost::json::object> ClusterMonitor::configuration_of_primary() {
+  if (!targets(std::nullopt)) return std::nullopt;
+  return object_if_ok(ask(*std::ranges::find(known_.members, primary_, &RoutedMember::postgres), "config"));
+}
+
+bool ClusterMonitor::primary_stays() {
+  const auto member = std::ranges::find(known_.members, primary_, &RoutedMember::postgres);
+  if (member == known_.members.end() || missed_since_) return false;
+  if (says_yes(ask(*member, "primary"))) return true;
+  missed_since_ = std::chrono::steady_clock::now();
+  return false;
+}
+
+void ClusterMonitor::refresh(const std::string& users) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_refresh_ || successor_is_due()) return;
+  next_refresh_ = now + kBetweenRefreshes;
+  const auto answers = ask_everybody(
+      router_.empty() ? "cluster" : "cluster?router=" + router_ + (users.empty() ? "" : "&users=" + users));
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (!says_yes(answers[i])) continue;
+    auto found = read_members(answers[i]->body, "GET /cluster");
+    if (!found || found->scope != known_.scope || found->members.empty()) continue;
+    access_stamp_ = model::text_at(model::read_json_object(answers[i]->body), "access_stamp");
+    const auto dynamic = object_if_ok(ask(known_.members[i], "config"));
+    if (dynamic) import_route_ = model::import_route_in(*dynamic);
+    found->takeover_after = dynamic ? takeover_after_in(*dynamic) : known_.takeover_after;
+    return update_members(*found);
+  }
+}
+
+void ClusterMonitor::update_members(const RoutedCluster& found) {
+  const auto now = std::chrono::steady_clock::now();
+  RoutedCluster next = found;
+  for (const auto& member : found.members) last_seen_[member.name] = now;
+  for (const auto& member : known_.members) {
+    const bool is_there =
+        std::ranges::any_of(found.members, [&](const RoutedMember& other) { return other.name == member.name; });
+    if (!is_there && now - last_seen_[member.name] < forget_after_) next.members.push_back(member);
+  }
+  std::sort(next.members.begin(), next.members.end(),
+            [](const RoutedMember& a, const RoutedMember& b) { return a.name < b.name; });
+  known_ = std::move(next);
+}
+
+std::optional<PgbouncerTargets> ClusterMonitor::targets(const std::optional<std::string>& lag) {
+  if (primary_stays() && !lag) return PgbouncerTargets{primary_.value_or(model::HostPort()), {}};
+  const auto writing = ask_everybody("primary");
+  if (std::ranges::count_if(writing, says_yes) != 1) return std::nullopt;
+  const auto reading = lag ? ask_everybody("replica?lag=" + *lag) : std::vector<Answer>();
+  PgbouncerTargets found;
+  for (std::size_t i = 0; i < known_.members.size(); ++i) {
+    if (says_yes(writing[i])) found.primary = known_.members[i].postgres;
+    if (lag && says_yes(reading[i])) found.standbys.push_back(known_.members[i].postgres);
+  }
+  missed_since_.reset();
+  primary_ = found.primary;
+  return found;
+}
+
+}  // namespace matriarch::routers

@@ -1,0 +1,104 @@
+#include "routers/followed_pooler.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/json_codec.hpp"
+#include "model/json_text.hpp"
+
+namespace matriarch::routers {
+
+using namespace std::chrono_literals;
+
+FollowedPooler::FollowedPooler(const World& world, const Following& what, Applied& applied)
+    : what_(what), console_(world, what.console.value_or(""), what.port), own_(own_logins_in(what.own_users)) {
+  if (what.users) {
+    watch_.emplace(world, session_for_users(world, what.console.value_or(""), what.port, own_.role));
+    memory_file_.emplace(*what.users + ".json", 0600);
+    memory_ = model::decode<PoolerMemory>(model::read_json_object(memory_file_->text()));
+    applied.roles = memory_.roles;
+  }
+  if (what.pool) memory_.pools_transactions = what.pool == model::PoolMode::kTransaction;
+}
+
+model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted, Applied& applied) {
+  constexpr auto kAfterHold = 5s;  // for those who have waited to be served
+  const auto now = std::chrono::steady_clock::now();
+  if (!has_primary) held_until_ = now + kAfterHold;
+  if (now < state_due_ || !runs()) return {};
+  state_due_ = now + 1s;
+  const auto state = console_.state();
+  if (!state) return tl::unexpected(state.error());
+  // The site's own settings win over ours, so its mode is what it says.
+  memory_.pools_transactions = !model::pools_sessions(state->config);
+  memory_.tracked_parameters = model::cell_of(state->config, "track_extra_parameters");
+  if (!watch_) return {};
+  const bool holds_somebody = std::ranges::any_of(state->pools, [](const auto& pool) { return pool.waiting > 0; });
+  if (holds_somebody && watch_->unanswered_for() > 2s && console_.is_paused(*state)) held_until_ = now + kAfterHold;
+  applied.wait_limit = model::cell_of(state->config, "query_wait_timeout");
+  wanted.wait_limit = wait_limit_for(*state, now < held_until_);
+  return {};
+}
+
+// While the server cannot be asked, the last users stay.
+model::Result<void> FollowedPooler::learn_users(Wanted& wanted) {
+  if (!watch_ || !what_.users) return {};
+  if (!wanted.files.users)
+    wanted.files.users = users_file(database_lines_in(text_of_file(*what_.users).value_or("")), own_);
+  if (const auto& users = watch_->known(); users && std::exchange(stamp_, users->stamp) != users->stamp) {
+    OwnLogins own = own_;
+    if (users->console.name == own.console.name) own.console = users->console;
+    wanted.files.users = users_file(users->lines, own);
+    wanted.access = users->access;
+    memory_.connections = users->connections;
+    memory_.has_seen_guard = memory_.has_seen_guard || users->guards_pools;
+  }
+  if (!lacks_users()) return {};
+  return tl::unexpected("the users cannot be read: " + (watch_->failure().empty() ? "no answer" : watch_->failure()));
+}
+
+model::Result<void> FollowedPooler::remember(const Applied& applied) {
+  const auto now = std::chrono::steady_clock::now();
+  if (!memory_file_ || (now < memory_due_ && memory_.roles == applied.roles)) return {};
+  memory_due_ = now + 5s;
+  memory_.roles = applied.roles;
+  return memory_file_->update(model::write_json(model::encode(memory_)));
+}
+
+// A pool that version 0.4.0 has set up has no `pool`. Its clients may rely on what a reset takes away, so it gets the
+// reset only with the guard, which tells them.
+PoolerDuties FollowedPooler::duties() const {
+  return {.resets_transactions = memory_.pools_transactions && (what_.pool || memory_.has_seen_guard),
+          .tracked_parameters = memory_.tracked_parameters,
+          .server_connections = memory_.connections};
+}
+
+std::optional<model::HbaLines> FollowedPooler::hba() const {
+  if (!watch_) return std::nullopt;
+  const auto& users = watch_->known();
+  return users ? users->hba : std::nullopt;
+}
+
+bool FollowedPooler::lacks_users() const {
+  return watch_ && watch_->unanswered_for() > 10s;
+}
+
+// After a mistake in its configuration PgBouncer reads no users, and 1.18 answers RELOAD as if it had. So each file
+// ends with a user of a new name, who has no password and cannot log in.
+model::Result<void> FollowedPooler::write_users(const std::string& text) {
+  const auto mark = fmt::format("matriarch_loaded_{}", std::chrono::steady_clock::now().time_since_epoch().count());
+  auto written = replace_file(what_.users.value_or(""), text + line_of_users(mark, ""), 0600);
+  if (written) mark_ = mark;
+  return written;
+}
+
+model::Result<void> FollowedPooler::see_users_loaded() {
+  const auto users = console_.ask("SHOW USERS");
+  if (!users) return tl::unexpected(users.error());
+  if (std::ranges::any_of(*users, [&](const auto& user) { return model::cell_of(user, "name") == mark_; })) return {};
+  return tl::unexpected(
+      std::string("PgBouncer does not load its users: its log names the mistake, as one in site.ini"));
+}
+
+}  // namespace matriarch::routers

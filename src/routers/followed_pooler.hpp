@@ -1,0 +1,56 @@
+// The follower's part for a PgBouncer whose console it has: what should hold there, and the commands for that.
+#pragma once
+
+#include "routers/follower.hpp"
+#include "routers/pooler_console.hpp"
+#include "routers/pooler_users.hpp"
+#include "routers/written_file.hpp"
+
+namespace matriarch::routers {
+
+// What a follower needs at its start, before the server has answered.
+struct PoolerMemory {
+  bool pools_transactions = false;
+  bool has_seen_guard = false;
+  std::string tracked_parameters;
+  std::int64_t connections = 0;
+  Roles roles;  // Applied::roles
+};
+BOOST_DESCRIBE_STRUCT(PoolerMemory, (), (pools_transactions, has_seen_guard, tracked_parameters, connections, roles))
+
+class FollowedPooler {
+ public:
+  // REQUIRES: what.console.
+  FollowedPooler(const World& world, const Following& what, Applied& applied);
+
+  bool runs() const { return console_.runs(); }
+  // Notes what PgBouncer and the server have told since the last time.
+  model::Result<void> learn_state(bool has_primary, Wanted& wanted, Applied& applied);
+  model::Result<void> learn_users(Wanted& wanted);
+  model::Result<void> remember(const Applied& applied);
+
+  PoolerDuties duties() const;
+  const OwnLogins& own_logins() const { return own_; }
+  // Nothing until the server has told them.
+  std::optional<model::HbaLines> hba() const;
+  bool reads_users() const { return watch_.has_value(); }
+  bool lacks_users() const;
+
+  // These are steps of the plan.
+  model::Result<void> write_users(const std::string& text);
+  model::Result<void> see_users_loaded();
+  PoolerConsole& console() { return console_; }
+
+ private:
+  const Following& what_;
+  PoolerConsole console_;
+  OwnLogins own_;
+  std::optional<UsersWatch> watch_;
+  std::optional<KeptFile> memory_file_;
+  PoolerMemory memory_;
+  std::string stamp_;  // of the users that are wanted
+  std::string mark_;   // of those that were written
+  std::chrono::steady_clock::time_point state_due_, held_until_, memory_due_;
+};
+
+}  // namespace matriarch::routers

@@ -1,0 +1,29 @@
+// Which cluster a router leads to: its own, or the other one while an import has closed that.
+#pragma once
+
+#include "routers/cluster_monitor.hpp"
+#include "routers/written_file.hpp"
+
+namespace matriarch::routers {
+
+class OpenSide {
+ public:
+  // What it learns is kept in two files that begin with `path`, so that it outlasts the router's own cluster.
+  OpenSide(const World& world, ClusterMonitor& own, const std::string& path);
+
+  // Call it before each use of monitor(). `users` is for ClusterMonitor::refresh().
+  model::Result<void> refresh(const std::string& users);
+  ClusterMonitor& monitor() { return route_.is_closed && other_ ? *other_ : own_; }
+
+ private:
+  model::Result<void> take(const model::ImportRoute& route);
+
+  const World& world_;
+  ClusterMonitor& own_;
+  std::string authority_path_;
+  KeptFile memory_, authority_;
+  model::ImportRoute route_;
+  std::optional<ClusterMonitor> other_;
+};
+
+}  // namespace matriarch::routers

@@ -1,0 +1,197 @@
+// PgBouncer 1.18 and Pgpool-II 4.3, and later ones.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
+#include <cctype>
+
+#include "model/routers.hpp"
+#include "model/visible_text.hpp"
+#include "routers/files.hpp"
+#include "routers/quoting.hpp"
+
+namespace matriarch::routers {
+namespace {
+
+// The paths are those of Debian's packages. Waiting clients are served as soon as the file names the new primary, and a
+// session of the old one ends with its transaction.
+// No tcp_user_timeout: Linux applies it also to a healthy client that pauses while it reads a large result.
+constexpr std::string_view kPgbouncerSettings = R"(
+[pgbouncer]
+auth_type = scram-sha-256
+auth_file = /etc/pgbouncer/userlist.txt
+logfile = /var/log/postgresql/pgbouncer.log
+pidfile = /var/run/postgresql/pgbouncer.pid
+unix_socket_dir = /var/run/postgresql
+server_connect_timeout = 2
+server_login_retry = 0.2
+server_fast_close = 1
+tcp_keepidle = 10
+tcp_keepintvl = 3
+tcp_keepcnt = 3
+)";
+
+// PgBouncer knows one port for all hosts of a database.
+std::string target_of(const std::vector<model::HostPort>& addresses) {
+  std::string hosts;
+  for (const auto& address : addresses) {
+    if (address.port == addresses.front().port) hosts += (hosts.empty() ? "" : ",") + address.host;
+  }
+  return fmt::format("host={} port={}", hosts, addresses.front().port);
+}
+
+// Before 1.20 PgBouncer does not ask for TLS by itself.
+std::string pgbouncer_tls(const std::string& ca_file) {
+  if (ca_file.empty()) return "server_tls_sslmode = prefer\n";
+  return fmt::format("server_tls_sslmode = verify-ca\nserver_tls_ca_file = {}\n", ca_file);
+}
+
+// The server checks a password only for a new connection. So none is used again after 25 s, or at most twice that,
+// for PgBouncer spreads their ends over as long again (its objects.c, life_over). A session is never ended for that.
+constexpr std::string_view kLifetime = "server_lifetime = 25\n";
+
+// PgBouncer has no limit for all its pools together, and knows of no other pooler. So a connection that would take from
+// the reserve ends itself, as does one whose role has become a superuser behind the follower's back.
+constexpr std::string_view kKeepsReserve =
+    "SELECT pg_catalog.pg_terminate_backend(pg_catalog.pg_backend_pid()) /* the pool may have no more connections */ "
+    "WHERE (SELECT pg_catalog.count(datid::int8 + usesysid::int8) FROM pg_catalog.pg_stat_get_activity(NULL)) > {} "
+    "OR pg_catalog.current_setting('is_superuser')::bool";
+// For the agent, the followers and whoever else is counted there.
+constexpr std::int64_t kOthersAtServer = 5;
+
+std::int64_t most_with_pools(const PoolerDuties& duties) {
+  return duties.server_connections - std::max<std::int64_t>(duties.server_connections / 20, 2);
+}
+
+// With its leading blank.
+std::string connect_query(const PoolerDuties& duties) {
+  std::vector<std::string> statements;
+  if (duties.resets_transactions) {  // for preload/pool_guard.c
+    statements.push_back("SET matriarch.transaction_pool = " +
+                         single_quoted("application_name,client_encoding,DateStyle,TimeZone,"
+                                       "standard_conforming_strings," +
+                                       duties.tracked_parameters));
+  }
+  if (duties.server_connections > 0) statements.push_back(fmt::format(kKeepsReserve, most_with_pools(duties)));
+  return statements.empty() ? "" : " connect_query=" + single_quoted(fmt::format("{}", fmt::join(statements, "; ")));
+}
+
+std::string pool_settings(const PgbouncerOptions& options) {
+  std::string lines = fmt::format("pool_mode = {}\n", to_text(options.pool));
+  if (options.duties.resets_transactions) lines += "server_reset_query_always = 1\n";
+  if (options.reads_users) lines += kLifetime;
+  if (options.duties.server_connections > 0)
+    lines += fmt::format("max_db_connections = {}\n",
+                         std::max<std::int64_t>(most_with_pools(options.duties) - kOthersAtServer, 1));
+  return lines;
+}
+
+std::string quoted_name(const std::string& name) {
+  return '"' + boost::replace_all_copy(name, "\"", "\"\"") + '"';
+}
+
+std::string hba_field(const model::HbaField& words, bool names_databases) {
+  std::string field;
+  for (const model::HbaWord& word : words) {
+    const bool is_keyword = !word.is_quoted && (word.text == "all" || (names_databases && word.text == "sameuser"));
+    field += (field.empty() ? "" : ",") + (is_keyword ? word.text : quoted_name(word.text));
+  }
+  return field;
+}
+
+// Roles are HAProxy's business, which asks our health checks: both its ports always lead to a server that fits, so
+// there is nothing to fail over, and nothing to find out by Pgpool-II itself.
+constexpr std::string_view kPgpoolSettings = R"(
+backend_clustering_mode = 'streaming_replication'
+failover_on_backend_error = off
+failover_on_backend_shutdown = off
+failover_command = ''
+follow_primary_command = ''
+health_check_period = 0
+sr_check_period = 0
+use_watchdog = off
+
+load_balance_mode = on
+# What a transaction has written it reads from the primary, too.
+disable_load_balance_on_write = 'transaction'
+
+enable_pool_hba = on
+pool_passwd = 'pool_passwd'
+# The name of 4.3, and that of later versions. Each passes over the other.
+socket_dir = '/var/run/postgresql'
+unix_socket_directories = '/var/run/postgresql'
+pcp_socket_dir = '/var/run/postgresql'
+pid_file_name = '/var/run/postgresql/pgpool.pid'
+logdir = '/var/log/postgresql'
+
+# Towards servers that offer it. Clients get TLS once you set ssl_cert and ssl_key; until then the start warns of them.
+ssl = on
+)";
+
+std::string pgpool_backend(int number, const std::string& host, int port, std::string_view flags) {
+  return fmt::format(
+      "backend_hostname{0} = {1}\nbackend_port{0} = {2}\nbackend_weight{0} = {0}\nbackend_flag{0} = '{3}'\n", number,
+      single_quoted(host), port, flags);
+}
+
+}  // namespace
+
+bool is_pgbouncer_name(std::string_view name) {
+  const auto is_allowed = [](unsigned char c) {
+    return (c < 0x80 && std::isalnum(c) != 0) || c == '_' || c == '.' || c == '-';
+  };
+  return !name.empty() && std::ranges::all_of(name, is_allowed);
+}
+
+std::string pgbouncer_file(const std::string& scope, const PgbouncerTargets& targets, const PgbouncerOptions& options) {
+  const std::string duties = connect_query(options.duties), bare = target_of({targets.primary});
+  const std::string primary = bare + duties;
+  const std::string reading = targets.standbys.empty() ? primary : target_of(targets.standbys) + duties;
+  std::string databases = options.databases.empty() ? fmt::format("* = {}\n", primary) : "";
+  for (const auto& name : options.databases) {
+    databases += fmt::format("{} = {} dbname={}\n", name, primary, name);
+    databases += fmt::format("{}_ro = {} dbname={}\n", name, reading, name);
+  }
+  // A pause must hold the follower's session too, and not wait for it.
+  if (options.reads_users) databases += fmt::format("{} = {} pool_mode=transaction\n", model::kPoolers, bare);
+  std::string settings = pool_settings(options) + pgbouncer_tls(options.ca_file);
+  settings +=
+      options.listen.empty() ? "listen_addr = *\n" : fmt::format("listen_addr = {}\n", fmt::join(options.listen, ","));
+  if (!options.auth_database.empty()) {
+    databases += fmt::format("{} = {} dbname={}\n", kLoginsDatabase, bare, options.auth_database);
+    settings += fmt::format("auth_dbname = {}\n", kLoginsDatabase);
+  }
+  return fmt::format(
+      "; PostgreSQL cluster {}, by `matriarch generate pgbouncer`.\n"
+      "; This names the primary of the moment: --output FILE --follow --reload COMMAND keeps it true. For settings of\n"
+      "; your own make a file with the section [pgbouncer], in it first `%include` and this file, then the settings.\n"
+      "[databases]\n{}{}{}listen_port = {}\n",
+      model::on_one_line(scope), databases, kPgbouncerSettings, settings, options.port);
+}
+
+std::string pgbouncer_hba(const std::vector<model::AdmissionRule>& rules, const std::string& role,
+                          const std::string& console_user) {
+  std::string lines = fmt::format("# By the follower, from pg_hba of the primary.\nlocal {} {} md5\n",
+                                  quoted_name(model::kPoolers), quoted_name(role));
+  for (const char* everywhere : {"0.0.0.0/0", "::/0"})
+    lines += fmt::format("host \"pgbouncer\" {} {} md5\n", quoted_name(console_user), everywhere);
+  for (const model::AdmissionRule& rule : rules) {
+    lines += fmt::format("{} {} {} {} {}\n", rule.type, hba_field(rule.databases, true), hba_field(rule.users, false),
+                         model::network_text(rule.network), rule.method);
+  }
+  return lines;
+}
+
+std::string pgpool_file(const std::string& scope, const model::HostPort& haproxy, std::uint16_t port,
+                        const std::string& ca_file) {
+  const std::string authority = ca_file.empty() ? "" : fmt::format("ssl_ca_cert = {}\n", single_quoted(ca_file));
+  return fmt::format(
+      "# PostgreSQL cluster {}, by `matriarch generate pgpool`.\n"
+      "# Both backends are ports of an HAProxy that is configured by `matriarch generate haproxy`: the primary, and "
+      "the\n"
+      "# standbys for reading.\n{}{}\nlisten_addresses = '*'\nport = {}\n{}{}",
+      model::on_one_line(scope), pgpool_backend(0, haproxy.host, haproxy.port, "ALWAYS_PRIMARY|DISALLOW_TO_FAILOVER"),
+      pgpool_backend(1, haproxy.host, haproxy.port + 1, "DISALLOW_TO_FAILOVER"), port, kPgpoolSettings, authority);
+}
+
+}  // namespace matriarch::routers

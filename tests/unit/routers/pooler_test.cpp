@@ -1,0 +1,68 @@
+#include <gmock/gmock.h>
+
+#include "routers/files.hpp"
+#include "routers/pooler_console.hpp"
+#include "routers/pooler_users.hpp"
+
+namespace matriarch::routers {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+TEST(PoolerUsers, NoUserSpoilsTheFileForOthers) {
+  EXPECT_EQ(line_of_users("a\" \"b", "c"), "\"a\"\" \"\"b\" \"c\"\n");
+  EXPECT_EQ(line_of_users("a\n\"matriarch_console", "c"), "");
+  EXPECT_EQ(line_of_users("a", "SCRAM-SHA-256$4096:" + std::string(3200, 'A')), "");
+}
+
+TEST(PoolerUsers, ItsOwnLoginsAreReadAsTheyWereWritten) {
+  const OwnLogins own = own_logins_in(line_of_users("role", "a#b") + line_of_users("the admin", "\"c\", d\\"));
+  EXPECT_EQ(own.role.password, "a#b");
+  EXPECT_EQ(own.console.name, "the admin");
+  EXPECT_EQ(own.console.password, "\"c\", d\\");
+  const std::string of_database = line_of_users("x; PgBouncer's own", "p");
+  EXPECT_EQ(database_lines_in(users_file(of_database, own)), of_database);
+}
+
+// PgBouncer 1.18 skips a line with `all` for its address, and never matches a network with bits beyond its prefix.
+TEST(PoolerHba, HasOnlyWhatEveryVersionReads) {
+  const auto lines = model::parse_hba({"host all \"a \"\"b\",\"all\",sameuser 10.1.2.3/16 reject",
+                                       "hostssl sameuser,replication all all scram-sha-256"});
+  EXPECT_THAT(pgbouncer_hba(model::admission_by(lines, {}).rules, "role", "admin"),
+              testing::EndsWith("\nhost all \"a \"\"b\",\"all\",\"sameuser\" 10.1.0.0/16 reject\n"
+                                "hostssl sameuser all 0.0.0.0/0 scram-sha-256\n"
+                                "hostssl sameuser all ::/0 scram-sha-256\n"));
+}
+
+TEST(PoolerFile, ResetAndGuardComeTogether) {
+  const auto file = [](bool resets) {
+    return pgbouncer_file("s", {{"db1", 5432}}, {.duties = {.resets_transactions = resets}});
+  };
+  for (const char* part : {"server_reset_query_always = 1", "connect_query='SET matriarch.transaction_pool = ''"}) {
+    EXPECT_THAT(file(true), HasSubstr(part));
+    EXPECT_THAT(file(false), Not(HasSubstr(part)));
+  }
+  EXPECT_THAT(file(false), HasSubstr("pool_mode = session\n"));
+}
+
+PoolerState with_one_waiting(const char* mode, std::int64_t servers) {
+  return {.config = {{"pool_mode", mode}, {"query_wait_timeout", "120"}},
+          .pools = {{.database = "shop", .user = "app", .waiting = 1, .servers = servers}},
+          .databases = {{{"name", "shop"}, {"pool_size", "20"}, {"max_connections", "87"}}}};
+}
+
+TEST(WaitLimit, IsShortOnlyForWhoWaitsInVain) {
+  EXPECT_EQ(wait_limit_for(with_one_waiting("session", 87), false), "12.5");
+  EXPECT_EQ(wait_limit_for(with_one_waiting("transaction", 0), false), "12.5");
+  EXPECT_EQ(wait_limit_for(with_one_waiting("transaction", 20), false), "120");
+  EXPECT_EQ(wait_limit_for(with_one_waiting("session", 0), true), "120");
+  PoolerState state = with_one_waiting("session", 0);
+  state.databases[0]["paused"] = "1";
+  EXPECT_EQ(wait_limit_for(state, false), "120");
+  state.config["query_wait_timeout"] = "30";
+  EXPECT_EQ(wait_limit_for(state, false), "30");
+}
+
+}  // namespace
+}  // namespace matriarch::routers
