@@ -10,11 +10,13 @@ import java.sql.Statement;
 import java.util.Locale;
 
 public class Clients {
-  static final int BUSY = 8, IDLE = 2, PAUSE_MS = 100, AGAIN_MS = 50;
+  static final int TIMES = Integer.parseInt(System.getenv().getOrDefault("TIMES", "1"));
+  static final int BUSY = 8 * TIMES, IDLE = 2 * TIMES, PAUSE_MS = 100 * TIMES, AGAIN_MS = 50;
 
   static void session(FileOutputStream record, String way, String url, String name) throws IOException, InterruptedException {
     Connection connection = null;
     String woken = "";
+    Thread.sleep((long) (Math.random() * PAUSE_MS));
     while (true) {
       Thread.sleep(PAUSE_MS);
       if (name.startsWith("idle") && woken.equals(woken = Files.readString(Path.of("/run/wake")))) continue;
