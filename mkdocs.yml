@@ -37,6 +37,7 @@ nav:
       - reference/import.md
       - reference/operations.md
       - reference/operation-tables.md
+      - reference/drivers.md
       - reference/routers.md
       - reference/sites.md
       - reference/change-capture.md

@@ -26,7 +26,7 @@ _matriarch() {
     -f|--format) COMPREPLY=($(compgen -W "pretty tsv json yaml yml" -- "$word")); return ;;
     -r|--role) COMPREPLY=($(compgen -W "leader primary standby-leader replica standby any" -- "$word")); return ;;
     --candidate|--leader|--primary|--member) [ -z "$command" ] || _matriarch_members "$word" "$i"; return ;;
-    --for) [ "$command" != dsn ] || COMPREPLY=($(compgen -W "app bulk subscription jdbc" -- "$word"))
+    --for) [ "$command" != dsn ] || COMPREPLY=($(compgen -W "app bulk subscription jdbc url psycopg asyncpg sqlalchemy django node pgx pgx4" -- "$word"))
       [ "$command" = wait ] || return
       COMPREPLY=($(compgen -W "primary writable leader= streaming= streaming=all protected sync no-pending-restart timeline>= paused resumed verdict=ok" -- "$word")); return ;;
   esac

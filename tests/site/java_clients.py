@@ -15,5 +15,5 @@ def install_java(host):
 
 def by_socket_factory(cluster):
     """The string of `dsn`, changed as the manual says."""
-    printed = cluster.type("matriarch dsn --all --for jdbc").strip()
-    return printed.replace("/?", "/postgres?").replace("socketTimeout=10", "socketFactory=WatchedSockets")
+    printed = cluster.type("matriarch dsn --all --for jdbc --database postgres").strip()
+    return printed + "&socketFactory=WatchedSockets"

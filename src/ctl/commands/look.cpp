@@ -1,4 +1,4 @@
-// list, topology, history, dsn, version: read and print.
+// list, topology, history, version: read and print.
 #include <cmath>
 #include <algorithm>
 #include <fmt/format.h>
@@ -11,8 +11,6 @@
 #include "ctl/failure.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/showing/member_listing.hpp"
-#include "ctl/reaching/roles.hpp"
-#include "ctl/routing/connection_strings.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/showing/watch.hpp"
 #include "model/json_fields.hpp"
@@ -154,68 +152,6 @@ int run_history(Context& context, Words words) {
     }
   }
   context.result() << render(records, wanted, {});
-  return 0;
-}
-
-int run_dsn(Context& context, Words words) {
-  std::optional<std::string> role, member, use_name, via;
-  bool multi_host = false;
-  Words names;
-  Arguments arguments(context, "[CLUSTER_NAME]", "Generate a dsn for the provided member, defaults to a dsn of the leader");
-  arguments.option("-r,--role", role, "Give a dsn of any member with this role").option("-m,--member", member, "Generate a dsn for this member")
-      .option("--for", use_name, "With the timeouts for that use, and every member or the virtual IP", "[app|bulk|subscription|jdbc]")
-      .option("--via", via, "Through that way in: pgbouncer, haproxy, direct, or the name of one router", "WAY")
-      .flag("--all", multi_host, "One string with every member; libpq finds the one it needs").rest(names);
-  arguments.parse(std::move(words));
-  if (role && member) throw Failure{"--role and --member are mutually exclusive options"};
-  const auto filter = parse_role(role.value_or("leader"));
-  if (!filter) arguments.fail_choice("'--role' / '-r'", *role, kRoleChoices);
-  if (via && member) throw Failure{"--via and --member are mutually exclusive options"};
-  if (via && !use_name) use_name = "app";
-  const auto use = use_name ? parse_use(*use_name) : std::nullopt;
-  if (use_name && !use) arguments.fail_choice("'--for'", *use_name, kUseChoices);
-  const auto cluster_name = context.cluster_in(names);
-  const Wanted wanted = member || *filter == RoleFilter::kAny ? Wanted::kAny : *filter == RoleFilter::kReplica ? Wanted::kStandby : Wanted::kPrimary;
-  const std::string& vip = context.settings().vip.address;
-  const bool takes_vip = use && !via && !multi_host && wanted == Wanted::kPrimary && !vip.empty() && cluster_name == context.settings().scope;
-  if (use) multi_host = true;
-  const auto cluster = context.read(cluster_name);
-  const auto views = model::describe_members(*cluster);
-  // Who is what changes: with all members in it the string stays true.
-  const bool finds_by_itself = multi_host && !member;
-  const auto chosen = members_with(*cluster, finds_by_itself ? RoleFilter::kAny : *filter);
-  std::string hosts, ports;
-  std::vector<model::HostPort> servers;
-  json::array members;
-  for (const auto& view : views) {
-    const bool fits = member ? view.member->name.text == *member : std::find(chosen.begin(), chosen.end(), view.member) != chosen.end();
-    if (!fits || !view.address) continue;
-    hosts += (hosts.empty() ? "" : ",") + view.address->host;
-    ports += (ports.empty() ? "" : ",") + std::to_string(view.address->port);
-    members.push_back({{"name", view.member->name.text}, {"host", view.address->host}, {"port", view.address->port}});
-    servers.push_back(*view.address);
-    if (!multi_host) break;
-  }
-  if (hosts.empty()) throw Failure{"Can not find a suitable member"};
-  std::string dsn = fmt::format("host={} port={}", hosts, ports);
-  const bool wants_standby = *filter == RoleFilter::kReplica;
-  if (finds_by_itself) {
-    dsn += wants_standby ? " target_session_attrs=prefer-standby" : *filter == RoleFilter::kAny ? "" : " target_session_attrs=read-write";
-    // A host that is gone answers nothing. Unlike tcp_user_timeout, keep-alives spare a server that merely does not read.
-    dsn += " connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3";
-  }
-  if (takes_vip) servers = {{vip.substr(0, vip.find('/')), context.settings().postgresql.connect_address.port}};
-  if (use) dsn = connection_string(*use, servers, wanted);
-  if (use && via) dsn = string_through(*via, model::routers_in(cluster->configuration()), *use, servers, wanted);
-  if (use == Use::kJdbc && !via) fmt::print(context.streams().err, "Note: socketTimeout=10 also ends a query that takes longer than 10 s. Set more than your longest, or see `route direct` (/usr/share/doc/matriarch/connecting.md)\n");
-  if (!context.answers_in_json()) {
-    fmt::print(context.out(), "{}\n", dsn);
-    return 0;
-  }
-  json::object document = context.begin_document("dsn", cluster_name);
-  document["dsn"] = dsn;
-  document["members"] = std::move(members);
-  context.print_json(document);
   return 0;
 }
 

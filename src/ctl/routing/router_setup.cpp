@@ -214,7 +214,7 @@ std::pair<std::string, std::string> way_through(Context& context, const std::str
     std::vector<model::HostPort> servers;
     for (const auto& member : routed_members(*context.read(cluster), cluster).members)
       servers.push_back(member.postgres);
-    return {connection_string(Use::kApp, servers, Wanted::kPrimary, &router),
+    return {connection_string({}, {.addresses = servers, .router = router}),
             fmt::format("For JDBC: {} dsn --via direct --for jdbc\n", context.invocation())};
   }
   return {fmt::format("host={} port={}", at.host, at.port),

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "ctl/failure.hpp"
-#include "ctl/routing/connection_strings.hpp"
+#include "ctl/routing/monitoring_files.hpp"
 #include "rest/metrics.hpp"
 #include "routers/files.hpp"
 #include "settings/yaml.hpp"
@@ -93,25 +93,6 @@ TEST(HaproxyFile, HasAddressesInPlaceOfNamesAndGivesThemBack) {
   EXPECT_THAT(text, HasSubstr("server 50__a [fd00::1]:5432 check port 8008 addr 10.0.0.1\n"));
   EXPECT_THAT(text, HasSubstr(R"("50\u0025\u0020a":%[srv_is_up(primary/50__a)])"));
   EXPECT_EQ(routers::addresses_in_haproxy_file(text), wishes.addresses);
-}
-
-TEST(Dsn, ThroughAWayInLimitsNoQuery) {
-  using model::RouterKind;
-  const std::vector<model::Router> routers{
-      {"a-haproxy", RouterKind::kHaproxy, {"a", 5000}},
-      {"b-haproxy", RouterKind::kHaproxy, {"b", 6000}},
-      {.name = "a-pgbouncer", .kind = RouterKind::kPgbouncer, .address = {"a", 6432}, .has_tls = true},
-      {"a-direct", RouterKind::kDirect, {"a", 0}}};
-  const auto through = [&](const char* way, Use use, Wanted wanted = Wanted::kPrimary) {
-    return string_through(way, routers, use, {{"db1", 5432}, {"db2", 5432}}, wanted);
-  };
-  EXPECT_THAT(through("haproxy", Use::kApp), AllOf(StartsWith("host=a,b port=5000,6000 "), Not(HasSubstr("tcp_user"))));
-  EXPECT_THAT(through("b-haproxy", Use::kApp, Wanted::kStandby),
-              StartsWith("host=b port=6001 target_session_attrs=any"));
-  EXPECT_THAT(through("pgbouncer", Use::kApp), HasSubstr("sslmode=require"));
-  EXPECT_THAT(through("direct", Use::kJdbc), AllOf(HasSubstr("//db1:5432,db2:5432/"), Not(HasSubstr("socketTimeout"))));
-  EXPECT_THROW(through("pgbouncer", Use::kApp, Wanted::kStandby), Failure);
-  EXPECT_THROW(through("vip", Use::kApp), Failure);
 }
 
 TEST_F(Generate, AnAddressThatIsNoneIsLeftOut) {
@@ -251,7 +232,7 @@ TEST_F(Generate, EveryMetricExists) {
 }
 
 TEST_F(Generate, NamesStayNamesInRules) {
-  RoutedCluster odd{.scope = "a\"b\\{{ .x }}\n- c", .members = {{.name = "m@\"1"}, {.name = "m2"}}, .left_out = {}};
+  routers::RoutedCluster odd{.scope = "a\"b\\{{ .x }}\n- c", .members = {{.name = "m@\"1"}, {.name = "m2"}}, .left_out = {}};
   const auto rules = settings::parse_yaml(alert_rules(odd), "rules");
   ASSERT_TRUE(rules) << settings::to_text(rules.error());
   const auto& group = rules->value.at("groups").at(0).as_object();

@@ -1,0 +1,200 @@
+// dsn: a connection string on stdout, and on stderr what its driver needs beside it.
+#include <fmt/format.h>
+#include <fmt/ostream.h>
+
+#include <algorithm>
+
+#include "ctl/asking/arguments.hpp"
+#include "ctl/asking/durations.hpp"
+#include "ctl/commands/commands.hpp"
+#include "ctl/reaching/roles.hpp"
+#include "ctl/routing/driver_needs.hpp"
+#include "host/addresses.hpp"
+#include "host/node_service.hpp"
+#include "model/member_view.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+struct DsnRequest {
+  Words names;
+  std::optional<std::string> member, via, ca_file;
+  std::optional<model::PoolMode> pool;
+  RoleFilter role = RoleFilter::kAny;
+  bool names_all = false;
+  std::optional<SqlClient> client;  // none: only the addresses, as patronictl prints them
+
+  // Roles change, and a string with all members in it stays true.
+  bool finds_by_itself() const { return (names_all || client) && !member; }
+  Wanted wanted() const {
+    if (member || role == RoleFilter::kAny) return Wanted::kAny;
+    return role == RoleFilter::kReplica ? Wanted::kStandby : Wanted::kPrimary;
+  }
+};
+
+std::chrono::seconds query_limit_of(const Arguments& arguments, Use use, const std::optional<std::string>& text) {
+  if (use != Use::kJdbc && use != Use::kAsyncpg) arguments.fail("--query-limit is for --for jdbc and --for asyncpg.");
+  const auto limit = std::chrono::ceil<std::chrono::seconds>(duration_of(arguments, "--query-limit", text, {}));
+  // JDBC counts it in milliseconds, in 32 bits.
+  if (limit.count() < 1 || limit > std::chrono::days(24))
+    arguments.fail("Invalid value for '--query-limit': it takes from 1 second to 24 days.");
+  return limit;
+}
+
+DsnRequest read_dsn_request(Context& context, Words words) {
+  DsnRequest request;
+  std::optional<std::string> role, use_name, pool, user, database, limit;
+  Arguments arguments(context, "[CLUSTER_NAME]",
+                      "Generate a dsn for the provided member, defaults to a dsn of the leader");
+  arguments.option("-r,--role", role, "Give a dsn of any member with this role")
+      .option("-m,--member", request.member, "Generate a dsn for this member")
+      .option("--for", use_name,
+              fmt::format("For that use or driver, with every member or the virtual IP: {}",
+                          fmt::join(names_of_uses(), ", ")),
+              "USE")
+      .option("--via", request.via, "Through that way in: pgbouncer, haproxy, direct, or the name of one router", "WAY")
+      .option("--pool", pool, "Through that pool of PgBouncer [default: session, if there is one]",
+              "[session|transaction]")
+      .option("--user", user, "Put this user into the string", "NAME")
+      .option("--database", database, "Put this database into the string", "NAME")
+      .option("--ca-file", request.ca_file, "Where the client has the authority that it verifies the server by", "FILE")
+      .option("--query-limit", limit, "jdbc, asyncpg: give up any query after that long, also one at a lost host",
+              "SECONDS")
+      .flag("--all", request.names_all, "One string with every member; libpq finds the one it needs")
+      .rest(request.names);
+  arguments.parse(std::move(words));
+  if (role && request.member) throw Failure{"--role and --member are mutually exclusive options"};
+  const auto filter = parse_role(role.value_or("leader"));
+  if (!filter) arguments.fail_choice("'--role' / '-r'", role.value_or(""), kRoleChoices);
+  request.role = *filter;
+  if (pool) {
+    request.pool = model::parse_pool_mode(*pool);
+    if (!request.pool) arguments.fail_choice("'--pool'", *pool, "'session', 'transaction'");
+    if (!request.via) request.via = "pgbouncer";
+  }
+  if (request.via && request.member) throw Failure{"--via and --member are mutually exclusive options"};
+  if (!use_name && !request.via && !user && !database && !request.ca_file && !limit) return request;
+  const auto use = parse_use(use_name.value_or("app"));
+  if (!use)
+    arguments.fail_choice("'--for'", use_name.value_or(""), fmt::format("'{}'", fmt::join(names_of_uses(), "', '")));
+  request.client = {.use = *use, .user = user.value_or(""), .database = database.value_or("")};
+  if (limit) request.client->query_limit = query_limit_of(arguments, *use, limit);
+  return request;
+}
+
+std::vector<model::MemberView> members_in_dsn(const model::Cluster& cluster, const DsnRequest& request) {
+  const auto chosen = members_with(cluster, request.finds_by_itself() ? RoleFilter::kAny : request.role);
+  auto views = model::describe_members(cluster);
+  std::erase_if(views, [&](const model::MemberView& view) {
+    return !view.address ||
+           (request.member ? view.member->name.text != *request.member : std::ranges::count(chosen, view.member) == 0);
+  });
+  if (views.empty()) throw Failure{"Can not find a suitable member"};
+  if (!request.finds_by_itself()) views.erase(views.begin() + 1, views.end());
+  return views;
+}
+
+std::string bare_dsn(const DsnRequest& request, const std::vector<model::HostPort>& members) {
+  std::vector<std::string> hosts, ports;
+  for (const auto& [host, port] : members) {
+    hosts.push_back(host);
+    ports.push_back(std::to_string(port));
+  }
+  std::string dsn = fmt::format("host={} port={}", fmt::join(hosts, ","), fmt::join(ports, ","));
+  if (!request.finds_by_itself()) return dsn;
+  if (request.wanted() == Wanted::kPrimary) dsn += " target_session_attrs=read-write";
+  if (request.wanted() == Wanted::kStandby) dsn += " target_session_attrs=prefer-standby";
+  // A host that is gone answers nothing. Unlike tcp_user_timeout, keep-alives spare a server that merely does not read.
+  return dsn + " connect_timeout=2 keepalives_idle=2 keepalives_interval=1 keepalives_count=3";
+}
+
+WayIn way_in_for(const DsnRequest& request, const model::Settings& settings, const std::string& cluster,
+                 std::vector<model::Router> routers, const std::vector<model::HostPort>& members) {
+  WayIn way{
+      .kind = request.member ? WayIn::kOneMember : WayIn::kMembers, .addresses = members, .wanted = request.wanted()};
+  // A driver that takes one address gets the first.
+  const auto elsewhere =
+      std::ranges::stable_partition(routers, [](const auto& one) { return host::is_this_host(one.address.host); });
+  if (request.via) return way_in_named(*request.via, request.pool, routers, way);
+  const std::string& vip = settings.vip.address;
+  if (!request.names_all && way.wanted == Wanted::kPrimary && !vip.empty() && cluster == settings.scope) {
+    return {.kind = WayIn::kVirtualIp,
+            .addresses = {{vip.substr(0, vip.find('/')), settings.postgresql.connect_address.port}}};
+  }
+  const auto follower =
+      std::ranges::find(routers.begin(), elsewhere.begin(), model::RouterKind::kDirect, &model::Router::kind);
+  if (follower != elsewhere.begin() && way.wanted == Wanted::kPrimary) way.router = *follower;
+  return way;
+}
+
+// A host without a server cannot know, and takes PostgreSQL to have the API's authority, as it has after `create`. If
+// that is wrong, the client refuses the server.
+bool has_authority_of_cluster(const model::Settings& settings, const WayIn& way) {
+  if (way.router && way.router->is_pooler()) return way.router->has_tls;
+  if (settings.postgresql.data_dir.empty()) return !settings.api_authority().empty();
+  const auto used = settings.postgresql.parameters.find("ssl_cert_file");
+  return !settings.authority_keyfile.empty() && used != settings.postgresql.parameters.end() &&
+         used->second == settings.restapi.tls.certfile;
+}
+
+// The others are carried to hosts without the authority's file by scripts that were written for earlier versions.
+bool verifies_unasked(Use use) {
+  return use != Use::kApp && use != Use::kBulk && use != Use::kSubscription && use != Use::kJdbc;
+}
+
+std::pair<std::string, DriverNeeds> dsn_for_client(const DsnRequest& request, SqlClient client,
+                                                   const model::Settings& settings, const std::string& cluster,
+                                                   const WayIn& way) {
+  const bool names_copy = !request.ca_file && verifies_unasked(client.use) && has_authority_of_cluster(settings, way);
+  // No application may read the node's own file.
+  client.authority =
+      names_copy ? fmt::format("/etc/matriarch/{}-authority.crt", cluster) : request.ca_file.value_or("");
+  DriverNeeds needs = needs_of(client, way);
+  if (names_copy) {
+    needs.notes.push_back({"authority", fmt::format("The client needs a readable copy of a node's {} as {}. --ca-file "
+                                                    "names another place",
+                                                    host::Files(cluster).authority, client.authority)});
+  }
+  if (client.use == Use::kNode && client.authority.empty())
+    needs.notes.push_back({"no_tls", "node-postgres uses TLS only with an authority: name one with --ca-file"});
+  if (way.router && !request.via)
+    needs.notes.push_back({"only_on_its_host", "This string relies on this host's follower: use it only here"});
+  return {connection_string(client, way), std::move(needs)};
+}
+
+}  // namespace
+
+int run_dsn(Context& context, Words words) {
+  const DsnRequest request = read_dsn_request(context, std::move(words));
+  const auto cluster_name = context.cluster_in(request.names);
+  const auto cluster = context.read(cluster_name);
+  std::vector<model::HostPort> addresses;
+  boost::json::array members, notes;
+  for (const model::MemberView& view : members_in_dsn(*cluster, request)) {
+    const auto& [host, port] = addresses.emplace_back(view.address.value_or(model::HostPort()));
+    members.push_back({{"name", view.member->name.text}, {"host", host}, {"port", port}});
+  }
+  std::string dsn = bare_dsn(request, addresses);
+  DriverNeeds needs;
+  if (request.client) {
+    const WayIn way =
+        way_in_for(request, context.settings(), cluster_name, model::routers_in(cluster->configuration()), addresses);
+    std::tie(dsn, needs) = dsn_for_client(request, *request.client, context.settings(), cluster_name, way);
+  }
+  fmt::print(context.out(), "{}\n", dsn);
+  context.out().flush();
+  for (const auto& [code, text] : needs.notes) {
+    fmt::print(context.streams().err, "Note: {}\n", text);
+    notes.push_back({{"code", code}, {"text", text}});
+  }
+  if (!context.answers_in_json()) return 0;
+  boost::json::object document = context.begin_document("dsn", cluster_name);
+  document["dsn"] = dsn;
+  document["members"] = std::move(members);
+  document["arguments"] = std::move(needs.arguments);
+  document["notes"] = std::move(notes);
+  context.print_json(document);
+  return 0;
+}
+
+}  // namespace matriarch::ctl
