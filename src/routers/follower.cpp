@@ -175,7 +175,7 @@ class Follower {
       case Step::kEndFormerRoles:
         return console.end_clients_of(order.former_roles);
       case Step::kLimitWaits:
-        return console.tell("SET query_wait_timeout = " + wanted_.wait_limit.value_or(""));
+        return console.tell(fmt::format("SET query_wait_timeout = '{}'", wanted_.wait_limit.value_or("")));
       case Step::kWriteHba:
       case Step::kWriteConfig:
         break;
