@@ -197,7 +197,7 @@ ports::StoreResult<std::shared_ptr<const model::Cluster>> Context::ask_member(co
     if (answer && answer->status == 503) return tl::unexpected(ports::StoreError{.what = "the member that was asked does not reach it"});
     return tl::unexpected(ports::StoreError{.what = describe(answer) + (answer ? "" : "; does the service of that node run?")});
   };
-  const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout()});
+  const auto whole = call({.api_url = api_url_, .endpoint = "matriarch/cluster", .timeout = store_timeout(), .with_login = asks_for_secrets_});
   if (!whole) return no_answer(whole);
   const auto told = object_in(whole);
   auto view = store::layout::read_public_view(told);

@@ -100,6 +100,8 @@ class Context {
   void check_known(const std::string& cluster, const model::Cluster& found);
   // From now on that is a hint on stderr, and the cluster an empty one: scripts poll for a cluster that is being made.
   void allow_unknown_cluster() { allows_unknown_cluster_ = true; }
+  // From now on the member that stands for the store is read with the login, so that an admin gets no masks.
+  void ask_for_secrets() { asks_for_secrets_ = true; }
   // Its lines go to progress(), and calls that are under way go on during its pauses.
   system::Wait waiting(model::Milliseconds limit, model::Milliseconds pause);
   void sleep_for(model::Milliseconds duration);  // between the rounds of what has no end
@@ -129,6 +131,7 @@ class Context {
   bool is_dry_run_ = false;
   bool answers_in_json_ = false;
   bool allows_unknown_cluster_ = false;
+  bool asks_for_secrets_ = false;
   bool sees_only_part_ = false;
   std::ostream nowhere_{nullptr};
   model::Settings settings_;

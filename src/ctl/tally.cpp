@@ -8,11 +8,18 @@
 #include "ctl/showing/output.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 
 namespace matriarch::ctl {
 
 namespace json = boost::json;
 using model::Member;
+
+// A node runs commands with its own login for users who are no admins, and passes the document on to them.
+static CallResult with_masks(CallResult answer) {
+  if (const auto configuration = object_if_ok(answer)) answer->body = model::write_json(model::with_masks(*configuration), model::JsonSpacing::kSpaced);
+  return answer;
+}
 
 int Tally::carry_out(const std::string& cluster_name, const std::function<int()>& work) {
   cluster_name_ = cluster_name;
@@ -34,8 +41,9 @@ std::optional<CallResult> Tally::send(const Member& member, Call call) {
   }
   context_.out().flush();
   call.api_url = member.api_url;
+  const bool is_configuration = call.endpoint == "config";
   const auto answer = context_.call(std::move(call));
-  note(member.name.text, answer);
+  note(member.name.text, is_configuration ? with_masks(answer) : answer);
   return answer;
 }
 

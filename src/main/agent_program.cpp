@@ -212,7 +212,7 @@ class AgentProgram {
                       .process = process_,
                       .members = [this] { return inquiries_.members(); },
                       .doctor = [this] { return inquiries_.doctor(); },
-                      .cluster = [this] { return asio::co_spawn(main_, show_cluster(), asio::use_awaitable); },
+                      .cluster = [this](bool is_for_admin) { return asio::co_spawn(main_, show_cluster(is_for_admin), asio::use_awaitable); },
                       .logins = [this](net::HttpRequest request) { return asio::co_spawn(main_, logins_.answer(std::move(request)), asio::use_awaitable); },
                       .steps = [this](net::HttpRequest request, std::string actor) { return asio::co_spawn(main_, steps_->answer(std::move(request), std::move(actor)), asio::use_awaitable); },
                       .is_held = steps_->is_held(),
@@ -263,10 +263,10 @@ class AgentProgram {
   }
 
   // From the store and not from a decision: a member that is held makes none.
-  asio::awaitable<rest::Answer> show_cluster() {
+  asio::awaitable<rest::Answer> show_cluster(bool is_for_admin) {
     const auto view = store_->records().view();
     if (!view || !store_->records().connected()) co_return rest::no_store();
-    boost::json::object told = store::layout::public_view(*view);
+    boost::json::object told = store::layout::public_view(*view, is_for_admin);
     told["scope"] = settings_->scope;
     co_return rest::document(200, told);
   }

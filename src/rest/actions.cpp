@@ -8,9 +8,11 @@
 
 #include "model/authorship.hpp"
 #include "model/json_merge.hpp"
+#include "model/masks.hpp"
 #include "rest/config_patch.hpp"
 #include "rest/handover.hpp"
 #include "rest/node_status.hpp"
+#include "rest/reads.hpp"
 
 namespace matriarch::rest {
 
@@ -56,6 +58,17 @@ bool runs_as_primary(const Reading& reading) {
   return node.state == model::PostgresState::kRunning && node.role == model::PostgresRole::kPrimary;
 }
 
+Checked<boost::json::object> without_masks(boost::json::object sent, const model::Cluster* cluster) {
+  auto real = model::with_real_values(std::move(sent), cluster ? cluster->configuration() : boost::json::object());
+  if (!real) return tl::unexpected(cluster ? page(400, real.error()) : no_store());
+  return std::move(*real);
+}
+
+// The command line knows the configuration as it was shown to it.
+bool has_checksum(const boost::json::object& configuration, std::string_view checksum) {
+  return model::checksum_of(configuration) == checksum || model::checksum_of(model::with_masks(configuration)) == checksum;
+}
+
 asio::awaitable<std::optional<Answer>> judge_config(RefuseConfig refuses, std::shared_ptr<const model::Settings> settings, boost::json::object before,
                                                     boost::json::object body, bool is_patch) {
   boost::json::object after = is_patch ? before : body;
@@ -67,7 +80,7 @@ asio::awaitable<std::optional<Answer>> judge_config(RefuseConfig refuses, std::s
 
 }  // namespace
 
-asio::awaitable<Answer> Actions::answer(Route route, net::HttpRequest request, std::string author) {
+asio::awaitable<Answer> Actions::answer(Route route, net::HttpRequest request, std::string author, bool is_admin) {
   switch (route) {
     case Route::kPostRestart: co_return co_await restart(std::move(request));
     case Route::kDeleteRestart: co_return co_await unschedule_restart();
@@ -78,8 +91,8 @@ asio::awaitable<Answer> Actions::answer(Route route, net::HttpRequest request, s
     case Route::kReload: co_return co_await reload();
     case Route::kSigterm: co_return text(202, "shutdown scheduled");  // Patroni's switch for Windows developers: no effect here
     case Route::kPostFailsafe: co_return co_await failsafe(std::move(request));
-    case Route::kPatchConfig: co_return co_await patch_config(std::move(request), author);
-    case Route::kPutConfig: co_return co_await put_config(std::move(request), author);
+    case Route::kPatchConfig: co_return co_await patch_config(std::move(request), author, is_admin);
+    case Route::kPutConfig: co_return co_await put_config(std::move(request), author, is_admin);
     case Route::kMpp: {
       const auto body = required_object(request);
       if (!body) co_return body.error();
@@ -248,37 +261,43 @@ void Actions::note_author(const Reading& before, const Reply& reply, const std::
   journal_.event("config_edited", {{"by", author}, {"mark", model::mark_of(*reply.document)}});
 }
 
-asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request, std::string author) {
+asio::awaitable<Answer> Actions::patch_config(net::HttpRequest request, std::string author, bool is_admin) {
   auto body = required_object(request);
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
+  body = without_masks(std::move(*body), reading.cluster());
+  if (!body) co_return body.error();
   if (const auto* cluster = reading.cluster(); cluster && cluster->config) *body = normalised_patch(std::move(*body), cluster->config->document);
   const auto refused = co_await refuse_config(reading, *body, true);
   if (refused) co_return *refused;
   Request posted{.kind = Request::Kind::kPatchConfig, .body = std::move(*body)};
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
   note_author(reading, reply, author);
-  co_return reply.status == 200 && reply.document ? document(200, *reply.document) : as_page(reply);
+  co_return reply.status == 200 && reply.document ? configuration_for(is_admin, *reply.document) : as_page(reply);
 }
 
-asio::awaitable<Answer> Actions::put_config(net::HttpRequest request, std::string author) {
+asio::awaitable<Answer> Actions::put_config(net::HttpRequest request, std::string author, bool is_admin) {
   auto body = required_object(request);
   if (!body) co_return body.error();
   const Reading reading = readings_.now();
   const auto* cluster = reading.cluster();
   if (!cluster) co_return no_store();
-  if (cluster->config && cluster->config->valid && model::same_configuration(cluster->config->document, *body)) co_return document(200, *body);
+  const boost::json::object sent = *body;
+  body = without_masks(sent, cluster);
+  if (!body) co_return body.error();
+  if (cluster->config && cluster->config->valid && model::same_configuration(cluster->config->document, *body)) co_return configuration_for(is_admin, *body);
   const auto refused = co_await refuse_config(reading, *body, false);
   if (refused) co_return *refused;
   Request posted{.kind = Request::Kind::kPutConfig, .body = *body};
+  if (*body != sent) posted.expected = cluster->config->revision;  // or a secret that has just been changed would come back
   const Target target = parse_target(request.target);
   if (const auto replaces = target.parameter("replaces")) {
-    if (!cluster->config || model::checksum_of(cluster->config->document) != *replaces) co_return page(409, "the configuration has changed meanwhile");
+    if (!cluster->config || !has_checksum(cluster->config->document, *replaces)) co_return page(409, "the configuration has changed meanwhile");
     posted.expected = cluster->config->revision;
   }
   const Reply reply = co_await courier_.ask(std::move(posted), patience_with_store(reading));
   note_author(reading, reply, author);
-  co_return reply.status == 200 ? document(200, *body) : page(reply.status == 409 ? 409 : 502, reply.text);
+  co_return reply.status == 200 ? configuration_for(is_admin, *body) : page(reply.status == 409 ? 409 : 502, reply.text);
 }
 
 }  // namespace matriarch::rest

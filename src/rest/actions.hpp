@@ -35,7 +35,8 @@ class Actions {
         refuse_config_(std::move(refuse_config)) {}
 
   // `route` is one of the unsafe ones; access was granted. REQUIRES: the caller cannot be cancelled, as for Passwords.
-  boost::asio::awaitable<Answer> answer(Route route, net::HttpRequest request, std::string author = {});
+  // `is_admin`: the caller may see the secrets of the configuration.
+  boost::asio::awaitable<Answer> answer(Route route, net::HttpRequest request, std::string author = {}, bool is_admin = false);
 
  private:
   boost::asio::awaitable<Answer> restart(net::HttpRequest request);
@@ -50,8 +51,8 @@ class Actions {
   boost::asio::awaitable<Answer> reload();
   boost::asio::awaitable<Answer> failsafe(net::HttpRequest request);
   boost::asio::awaitable<std::optional<Answer>> refuse_config(Reading reading, boost::json::object body, bool is_patch);
-  boost::asio::awaitable<Answer> patch_config(net::HttpRequest request, std::string author);
-  boost::asio::awaitable<Answer> put_config(net::HttpRequest request, std::string author);
+  boost::asio::awaitable<Answer> patch_config(net::HttpRequest request, std::string author, bool is_admin);
+  boost::asio::awaitable<Answer> put_config(net::HttpRequest request, std::string author, bool is_admin);
   void note_author(const Reading& before, const ports::Reply& reply, const std::string& author);
 
   Readings& readings_;

@@ -189,9 +189,10 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kEvents && target.flags.contains("follow") && !routed.status_only) {
       co_return co_await self->follow(target, std::move(request), writer);
     }
+    const bool may_check_password = (routed.route == Route::kGetConfig || routed.route == Route::kPublicView) && self->user_of(request);
     auto responding = respond(self, routed, target, std::move(request), std::move(peer));
-    if (!routed.is_unsafe) co_return co_await std::move(responding);
-    // A change goes on to its end, and into the audit, though its client hangs up.
+    if (!routed.is_unsafe && !may_check_password) co_return co_await std::move(responding);
+    // A change goes on to its end, and into the audit, though its client hangs up. So does the check of a password.
     auto undisturbed = asio::bind_cancellation_slot(asio::cancellation_slot(), asio::use_awaitable);
     co_return co_await asio::co_spawn(self->executor_, std::move(responding), std::move(undisturbed));
   }
@@ -238,6 +239,25 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     co_return refuse_role(user->role, action, request, reading.cluster());
   }
 
+  // Whether the caller may see secrets. An address is no login: every user of that host has it. A wrong login gets the masks, as
+  // no login does, and is on record like any other guess.
+  asio::awaitable<bool> is_admin(const net::HttpRequest& request, const net::PeerInfo& peer) {
+    const AccessRules& rules = gate_.rules();
+    if (refuse_origin(rules, peer, request.headers, false)) co_return false;
+    if (peer.is_unix || has_own_login(rules, request.headers)) co_return true;
+    if (rules.username.empty()) co_return rules.client_certificate_required;
+    const auto login = login_of(request);
+    const auto user = user_of(request);
+    if (!login || (user && user->role != model::ApiRole::kAdmin)) co_return false;
+    std::optional<Answer> refused = unauthorized({});
+    if (user) refused = co_await passwords_.refuse(login->password, user->password_hash, peer.address);
+    if (!refused) co_return true;
+    boost::json::object guess = event_of(fmt::format("{} {}", net::printable(request.method), net::printable(request.target)), request, peer);
+    guess["status"] = refused->status;
+    note_refusal(std::move(guess));
+    co_return false;
+  }
+
   // Before a long body is read: who may not change anything need not send it.
   std::optional<net::HttpResponse> turn_away(const net::HttpRequest& head, const net::PeerInfo& peer) {
     const Routed routed = route(head.method, parse_target(head.target));
@@ -279,7 +299,11 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (routed.route == Route::kMembers && !world_.members) co_return not_supported(request.method);
     if (routed.route == Route::kMembers) co_return co_await world_.members();
     if (routed.route == Route::kPublicView && !world_.cluster) co_return not_supported(request.method);
-    if (routed.route == Route::kPublicView) co_return co_await world_.cluster();
+    if (routed.route == Route::kPublicView || routed.route == Route::kGetConfig) {
+      const bool sees_secrets = co_await is_admin(request, peer);
+      if (routed.route == Route::kGetConfig) co_return get_config(readings_.now(), sees_secrets);
+      co_return co_await world_.cluster(sees_secrets);
+    }
     if (routed.route == Route::kReport) co_return co_await looks_.status();
     if (routed.route == Route::kWhatIf) co_return co_await what_if(std::string(target.parameter("down").value_or("")));
     if (routed.route == Route::kEvents) co_return list_events(events_for(target, world_.history, world_.events_after), first_wanted(target, request.headers));
@@ -359,16 +383,18 @@ class Api::Impl : public std::enable_shared_from_this<Api::Impl> {
     if (action == Route::kDoctor) co_return co_await world_.doctor();
     if (world_.logins && (action == Route::kLookAtLogins || action == Route::kChangeLogins)) co_return co_await world_.logins(std::move(request));
     if (action == Route::kInvite && !world_.admission.invite) co_return not_supported(request.method);
+    const bool sees_secrets = co_await is_admin(request, peer);
+    if (action == Route::kInvite && !sees_secrets) co_return text(403, "a token gets a new node all passwords, so it is only for an admin with a login: set restapi.authentication");
     if (action == Route::kInvite) co_return co_await world_.admission.invite();
     if (action == Route::kCommand) co_return co_await run_command(std::move(request), std::move(peer));
     const std::string author = model::author_of(event_of({}, request, peer));
     if (world_.steps && (action == Route::kStep || action == Route::kLookAtStep)) co_return co_await world_.steps(std::move(request), author);
-    if (action == Route::kPostRecords && parse_target(request.target).path.ends_with("/unmasked") && is_unguarded(settings_->restapi) && !peer.is_unix) {
-      co_return text(403, "nothing guards this API, so it tells no former secrets: run this on a node, or set restapi.authentication");
+    if (action == Route::kPostRecords && parse_target(request.target).path.ends_with("/unmasked") && !sees_secrets) {
+      co_return text(403, "former secrets are told only to an admin with a login: run this on a node, or set restapi.authentication");
     }
     if (action == Route::kPostRecords) co_return co_await post_to_history(world_.history, world_.journal, std::move(request), author);
     if (world_.is_held && (action == Route::kReinitialize || action == Route::kPostRestart)) co_return text(503, "this member is held for a restore or an upgrade: see `matriarch status`");
-    co_return co_await actions_.answer(action, std::move(request), author);
+    co_return co_await actions_.answer(action, std::move(request), author, sees_secrets);
   }
 
   asio::awaitable<std::optional<net::HttpResponse>> follow(Target target, net::HttpRequest request, net::ChunkWriter& writer) {

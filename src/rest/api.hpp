@@ -47,7 +47,8 @@ struct World {
   RefuseConfig refuse_config = {};  // empty: any document may be stored
   History history = {};
   std::string process = {};  // names this run of the program
-  std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {}, cluster = {};  // of these routes; empty: not supported
+  std::function<boost::asio::awaitable<Answer>()> members = {}, doctor = {};  // of these routes; empty: not supported
+  std::function<boost::asio::awaitable<Answer>(bool is_for_admin)> cluster = {};  // the same
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest)> logins = {};  // pg_hba and passwords of this node
   std::function<boost::asio::awaitable<Answer>(net::HttpRequest, std::string actor)> steps = {};   // its part in long operations
   bool is_held = false;  // by one of them: its agent makes no decisions

@@ -1,5 +1,6 @@
 #include "rest/cluster_document.hpp"
 
+#include "model/masks.hpp"
 #include "model/member_view.hpp"
 #include "model/timestamp.hpp"
 
@@ -39,7 +40,7 @@ json::object member_row(const model::MemberView& view) {
 
 json::object cluster_document(const model::Cluster& cluster, const std::string& scope) {
   json::array members;
-  for (const auto& view : model::describe_members(cluster)) members.push_back(member_row(view));
+  for (const auto& view : model::describe_members(cluster)) members.push_back(model::member_with_masks(member_row(view)));
   json::object document{{"members", std::move(members)}};
   if (model::modes_of(cluster).paused) document["pause"] = true;
   if (cluster.failover && cluster.failover->scheduled_at) {

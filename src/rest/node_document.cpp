@@ -1,5 +1,7 @@
 #include "rest/node_document.hpp"
 
+#include "model/masks.hpp"
+#include "model/secrets.hpp"
 #include "model/timestamp.hpp"
 #include "model/version.hpp"
 #include "rest/member_state.hpp"
@@ -64,7 +66,7 @@ void add_pending_restart(const model::PostgresNode& node, json::object& document
   document["pending_restart"] = true;
   json::object reasons;
   for (const auto& [name, change] : node.pending_restart) reasons[name] = {{"old_value", change.first}, {"new_value", change.second}};
-  document["pending_restart_reason"] = std::move(reasons);
+  document["pending_restart_reason"] = model::with_masks(std::move(reasons));
 }
 
 void add_scheduled_restart(const Reading& reading, json::object& document) {
@@ -90,7 +92,7 @@ json::object node_document(const Reading& reading, const NodeStatus& status) {
   if (status.cluster_unlocked) document["cluster_unlocked"] = true;
   if (state.failsafe) document["failsafe_mode_is_active"] = true;
   document["dcs_last_seen"] = store_last_seen(reading);
-  if (!state.tags.custom.empty()) document["tags"] = state.tags.custom;
+  if (!state.tags.custom.empty()) document["tags"] = model::without_secrets_in(state.tags.custom);
   if (!reading.settings->site.empty()) document["site"] = reading.settings->site;
   if (!state.system_id.empty()) document["database_system_identifier"] = state.system_id;
   add_pending_restart(node, document);

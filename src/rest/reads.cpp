@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "model/masks.hpp"
 #include "model/quantity.hpp"
 #include "model/secrets.hpp"
 #include "rest/cluster_document.hpp"
@@ -19,13 +20,6 @@ namespace {
 constexpr model::Milliseconds kForPeers{0};
 constexpr model::Milliseconds kForChecks{1000};
 constexpr std::size_t kDecisions = 20, kMostDecisions = 1000;
-
-Answer get_config(const Reading& reading) {
-  const auto* cluster = reading.cluster();
-  if (!cluster) return no_store();
-  if (!cluster->config || !cluster->config->valid) return page(502, "The configuration in the store is missing or not a JSON object");
-  return document(200, cluster->config->document);
-}
 
 // What was last seen, however long ago: the failsafe topology must outlive the store.
 Answer get_failsafe(const Reading& reading) {
@@ -67,6 +61,17 @@ std::size_t decisions_wanted(const Target& target) {
 
 }  // namespace
 
+Answer configuration_for(bool is_admin, const boost::json::object& configuration) {
+  return document(200, is_admin ? configuration : model::with_masks(configuration));
+}
+
+Answer get_config(const Reading& reading, bool is_admin) {
+  const auto* cluster = reading.cluster();
+  if (!cluster) return no_store();
+  if (!cluster->config || !cluster->config->valid) return page(502, "The configuration in the store is missing or not a JSON object");
+  return configuration_for(is_admin, cluster->config->document);
+}
+
 asio::awaitable<Reading> Reads::reading_for(Route route, const Target& target) {
   switch (route) {
     case Route::kPatroni: co_return co_await readings_.live(kForPeers);
@@ -107,7 +112,7 @@ asio::awaitable<Answer> Reads::answer(Route route, Target target, const ApiCount
     case Route::kCluster: co_return get_cluster(reading, target);
     case Route::kHistory: co_return reading.cluster() ? document(200, history_document(*reading.cluster())) : no_store();
     case Route::kMetrics: co_return get_metrics(reading, counters);
-    case Route::kGetConfig: co_return get_config(reading);
+    case Route::kGetConfig: co_return get_config(reading, false);
     case Route::kGetFailsafe: co_return get_failsafe(reading);
     case Route::kDecisions: co_return document(200, model::without_secrets_in(decisions_document(reading, decisions_wanted(target))));
     case Route::kStatus: co_return document(200, model::without_secrets_in(status_document(reading, status_of(reading))));

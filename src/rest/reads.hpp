@@ -14,6 +14,10 @@
 
 namespace matriarch::rest {
 
+// Only an admin with a login gets the secrets.
+Answer configuration_for(bool is_admin, const boost::json::object& configuration);
+Answer get_config(const Reading& reading, bool is_admin);
+
 class Reads {
  public:
   Reads(Readings& readings, ports::Journal& journal, model::Instant started_at) : readings_(readings), journal_(journal), started_at_(started_at) {}

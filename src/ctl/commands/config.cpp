@@ -13,6 +13,7 @@
 #include "ctl/tally.hpp"
 #include "ctl/showing/unified_diff.hpp"
 #include "model/json_merge.hpp"
+#include "model/masks.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -50,7 +51,9 @@ json::object changed_by_options(Context& context, const json::object& stored, co
     pair.erase(0, std::min(pair.find_first_not_of(" \t\n"), pair.size()));
     assign(document, "postgresql.parameters." + pair);
   }
-  return document;
+  auto real = model::with_real_values(std::move(document), stored);
+  if (!real) throw Failure{real.error() + "\nNothing was changed"};
+  return std::move(*real);
 }
 
 // The operator's text is never lost: a mistake opens the editor again.
@@ -59,6 +62,7 @@ json::object changed_by_editor(Context& context, const model::Cluster& cluster, 
   while (true) {
     edited = edit(edited, cluster_name, context.environment());
     auto mapping = parse_mapping(edited, "the edited configuration");
+    if (mapping) mapping = model::with_real_values(std::move(*mapping), cluster.configuration());
     const std::string wrong = mapping ? reasons_against(context, cluster, *mapping) : mapping.error();
     if (wrong.empty()) return std::move(*mapping);
     fmt::print(context.streams().err, "Error: {}\n", wrong);
@@ -67,6 +71,7 @@ json::object changed_by_editor(Context& context, const model::Cluster& cluster, 
 }
 
 int edit_config(Context& context, Tally& tally, const std::string& cluster_name, const EditOptions& options) {
+  context.ask_for_secrets();
   const auto cluster = context.read(cluster_name);
   // One that begins with nothing is a configuration too, but not to Patroni's tool.
   const model::ConfigKey old = cluster->config.value_or(model::ConfigKey());
@@ -105,6 +110,7 @@ int run_show_config(Context& context, Words words) {
   Arguments arguments(context, "[CLUSTER_NAME]", "Show cluster configuration");
   arguments.rest(names).parse(std::move(words));
   context.allow_unknown_cluster();
+  context.ask_for_secrets();
   const auto cluster = context.read(context.cluster_in(names));
   if (context.answers_in_json()) context.print_json(cluster->config ? json::value(cluster->config->document) : json::value(nullptr));
   else if (cluster->config) context.out() << config_text(cluster->config->document) << "\n";

@@ -185,6 +185,7 @@ void print_masked_diff(Context& context, const json::object& before, const json:
 }
 
 int roll_back(Context& context, Tally& tally, const std::string& cluster_name, const Words& numbers, bool force) {
+  context.ask_for_secrets();
   const auto sources = find_history(context, cluster_name);
   if (!sources.store_error.empty()) throw Failure{sources.store_error};
   const auto versions = fetch_versions(context, sources);

@@ -247,6 +247,7 @@ void take_hba_back(Context& context, Tally& tally, const std::string& cluster_na
 }
 
 int change_hba(Context& context, Tally& tally, const std::string& cluster_name, const HbaRequest& request) {
+  context.ask_for_secrets();
   const auto cluster = context.read(cluster_name);
   std::map<std::string, std::string> silent;
   model::HbaLines sought;

@@ -8,6 +8,7 @@
 #include "ctl/failure.hpp"
 #include "model/authorship.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "settings/dynamic.hpp"
 #include "settings/restart_needs.hpp"
 
@@ -110,7 +111,9 @@ void review_change(Context& context, Tally& tally, const std::string& cluster_na
 void write_configuration(Context& context, const std::string& cluster_name, const model::Cluster& cluster,
                          const json::object& wanted) {
   const model::ConfigKey old = config_key_of(cluster);
-  const json::object ordered = in_old_order(wanted, old.document);
+  const auto real = model::with_real_values(wanted, old.document);
+  if (!real) throw Failure{"Config modification aborted: " + real.error()};
+  const json::object ordered = in_old_order(*real, old.document);
   if (context.asks_member()) return write_through_member(context, cluster_name, old.document, ordered);
   const auto write_over = [&](model::Revision revision) {
     return context.wait(context.store(cluster_name).write_config(ordered, revision, context.store_timeout()));

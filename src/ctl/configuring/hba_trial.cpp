@@ -10,6 +10,7 @@
 #include "ctl/failure.hpp"
 #include "ctl/showing/output.hpp"
 #include "model/json_fields.hpp"
+#include "model/masks.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -93,11 +94,14 @@ void take_configuration_back(Context& context, const std::string& cluster_name, 
                              const json::object& written) {
   const auto now = context.read(cluster_name);
   if (!before.config || !now->config || now->config->document == before.config->document) return;
-  if (now->config->document != written)
+  if (now->config->document != written && now->config->document != model::with_masks(written))
     throw Failure{
         "PostgreSQL refuses the new pg_hba.conf, and somebody has changed the configuration since: take the line out "
         "yourself, before any restart"};
-  write_configuration(context, cluster_name, *now, before.config->document);
+  const std::string why =
+      failure_in([&] { write_configuration(context, cluster_name, *now, before.config->document); });
+  if (!why.empty())
+    throw Failure{"PostgreSQL refuses the new pg_hba.conf: take the line out yourself, before any restart\n" + why};
 }
 
 void write_tried_configuration(Context& context, const std::string& cluster_name, const model::Cluster& cluster,

@@ -57,7 +57,7 @@ class HttpCalls final : public MemberCalls {
     if (keeps) kept_[call.api_url] = *client;
     const bool repeatable = call.method == "GET" || call.method == "DELETE";
     for (int attempt = 1;; ++attempt) {
-      net::HttpRequest request{.method = call.method, .target = "/" + call.endpoint, .headers = headers_for(call.method), .body = call.body};
+      net::HttpRequest request{.method = call.method, .target = "/" + call.endpoint, .headers = headers_for(call), .body = call.body};
       auto result = co_await (*client)->request(std::move(request), call.timeout);
       if (!result && result.error().failure == net::NetFailure::kTls) kept_.erase(call.api_url);  // the files may be new
       const bool again = !result && attempt < kTries && result.error().failure != net::NetFailure::kTimedOut &&
@@ -78,10 +78,10 @@ class HttpCalls final : public MemberCalls {
   }
 
   // Whoever can write a member's key says where its API is: the password goes out with what needs it alone.
-  std::vector<net::Header> headers_for(const std::string& method) const {
+  std::vector<net::Header> headers_for(const Call& call) const {
     std::vector<net::Header> headers{{"User-Agent", fmt::format("Matriarch/{}", model::kVersion)}};
-    if (!authorization_.empty() && method != "GET") headers.push_back({"Authorization", authorization_});
-    if (method != "GET") headers.push_back({model::kActorHeader, own_actor()});
+    if (!authorization_.empty() && (call.method != "GET" || call.with_login)) headers.push_back({"Authorization", authorization_});
+    if (call.method != "GET") headers.push_back({model::kActorHeader, own_actor()});
     return headers;
   }
 

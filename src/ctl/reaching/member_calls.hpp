@@ -23,6 +23,7 @@ struct Call {
   std::string body = {};                     // JSON; empty: none
   std::chrono::milliseconds timeout{5'000};  // of the whole call
   std::string authority = {};                // a file, for a member of another cluster; empty: ours
+  bool with_login = false;                   // also for a GET
 };
 
 using CallResult = net::NetResult<net::HttpResponse>;

@@ -15,6 +15,7 @@
 #include "model/harms.hpp"
 #include "model/json_fields.hpp"
 #include "model/letter_case.hpp"
+#include "model/secrets.hpp"
 #include "model/timestamp.hpp"
 #include "model/visible_text.hpp"
 
@@ -257,7 +258,7 @@ json::object member_json(const Facts& facts, const MemberFacts& member, const Ju
   row["last_seen"] = live.there ? json::value(model::format_timestamp(facts.at)) : json::value(nullptr);
   row["error"] = or_null(live.error);
   row["pending_restart"] = live.pending_restart;
-  row["tags"] = member.stored.tags.custom;
+  row["tags"] = model::without_secrets_in(member.stored.tags.custom);
   row["server_version"] = live.server_version ? json::value(live.server_version) : json::value(nullptr);
   json::array gates;
   for (const auto& candidate : judgement.candidates) {

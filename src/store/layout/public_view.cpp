@@ -2,6 +2,7 @@
 
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "model/secrets.hpp"
 #include "store/layout/read.hpp"
 #include "store/layout/roster.hpp"
@@ -31,7 +32,7 @@ json::object without_operation(json::object backups) {
 
 }  // namespace
 
-json::object public_view(const model::Cluster& cluster) {
+json::object public_view(const model::Cluster& cluster, bool is_for_admin) {
   std::map<std::int64_t, std::int64_t> numbers{{0, 0}};
   const auto numbered = [&](std::int64_t session) {
     return numbers.try_emplace(session, std::ssize(numbers)).first->second;
@@ -48,7 +49,7 @@ json::object public_view(const model::Cluster& cluster) {
     put(kInitialize, *cluster.initialize, cluster.initialize_revision, cluster.initialize_session);
   if (const auto& leader = cluster.leader) put(kLeader, leader->name.text, leader->revision, leader->session);
   for (const auto& [name, member] : cluster.members)
-    put(member_record(name), masked_text(member.data), member.revision, member.session);
+    put(member_record(name), model::write_json(model::member_with_masks(member.data)), member.revision, member.session);
   const model::SyncKey& sync = cluster.sync;
   put(kSync, write_sync(sync.leader, sync.voters, sync.quorum, numbered(sync.offer), sync.fenced), sync.revision);
   put(kRoster, masked_text(roster_document(cluster.roster)), cluster.roster.revision);
@@ -60,7 +61,8 @@ json::object public_view(const model::Cluster& cluster) {
   date(kHarms, cluster.harms.revision);
   date(kStatus, cluster.status_revision);
   date(kFailover, cluster.failover_revision);
-  if (cluster.config) date(kConfig, cluster.config->revision);
+  if (const auto& config = cluster.config)
+    put(kConfig, write_config(is_for_admin ? config->document : model::with_masks(config->document)), config->revision);
   return {{"records", std::move(records)}, {"revision", cluster.revision.value}};
 }
 

@@ -9,8 +9,8 @@
 
 namespace matriarch::store::layout {
 
-// Everybody may read it: sessions are only numbered, and secrets outside the configuration are masked.
-boost::json::object public_view(const model::Cluster& cluster);
+// Everybody may read it: sessions are only numbered, and secrets are masked. An admin gets those of the configuration.
+boost::json::object public_view(const model::Cluster& cluster, bool is_for_admin = false);
 // Nothing: it is another document, as Patroni and earlier versions answer.
 std::optional<model::Cluster> read_public_view(const boost::json::object& document);
 

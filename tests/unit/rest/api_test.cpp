@@ -141,6 +141,40 @@ TEST_F(ApiTest, AnswersChecksInTheThreeShapes) {
   EXPECT_THAT(ask("GET", "/metrics").body, HasSubstr("matriarch_api_answers_total"));
 }
 
+const boost::json::object kWithKey{{"ttl", 30}, {"postgresql", {{"parameters", {{"archive_command", "push Sesame %p"}}}}}};
+
+TEST_F(ApiTest, ShowsTheSecretsOfTheConfigurationOnlyToWhoHasTheLogin) {
+  situation_.settings.restapi.username = "adm";
+  situation_.settings.restapi.password = "pw";
+  situation_.cluster.config = model::ConfigKey{.document = kWithKey, .valid = true};
+  start();
+  const auto as = [](const char* password) { return std::vector<net::Header>{{"Authorization", net::make_basic_auth({"adm", password})}}; };
+  EXPECT_THAT(ask("GET", "/config").body, HasSubstr(R"("archive_command": "***")"));
+  EXPECT_THAT(ask("GET", "/config", "", as("guess")).body, HasSubstr(R"("archive_command": "***")"));
+  EXPECT_THAT(ask("GET", "/config", "", as("pw")).body, HasSubstr("Sesame"));
+}
+
+TEST_F(ApiTest, AChangeWithoutALoginNeitherShowsASecretNorStoresAMask) {
+  situation_.cluster.config = model::ConfigKey{.document = kWithKey, .valid = true, .revision = {7}};
+  on_request_ = [](ports::Request, std::function<void(ports::Reply)> reply) { reply({.status = 200, .document = kWithKey}); };
+  start();
+  boost::json::object shown = boost::json::parse(ask("GET", "/config").body).as_object();
+  EXPECT_EQ(boost::json::parse(ask("PUT", "/config", boost::json::serialize(shown)).body), shown);
+  EXPECT_THAT(posted_, testing::IsEmpty());
+  shown["ttl"] = 40;
+  for (const char* method : {"PATCH", "PUT"}) {
+    const auto answer = ask(method, "/config", boost::json::serialize(shown));
+    EXPECT_EQ(answer.status, 200u);
+    EXPECT_THAT(answer.body, testing::Not(HasSubstr("Sesame")));
+    ASSERT_FALSE(posted_.empty());
+    EXPECT_EQ(posted_.back().body.at("postgresql"), kWithKey.at("postgresql")) << method;
+  }
+  EXPECT_EQ(posted_.back().expected, model::Revision{7});
+  EXPECT_EQ(ask("PATCH", "/config", R"({"postgresql": {"pre_promote": "***"}})").status, 400u);
+  EXPECT_EQ(ask("POST", "/matriarch/history/unmasked").status, 403u);
+  EXPECT_EQ(posted_.size(), 2u);
+}
+
 TEST_F(ApiTest, APrimaryWhoseLeaseRanOutSaysSoWithoutANewSnapshot) {
   situation_.as_primary().with_lease();
   start();
