@@ -347,3 +347,18 @@ def test_a_restore_goes_back_without_a_lost_member(build, is_primary):
         lost.kill_everything()
         cluster.do("restore", "--rollback", "--without", lost.name)
         assert cluster.add_row() == rows + 1
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+def test_the_repositorys_keys_cross_the_network_in_clear_only_if_that_is_allowed(build):
+    with DayTwo(build, size=2, networked=True, postgresql={"parameters": {"archive_mode": "on"}}) as herd:
+        herd.start()
+        files = [node.directory / "pgbackrest.conf" for node in herd.nodes]
+        setup = ("backup", "setup", "--repo", herd.repository, "--option=repo1-cipher-type=aes-256-cbc", "--option=repo1-cipher-pass=Sesame", "--force")
+        assert "n1, n2 has no TLS" in herd.refuses(*setup)
+        assert not any(file.read_text() for file in files) and not any(herd.repository.iterdir())
+        herd.do(*setup, "--allow-plain-http")
+        lacking = herd.replicas()[0].directory / "pgbackrest.conf"
+        lacking.write_text("")  # as on a member that joins later
+        herd.do("backup", "now")
+        assert all("Sesame" in file.read_text() for file in files)

@@ -43,7 +43,7 @@ def undisturbed(build, *arguments, members_stay=True, **options):
 
 
 def begin(node, *words):
-    command = [*node.prefix, node.programs / "matriarch", "-c", node.file, "store", "move", "--force", *words]
+    command = [*node.prefix, node.programs / "matriarch", "-c", node.file, "store", "move", "--force", "--allow-plain-http", *words]
     return subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
@@ -89,6 +89,16 @@ def test_to_the_embedded_store_and_back(build, store):
             wait_for_store(herd.nodes, to)
             system.wait_until(lambda: all(bool(node.store()) == (to == "embedded") for node in herd.nodes), 10, "only a store in use runs")
         assert herd.ctl("show-config").stdout == configuration.replace("ttl: 6", "ttl: 20" if store == "consul" else "ttl: 6")  # its least
+
+
+def test_the_new_stores_secret_neither_travels_in_clear_nor_stays_in_a_comment(build):
+    with undisturbed(build, size=1, dynamic={"synchronous_mode": False, "matriarch": {}}) as (herd, primary):
+        before, refused = primary.file.read_text(), herd.ctl("store", "move", "--to", "embedded", "--force")
+        assert refused.returncode == 1 and "has no TLS" in refused.stderr and primary.file.read_text() == before
+        move(primary, "--to", "embedded", "--set", "secret=Sesame-which-is-long-enough")
+        assert "Sesame" in primary.file.read_text()
+        assert herd.ctl("store", "move", "--to", "etcd3", "--force").returncode == 0  # that section has no secret
+        assert "before `store move`, embedded" in primary.file.read_text() and "Sesame" not in primary.file.read_text()
 
 
 def test_two_stores_never_both_name_a_leader(build):

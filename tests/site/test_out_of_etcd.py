@@ -50,7 +50,7 @@ def test_there_and_back_without_a_failed_transaction(cluster, writer, record_pro
     follow("H2", cluster.app)
     assert "store move --to embedded" in cluster.type("matriarch doctor", may_fail=True)
 
-    cluster.type("matriarch store move --to embedded", "y\n")
+    cluster.type("matriarch store move --to embedded --allow-plain-http", "y\n")
     assert "Key not found" in cluster.key("leader")
     cluster.app.type("systemctl stop etcd")
     assert cluster.type("matriarch store status").count("voter") >= 3 and cluster.settle() is primary
@@ -70,7 +70,8 @@ def test_the_primarys_host_is_lost_in_the_middle(cluster, writer, record_propert
     The primary would close the old store itself. It is cut off by then, so the test does that in its place.
     """
     primary, standby = cluster.settle(), cluster.synchronous_standby()
-    standby.type(f"touch /run/move; systemd-run -u move -p StandardOutput=append:/run/move matriarch -c {FILE} store move --to embedded --force")
+    standby.type(f"touch /run/move; systemd-run -u move -p StandardOutput=append:/run/move matriarch -c {FILE} store move --to embedded --force"
+                 " --allow-plain-http")
     until(lambda: " 2/5 " in standby.read("/run/move"), 60, "the files are changed", every_s=0.01)
     primary.type("ip rule add ipproto tcp dport 2379 blackhole")
     until(lambda: " 3/5 " in standby.read("/run/move"), 30, "the move goes on without the primary", every_s=0.05)

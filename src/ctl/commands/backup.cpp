@@ -46,7 +46,7 @@ int run_backup_setup(Context& context, Words words) {
   Arguments arguments(context);
   std::optional<std::string> repository, stanza;
   Words more;
-  bool force = false;
+  bool force = false, allow_plain_http = false;
   arguments
       .option("--repo", repository,
               "A /PATH that all members have mounted, s3://BUCKET/PATH, or ssh://USER@HOST/PATH. Without it, your own "
@@ -58,6 +58,8 @@ int run_backup_setup(Context& context, Words words) {
               "one out",
               "NAME=VALUE")
       .option("--stanza", stanza, "The cluster's name in pgBackRest (default: its own name)", "NAME")
+      .flag("--allow-plain-http", allow_plain_http,
+            "Send the repository's keys to APIs without TLS, also to members that join later")
       .flag("--force", force, "Do not ask before the rolling restart")
       .parse(std::move(words));
   if (!repository && !more.empty()) arguments.fail("--option needs --repo");
@@ -70,7 +72,8 @@ int run_backup_setup(Context& context, Words words) {
     arguments.fail(fmt::format("'{}' is no --stanza: letters, digits, '_', '.' and '-'", *stanza));
   Console console = console_of_backups(context);
   return console.carry_out([&] {
-    const bool has_changed = set_up_backups(context, console, *stanza, repository.value_or(""), more, force);
+    const bool has_changed =
+        set_up_backups(context, console, *stanza, repository.value_or(""), more, force, allow_plain_http);
     console.details()["changed"] = has_changed;
     return 0;
   });

@@ -14,6 +14,7 @@ namespace json = boost::json;
 struct MoveOptions : OperationOptions {
   std::optional<std::string> to;
   json::object set;
+  bool allow_plain_http = false;
 };
 
 std::string readers_of(const model::Settings& settings) {
@@ -35,8 +36,10 @@ operations::Unwritten next_section(Context& context, const MoveOptions& options,
       throw Failure{fmt::format("the files have the new section already, with another `{}`: {}", std::string(key),
                                 has_begun ? "give --rollback, and begin again" : "change it there")};
   }
-  operations::Unwritten next{
-      .secret = value_of(setup::make_password()), .options = options.set, .has_own_next_store = !own.other.empty()};
+  operations::Unwritten next{.secret = value_of(setup::make_password()),
+                             .options = options.set,
+                             .has_own_next_store = !own.other.empty(),
+                             .allow_plain_http = options.allow_plain_http};
   for (const char* key : {"peers", "secret"}) {
     if (const auto* value = model::object_at(own.other, "embedded").if_contains(key)) next.options.emplace(key, *value);
   }
@@ -98,6 +101,7 @@ int run_store_move(Context& context, Words words) {
       .flag("--finish", options.finish, "Go on with a move that has stopped")
       .flag("--rollback", options.rollback, "Stay in the old store, if it is not closed yet")
       .option("--without", options.without, "Go on or back without this member, which is lost", "MEMBER")
+      .flag("--allow-plain-http", options.allow_plain_http, "Send the new store's secret to APIs without TLS")
       .flag("--force", options.force, "Do not ask");
   add_attached(arguments, options.attached);
   arguments.parse(std::move(words));

@@ -191,11 +191,12 @@ void note_answers(Tally& tally, const Operation& operation) {
 }
 
 bool set_up_backups(Context& context, Console& console, const std::string& stanza, const std::string& repository,
-                    const Words& options, bool may_restart) {
+                    const Words& options, bool may_restart, bool allow_plain_http) {
   operations::BackupRun setup;
   setup.purpose = operations::BackupPurpose::kSetUp;
   setup.stanza = stanza;
   setup.place = repository;
+  setup.allow_plain_http = allow_plain_http;
   const auto configuration = [&] { return context.read(context.cluster_name({}))->configuration(); };
   const boost::json::object before = configuration();
   Operation operation(setup);

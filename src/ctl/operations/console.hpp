@@ -76,6 +76,6 @@ void note_answers(Tally& tally, const Operation& operation);
 // Also for `create`. Without a repository the members have a configuration already. Returns whether anything has
 // changed.
 bool set_up_backups(Context& context, Console& console, const std::string& stanza, const std::string& repository,
-                    const Words& options, bool may_restart);
+                    const Words& options, bool may_restart, bool allow_plain_http = false);
 
 }  // namespace matriarch::ctl

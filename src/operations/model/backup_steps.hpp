@@ -32,8 +32,9 @@ struct ToolFile {
   std::string file;
   bool is_ours = false, has_stanza = false;
   std::int64_t revision = 0;
+  bool is_without_secrets = false;  // versions up to 0.4.0 do not tell
 };
-BOOST_DESCRIBE_STRUCT(ToolFile, (), (file, is_ours, has_stanza, revision))
+BOOST_DESCRIBE_STRUCT(ToolFile, (), (file, is_ours, has_stanza, revision, is_without_secrets))
 
 struct ToolOrder {
   std::string stanza;              // before the cluster's configuration has one

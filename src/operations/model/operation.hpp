@@ -93,11 +93,12 @@ struct BackupRun : Recovering {
   // Only for `backup setup`.
   std::string stanza, place;
   bool needs_restart = false, is_first = false, has_backups = false, has_retention = false, has_new_file = false;
+  bool allow_plain_http = false;
 };
 BOOST_DESCRIBE_STRUCT(BackupRun, (Recovering),
                       (purpose, type, revision, newest_file, lacking, looked_at, occasion, doubt, unread, takes,
                        sources, lent, taken, mishap, stanza, place, needs_restart, is_first, has_backups, has_retention,
-                       has_new_file))
+                       has_new_file, allow_plain_http))
 
 struct Rotation {
   Words users, without;
@@ -284,6 +285,8 @@ struct Unwritten {
   Texts environment;
   Options options;  // of the backup tool, or of the next store
   bool has_own_next_store = false;
+  bool allow_plain_http = false;  // for the secrets of the next store
+  bool file_has_secrets = true;   // the newest of the backup tool
   PrimaryFacts primary;
   Survey survey;
   Words lines;   // only for the operator who drives

@@ -5,6 +5,7 @@
 #include "model/host_port.hpp"
 #include "model/json_merge.hpp"
 #include "model/json_text.hpp"
+#include "model/masks.hpp"
 #include "operations/model/server_steps.hpp"
 #include "operations/steps/steps.hpp"
 #include "settings/effective.hpp"
@@ -139,6 +140,15 @@ void add_next_store(const Node& node, const NextStore& next) {
   must(setup::rewrite({{file.path, *changed}}));
 }
 
+// No renewal of a password would reach the one in a comment.
+json::object keys_to_remember(const json::value& section) {
+  json::object kept;
+  for (const auto& [key, value] : section.is_object() ? section.get_object() : json::object()) {
+    if (!model::has_secrets({{key, value}})) kept[key] = value;
+  }
+  return kept;
+}
+
 // The former store after a move; the next one after a rollback.
 void drop_other_store(const Node& node, const KeptStore& kept) {
   const settings::Loaded loaded = settings::load(node.source);
@@ -150,7 +160,8 @@ void drop_other_store(const Node& node, const KeptStore& kept) {
   const std::string outdated = former_line(before, kept.keep);
   if (!outdated.empty()) before.erase(before.find(outdated), outdated.size() + 1);
   auto text = setup::without_section(
-      before, other, loaded.has_moved ? former_mark(other) + model::write_json(loaded.other.at(other)) : "");
+      before, other,
+      loaded.has_moved ? former_mark(other) + model::write_json(keys_to_remember(loaded.other.at(other))) : "");
   if (text) text = setup::without_section(*text, std::string(settings::kNextStore));
   if (!text) throw Failed(fmt::format("remove {} and {} from {} by hand", other, settings::kNextStore, file.path));
   must(setup::rewrite({{file.path, *text}}));

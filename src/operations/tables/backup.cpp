@@ -3,6 +3,7 @@
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
 #include "model/json_fields.hpp"
+#include "model/masks.hpp"
 #include "model/neighbours.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/repository.hpp"
@@ -103,12 +104,17 @@ void tell_changes(const Turn& turn, const Options& former, const Options& option
 Rows make_options() {
   constexpr Whom kWhoHasNewestFile{"who has the newest file",
                                    [](const Turn& turn) { return present(turn, {backup_of(turn).newest_file}); }};
-  return {compare_tool_files(), ask(step::kTellRepository, kWhoHasNewestFile).then([](Turn& turn) {
+  const auto guard_former = [](Turn& turn) {
+    if (turn.operation.unwritten.file_has_secrets) keep_keys_off_the_network(turn, {backup_of(turn).newest_file});
+  };
+  return {compare_tool_files(), act("private-api", guard_former),
+          ask(step::kTellRepository, kWhoHasNewestFile).then([](Turn& turn) {
             Unwritten& own = turn.operation.unwritten;
             const Options former = turn.result(step::kTellRepository);
             const auto options =
                 setup::repository_options({backup_of(turn).place, own.repository_options}, own.environment, former);
             if (!options) throw Failed(options.error());
+            if (model::has_secrets(*options)) keep_keys_off_the_network(turn, present(turn, turn.operation.all()));
             own.options = *options;
             backup_of(turn).has_retention = options->contains("repo1-retention-full");
             backup_of(turn).has_new_file = former != *options || !backup_of(turn).lacking.empty();
@@ -138,7 +144,11 @@ Rows prepare_repository() {
   const auto revision = [](const Turn& turn) {
     return Texts{{"revision", std::to_string(backup_of(turn).revision + 1)}};
   };
+  // Members that join later get the file without the operator.
+  const auto allowance = [](const Turn&) { return Texts{{"plain_http", "allowed"}}; };
+  const auto is_allowed = [](const Turn& turn) { return backup_of(turn).allow_plain_http; };
   return {act("members", note_running_members),
+          note_backups("note-plain-http", allowance).when(is_allowed),
           ask(step::kDescribeBackupTool, kThePrimary, [](const Turn&) { return ToolQuestion{true}; }),
           make_options().when(is_named),
           act("announce", [](Turn& turn) { turn.say("preparing the repository"); }),

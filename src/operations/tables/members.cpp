@@ -1,9 +1,30 @@
 #include "operations/tables/members.hpp"
 
+#include <boost/asio/ip/address.hpp>
+
 #include "model/json_merge.hpp"
 #include "model/visible_text.hpp"
+#include "net/http_url.hpp"
 
 namespace matriarch::operations {
+
+bool has_private_api(const Turn& turn, const std::string& member) {
+  const model::Member* found = turn.member(member);
+  const auto url = net::parse_http_url(found != nullptr ? found->api_url : "", 8008);
+  boost::system::error_code is_a_name;
+  return url &&
+         (url->is_tls || url->host == "localhost" || boost::asio::ip::make_address(url->host, is_a_name).is_loopback());
+}
+
+void require_private_apis(const Turn& turn, const Words& members, std::string_view secrets, std::string_view command) {
+  Words plain = members;
+  std::erase_if(plain, [&](const std::string& member) { return has_private_api(turn, member); });
+  if (plain.empty()) return;
+  throw Failed(
+      fmt::format("the API of {} has no TLS, so {} would cross the network in clear: set restapi.certfile, "
+                  "or run `{}` with --allow-plain-http",
+                  joined(plain, ", "), secrets, command));
+}
 
 Words present(const Turn& turn, Words names) {
   std::erase_if(names, [&](const std::string& name) { return !turn.operation.members.contains(name); });

@@ -28,6 +28,11 @@ void note_present_members(Turn& turn);
 // The same, and there must be a primary.
 void note_running_members(Turn& turn);
 
+// Whether what is sent to that member's API is encrypted, or stays on this host.
+bool has_private_api(const Turn& turn, const std::string& member);
+// Throws Failed unless that holds for all of them. `command` is the one that takes --allow-plain-http.
+void require_private_apis(const Turn& turn, const Words& members, std::string_view secrets, std::string_view command);
+
 // A row that calls the members' API. It does not fail when a call does: its `then` judges the reports.
 Rows call(std::string name, std::string_view whom, const std::function<Calls(const Turn&)>& calls);
 // "status code=401, (no auth header received)" or "connection refused".

@@ -29,6 +29,8 @@ void note_revisions(Turn& turn) {
         (backup.newest_file.empty() || name == turn.operation.primary))
       backup.newest_file = name;
   }
+  turn.operation.unwritten.file_has_secrets =
+      !backup.newest_file.empty() && !files.at(backup.newest_file).is_without_secrets;
 }
 
 void require_newest_file(Turn& turn) {
@@ -37,6 +39,9 @@ void require_newest_file(Turn& turn) {
     throw Failed(fmt::format("pgBackRest has {} on {}: write its file there, or run `backup setup --repo`",
                              backup.revision > 0 ? "no settings, or those of before the last setup," : "no settings",
                              fmt::join(backup.lacking, ", ")));
+  Words both_ends = backup.lacking;
+  both_ends.push_back(backup.newest_file);
+  if (turn.operation.unwritten.file_has_secrets) keep_keys_off_the_network(turn, both_ends);
 }
 
 void begin_survey(Turn& turn) {
@@ -116,6 +121,11 @@ Rows note_backups(std::string name, Texts (*news)(const Turn&)) {
 
 Rows compare_tool_files() {
   return ask(step::kDescribeBackupTool, kEverybody).then(repository::note_revisions);
+}
+
+void keep_keys_off_the_network(const Turn& turn, const Words& members) {
+  if (backup_of(turn).allow_plain_http || text_at(turn.cluster().backups.document, "plain_http") == "allowed") return;
+  require_private_apis(turn, members, "the repository's keys", "backup setup");
 }
 
 Rows share_repository() {

@@ -5,11 +5,9 @@
 //   adopt  when every server has replayed that, every node drops the old one.
 //
 // After any of these requests, every node can log in at every server. So it may end anywhere.
-#include <boost/asio/ip/address.hpp>
 #include <set>
 
 #include "model/json_text.hpp"
-#include "net/http_url.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
 #include "setup/passwords.hpp"
@@ -39,12 +37,7 @@ UserOfMember about(const Turn& turn, const std::string& member, const std::strin
 }
 
 bool may_send_secrets(const Turn& turn, const std::string& name) {
-  const model::Member* member = turn.member(name);
-  const auto url = net::parse_http_url(member != nullptr ? member->api_url : "", 8008);
-  boost::system::error_code is_a_name;
-  return rotation_of(turn).allow_plain_http ||
-         (url && (url->is_tls || url->host == "localhost" ||
-                  boost::asio::ip::make_address(url->host, is_a_name).is_loopback()));
+  return rotation_of(turn).allow_plain_http || has_private_api(turn, name);
 }
 
 Rows look() {

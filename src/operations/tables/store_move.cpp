@@ -2,6 +2,7 @@
 // (agent/mover.hpp). Nobody drives in a closed store; the record arrives with the others, and goes on there.
 #include <set>
 
+#include "model/masks.hpp"
 #include "operations/tables/downtime.hpp"
 #include "operations/tables/kinds.hpp"
 #include "settings/yaml.hpp"
@@ -143,10 +144,18 @@ Rows change_files(Rows change_ours, void (*tell_change)(Turn&, const std::string
           reload_files()};
 }
 
+// REQUIRES: the files are sorted. Those that the operator changes get nothing sent.
+void keep_secrets_off_the_network(const Turn& turn) {
+  const Unwritten& own = turn.operation.unwritten;
+  if (!own.allow_plain_http && model::has_secrets(own.options))
+    require_private_apis(turn, present(turn, move_of(turn).ours), "the secret of the new store", "store move");
+}
+
 Rows describe_for_addition() {
   return ask(step::kDescribeStores, kEverybody).then([](Turn& turn) {
     complete_section(turn, turn.results(step::kDescribeStores));
     sort_files(turn, turn.results(step::kDescribeStores));
+    keep_secrets_off_the_network(turn);
   });
 }
 
@@ -217,6 +226,7 @@ void tell_beforehand(Turn& turn) {
   }
   complete_section(turn, all);
   sort_files(turn, all);
+  keep_secrets_off_the_network(turn);
   turn.say(
       fmt::format("Cluster {} moves from {} to {}. PostgreSQL keeps serving.\nWhatever reads the keys in {} will "
                   "find no leader there: {}, and a patronictl with a file of its own.\n"

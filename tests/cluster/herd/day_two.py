@@ -19,14 +19,15 @@ def fetched(what):
 
 
 class DayTwo(Herd):
-    def __init__(self, build, size=3, newer_pgbackrest=False, **dynamic):
-        super().__init__(build, size, {"synchronous_mode": True, "matriarch": {"failover": {"backoff_after": 0, "takeover": True}}} | dynamic, bare=True)
+    def __init__(self, build, size=3, newer_pgbackrest=False, networked=False, **dynamic):
+        super().__init__(build, size, {"synchronous_mode": True, "matriarch": {"failover": {"backoff_after": 0, "takeover": True}}} | dynamic, bare=True,
+                         networked=networked)
         self.repository = system.owned_directory(self.work / "repository")
         if newer_pgbackrest:
             (self.programs / "pgbackrest").symlink_to(f"{fetched('pgbackrest')}/pgbackrest")
         for node in self.nodes:
             file = node.directory / "pgbackrest.conf"
-            subprocess.run([*node.prefix, "touch", file], check=True)
+            subprocess.run([*system.unprivileged(), "touch", file], check=True)
             node.prefix += ["env", f"PATH={self.programs}:/usr/bin:/bin", f"PGBACKREST_CONFIG={file}", f"PGBACKREST_LOCK_PATH={node.directory}/locks",
                             f"PGBACKREST_LOG_PATH={node.directory}"]
             node.extra["restapi"] = {"authentication": {"username": "admin", "password": "secret"}}

@@ -1,5 +1,6 @@
 
 #include "operations/model/backup_steps.hpp"
+#include "model/masks.hpp"
 #include "model/timestamp.hpp"
 #include "operations/steps/backup/archived_line.hpp"
 #include "operations/steps/backup/archived_wal.hpp"
@@ -17,7 +18,7 @@ ToolFile describe_tool(const Node& node, const ToolQuestion& question) {
   run({"pgbackrest", "version"});
   if (question.awaits_backup) node.lock("backup");
   const auto file = must(setup::read_backup_file(node.source.environment));
-  return {file.path, file.is_ours, file.has_stanza, file.revision};
+  return {file.path, file.is_ours, file.has_stanza, file.revision, !model::has_secrets(file.options)};
 }
 
 Options tell_repository(const Node& node) {
