@@ -124,7 +124,7 @@ json::object with_state_of(const json::object& present, json::object old) {
   copy_key("pause", present, old);
   if (names_a_source(present) != names_a_source(old)) copy_key("standby_cluster", present, old);
   json::object own = model::object_at(old, "matriarch");
-  for (const char* key : {"pause", "maintenance", "paused_primary"})
+  for (const char* key : {"pause", "maintenance", "paused_primary", "api_login_optional"})
     copy_key(key, model::object_at(present, "matriarch"), own);
   if (own == model::object_at(present, "matriarch"))
     copy_key("matriarch", present, old);

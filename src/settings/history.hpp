@@ -31,8 +31,8 @@ boost::json::array versions_in(const std::vector<model::RecordedEvent>& records,
 // {NAME: API_URL}.
 boost::json::object members_in(const std::vector<model::RecordedEvent>& records);
 
-// `old` with the state of `present`: pause, maintenance, and whether this is a standby cluster. Those have commands of
-// their own, and a rollback must not start a failover or make a second primary.
+// `old` with the state of `present`: pause, maintenance, whether the API demands its login, and whether this is a
+// standby cluster. A rollback must not start a failover, open the API or make a second primary.
 boost::json::object with_state_of(const boost::json::object& present, boost::json::object old);
 
 }  // namespace matriarch::settings

@@ -171,6 +171,11 @@ std::optional<std::string> with_key_beside(const std::string& yaml, const std::s
   return YamlEdit(yaml, path).add(key, json::value(value));
 }
 
+std::optional<std::string> with_section_beside(const std::string& yaml, const std::string& path, const std::string& key,
+                                               const json::object& section) {
+  return YamlEdit(yaml, path).add(key, section);
+}
+
 std::optional<std::string> without_key(const std::string& yaml, const std::string& path) {
   return YamlEdit(yaml, path).erase();
 }

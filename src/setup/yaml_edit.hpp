@@ -13,6 +13,8 @@ std::optional<std::string> with_value(const std::string& yaml, const std::string
                                       const boost::json::value& value);
 std::optional<std::string> with_key_beside(const std::string& yaml, const std::string& path, const std::string& key,
                                            const std::string& value);
+std::optional<std::string> with_section_beside(const std::string& yaml, const std::string& path, const std::string& key,
+                                               const boost::json::object& section);
 std::optional<std::string> without_key(const std::string& yaml, const std::string& path);
 // Keys at the top of a document in block style, with all below them.
 std::optional<std::string> with_sections(const std::string& yaml, const boost::json::object& sections);

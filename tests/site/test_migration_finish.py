@@ -3,6 +3,7 @@ import json
 import time
 
 import pytest
+import yaml
 from manual import blocks, until
 from test_migration import MOVE, UNITS, cluster, document, writer  # noqa: F401
 
@@ -79,6 +80,15 @@ def test_all_finish_at_once_with_one_switchover(cluster):  # noqa: F811
         assert not document(host, FINISH)["changed"]
         host.type(f"systemctl start {UNITS[host.name]}")
         assert host.type(f"systemctl is-active {UNIT} {UNITS[host.name]}", may_fail=True).split() == ["active", "inactive"]
+
+
+def test_the_last_host_has_given_the_api_a_login(cluster):  # noqa: F811
+    [(user, password)] = {tuple(yaml.safe_load(host.read("/etc/matriarch/15-main.yml"))["restapi"]["authentication"].values()) for host in cluster.hosts}
+    assert len(password) >= 20 and "api_login_optional" not in cluster.hosts[0].type("matriarch show-config")
+    for host in cluster.hosts:
+        reload = f"curl -s -o /dev/null -w %{{http_code}} -X POST http://{host.address}:8008/reload"
+        assert cluster.hosts[0].type(reload) == "401" and cluster.app.type(f"{reload} -u {user}:{password}") == "202"
+        assert not findings(host, "api_unguarded")
 
 
 def test_the_node_goes_by_its_file_and_may_do_what_it_did_before(cluster):  # noqa: F811

@@ -179,7 +179,7 @@ std::vector<Check> host_rows() {
       {"api_unguarded",
        Verdict::kRisk,
        "access to each REST API",
-       "Whoever reaches an API can change the cluster.",
+       "The cluster can be changed without a login.",
        {"set restapi.authentication in the file of every node, and reload"},
        by_measurement(&Measurements::api, told_trouble)},
       {"hba_open",

@@ -13,6 +13,7 @@
 #include "ctl/asking/durations.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/commands/commands.hpp"
+#include "ctl/migration/first_login.hpp"
 #include "ctl/migration/review.hpp"
 #include "ctl/nodes/new_node.hpp"
 #include "ctl/showing/output.hpp"
@@ -124,7 +125,11 @@ class Migration : HostTurn {
     const std::string service = host::service_of(cluster_);
     tally_.details["unit"] = service + ".service";
     tally_.details["changed"] = !tally_.is_dry_run() && has_rest;
-    if (!has_rest) return say(fmt::format("{} runs {} already", name_, to_text(to_)));
+    if (!has_rest) {
+      say(fmt::format("{} runs {} already", name_, to_text(to_)));
+      if (give_login()) end_turn();
+      return;
+    }
     if (tally_.is_dry_run()) return say_what_would_be(facts, service);
     say_on_interrupt("Repeat this command to go on: other hosts may be waiting for it.\n");
     if (unit_.runs == Runs::kMatriarch) {
@@ -136,6 +141,7 @@ class Migration : HostTurn {
     if (!unit_.name.empty()) value_of(host::retire(unit_, cluster_));
     await(fmt::format("{} does not work yet. See `journalctl -u {}`; then repeat this command", name_, service),
           [this](const Facts& seen) { return why_not_arrived(seen); });
+    give_login();
     end_turn();
     fmt::print(context_.out(), "Its file is {}, and its unit {}. Patroni's package can be removed from this host.\n",
                host::Files(cluster_).configuration, service);
@@ -165,6 +171,22 @@ class Migration : HostTurn {
   void end_turn() {
     await("the turn was not ended: repeat this command",
           [this](const Facts& facts) { return write_turn(facts, false); });
+  }
+
+  // The last host to finish does that. Returns whether it has, and then it is this host's turn.
+  bool give_login() {
+    FirstLogin login(context_, tally_, cluster_, patience_);
+    if (!login.is_due()) return false;
+    if (tally_.is_dry_run()) {
+      say("The API would get a login. Nothing was changed.");
+      return false;
+    }
+    await("the API has got no login", [this](const Facts& facts) {
+      const std::string other = checks::migrating_member(facts);
+      return other.empty() || other == name_ ? write_turn(facts, true) : "it is the turn of " + other;
+    });
+    if (login.is_due()) login.give();  // or the host whose turn it was has given one
+    return true;
   }
 
   // Afterwards it is this member's turn, and it is a standby or the cluster is paused.

@@ -260,8 +260,10 @@ Measurements examine_host(const model::Settings& settings, const model::Cluster&
   add_obstacle(start, missing_programs(settings));
   add_obstacle(start, missing_disk(settings.postgresql.data_dir));
   add_obstacle(start, host::data_directory_is_unusable(settings.postgresql.data_dir));
-  if (rest::is_unguarded(settings.restapi) && settings.restapi.insecure)
-    add_trouble(api, fmt::format("lets whoever reaches port {} change the cluster", settings.restapi.listen.port));
+  if (rest::is_unguarded(settings.restapi))
+    add_trouble(api, fmt::format("lets whoever reaches port {}{} change the cluster{}", settings.restapi.listen.port,
+                                 settings.restapi.insecure ? "" : " from a member's host",
+                                 settings.restapi.login_optional ? ", while matriarch.api_login_optional is on" : ""));
   add_trouble(watchdog, watchdog_is_unusable(settings.watchdog), "has no watchdog: ");
   return {.start = start,
           .api = api,

@@ -3,6 +3,7 @@
 #include "host/users.hpp"
 #include "model/json_fields.hpp"
 #include "model/secrets.hpp"
+#include "node/requests/first_login.hpp"
 #include "postgres/logins/needed_logins.hpp"
 #include "postgres/logins/present_logins.hpp"
 #include "rest/access.hpp"
@@ -23,6 +24,10 @@ using PasswordsByUser = std::map<std::string, std::string>;
 
 postgres::Deadline login_deadline() {
   return postgres::deadline_in(model::Milliseconds(4'000));
+}
+
+model::Credentials login_in(const json::object& body) {
+  return {.username = model::text_at(body, "username"), .password = model::text_at(body, "password"), .other = {}};
 }
 
 bool server_has_next(const postgres::StoredPasswords& stored, const std::string& name, const setup::OwnUser& user) {
@@ -110,7 +115,7 @@ asio::awaitable<Answer> look_at_sessions(std::shared_ptr<const model::Settings> 
 std::string why_files_are_closed(const model::Settings& settings) {
   if (settings.lock_commands) return "matriarch.lock_commands keeps the API away from this node's files";
   return rest::is_unguarded(settings.restapi)
-             ? "its API is open to everybody, and changes no files: set restapi.authentication"
+             ? "its API demands no login, and changes no files: set restapi.authentication"
              : "";
 }
 
@@ -129,8 +134,10 @@ asio::awaitable<Answer> Logins::answer(net::HttpRequest request) {
     if (about == "hba") co_return co_await look_at_hba(*body);
     if (about == "passwords") co_return co_await look_at_passwords();
     if (about == "sessions") co_return co_await look_at_sessions(configuration_.settings());
-    co_return rest::text(400, R"("about" is "hba", "passwords" or "sessions")");
+    if (about == "api") co_return co_await look_at_api_login(*body);
+    co_return rest::text(400, R"("about" is "hba", "passwords", "sessions" or "api")");
   }
+  if (path == "/matriarch/api-login") co_return co_await take_api_login(*body);
   const auto settings = configuration_.settings();
   if (auto why = why_files_are_closed(*settings); !why.empty()) co_return rest::text(409, std::move(why));
   if (path == "/matriarch/passwords") co_return co_await change_passwords(*body);
@@ -209,6 +216,30 @@ asio::awaitable<Answer> Logins::change_passwords(json::object body) {
     return files_with_passwords(source, *settings, kind, *passwords);
   };
   co_return co_await change_files(std::move(edit), std::move(done));
+}
+
+asio::awaitable<Answer> Logins::look_at_api_login(json::object body) {
+  auto describe = [source = configuration_.source(), settings = configuration_.settings(), login = login_in(body)] {
+    return describe_api_login(source, *settings, login);
+  };
+  const auto told = co_await postgres::on_file_thread(files(), std::move(describe));
+  co_return rest::document(200, told);
+}
+
+// Unlike other changes of files, this one is for an API that nothing guards.
+asio::awaitable<Answer> Logins::take_api_login(json::object body) {
+  const auto settings = configuration_.settings();
+  const model::Credentials login = login_in(body);
+  if (!has_api_login(*settings, login)) {
+    if (!settings->restapi.login_optional)
+      co_return rest::text(409, "it takes a login only while it sees matriarch.api_login_optional");
+    std::function edit = [source = configuration_.source(), settings, login] {
+      return file_with_api_login(source, *settings, login);
+    };
+    Answer changed = co_await change_files(std::move(edit), "");
+    if (changed.status != 200) co_return changed;
+  }
+  co_return co_await look_at_api_login(std::move(body));
 }
 
 asio::awaitable<Answer> Logins::change_files(std::function<model::Result<setup::FileTexts>()> edit, std::string done) {

@@ -21,13 +21,16 @@ class Logins {
   Logins(const Configuration& configuration, const ports::Board& board, std::function<void()> reload)
       : configuration_(configuration), board_(board), reload_(std::move(reload)) {}
 
-  // POST /matriarch/logins, /matriarch/hba and /matriarch/passwords. REQUIRES: the agent's thread; access was granted.
+  // POST /matriarch/logins, /matriarch/hba, /matriarch/passwords and /matriarch/api-login.
+  // REQUIRES: the agent's thread; access was granted.
   boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request);
 
  private:
   boost::asio::awaitable<rest::Answer> look_at_hba(boost::json::object asked);
   boost::asio::awaitable<rest::Answer> look_at_passwords();
   boost::asio::awaitable<rest::Answer> change_passwords(boost::json::object body);
+  boost::asio::awaitable<rest::Answer> look_at_api_login(boost::json::object body);
+  boost::asio::awaitable<rest::Answer> take_api_login(boost::json::object body);
   boost::asio::awaitable<rest::Answer> change_files(std::function<model::Result<setup::FileTexts>()> edit,
                                                     std::string done);
   postgres::FileThreads& files();

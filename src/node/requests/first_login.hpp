@@ -1,0 +1,20 @@
+// A node's side of `migrate finish` when that gives the API a login (ctl/migration/first_login.hpp).
+#pragma once
+
+#include "model/settings.hpp"
+#include "settings/local.hpp"
+#include "setup/own_files.hpp"
+
+namespace matriarch::node {
+
+// This node's file with `login` as its restapi.authentication. Writes nothing. The error says why it cannot have it.
+model::Result<setup::FileTexts> file_with_api_login(const settings::LocalSource& source,
+                                                    const model::Settings& settings, const model::Credentials& login);
+
+bool has_api_login(const model::Settings& settings, const model::Credentials& login);
+
+// {"unguarded", "has_it", "demands_it", "obstacle"}. Reads the node's file.
+boost::json::object describe_api_login(const settings::LocalSource& source, const model::Settings& settings,
+                                       const model::Credentials& login);
+
+}  // namespace matriarch::node
