@@ -146,7 +146,9 @@ class BypassSearch {
         const HbaRule* own = deciding_line(lines, {database, user, with_tls, is_in_groups});
         const HbaRule* routed =
             deciding_line(of_router_, {database, user, router_.is_pooler() ? takes_tls_ : with_tls, is_in_groups});
-        if (routed == nullptr || routed->method == "reject") continue;
+        // That a line trusts the router is the greater danger, and is told by itself.
+        const bool is_trusted = routed != nullptr && routed->method == "trust" && takes_password(*routed);
+        if (routed == nullptr || routed->method == "reject" || (is_trusted && !router_.is_pooler())) continue;
         if (own == nullptr || (own->method == "reject" && is_everywhere(*own) && is_for_everybody(*own))) {
           if (!is_named) return true;
         } else if (!takes_password(*own) && (own->method != routed->method || takes_password(*routed))) {
