@@ -112,7 +112,13 @@ class BypassSearch {
     if (is_exhausted()) return;
     for (const std::string& database : databases) {
       for (const std::string& user : users) {
-        if ((database != "replication" || !router_.is_pooler()) && slips_in(lines, database, user, is_named))
+        const auto slips = [&](const std::string& into, const std::string& who) {
+          return slips_in(lines, into, who, is_named);
+        };
+        if ((database == "replication" && router_.is_pooler()) || !slips(database, user)) continue;
+        const bool is_among_more = (user != "all" && slips(database, "all")) ||
+                                   (database != "all" && database != "replication" && slips("all", user));
+        if (!is_among_more)
           found_.insert(fmt::format("{} {} from {}", user == "all" ? "any user" : "the user " + user,
                                     database == "all"           ? "in any database"
                                     : database == "replication" ? "for replication"
@@ -147,7 +153,8 @@ class BypassSearch {
         const HbaRule* routed =
             deciding_line(of_router_, {database, user, router_.is_pooler() ? takes_tls_ : with_tls, is_in_groups});
         // That a line trusts the router is the greater danger, and is told by itself.
-        const bool is_trusted = routed != nullptr && routed->method == "trust" && takes_password(*routed);
+        const bool is_trusted =
+            routed != nullptr && (routed->method == "ident" || (routed->method == "trust" && takes_password(*routed)));
         if (routed == nullptr || routed->method == "reject" || (is_trusted && !router_.is_pooler())) continue;
         if (own == nullptr || (own->method == "reject" && is_everywhere(*own) && is_for_everybody(*own))) {
           if (!is_named) return true;
