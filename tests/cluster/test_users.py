@@ -146,7 +146,7 @@ def test_commands_are_kept_out_of_the_dynamic_configuration(node, change):
 
 
 def test_a_command_that_is_in_the_store_has_no_effect(node):
-    assert "from the store" in node.get("/config")[1]
+    assert "from the store" in send(node, SECTION_USER, "GET", "/config").text
     assert "from the store" not in (node.data / "postgresql.conf").read_text()
     assert "archive_cleanup_command has no effect" in node.log.read_text()
     assert "archive_cleanup_command has no effect" in node.herd.ctl("status").stdout
