@@ -70,6 +70,18 @@ Findings settings_differ(const Look& look) {
 }
 
 // Compares each extension, library or collation among the members that name it. A delayed standby may not do so yet.
+// Those that never lead count too: commands and failsafe rounds log in at all members.
+Findings api_logins_differ(const Look& look) {
+  ValueByMember logins;
+  for (const MemberFacts& member : look.facts.members) {
+    const auto& told = member.live.inventory.settings;
+    if (told && told->contains("restapi.authentication"))
+      logins[member.name] = told->at("restapi.authentication").value;
+  }
+  const std::string which = who_has_what(logins);
+  return finding_if(!which.empty(), "members have different logins for the API: " + which);
+}
+
 Findings things_differ(const Look& look, std::optional<Inventory::Versions> Inventory::*part, std::string_view what) {
   std::map<std::pair<std::string, std::string>, ValueByMember> things;
   for (const MemberFacts& member : look.facts.members) {
@@ -136,6 +148,12 @@ std::vector<Check> difference_rows() {
        "A host sorts text by another version than the indexes were built with.",
        {"give all members the same C library and ICU", "REINDEX if that changes the primary's"},
        by_probe_and("collation_version", collations_differ)},
+      {"api_logins_differ",
+       Verdict::kWarn,
+       "a fingerprint of each member's restapi.authentication",
+       "Members refuse each other's requests, and those of commands.",
+       {"give all nodes' files the same restapi.authentication", "then on each, reload its service with systemctl"},
+       among_members(api_logins_differ)},
       {"settings_differ",
        Verdict::kWarn,
        "the configuration files of members that may lead",

@@ -68,12 +68,16 @@ std::string spelling_of(const std::string& name, const FileSetting& setting, std
   return name == "timezone" || name == "datestyle" ? to_lower(text) : text;
 }
 
+std::string keyed_fingerprint(const std::string& key, const std::string& text) {
+  const boost::uuids::name_generator_sha1 digest(boost::uuids::ns::oid());
+  return "#" + boost::uuids::to_string(digest(key + text)).substr(0, 8);
+}
+
 std::string in_place_of_free_text(const std::string& name, const FileSetting& setting, const std::string& key) {
   if (name == "archive_command" && is_among(setting.value, ": true /bin/true /usr/bin/true cd?. exit?0"))
     return "a command that does nothing";
   if (!setting.is_altered) return "set";
-  const boost::uuids::name_generator_sha1 digest(boost::uuids::ns::oid());
-  return "set to #" + boost::uuids::to_string(digest(key + name + setting.value)).substr(0, 8);
+  return "set to " + keyed_fingerprint(key, name + setting.value);
 }
 
 }  // namespace
@@ -95,6 +99,10 @@ model::ComparedSettings compared_settings(const FileSettings& files, const model
   for (const auto& [role, parameters] : settings.postgresql.role_parameters) {
     for (const auto& [name, value] : parameters) compared[to_lower(name)].local = true;
   }
+  // Without the key a fingerprint would let anybody try passwords. It has a check of its own, so it counts as local.
+  if (const model::RestSettings& api = settings.restapi; !api.username.empty() && !key.empty())
+    compared["restapi.authentication"] = {.value = keyed_fingerprint(key, api.username + ":" + api.password),
+                                          .local = true};
   return compared;
 }
 

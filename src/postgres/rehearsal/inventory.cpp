@@ -185,7 +185,7 @@ Inventoried look_at_settings(Site& site, Connection& connection, InventoryMemory
     if (!defaults) co_return tl::unexpected(defaults.error());
     probed.findings["primary_read_only"] = judge_read_only(*defaults, files);
   }
-  if (memory.fingerprint_key.empty() && needs_fingerprints(files)) {
+  if (memory.fingerprint_key.empty() && (needs_fingerprints(files) || !site.settings->restapi.username.empty())) {
     const auto learnt = co_await learn_fingerprint_key(site, memory);
     if (!learnt) co_return learnt;
   }
