@@ -59,10 +59,20 @@ NetResult<void> use_key_pair(ssl::context& context, const KeyPair& pair) {
   return {};
 }
 
-NetResult<void> trust(ssl::context& context, const std::string& cafile) {
+NetResult<void> trust(ssl::context& context, const std::string& cafile, Trusted which) {
   if (auto readable = check_readable("CA file", cafile); !readable) return readable;
+  const auto text = which == Trusted::kAll ? std::string() : read_authority_file(cafile);
+  if (!text) return tl::unexpected(text.error());
   boost::system::error_code code;
-  context.load_verify_file(cafile, code);
+  if (which == Trusted::kFirst || text->find(kRetiredFollow) != std::string::npos) {
+    // A new authority may stand there with the signature of its predecessor, and must count without that one.
+    ::X509_STORE_set_flags(::SSL_CTX_get_cert_store(context.native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
+    for (const std::string& one : pem_certificates(*text, which)) {
+      if (!code) context.add_certificate_authority(asio::buffer(one), code);
+    }
+  } else {
+    context.load_verify_file(cafile, code);
+  }
   if (code) return tls_failure("CA file " + cafile + ": " + code.message());
   return {};
 }
@@ -88,12 +98,16 @@ bool has_sha256(X509* certificate, const std::string& wanted) {
   return certificate != nullptr && ::X509_digest(certificate, ::EVP_sha256(), digest, &size) == 1 && wanted == std::string_view(reinterpret_cast<const char*>(digest), size);
 }
 
-// Whatever else is wrong with the chain stays wrong.
+// The authority need not be the chain's root: a new one comes with the signature of its predecessor. Whatever else is
+// wrong with the chain stays wrong, so its signatures are still checked.
 void trust_only(ssl::context& context, const std::string& sha256) {
   context.set_verify_callback([sha256](bool is_good, ssl::verify_context& seen) {
     X509_STORE_CTX* state = seen.native_handle();
     if (is_good || ::X509_STORE_CTX_get_error(state) != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) return is_good;
-    if (!has_sha256(::X509_STORE_CTX_get_current_cert(state), sha256)) return false;
+    const STACK_OF(X509)* chain = ::X509_STORE_CTX_get0_chain(state);
+    bool has_authority = false;
+    for (int i = 1; i < sk_X509_num(chain); ++i) has_authority |= has_sha256(sk_X509_value(chain, i), sha256);
+    if (!has_authority) return false;
     ::X509_STORE_CTX_set_error(state, X509_V_OK);
     return true;
   });
@@ -117,7 +131,7 @@ NetResult<TlsContext> make_server_context(const TlsServerSettings& settings) {
   const KeyPair pair{settings.certfile, settings.keyfile, settings.keyfile_password};
   if (auto used = use_key_pair(*context, pair); !used) return tl::unexpected(used.error());
   if (!settings.cafile.empty()) {
-    if (auto trusted = trust(*context, settings.cafile); !trusted) return tl::unexpected(trusted.error());
+    if (auto trusted = trust(*context, settings.cafile, settings.trusted); !trusted) return tl::unexpected(trusted.error());
   }
   if (!settings.ciphers.empty() && ::SSL_CTX_set_cipher_list(context->native_handle(), settings.ciphers.c_str()) != 1) {
     return tls_failure("ciphers '" + settings.ciphers + "': " + take_openssl_error());
@@ -136,7 +150,7 @@ NetResult<TlsContext> make_client_context(const TlsClientSettings& settings) {
   if (!settings.authority_sha256.empty()) {
     trust_only(*context, settings.authority_sha256);
   } else if (!settings.cafile.empty()) {
-    if (auto trusted = trust(*context, settings.cafile); !trusted) return tl::unexpected(trusted.error());
+    if (auto trusted = trust(*context, settings.cafile, settings.trusted); !trusted) return tl::unexpected(trusted.error());
   } else if (settings.verify) {
     boost::system::error_code code;
     context->set_default_verify_paths(code);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "net/authority_file.hpp"
 #include "net/http.hpp"
 
 namespace matriarch::net {
@@ -20,6 +21,7 @@ struct TlsServerSettings {
   std::string cafile;
   std::string ciphers;
   VerifyClient verify_client = VerifyClient::kNone;
+  Trusted trusted = Trusted::kAll;  // of cafile
 };
 
 struct TlsClientSettings {
@@ -31,6 +33,7 @@ struct TlsClientSettings {
   std::string certfile;
   std::string keyfile;
   std::string keyfile_password;
+  Trusted trusted = Trusted::kAll;  // of cafile
 };
 
 using TlsContext = std::shared_ptr<boost::asio::ssl::context>;

@@ -1,6 +1,7 @@
 #include "setup/certificates.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -8,6 +9,7 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
+#include <array>
 #include <memory>
 
 namespace matriarch::setup {
@@ -31,6 +33,7 @@ constexpr long kDay = 24L * 60 * 60;
 constexpr long kNodeLife = 3650 * kDay;
 constexpr long kAuthorityLife = 2 * kNodeLife;
 constexpr long kClocksMayDifferBy = kDay;
+constexpr std::string_view kAuthorityName = "Matriarch cluster authority";
 
 tl::unexpected<std::string> failed(const std::string& what) {
   const unsigned long code = ::ERR_get_error();
@@ -134,6 +137,19 @@ Result<std::string> finish_certificate(X509& certificate, X509& issuer, EVP_PKEY
   return to_pem(certificate, [](BIO* out, X509* given) { return ::PEM_write_bio_X509(out, given); });
 }
 
+// Without an issuer it signs itself.
+Result<std::string> certify_authority(EVP_PKEY& key, const std::string& name, X509* issuer = nullptr,
+                                      EVP_PKEY* key_of_issuer = nullptr) {
+  const Certificate certificate = begin_certificate(key, name, kAuthorityLife);
+  if (!certificate || !add_extension(*certificate, *certificate, NID_basic_constraints, "critical,CA:TRUE") ||
+      !add_extension(*certificate, *certificate, NID_key_usage, "critical,keyCertSign,cRLSign") ||
+      !add_extension(*certificate, *certificate, NID_subject_key_identifier, "hash") ||
+      (issuer != nullptr && !add_extension(*certificate, *issuer, NID_authority_key_identifier, "keyid:always")))
+    return failed("no authority could be made");
+  return issuer != nullptr ? finish_certificate(*certificate, *issuer, *key_of_issuer)
+                           : finish_certificate(*certificate, *certificate, key);
+}
+
 }  // namespace
 
 Result<std::string> make_key() {
@@ -145,15 +161,39 @@ Result<std::string> make_key() {
 Result<Authority> make_authority() {
   const auto pem = make_key();
   if (!pem) return tl::unexpected(pem.error());
-  const Key key = read_key(*pem);
-  const Certificate certificate = begin_certificate(*key, "Matriarch cluster authority", kAuthorityLife);
-  if (!certificate || !add_extension(*certificate, *certificate, NID_basic_constraints, "critical,CA:TRUE") ||
-      !add_extension(*certificate, *certificate, NID_key_usage, "critical,keyCertSign,cRLSign") ||
-      !add_extension(*certificate, *certificate, NID_subject_key_identifier, "hash"))
-    return failed("no authority could be made");
-  auto text = finish_certificate(*certificate, *certificate, *key);
+  auto text = certify_authority(*read_key(*pem), std::string(kAuthorityName));
   if (!text) return tl::unexpected(text.error());
   return Authority{.certificate = std::move(*text), .key = *pem};
+}
+
+Result<Authority> make_successor(const Authority& former) {
+  const Key former_key = read_key(former.key);
+  const Certificate issuer = read_certificate(former.certificate);
+  if (!former_key || !issuer || ::X509_check_private_key(issuer.get(), former_key.get()) != 1)
+    return failed("the authority's key does not belong to its certificate");
+  const auto pem = make_key();
+  if (!pem) return tl::unexpected(pem.error());
+  // With the name of its predecessor, the certificate that this one signs would pass for a root.
+  std::array<unsigned char, 4> number{};
+  if (::RAND_bytes(number.data(), static_cast<int>(number.size())) != 1) return failed("no random numbers");
+  const std::string name = fmt::format("{} {:02x}", kAuthorityName, fmt::join(number, ""));
+  const Key key = read_key(*pem);
+  const auto crossed = certify_authority(*key, name, issuer.get(), former_key.get());
+  const auto own = certify_authority(*key, name);
+  if (!crossed || !own) return tl::unexpected(crossed ? own.error() : crossed.error());
+  return Authority{.certificate = *crossed + *own, .key = *pem};
+}
+
+AuthorityKind kind_of_authority(const std::string& pem) {
+  const Certificate certificate = read_certificate(pem);
+  std::array<char, 128> room{};
+  if (certificate)
+    ::X509_NAME_get_text_by_NID(::X509_get_subject_name(certificate.get()), NID_commonName, room.data(),
+                                static_cast<int>(room.size()));
+  ::ERR_clear_error();
+  const std::string_view name = room.data();
+  if (!name.starts_with(kAuthorityName)) return AuthorityKind::kForeign;
+  return name == kAuthorityName ? AuthorityKind::kFirst : AuthorityKind::kSuccessor;
 }
 
 Result<std::string> make_request(const std::string& pem) {

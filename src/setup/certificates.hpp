@@ -15,6 +15,11 @@ struct Authority {
   std::string certificate, key;
 };
 Result<Authority> make_authority();
+// A new one to follow `former`. Its `certificate` has two: its key as `former` signs it, then as it does itself.
+Result<Authority> make_successor(const Authority& former);
+// By the name in the first certificate: make_authority() has made it, make_successor() has, or neither.
+enum class AuthorityKind { kFirst, kSuccessor, kForeign };
+AuthorityKind kind_of_authority(const std::string& certificate);
 
 Result<std::string> make_key();
 // A request for a certificate (PKCS #10), which proves that whoever sends it has the key.

@@ -86,6 +86,11 @@ std::optional<Invitation> parse_token(std::string_view token) {
                     .fingerprint = bytes->substr(kIdSize + kSecretSize)};
 }
 
+Invitation as_kept_under(const Authority& authority, Invitation invitation) {
+  if (kind_of_authority(authority.certificate) == AuthorityKind::kSuccessor) invitation.secret += authority.key;
+  return invitation;
+}
+
 Result<boost::json::object> with_invitation(boost::json::object kept, const Invitation& invitation,
                                             model::WallTime expires_at, model::WallTime now) {
   kept = remembered(kept, now);

@@ -23,6 +23,10 @@ Result<Invitation> make_invitation(const std::string& authority_certificate);
 std::string to_token(const Invitation& invitation);
 std::optional<Invitation> parse_token(std::string_view token);
 
+// The invitation as the store is to know it. Once the authority has been exchanged, its key is a part of the secret. So
+// older tokens are dead, and write access to the store is not enough to make one.
+Invitation as_kept_under(const Authority& authority, Invitation invitation);
+
 // What the store keeps of them: {ID: {"secret_sha256": ..., "expires_at": ..., "used_by": ...}}. Those that ended a day
 // ago are forgotten.
 Result<boost::json::object> with_invitation(boost::json::object kept, const Invitation& invitation,

@@ -14,9 +14,9 @@
 #include "ctl/nodes/new_node.hpp"
 #include "host/addresses.hpp"
 #include "host/files.hpp"
-#include "host/node_service.hpp"
 #include "net/renewed_tls.hpp"
 #include "setup/certificates.hpp"
+#include "setup/node_certificates.hpp"
 #include "setup/node_file.hpp"
 #include "setup/tls_names.hpp"
 #include "system/file.hpp"
@@ -25,52 +25,17 @@
 namespace matriarch::ctl {
 namespace {
 
-constexpr std::size_t kLongestPem = 64 << 10;
-
-struct Used {
-  std::string what, certfile, keyfile;
-};
-
-// ALTER SYSTEM wins over the node's file. Returns the setting with which it has given the server a file; empty: none.
-std::string altered_by_hand(const model::Settings& settings) {
-  constexpr std::size_t kLongestConfiguration = 1 << 20;
-  const std::string altered =
-      system::read_file(settings.postgresql.data_dir + "/postgresql.auto.conf", kLongestConfiguration).value_or("");
-  for (std::string name : {"ssl_cert_file", "ssl_key_file"}) {
-    if (("\n" + altered).find("\n" + name) != std::string::npos) return name;
-  }
-  return {};
-}
-
-std::vector<Used> certificates_in(const model::Settings& settings) {
-  std::vector<Used> used;
-  const auto add = [&](const char* what, const std::string& certfile, const std::string& keyfile) {
-    if (!certfile.empty()) used.push_back({what, certfile, keyfile});
-  };
-  add("REST API", settings.restapi.tls.certfile, settings.restapi.tls.keyfile);
-  if (const auto* embedded = std::get_if<model::EmbeddedStoreSettings>(&settings.store))
-    add("store", embedded->tls.certfile, embedded->tls.keyfile);
-  if (!altered_by_hand(settings).empty()) return used;
-  const auto& parameters = settings.postgresql.parameters;
-  const std::filesystem::path data = settings.postgresql.data_dir;  // PostgreSQL's relative paths begin there
-  if (const auto certificate = parameters.find("ssl_cert_file"); certificate != parameters.end()) {
-    const auto key = parameters.find("ssl_key_file");
-    add("PostgreSQL", data / certificate->second, data / (key == parameters.end() ? "server.key" : key->second));
-  }
-  return used;
-}
-
 int show_certificates(Context& context) {
   if (context.asks_member()) throw Failure{"run this as root or postgres, who may read the node's configuration"};
   const auto now = std::chrono::floor<std::chrono::seconds>(context.wall_now());
   boost::json::array all;
   bool are_sound = true;
-  for (const auto& one : certificates_in(context.settings())) {
+  for (const auto& one : setup::certificates_in(context.settings())) {
     const auto validity = net::validity_of(one.certfile);
     const bool is_sound = validity && validity->ends > now;
     are_sound = are_sound && is_sound;
     const std::string until = validity ? fmt::format("{:%Y-%m-%d}", validity->ends) : "unreadable";
-    const auto hosts = system::read_file(one.certfile, kLongestPem).map(setup::hosts_in).value_or(setup::TlsNames());
+    const auto hosts = setup::read_pem(one.certfile).map(setup::hosts_in).value_or(setup::TlsNames());
     all.push_back(boost::json::object{{"use", one.what},
                                       {"file", one.certfile},
                                       {"ends", until},
@@ -81,7 +46,7 @@ int show_certificates(Context& context) {
                is_sound ? fmt::format("until {} ({} days)", until, days) : "ended: " + until);
     if (!hosts.empty()) fmt::print(context.out(), "{:<11} for {}\n", "", fmt::join(hosts, ", "));
   }
-  if (const std::string name = altered_by_hand(context.settings()); !name.empty())
+  if (const std::string name = setup::altered_by_hand(context.settings()); !name.empty())
     fmt::print(context.progress(),
                "PostgreSQL's certificate is neither shown nor renewed, because ALTER SYSTEM has set {0}. To use the "
                "node's again, run there: ALTER SYSTEM RESET {0}\n",
@@ -89,20 +54,6 @@ int show_certificates(Context& context) {
   if (all.empty()) fmt::print(context.out(), "this node's configuration names no certificates\n");
   if (context.answers_in_json()) context.print_json(all);
   return are_sound ? 0 : 1;
-}
-
-std::string read(const std::string& path) {
-  auto content = system::read_file(path, kLongestPem);
-  if (!content) throw Failure{fmt::format("{}: {}", path, content.error().message())};
-  return std::move(*content);
-}
-
-// The file of `create` is ours whatever it holds: it may be of an authority that has been exchanged.
-bool is_ours(const Used& one, const model::Settings& settings, const setup::Authority& authority) {
-  if (one.keyfile.empty() || one.keyfile == one.certfile) return false;  // somebody has put the key inside
-  const std::filesystem::path made = host::Files(settings.scope).certificate;
-  return one.certfile == std::filesystem::path(settings.authority_keyfile).replace_filename(made.filename()) ||
-         setup::is_signed_by(read(one.certfile), authority);
 }
 
 // Whoever reads a file follows it: the API and the store by themselves, PostgreSQL when it is told. By a signal, since
@@ -128,11 +79,11 @@ void tell_postgresql(const std::string& data_dir) {
 // A server whose certificate does not belong to its key does not start.
 void require_that_nothing_else_needs(const std::string& keyfile, const model::Settings& settings,
                                      const setup::Authority& authority) {
-  if (const std::string name = altered_by_hand(settings); !name.empty())
+  if (const std::string name = setup::altered_by_hand(settings); !name.empty())
     throw Failure{fmt::format(
         "ALTER SYSTEM has set {0}, so PostgreSQL may need the old key. First run there: ALTER SYSTEM RESET {0}", name)};
-  for (const auto& one : certificates_in(settings)) {
-    if (one.keyfile == keyfile && !is_ours(one, settings, authority))
+  for (const auto& one : setup::certificates_in(settings)) {
+    if (one.keyfile == keyfile && !value_of(setup::is_ours(one, settings, authority)))
       throw Failure{fmt::format("your own certificate {} needs the key in {}: give it a copy of that file first",
                                 one.certfile, keyfile)};
   }
@@ -140,7 +91,7 @@ void require_that_nothing_else_needs(const std::string& keyfile, const model::Se
 
 // Warns of names that the renewed certificate lacks: a client that verifies such a name will fail.
 void name_dropped_hosts(Context& context, const std::string& file, const std::string& renewed) {
-  auto dropped = system::read_file(file, kLongestPem).map(setup::hosts_in).value_or(setup::TlsNames());
+  auto dropped = setup::read_pem(file).map(setup::hosts_in).value_or(setup::TlsNames());
   const auto kept = setup::hosts_in(renewed);
   std::erase_if(dropped, [&](const std::string& host) { return std::ranges::count(kept, host) > 0; });
   if (dropped.empty()) return;
@@ -162,8 +113,7 @@ void renew_certificates(Context& context, const Words& added, bool makes_new_key
     throw Failure{
         "this node has no authority of its own (matriarch.authority_keyfile): replace the files that `matriarch tls "
         "status` names. They are read by themselves"};
-  const setup::Authority authority{.certificate = read(settings.restapi.tls.cafile),
-                                   .key = read(settings.authority_keyfile)};
+  const setup::Authority authority = value_of(setup::read_authority(settings));
   auto shared = value_of(setup::read_tls_names(settings.authority_keyfile));
   shared.insert(shared.end(), added.begin(), added.end());
   shared = value_of(setup::parse_tls_names(shared));
@@ -175,8 +125,8 @@ void renew_certificates(Context& context, const Words& added, bool makes_new_key
   const std::string new_key = makes_new_key ? value_of(setup::make_key()) : "";
   std::map<std::string, std::string> renewed;
   std::set<std::string> replaced_keys;
-  for (const auto& one : certificates_in(settings)) {
-    if (!is_ours(one, settings, authority)) {
+  for (const auto& one : setup::certificates_in(settings)) {
+    if (!value_of(setup::is_ours(one, settings, authority))) {
       fmt::print(context.progress(), "{} keeps {}, which is a file of your own\n", one.what, one.certfile);
       continue;
     }
@@ -184,7 +134,7 @@ void renew_certificates(Context& context, const Words& added, bool makes_new_key
       require_that_nothing_else_needs(one.keyfile, settings, authority);
       replaced_keys.insert(one.keyfile);
     }
-    const auto request = setup::make_request(makes_new_key ? new_key : read(one.keyfile));
+    const auto request = setup::make_request(makes_new_key ? new_key : value_of(setup::read_pem(one.keyfile)));
     if (!request) throw Failure{fmt::format("{}: {}. `tls renew --new-key` replaces it", one.keyfile, request.error())};
     renewed[one.certfile] = value_of(setup::sign(*request, subject, authority));
   }

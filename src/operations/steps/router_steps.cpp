@@ -8,11 +8,11 @@
 #include "model/json_fields.hpp"
 #include "model/routers.hpp"
 #include "operations/steps/steps.hpp"
+#include "setup/node_certificates.hpp"
 #include "setup/own_files.hpp"
 #include "setup/passwords.hpp"
 #include "setup/tls_names.hpp"
 #include "setup/yaml_edit.hpp"
-#include "system/file.hpp"
 
 namespace matriarch::operations {
 namespace {
@@ -234,12 +234,6 @@ SELECT FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner WHERE nsp
 
 // ---- the steps ----
 
-setup::Authority authority_of(const model::Settings& settings) {
-  constexpr std::size_t kLongestPem = 64 << 10;
-  return {must(system::read_file(settings.restapi.tls.cafile, kLongestPem)),
-          must(system::read_file(settings.authority_keyfile, kLongestPem))};
-}
-
 // The command of version 0.4.0 names only the host.
 std::string role_in(const json::object& arguments) {
   if (arguments.contains("role")) return text_at(arguments, "role");
@@ -268,7 +262,7 @@ json::object admit_pooler(const Node& node, const json::object& arguments) {
     answer["console_password"] = settings.pgbouncer.password;
   }
   if (settings.authority_keyfile.empty()) return answer;
-  const setup::Authority authority = authority_of(settings);
+  const setup::Authority authority = must(setup::read_authority(settings));
   setup::Subject subject{.name = text_at(arguments, "host"),
                          .hosts = must(setup::parse_tls_names({text_at(arguments, "tls_names")})),
                          .is_only_server = true};
