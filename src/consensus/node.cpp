@@ -109,6 +109,20 @@ struct Node::Impl : std::enable_shared_from_this<Impl> {
 
 // --- start ------------------------------------------------------------------------------------------------------
 
+namespace {
+
+Done reread_secrets(MemberSettings& settings) {
+  if (!settings.reread_secrets || settings.security.has_certificates()) return {};
+  return settings.reread_secrets(settings.security);
+}
+
+tl::expected<raft::PeerTls, std::string> peer_tls_of(const MemberSettings& settings) {
+  return raft::make_peer_tls(settings.security, settings.scope,
+                             fmt::format("{} at {}", settings.name, settings.raft_advertise));
+}
+
+}  // namespace
+
 Done Node::Impl::open() {
   auto opened = membership::Home::open(settings.data_dir);
   if (!opened) return tl::unexpected(opened.error());
@@ -120,8 +134,9 @@ Done Node::Impl::open() {
         std::string("embedded.peers names other nodes, but neither embedded.secret nor embedded.certfile is set: nodes "
                     "never talk in clear. Set the same secret on all of them."));
   }
-  auto tls = raft::make_peer_tls(settings.security, settings.scope,
-                                 fmt::format("{} at {}", settings.name, settings.raft_advertise));
+  // A node that begins anew within its process has the settings of that process's start.
+  if (const auto read = reread_secrets(settings); !read) log(LogLevel::kWarning, read.error());
+  auto tls = peer_tls_of(settings);
   if (!tls) return tl::unexpected(tls.error());
   link = std::make_unique<raft::Link>(executor, std::move(*tls), [this] { return self(); }, log);
   calls = std::make_unique<raft::Calls>(executor, *link);
@@ -530,6 +545,28 @@ asio::awaitable<std::optional<Presence>> Node::Impl::is_there(std::uint64_t id, 
   if (!reply || reply->verdict != Reply::Verdict::kDone || !reply->condition) co_return std::nullopt;
   Presence presence{.leader_address = reply->condition->leader_address, .disk_trouble = reply->reason};
   co_return presence;
+}
+
+Done Node::reload_security() {
+  if (!impl_->link) return {};
+  const raft::PeerSecurity before = impl_->settings.security;
+  if (auto read = reread_secrets(impl_->settings); !read) return read;
+  // Deriving a key holds Raft up for a moment.
+  if (!before.has_certificates() && before == impl_->settings.security) return {};
+  return peer_tls_of(impl_->settings).map([this](raft::PeerTls tls) { impl_->link->renew(std::move(tls)); });
+}
+
+asio::awaitable<std::vector<std::string>> Node::members_without_newest_proof() {
+  const auto impl = impl_;
+  const std::uint64_t own = id();
+  const std::vector<MemberReport> all = members();
+  std::vector<std::string> lacking;
+  for (const MemberReport& one : all) {
+    if (one.member.id == own || !impl->link) continue;
+    const bool has_it = co_await impl->link->has_newest_proof(one.member.address, std::chrono::seconds(3));
+    if (!has_it) lacking.push_back(one.name.empty() ? one.member.address : one.name);
+  }
+  co_return lacking;
 }
 
 std::vector<Self> Node::rivals() const { return impl_->link ? impl_->link->rivals() : std::vector<Self>(); }

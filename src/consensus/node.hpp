@@ -77,6 +77,10 @@ class Node {
   std::vector<membership::Seen> seen() const;
   // Asks every other member whether it is there: by id, those that answer within the time, and this one.
   boost::asio::awaitable<std::map<std::uint64_t, Presence>> reachable_members(std::chrono::milliseconds patience);
+  // Reads the secrets and the authorities again: raft::Link::renew.
+  tl::expected<void, std::string> reload_security();
+  // The other members that do not prove to have the newest of them: by name, else by address.
+  boost::asio::awaitable<std::vector<std::string>> members_without_newest_proof();
   std::vector<raft::Self> rivals() const;  // raft::Link::rivals
   std::uint64_t id() const;
   std::uint64_t cluster_id() const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ struct MemberSettings {
   std::string raft_advertise;           // embedded.advertise, host:port
   std::vector<std::string> peers = {};  // embedded.peers, seeds; may name this node too
   raft::PeerSecurity security = {};     // needed as soon as there are peers
+  // Gives `security` the secrets that the node's file has now. Returns why that cannot be read.
+  std::function<tl::expected<void, std::string>(raft::PeerSecurity& security)> reread_secrets = {};
 
   bool form_alone = false;        // an empty PGDATA, or --form-new-cluster: a cluster of one may be formed
   bool allow_two_voters = false;  // embedded.allow_two_voters

@@ -19,6 +19,7 @@
 #include "runtime/journal.hpp"
 #include "setup/backup_repository.hpp"
 #include "setup/former_server.hpp"
+#include "setup/shared_secrets.hpp"
 #include "system/removed.hpp"
 
 namespace matriarch::main {
@@ -51,7 +52,8 @@ consensus::StoreProgramSettings store_settings(const model::Settings& settings, 
   }
   if (embedded.tls.enabled()) {
     program.client_tls = net::TlsServerSettings{.certfile = embedded.tls.certfile, .keyfile = embedded.tls.keyfile, .keyfile_password = embedded.tls.keyfile_password,
-                                                .cafile = embedded.tls.cafile, .verify_client = net::VerifyClient::kRequired};
+                                                .cafile = embedded.tls.cafile, .verify_client = net::VerifyClient::kRequired,
+                                                .trusted = net::Trusted::kUnretired};
   }
   if (!embedded.client_username.empty()) program.client_user = consensus::server::ClientUser{.name = embedded.client_username, .password = embedded.client_password};
   program.unix_socket = socket;
@@ -76,6 +78,12 @@ int run(const Configuration& configuration, const std::string& run_directory, bo
   const LogReloader reloader(configuration, journal);
   if (!is_witness) tell_of_shared_disk(embedded->data_dir, settings->postgresql.data_dir, journal);
   auto program = store_settings(*settings, *embedded, store_socket(run_directory));
+  program.member.reread_secrets = [source = configuration.source()](consensus::raft::PeerSecurity& security) {
+    return setup::store_secrets(source).map([&](const setup::SecretPair& secrets) {
+      if (!secrets.first.empty()) security.secret = secrets.first;  // the section `raft` has it under another name
+      security.second_secret = secrets.second;
+    });
+  };
   program.member.is_witness = is_witness;
   program.member.form_alone = may_form_alone;
   program.log = [&journal](consensus::LogLevel level, std::string text) { journal.log(to_level(level), "store: " + text); };

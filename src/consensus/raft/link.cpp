@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <netinet/tcp.h>
 
+#include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -117,6 +118,12 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
       greetings.pop_front();
     }
     greetings.push_back(stream);
+    remember(stream);
+  }
+
+  void remember(const SecureStream& stream) {
+    std::erase_if(streams, [](const auto& one) { return one.expired(); });
+    streams.push_back(stream);
   }
 
   static asio::awaitable<void> receive(std::shared_ptr<Impl> self, SecureStream stream) {
@@ -181,20 +188,36 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
     return to_string(HostPort{.host = address.to_string(), .port = endpoint.port()});
   }
 
+  static asio::awaitable<net::NetResult<std::unique_ptr<net::Stream>>> shake_hands(
+      std::shared_ptr<Impl> self, HostPort target, net::RenewedTls with, std::chrono::milliseconds timeout) {
+    net::ClientLimits limits{.tcp_user_timeout = kUserTimeout};
+    auto connector = std::make_shared<net::Connector>(self->executor, limits, self->book_of(to_string(target), target));
+    asio::steady_timer timer(self->executor, timeout);
+    timer.async_wait([connector](error_code cancelled) {
+      if (!cancelled) connector->abort();
+    });
+    net::TcpEndpoint endpoint{.host = target.host, .port = target.port, .tls = std::move(with)};
+    auto connected = co_await connector->connect(std::move(endpoint), std::chrono::steady_clock::now() + timeout);
+    timer.cancel();
+    co_return connected;
+  }
+
+  static asio::awaitable<bool> has_newest_proof(std::shared_ptr<Impl> self, std::string address,
+                                                std::chrono::milliseconds timeout) {
+    const auto target = parse_host_port(address);
+    if (!target) co_return false;
+    const auto connected = co_await shake_hands(self, *target, self->tls.dials_with_newest, timeout);
+    co_return connected && has_proven_itself(**connected);
+  }
+
   asio::awaitable<tl::expected<Dialled, std::string>> dial(std::shared_ptr<Impl> self, std::string address,
                                                            Purpose purpose, std::uint64_t wanted_id,
                                                            std::chrono::milliseconds timeout) {
     const auto target = parse_host_port(address);
     if (!target) co_return tl::unexpected(fmt::format("'{}' is not an address of the form host:port", address));
-    net::ClientLimits limits{.tcp_user_timeout = kUserTimeout};
-    auto connector = std::make_shared<net::Connector>(self->executor, limits, self->book_of(address, *target));
-    asio::steady_timer timer(self->executor, timeout);
-    timer.async_wait([connector](error_code cancelled) {
-      if (!cancelled) connector->abort();
-    });
-    net::TcpEndpoint endpoint{.host = target->host, .port = target->port, .tls = self->tls.dials};
-    auto connected = co_await connector->connect(std::move(endpoint), std::chrono::steady_clock::now() + timeout);
-    timer.cancel();
+    auto connected = co_await shake_hands(self, *target, self->tls.dials, timeout);
+    if (!connected && connected.error().failure == net::NetFailure::kTls && self->tls.dials_otherwise)
+      connected = co_await shake_hands(self, *target, self->tls.dials_otherwise, timeout);
     if (!connected) {
       if (connected.error().failure == net::NetFailure::kTls) {
         if (!net::has_certificate(self->tls.dials) && connected.error().what.find("certificate verify failed") != std::string::npos) {
@@ -207,6 +230,7 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
       co_return tl::unexpected(connected.error().what);
     }
     SecureStream stream(std::move(*connected));
+    self->remember(stream);
     if (!has_proven_itself(*stream)) {
       stream->close();
       self->complaints.say(address, fmt::format("the node at {} did not prove that it belongs to this cluster", address));
@@ -267,6 +291,7 @@ struct Link::Impl : std::enable_shared_from_this<Impl> {
   std::map<std::string, std::shared_ptr<net::AddressBook>> books;
   std::vector<std::shared_ptr<tcp::acceptor>> acceptors;
   std::deque<SecureStream> greetings;  // the oldest first
+  std::vector<std::weak_ptr<net::Stream>> streams;  // all that may be open
   struct Rival {
     Self node;
     std::chrono::steady_clock::time_point until;
@@ -294,6 +319,19 @@ tl::expected<void, std::string> Link::listen(const HostPort& address, Accepted a
     impl_->accept(impl_->acceptors.back());
   }
   return {};
+}
+
+void Link::renew(PeerTls tls) {
+  const bool accepts_fewer = !std::ranges::includes(tls.accepted, impl_->tls.accepted);
+  impl_->tls = std::move(tls);
+  if (!accepts_fewer) return;
+  for (const auto& one : std::exchange(impl_->streams, {})) {
+    if (const SecureStream stream = one.lock()) stream->close();
+  }
+}
+
+asio::awaitable<bool> Link::has_newest_proof(std::string address, std::chrono::milliseconds timeout) {
+  return Impl::has_newest_proof(impl_, std::move(address), timeout);
 }
 
 std::vector<Self> Link::rivals() const {

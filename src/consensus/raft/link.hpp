@@ -48,6 +48,11 @@ class Link {
                                                                  std::uint64_t wanted_id,
                                                                  std::chrono::milliseconds timeout);
 
+  // For new connections. If a secret or authority counts no more, all open ones end: one may be a stranger's.
+  void renew(PeerTls tls);
+  // Whether the node at that address answers, and has the newest secret or a certificate of the newest authority.
+  boost::asio::awaitable<bool> has_newest_proof(std::string address, std::chrono::milliseconds timeout);
+
   // Nodes of another cluster that have called or were called lately. They have proven the same scope and secret.
   std::vector<Self> rivals() const;
 

@@ -1,11 +1,14 @@
 #include "consensus/raft/peer_tls.hpp"
 
+#include <fmt/format.h>
 #include <openssl/evp.h>
+#include <openssl/sha.h>
 #include <openssl/ssl.h>
 
 #include <array>
 #include <cstring>
 #include <memory>
+#include <span>
 
 namespace matriarch::consensus::raft {
 namespace {
@@ -20,14 +23,25 @@ constexpr unsigned char kCipher[] = {0x13, 0x01};  // TLS_AES_128_GCM_SHA256
 // Lives as long as the context it is attached to.
 struct SharedSecret {
   Key key = {};
+  Key second_key = {};  // only accepted; the same as `key` where there is one secret
   std::string scope;
-  std::string identity;  // prefix, scope, "/", who
+  std::string identity;  // prefix, scope, "/", who, the mark of `key`
 };
+
+// TLS lets the accepting side try one key only, so the identity ends with a mark of the one that is offered. Version
+// 0.4.0 sends none, and takes ours for a part of the name.
+constexpr std::size_t kMarkLength = 9;
+std::string mark_of_key(const Key& key) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  SHA256(key.data(), key.size(), digest.data());
+  return fmt::format("#{:02x}", fmt::join(std::span(digest).first(kMarkLength / 2), ""));
+}
 
 void free_secret(void*, void* attached, CRYPTO_EX_DATA*, int, long, void*) {
   auto* secret = static_cast<SharedSecret*>(attached);
   if (secret == nullptr) return;
   OPENSSL_cleanse(secret->key.data(), secret->key.size());
+  OPENSSL_cleanse(secret->second_key.data(), secret->second_key.size());
   delete secret;
 }
 void free_name(void*, void* attached, CRYPTO_EX_DATA*, int, long, void*) { delete static_cast<std::string*>(attached); }
@@ -83,9 +97,11 @@ int find_secret(SSL* connection, const unsigned char* id, std::size_t id_length,
   if (slash == std::string_view::npos) return 1;
   const auto scope = rest.substr(0, slash);
   auto name = std::make_unique<std::string>(rest.substr(slash + 1));
+  const bool is_second = name->ends_with(mark_of_key(secret.second_key));
+  if (name->size() >= kMarkLength && name->rfind('#') == name->size() - kMarkLength) name->erase(name->rfind('#'));
   if (scope != secret.scope) name->append(" of cluster ").append(scope);
   if (SSL_set_ex_data(connection, name_slot(), name.get()) == 1) name.release();
-  if (scope == secret.scope) *session = make_session(connection, secret.key);
+  if (scope == secret.scope) *session = make_session(connection, is_second ? secret.second_key : secret.key);
   return 1;
 }
 
@@ -125,16 +141,27 @@ tl::expected<PeerTls, std::string> with_certificates(const PeerSecurity& securit
                                       .keyfile = security.keyfile,
                                       .keyfile_password = security.keyfile_password,
                                       .cafile = security.cafile,
-                                      .verify_client = net::VerifyClient::kRequired};
-  const net::TlsClientSettings client{.cafile = security.cafile,
-                                      .certfile = security.certfile,
-                                      .keyfile = security.keyfile,
-                                      .keyfile_password = security.keyfile_password};
+                                      .verify_client = net::VerifyClient::kRequired,
+                                      .trusted = net::Trusted::kUnretired};
+  net::TlsClientSettings client{.cafile = security.cafile,
+                                .certfile = security.certfile,
+                                .keyfile = security.keyfile,
+                                .keyfile_password = security.keyfile_password,
+                                .trusted = net::Trusted::kUnretired};
   auto accepts = net::RenewedTls::open(server);
   if (!accepts) return tl::unexpected(accepts.error().what);
   auto dials = net::RenewedTls::open(client);
   if (!dials) return tl::unexpected(dials.error().what);
-  return PeerTls{.dials = std::move(*dials), .accepts = std::move(*accepts)};
+  client.trusted = net::Trusted::kFirst;
+  auto newest = net::RenewedTls::open(client);
+  if (!newest) return tl::unexpected(newest.error().what);
+  const auto file = net::read_authority_file(security.cafile);
+  if (!file) return tl::unexpected(file.error().what);
+  const auto authorities = net::pem_certificates(*file, net::Trusted::kUnretired);
+  return PeerTls{.dials = std::move(*dials),
+                 .accepts = std::move(*accepts),
+                 .dials_with_newest = std::move(*newest),
+                 .accepted = {authorities.begin(), authorities.end()}};
 }
 
 }  // namespace
@@ -145,11 +172,19 @@ tl::expected<PeerTls, std::string> make_peer_tls(const PeerSecurity& security, c
   if (!security.has_secret()) return tl::unexpected(std::string("neither a secret nor certificates are configured"));
   const auto key = derive_key(security.secret, scope);
   if (!key) return tl::unexpected(key.error());
-  SharedSecret secret{.key = *key, .scope = scope, .identity = std::string(kIdentityPrefix)};
-  secret.identity.append(scope).append("/").append(node);
-  secret.identity.resize(std::min<std::size_t>(secret.identity.size(), 256));  // OpenSSL's bound for an identity
-  return PeerTls{.dials = make_secret_context(ssl::context::tls_client, secret),
-                 .accepts = make_secret_context(ssl::context::tls_server, secret)};
+  const auto second = security.second_secret.empty() ? key : derive_key(security.second_secret, scope);
+  if (!second) return tl::unexpected(second.error());
+  constexpr std::size_t kLongestIdentity = 256;  // OpenSSL's bound
+  const std::string who = fmt::format("{}{}/{}", kIdentityPrefix, scope, node).substr(0, kLongestIdentity - kMarkLength);
+  const auto context = [&](ssl::context::method method, const Key& first) {
+    return make_secret_context(method, {first, *second, scope, who + mark_of_key(first)});
+  };
+  PeerTls tls{.dials = context(ssl::context::tls_client, *key),
+              .accepts = context(ssl::context::tls_server, *key),
+              .accepted = {mark_of_key(*key), mark_of_key(*second)}};
+  if (*second != *key) tls.dials_otherwise = context(ssl::context::tls_client, *second);
+  tls.dials_with_newest = tls.dials_otherwise ? tls.dials_otherwise : tls.dials;
+  return tls;
 }
 
 bool has_proven_itself(net::Stream& stream) {

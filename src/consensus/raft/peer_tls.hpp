@@ -5,6 +5,7 @@
 // with the cluster's scope, so that guessing it costs time and two clusters with one secret stay apart.
 #pragma once
 
+#include <set>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -19,16 +20,22 @@ struct PeerSecurity {
   std::string keyfile;
   std::string keyfile_password;
   std::string cafile;
+  std::string second_secret = {};  // while the secret is changed: accepted and tried too
 
   bool has_secret() const { return !secret.empty(); }
   bool has_certificates() const { return !certfile.empty(); }
   // Without either, a node talks to nobody.
   bool allows_peers() const { return has_secret() || has_certificates(); }
+  bool operator==(const PeerSecurity&) const = default;
 };
 
 struct PeerTls {
   net::RenewedTls dials;
   net::RenewedTls accepts;
+  net::RenewedTls dials_otherwise = {};  // for a node that refuses `dials`; only with a second secret
+  // Only with what will count after a change: the second secret, or the first authority of the file.
+  net::RenewedTls dials_with_newest = {};
+  std::set<std::string> accepted = {};  // tells the secrets or authorities apart that let a node in
 };
 
 // `node` is what this node calls itself to others before they are sure of it ("pg1 at 10.0.0.1:7400").

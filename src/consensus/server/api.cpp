@@ -143,6 +143,8 @@ Api::Handler Api::find_handler(const std::string& path) {
       {"/matriarch/store/status", &Api::store_status},
       {"/matriarch/store/remove", &Api::store_remove},
       {"/matriarch/store/transfer", &Api::store_transfer},
+      {"/matriarch/store/reload", &Api::store_reload},
+      {"/matriarch/store/proofs", &Api::store_proofs},
       {"/matriarch/store/add", &Api::store_add},
       {"/matriarch/store/snapshot", &Api::store_snapshot},
       {"/matriarch/store/restore", &Api::store_restore},
@@ -171,7 +173,7 @@ asio::awaitable<std::optional<net::HttpResponse>> Api::answer(net::HttpRequest r
   if (!is_open(call.path)) {
     if (const auto objection = access_.objection(call.request, peer)) co_return to_response(*objection);
   }
-  if (!node_.is_member() && handler != &Api::store_status) co_return to_response(error_of(ProposeFailure::kNoLeader));
+  if (!node_.is_member() && handler != &Api::store_status && handler != &Api::store_reload) co_return to_response(error_of(ProposeFailure::kNoLeader));
   if (handler != &Api::store_restore) {
     auto body = parse_body(call.request.body);
     if (!body) co_return to_response(bad_request(body.error()));

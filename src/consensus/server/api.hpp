@@ -54,6 +54,8 @@ class Api {
   Handled store_remove(Call& call);
   Handled store_transfer(Call& call);
   Handled suspect(Call& call);
+  Handled store_reload(Call& call);
+  Handled store_proofs(Call& call);
   Handled store_add(Call& call);
   Handled store_snapshot(Call& call);
   Handled store_restore(Call& call);

@@ -73,6 +73,19 @@ std::optional<model::LeaderSeen> leader_seen_by_another(const consensus::Node& n
 
 }  // namespace
 
+Api::Handled Api::store_reload(Call&) {
+  const auto done = node_.reload_security();
+  co_return response_for(done ? Reply() : Reply{.verdict = Reply::Verdict::kRefused, .reason = done.error()});
+}
+
+// Who would be shut out if only the newest secret or authority counted.
+Api::Handled Api::store_proofs(Call&) {
+  const std::vector<std::string> lacking = co_await node_.members_without_newest_proof();
+  json::object body;
+  body["lacking"] = json::array(lacking.begin(), lacking.end());
+  co_return ok(body);
+}
+
 // With "look": true it asks the others whether they are there, which takes a moment.
 Api::Handled Api::store_status(Call& call) {
   if (!node_.is_member()) co_return ok(model::encode(status_of_newcomer(node_)));

@@ -126,6 +126,34 @@ TEST_F(PeerLinkTest, AWrongSecretIsRefusedAndNamedOnBothSides) {
   expect_said(two, "embedded.secret");
 }
 
+TEST_F(PeerLinkTest, OneSecretInCommonIsEnoughWhileItChanges) {
+  Peer both(loop_, PeerSecurity{.secret = "old", .second_secret = "new"}, "demo", node(1));
+  Peer behind(loop_, "old", "demo", node(2)), ahead(loop_, "new", "demo", node(3)), stranger(loop_, "other", "demo", node(4));
+  listen(both);
+  EXPECT_TRUE(call(behind));
+  EXPECT_TRUE(call(ahead));
+  EXPECT_FALSE(call(stranger));
+  for (Peer* callee : {&behind, &ahead}) {
+    port_ = free_port();
+    listen(*callee);
+    EXPECT_TRUE(call(both)) << callee->self.name;
+    auto has_newest = asio::co_spawn(loop_, both.link.has_newest_proof(address(), 3s), asio::use_future);
+    while (has_newest.wait_for(0s) != std::future_status::ready) loop_.run_one();
+    EXPECT_EQ(has_newest.get(), callee == &ahead);
+  }
+}
+
+TEST_F(PeerLinkTest, AnOpenConnectionEndsWithTheSecretThatItCameBy) {
+  Peer one(loop_, "old", "demo", node(1)), removed(loop_, "old", "demo", node(2));
+  listen(one);
+  EXPECT_TRUE(call(removed));
+  one.link.renew(make_peer_tls({.secret = "old", .second_secret = "new"}, "demo", "pg1").value());
+  EXPECT_TRUE(call(removed));
+  one.link.renew(make_peer_tls({.secret = "new"}, "demo", "pg1").value());
+  EXPECT_FALSE(call(removed));
+  EXPECT_FALSE(call(removed));  // nor does it get a new one
+}
+
 TEST_F(PeerLinkTest, ACertificateIsNoProofOfTheSecret) {
   Peer one(loop_, "hush", "demo", node(1));
   asio::ip::tcp::acceptor acceptor(loop_, {asio::ip::make_address("127.0.0.1"), port_});
