@@ -179,7 +179,7 @@ class AgentProgram {
     store_ = std::move(*opened);
     write_check_.emplace(main_.get_executor(), store_->records());
     steps_.emplace(StepsPlace{main_.get_executor(), api_loop_.executor(), configuration_, run_directory_, store_->records(), main_clock_, journal_,
-                              [this] { return second_store_ ? second_store_->records() : nullptr; }});
+                              [this] { return second_store_ ? second_store_->records() : nullptr; }, [this] { return reload_for_step(); }});
     board_.on_publish([this] { steps_->follow(*board_.latest()); });
     board_.on_publish([this] { steps_->note_change_of_store(); });
     registrar_.emplace(main_.get_executor(), store_->records(), board_, main_clock_, journal_);
@@ -202,7 +202,7 @@ class AgentProgram {
                       .store_disk = settings_->uses_embedded_store() ? [this] { return ask_for_store_disk(run_directory_); }
                                                                      : std::function<asio::awaitable<std::optional<rest::StoreDisk>>()>(),
                       .own_store = [this] { return ask_own_store(run_directory_); },
-                      .rehearsed = [this] { return asio::co_spawn(main_, rehearsal_->report(), asio::use_awaitable); },
+                      .rehearsed = [this] { return asio::co_spawn(main_, report_probes(), asio::use_awaitable); },
                       .write_refusal = [this] { return asio::co_spawn(main_, write_check_->refusal(), asio::use_awaitable); },
                       .store_ended = [this] { return runtime::reason_of_end(run_directory_, "store"); },
                       .refuse_config = [this](const auto& settings, const auto& before, const auto& after) {
@@ -262,6 +262,31 @@ class AgentProgram {
     co_return *postgres_->node();
   }
 
+  asio::awaitable<boost::json::object> report_probes() {
+    boost::json::object report = co_await rehearsal_->report();
+    report.emplace("probes", boost::json::object()).first->value().as_object()["renewal_unfinished"] = unfinished_renewal_;
+    co_return report;
+  }
+
+  // The API takes its settings from the snapshots, so a new password counts only once one has them.
+  asio::awaitable<std::string> reload_for_step() {
+    if (!agent_) co_return "this member is held for a restore or an upgrade";
+    const auto before = configuration_.settings();
+    agent_->request_reload();
+    if (configuration_.settings() == before) co_return "its configuration has a mistake and was not reloaded: see its log";
+    const model::Instant deadline = main_clock_.now() + std::chrono::seconds(15);
+    while (!board_.latest() || board_.latest()->seen.settings != configuration_.settings()) {
+      if (main_clock_.now() > deadline) co_return "its agent does not take the new settings: see its log";
+      co_await main_clock_.sleep_until(main_clock_.now() + std::chrono::milliseconds(10));
+    }
+    co_return "";
+  }
+
+  asio::awaitable<void> reload_store() {
+    const std::string failure = co_await reload_own_store(run_directory_);
+    if (!failure.empty()) journal_.log(Level::kWarning, "the store keeps the secrets that it has: " + failure);
+  }
+
   // From the store and not from a decision: a member that is held makes none.
   asio::awaitable<rest::Answer> show_cluster(bool is_for_admin) {
     const auto view = store_->records().view();
@@ -290,6 +315,8 @@ class AgentProgram {
         rehearsal_->note_virtual_ip(waits_for_restart(configuration_, "matriarch.vip"));
         show_card();
         api_->reload_certificates();
+        unfinished_renewal_ = unfinished_renewal(configuration_);
+        if ((*made)->uses_embedded_store()) asio::co_spawn(main_, reload_store(), asio::detached);
       }
       peers_->apply_settings(*made);
       asio::post(api_loop_.executor(), [this, settings = *made] { api_peers_->apply_settings(settings); });
@@ -474,6 +501,7 @@ class AgentProgram {
   const std::string process_ = fmt::format("{:08x}{:08x}", std::random_device{}(), std::random_device{}());  // no other run has it
   std::shared_ptr<const model::Settings> settings_;
   std::shared_ptr<const model::Settings> to_cache_;  // of the main thread: not written yet
+  boost::json::array unfinished_renewal_ = unfinished_renewal(configuration_);
   runtime::Journal journal_;
   NodeHistory history_{configuration_.source(), settings_, journal_};
   settings::CacheWriter cache_{settings_->postgresql.data_dir, [this](const auto& complaint) { journal_.log(Level::kWarning, settings::to_text(complaint)); }};

@@ -266,8 +266,8 @@ void plant_bug_in_tables(const Options& options, OperationsWorld& world) {
   using namespace operations;
   const auto& bugs = options.bugs.operations;
   if (!bugs || bugs->change_table == nullptr) return;
-  for (const Operation::Kind& kind : std::vector<Operation::Kind>{RollingRestart(), Restore(), MajorUpgrade(),
-                                                                  BackupRun(), Rotation(), StoreMove(), Import()})
+  for (const Operation::Kind& kind : std::vector<Operation::Kind>{
+           RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), StoreMove(), Import(), Renewal()})
     bugs->change_table(world.tables.emplace_back(table_of(Operation(kind))));
 }
 

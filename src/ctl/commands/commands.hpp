@@ -20,6 +20,7 @@ int run_show_config(Context& context, Words words);
 int run_edit_config(Context& context, Words words);
 int run_hba(Context& context, Words words);
 int run_rotate_password(Context& context, Words words);
+int run_rotate_secrets(Context& context, Words words);
 int run_switchover(Context& context, Words words);
 int run_failover(Context& context, Words words);
 int run_pause(Context& context, Words words);

@@ -425,6 +425,9 @@ int run_leave(Context& context, Words words) {
   if (!is_witness) remove_archive_slot(context, settings.postgresql.data_dir);
   const std::string owner = may_go_back ? give_server_back(settings) : "";
   fmt::print(context.out(), "{} has left {}\n", settings.name.text, settings.scope);
+  if (cluster && !is_last)
+    fmt::print(context.progress(),
+               "This host has seen the cluster's secrets. To renew them, on a member: matriarch rotate-secrets\n");
   if (!owner.empty())
     fmt::print(
         context.out(),

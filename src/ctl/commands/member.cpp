@@ -113,6 +113,9 @@ void remove_member(Context& context, Tally& tally, const std::string& cluster_na
   require_done(change_roster(context, cluster_name, strike), "its row and slot could not be removed");
   end_maintenance(context, cluster_name, name);
   fmt::print(context.out(), "{} was removed from {}\n", name, cluster_name);
+  fmt::print(context.progress(),
+             "Its disks still have the cluster's passwords and keys. To renew them: {} rotate-secrets\n",
+             context.invocation());
 }
 
 void allow_member(Context& context, Tally& tally, const std::string& cluster_name, const model::MemberName& name) {

@@ -25,6 +25,7 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
   }
   std::map<std::string, std::uint64_t> seen;
   fetch_events(context, watched, seen);
+  bool is_login_refused = false;
   for (const auto* member : members) {
     const auto sent = tally.send(*member, {.method = "POST", .endpoint = "reload"});
     if (!sent) continue;
@@ -32,7 +33,11 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
     if (answer && answer->status == 202) fmt::print(context.out(), "Reload request received for member {} and will be processed within {} seconds\n", member->name, loop_wait);
     else if (answer && answer->status == 200) fmt::print(context.out(), "No changes to apply on member {}\n", member->name);
     else tally.report("reload", *member, answer);
+    is_login_refused = is_login_refused || (answer && answer->status == 401);
   }
+  if (is_login_refused && context.strict() && !context.answers_in_json())
+    fmt::print(context.streams().err, "If the files have a new restapi.authentication, the agents know only the old: reload the service on each host, "
+                                      "with systemctl. `{} rotate-secrets` changes that password without this trouble\n", context.invocation());
   for (const auto& event : fetch_events(context, watched, seen)) {
     if (event.kind.starts_with("reload_")) fmt::print(context.streams().err, "Warning: {}: {}\n", event.member, model::text_at(event.details, "reason"));
   }

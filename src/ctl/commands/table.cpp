@@ -86,6 +86,7 @@ constexpr std::array kCommands{
     Command{"generate", kConfigure, kChanges, "matriarch.generate/1", "Print files for HAProxy, PgBouncer, Pgpool-II, vip-manager, Prometheus, Grafana", run_generate, Loads::kItself},
     Command{"hba", kConfigure, kChanges, "matriarch.change/1; of list, the lines", "List, add or remove lines of pg_hba", run_hba},
     Command{"rotate-password", kConfigure, kChanges, kResultOfChange, "Give the cluster's own database users new passwords, on all members", run_rotate_password},
+    Command{"rotate-secrets", kConfigure, kChanges, kResultOfChange, "Renew all passwords and keys that a removed host knows", run_rotate_secrets},
     Command{"hash-password", kConfigure, kLooks, "the hash", "Print the hash of a password, for a user of the API", run_hash_password, Loads::kItself},
     Command{"why", kExplain, kLooks, "the decisions", "Show what each member decided last, and why", run_why},
     Command{"why-no-leader", kExplain, kLooks, "matriarch.status/1", "Show for each candidate why it does not lead", run_why_no_leader},

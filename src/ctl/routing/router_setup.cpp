@@ -22,6 +22,8 @@
 #include "routers/members.hpp"
 #include "routers/quoting.hpp"
 #include "settings/values.hpp"
+#include "setup/authorities.hpp"
+#include "setup/node_certificates.hpp"
 #include "setup/node_options.hpp"
 #include "system/file.hpp"
 #include "system/find_program.hpp"
@@ -261,6 +263,7 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
 
   Router router = before;
   router.edition = model::kRouterEdition;
+  router.authority = setup::authority_mark(setup::read_pem(context.settings().api_authority()).value_or(""));
   router.lag = options.lag.value_or(router.lag);
   if (!options.clients.empty()) router.clients = options.clients;
   std::erase(router.clients, "none");

@@ -11,6 +11,9 @@
 #include <set>
 
 #include "settings/support.hpp"
+#include "setup/authorities.hpp"
+#include "setup/node_certificates.hpp"
+#include "setup/shared_secrets.hpp"
 
 namespace matriarch::node {
 namespace {
@@ -89,6 +92,18 @@ bool waits_for_restart(const Configuration& configuration, std::string_view sect
   return std::ranges::any_of(configuration.warnings(), [&](const std::string& warning) {
     return warning.find(section) != std::string::npos && warning.ends_with(settings::kWaitsForRestart);
   });
+}
+
+boost::json::array unfinished_renewal(const Configuration& configuration) {
+  const auto settings = configuration.settings();
+  boost::json::array findings;
+  if (!settings->authority_keyfile.empty() &&
+      setup::has_former_authority(setup::read_pem(settings->restapi.tls.cafile).value_or("")))
+    findings.push_back(boost::json::object{{"says", "still trusts the cluster's former authority"}});
+  if (settings->uses_embedded_store() &&
+      !setup::store_secrets(configuration.source()).value_or(setup::SecretPair()).second.empty())
+    findings.push_back(boost::json::object{{"says", "still accepts two secrets for the store"}});
+  return findings;
 }
 
 void LogReloader::reserve_signals() {

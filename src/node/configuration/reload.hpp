@@ -14,6 +14,9 @@ std::vector<std::string> finish_reload(const Configuration& configuration, runti
 // A key of this section has changed in the file, and only a restart takes that over.
 bool waits_for_restart(const Configuration& configuration, std::string_view section);
 
+// The findings of the check renewal_unfinished, by the node's files.
+boost::json::array unfinished_renewal(const Configuration& configuration);
+
 // Lets the log of the store's process follow the file: on SIGHUP, and on the guardian's SIGURG.
 class LogReloader {
  public:

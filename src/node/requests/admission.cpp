@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "checks/lost_members.hpp"
+#include "checks/operation.hpp"
 #include "host/addresses.hpp"
 #include "host/packages.hpp"
 #include "model/host_port.hpp"
@@ -13,12 +14,14 @@
 #include "model/member_view.hpp"
 #include "node/stores/store_access.hpp"
 #include "node/stores/store_disk.hpp"
+#include "operations/model/secret_steps.hpp"
 #include "rest/gate.hpp"
+#include "setup/authorities.hpp"
+#include "setup/node_certificates.hpp"
 #include "setup/peers_file.hpp"
 #include "setup/tls_names.hpp"
 #include "store/etcd/commit.hpp"
 #include "store/layout/records.hpp"
-#include "system/file.hpp"
 
 namespace matriarch::node {
 
@@ -30,22 +33,22 @@ namespace {
 
 constexpr std::chrono::hours kInvitationLife{1};
 constexpr std::chrono::milliseconds kPatienceWithStore{5'000}, kPatienceWithRemoval{30'000};
-constexpr std::size_t kLongestPem = 64 << 10;
 constexpr int kAttempts = 5;  // while others change the same key
 
-model::Result<setup::Authority> read_authority(const model::Settings& settings) {
+// Whoever comes in gets all secrets, so nobody may while the former ones still let him ask.
+model::Result<setup::Authority> authority_for_guests(const ports::Snapshot& snapshot) {
+  const model::Settings& settings = *snapshot.seen.settings;
   if (settings.authority_keyfile.empty() || settings.restapi.tls.cafile.empty())
     return tl::unexpected(std::string(
         "this node cannot let others in: it has no authority for certificates (matriarch.authority_keyfile, "
         "restapi.cafile), as clusters made by `matriarch create` have"));
-  setup::Authority authority;
-  for (const auto& [path, text] : {std::pair(settings.restapi.tls.cafile, &authority.certificate),
-                                   std::pair(settings.authority_keyfile, &authority.key)}) {
-    auto content = system::read_file(path, kLongestPem);
-    if (!content) return tl::unexpected(fmt::format("{}: {}", path, content.error().message()));
-    *text = std::move(*content);
+  if (const auto& cluster = snapshot.seen.store.cluster) {
+    const json::object& record = cluster->operation.document;
+    if (model::text_at(record, "kind") == operations::kRenewal && checks::read_operation(record).is_under_way())
+      return tl::unexpected(
+          fmt::format("nobody is let in while {} runs: ask for a new token afterwards", operations::kRenewal));
   }
-  return authority;
+  return setup::read_authority(settings);
 }
 
 // Where the new node finds the store; it joins by any of them.
@@ -158,13 +161,15 @@ asio::awaitable<Answer> Admission::invite() {
   const auto snapshot = services_.board.latest();
   if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started");
   const auto settings = snapshot->seen.settings;
-  const auto authority = read_authority(*settings);
+  const auto authority = authority_for_guests(*snapshot);
   if (!authority) co_return rest::text(503, authority.error());
   const auto invitation = setup::make_invitation(authority->certificate);
   if (!invitation) co_return rest::text(500, invitation.error());
   const auto now = services_.wall_now();
   const auto expires_at = now + kInvitationLife;
-  Change add = [&](json::object kept) { return setup::with_invitation(std::move(kept), *invitation, expires_at, now); };
+  Change add = [&](json::object kept) {
+    return setup::with_invitation(std::move(kept), setup::as_kept_under(*authority, *invitation), expires_at, now);
+  };
   const auto refused = co_await change_invitations(*settings, std::move(add));
   if (refused) co_return *refused;
   const auto& address = settings->restapi.connect_address;
@@ -198,12 +203,13 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   if (!snapshot || !snapshot->seen.settings) co_return rest::text(503, "this node has just been started: try again");
   const auto settings = snapshot->seen.settings;
   const auto* cluster = snapshot->seen.store.cluster.get();
-  const auto authority = read_authority(*settings);
+  const auto authority = authority_for_guests(*snapshot);
   if (!authority) co_return rest::text(503, authority.error());
   const auto invitation = setup::parse_token(model::text_at(guest, "token"));
   const auto ours = setup::fingerprint(authority->certificate);
   if (!invitation || !ours) co_return rest::text(400, "this is no token of `matriarch invite`");
-  if (invitation->fingerprint != *ours) co_return rest::text(403, "this token is of another cluster");
+  if (invitation->fingerprint != *ours)
+    co_return rest::text(403, "this token is of another cluster, or from before `rotate-secrets`");
   const setup::Place place{.name = model::text_at(guest, "name"),
                            .address = model::text_at(guest, "address"),
                            .data_dir = model::text_at(guest, "data_dir"),
@@ -231,7 +237,8 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
 
   const bool is_dry_run = model::flag_at(guest, "dry_run");
   Change take = [&](json::object kept) {
-    auto changed = setup::with_guest(kept, *invitation, place.name, services_.wall_now());
+    auto changed =
+        setup::with_guest(kept, setup::as_kept_under(*authority, *invitation), place.name, services_.wall_now());
     return changed && is_dry_run ? model::Result<json::object>(std::move(kept)) : changed;
   };
   const auto refused = co_await change_invitations(*settings, std::move(take));
@@ -267,7 +274,8 @@ asio::awaitable<Answer> Admission::admit(json::object guest) {
   }
   answer["configuration"] = std::move(configuration);
   answer["certificate"] = *certificate;
-  answer["authority"] = authority->certificate;
+  // Nobody can change a witness's files later, so it gets no authority that is about to go.
+  answer["authority"] = is_witness ? setup::without_former_authority(authority->certificate) : authority->certificate;
   answer["authority_key"] = is_witness ? std::string() : authority->key;
   services_.journal.event("node_admitted", {{"name", place.name}, {"address", place.address}, {"witness", is_witness}});
   services_.journal.log(ports::Level::kInfo, fmt::format("let a node in: {} at {}", place.name, place.address));

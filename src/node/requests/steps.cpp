@@ -129,6 +129,10 @@ asio::awaitable<json::object> Steps::run(json::object request, Watch watch) {
     const std::string failure = co_await start_primary(std::move(start), request.at("dynamic").as_object());
     if (!failure.empty()) news = json::object({{"failure", failure}});
   }
+  if (model::flag_at(model::object_at(news, "result"), "agent_reloads")) {
+    const std::string failure = co_await place_.reload();
+    if (!failure.empty()) news = json::object({{"failure", failure}});
+  }
   if (news.contains("is_held") && news.at("is_held") != is_held_) std::_Exit(0);
   co_return news;
 }

@@ -21,6 +21,8 @@ struct StepsPlace {
   ports::Clock& clock;
   ports::Journal& journal;
   std::function<ports::Store*()> next_store;  // null: there is none
+  // Has the agent read its files again, and waits until they are in force. Returns why they are not.
+  std::function<boost::asio::awaitable<std::string>()> reload;
 };
 
 // All on the agent's thread.

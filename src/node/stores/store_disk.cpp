@@ -41,6 +41,16 @@ boost::asio::awaitable<rest::OwnStore> ask_own_store(std::string run_directory) 
   co_return answered->status == 200 ? rest::OwnStore::kTakesPart : rest::OwnStore::kWithoutLeader;
 }
 
+boost::asio::awaitable<std::string> reload_own_store(std::string run_directory) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  net::Endpoint store = net::UnixEndpoint{store_socket(run_directory)};
+  net::HttpClient client(executor, std::move(store));
+  net::HttpRequest request{.method = "POST", .target = "/matriarch/store/reload", .body = "{}"};
+  const auto answered = co_await client.request(std::move(request), std::chrono::seconds(5));
+  if (!answered) co_return answered.error().what;
+  co_return answered->status == 200 ? "" : model::text_at(model::read_json_object(answered->body), "message");
+}
+
 boost::asio::awaitable<std::optional<rest::StoreDisk>> ask_for_store_disk(std::string run_directory) {
   const boost::json::object status = co_await ask_for_status(std::move(run_directory));
   const auto ms = model::decode<model::StoreStatus>(status).fsync_ms;

@@ -23,4 +23,7 @@ boost::asio::awaitable<boost::json::value> ask_for_store_members(std::string run
 // Of its members, those included that are down; none while it does not answer.
 boost::asio::awaitable<std::vector<std::string>> names_in_store(std::string run_directory);
 
+// Has it read its secrets and authorities again. Returns why it has not.
+boost::asio::awaitable<std::string> reload_own_store(std::string run_directory);
+
 }  // namespace matriarch::node

@@ -67,6 +67,7 @@ Operation::Kind read_kind(const json::object& record) {
   if (name == "upgrade-major") return decode<MajorUpgrade>(record);
   if (name == "backup") return decode<BackupRun>(record);
   if (name == "rotate-password") return decode<Rotation>(record);
+  if (name == kRenewal) return decode<Renewal>(record);
   if (name == model::kStoreMove) return decode<StoreMove>(record);
   if (name == "import") return decode<Import>(record);
   throw Failed("no such kind");

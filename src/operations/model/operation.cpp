@@ -18,6 +18,7 @@ struct NameOfKind {
   std::string operator()(const MajorUpgrade& /*upgrade*/) const { return "upgrade-major"; }
   std::string operator()(const BackupRun& /*backup*/) const { return "backup"; }
   std::string operator()(const Rotation& /*rotation*/) const { return "rotate-password"; }
+  std::string operator()(const Renewal& /*renewal*/) const { return kRenewal; }
   std::string operator()(const StoreMove& /*move*/) const { return model::kStoreMove; }
   std::string operator()(const Import& /*import*/) const { return "import"; }
 };

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "operations/model/import_steps.hpp"
+#include "operations/model/secret_steps.hpp"
 #include "operations/model/upgrade_steps.hpp"
 
 namespace matriarch::operations {
@@ -111,6 +112,20 @@ struct Rotation {
 BOOST_DESCRIBE_STRUCT(Rotation, (),
                       (users, without, timeout_ms, allow_plain_http, has_chosen_password, taking_part, fresh, obstacles,
                        by_hand))
+
+// All secrets that a removed host knows. How far an earlier one has come is read from the members' files.
+struct Renewal : Rotation {
+  bool only_finishes = false;  // it drops what an earlier one has left of the former authority and secret
+  bool has_api_password = false, has_store_secret = false, has_console_password = false;
+  bool store_has_authority = false;
+  std::string authority;                // the mark of the newest; empty: the cluster has none of its own
+  Words lost_poolers;                   // the roles of those that ran beside a member that is gone
+  Words stores_behind, routers_behind;  // they lack the newest authority or secret
+  Words unrenewed;
+};
+BOOST_DESCRIBE_STRUCT(Renewal, (Rotation),
+                      (only_finishes, has_api_password, has_store_secret, has_console_password, store_has_authority,
+                       authority, lost_poolers, stores_behind, routers_behind, unrenewed))
 
 struct StoreMove {
   std::string from, to;  // the sections of the members' files
@@ -281,6 +296,8 @@ struct Unwritten {
   std::string secret;  // a chosen password, that of a new embedded store, or that of an import's source
   Texts passwords;
   std::map<std::string, std::map<std::string, UserOfMember>> logins;
+  std::string kept_mark;  // of the shared secret that all members are to use
+  NewAuthority authority;
   Words repository_options;  // NAME=VALUE
   Texts environment;
   Options options;  // of the backup tool, or of the next store
@@ -294,7 +311,7 @@ struct Unwritten {
 };
 
 struct Operation : Progress {
-  using Kind = std::variant<RollingRestart, Restore, MajorUpgrade, BackupRun, Rotation, StoreMove, Import>;
+  using Kind = std::variant<RollingRestart, Restore, MajorUpgrade, BackupRun, Rotation, StoreMove, Import, Renewal>;
   Kind kind;
   Unwritten unwritten;
 

@@ -94,7 +94,8 @@ struct Node {
   std::function<std::string(std::uint64_t offset)> read_catalogs;  // of the primary; empty at their end
   std::string why_files_are_closed = {};                           // to the API; empty: they are not
   StoreSeen store = {};
-  fs::path work_elsewhere = {};  // of a node that is not made yet
+  fs::path work_elsewhere = {};   // of a node that is not made yet
+  std::string store_socket = {};  // of its embedded store, if it has one
 
   fs::path data() const { return real_path(settings.postgresql.data_dir); }
   fs::path work() const { return work_elsewhere.empty() ? work_directory(settings) : work_elsewhere; }

@@ -52,6 +52,8 @@ std::vector<StepWork> upgrade_aftercare_steps();
 std::vector<StepWork> store_steps();
 std::vector<StepWork> router_steps();
 std::vector<StepWork> import_steps();
+std::vector<StepWork> secret_steps();
+std::vector<StepWork> authority_steps();
 
 // The replica method: a delta restore, if the repository leads to where that server is.
 void restore_standby_of(const Node& node, const std::string& conninfo);

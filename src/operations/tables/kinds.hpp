@@ -12,6 +12,7 @@ Table backup_table();
 Table rotation_table();
 Table store_move_table();
 Table import_table();
+Table renewal_table();
 
 // "15.7" -> 150007; 0: no such version.
 std::int64_t version_number(const std::string& text);

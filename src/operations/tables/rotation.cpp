@@ -5,6 +5,8 @@
 //   adopt  when every server has replayed that, every node drops the old one.
 //
 // After any of these requests, every node can log in at every server. So it may end anywhere.
+#include "operations/tables/rotation.hpp"
+
 #include <set>
 
 #include "model/json_text.hpp"
@@ -22,8 +24,12 @@ using namespace std::chrono_literals;
 constexpr model::Milliseconds kForLogins = 15s;
 constexpr unsigned kNotSupported = 501;
 
+bool renews_all(const Turn& turn) {
+  return std::holds_alternative<Renewal>(turn.operation.kind);
+}
+
 Rotation& rotation_of(const Turn& turn) {
-  return turn.as<Rotation>();
+  return renews_all(turn) ? turn.as<Renewal>() : turn.as<Rotation>();
 }
 
 std::string leader_of(const Turn& turn) {
@@ -140,7 +146,8 @@ void mind_other_streams(const Turn& turn) {
   for (const std::string& member : rotation.taking_part) {
     for (const std::string& user : rotation.users) {
       for (const std::string& name : about(turn, member, user).streams) {
-        if (turn.member(name) == nullptr && !has(rotation.without, name))
+        const bool is_removed = turn.cluster().roster.has_removed(model::MemberName(name));
+        if (turn.member(name) == nullptr && !has(rotation.without, name) && !is_removed)
           others.insert(fmt::format("'{}' as {}", name, user));
       }
     }
@@ -148,6 +155,8 @@ void mind_other_streams(const Turn& turn) {
   if (others.empty()) return;
   const std::string text = fmt::format(
       "others than members stream from this cluster, and need the new password too: {}", fmt::join(others, ", "));
+  if (renews_all(turn))
+    throw Failed(text + "\nNothing was changed. To end such a stream and lock it out, name it with --without NAME");
   if (!rotation.has_chosen_password)
     throw Failed(
         text +
@@ -215,7 +224,7 @@ Rows send(const char* step, std::string_view whom, const char* done,
         if (json::object one = asked(turn, member, user); !one.empty()) users[user] = std::move(one);
       }
       if (users.empty()) continue;
-      if (!may_send_secrets(turn, member)) throw Failed(fmt::format("the API of {} has no TLS", member));
+      require_safe_way(turn, member);
       calls[member] = {"POST", "matriarch/passwords", model::write_json(json::object{{"step", step}, {"users", users}}),
                        kForLogins};
     }
@@ -305,6 +314,10 @@ void require_stored(Turn& turn) {
   }
 }
 
+Rows adopt_stored() {
+  return {await_same_passwords(), act("stored", require_stored), adopt()};
+}
+
 void on_failure(Turn& turn, const std::string& failure) {
   turn.end(failure + "\nEvery member can still log in. Run the same command again to finish.");
 }
@@ -322,7 +335,7 @@ std::vector<Stage> stages() {
   const auto is_chosen = [](const Operation& operation) {
     return std::get<Rotation>(operation.kind).has_chosen_password;
   };
-  return {{Way::kCheck, Phase::kCheck, "see that every member can learn a new password", look().then(check)},
+  return {{Way::kCheck, Phase::kCheck, "see that every member can learn a new password", check_logins()},
           {kOn,
            Phase::kResume,
            "finish an earlier rotation",
@@ -332,15 +345,24 @@ std::vector<Stage> stages() {
            is_chosen},
           {kOn, Phase::kOffer, "give every member the new passwords beside the old", offer(), is_left, true, is_chosen},
           {kOn, Phase::kStore, "change them in the database", store(), is_left, true},
-          {kOn,
-           Phase::kAdopt,
-           "let every member drop the old",
-           {await_same_passwords(), act("stored", require_stored), adopt()},
-           is_left,
-           true}};
+          {kOn, Phase::kAdopt, "let every member drop the old", adopt_stored(), is_left, true}};
 }
 
 }  // namespace
+
+Rows check_logins() {
+  return look().then(check);
+}
+
+// An earlier rotation is finished first, but its passwords are not kept: a removed host may have learnt them.
+Rows change_passwords() {
+  return {await_same_passwords(), adopt(), offer(), store(), adopt_stored()};
+}
+
+void require_safe_way(const Turn& turn, const std::string& member) {
+  if (!may_send_secrets(turn, member)) throw Failed(fmt::format("the API of {} has no TLS", member));
+}
+
 }  // namespace rotation
 
 Table rotation_table() {

@@ -1,5 +1,7 @@
 #include "postgres/connection/accepting.hpp"
 
+#include <libpq-fe.h>
+
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -69,6 +71,12 @@ asio::awaitable<bool> accepts_connections(Conninfo address, Deadline deadline) {
   }
   ::shutdown(connection.native_handle(), SHUT_WR);
   co_return co_await wait_ready(connection, asio::posix::stream_descriptor::wait_read, deadline);
+}
+
+bool answers_login(const Conninfo& address) {
+  const ConninfoArrays arrays(address);
+  const PGPing answer = PQpingParams(arrays.keywords.data(), arrays.values.data(), 0);
+  return answer == PQPING_OK || answer == PQPING_REJECT;
 }
 
 }  // namespace matriarch::postgres

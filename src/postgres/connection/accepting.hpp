@@ -11,4 +11,8 @@ namespace matriarch::postgres {
 // refusal is an answer, too. False when nobody reacted until the deadline, or the queue of connections is full.
 asio::awaitable<bool> accepts_connections(Conninfo address, Deadline deadline);
 
+// Whether a server answers a login there, if only to refuse it. So its certificate has passed the sslmode of `address`.
+// Blocks, for up to its connect_timeout.
+bool answers_login(const Conninfo& address);
+
 }  // namespace matriarch::postgres

@@ -15,8 +15,8 @@ using testing::HasSubstr;
 
 std::vector<Operation> one_of_each_kind() {
   std::vector<Operation> all;
-  for (const Operation::Kind& kind : std::vector<Operation::Kind>{RollingRestart(), Restore(), MajorUpgrade(),
-                                                                  BackupRun(), Rotation(), StoreMove(), Import()})
+  for (const Operation::Kind& kind : std::vector<Operation::Kind>{
+           RollingRestart(), Restore(), MajorUpgrade(), BackupRun(), Rotation(), StoreMove(), Import(), Renewal()})
     all.emplace_back(kind);
   return all;
 }

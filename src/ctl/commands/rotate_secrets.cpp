@@ -1,0 +1,50 @@
+// rotate-secrets: new secrets in place of all that a removed host knows.
+#include "ctl/asking/durations.hpp"
+#include "ctl/operations/console.hpp"
+#include "operations/tables/next.hpp"
+
+namespace matriarch::ctl {
+namespace {
+
+int renew_secrets(Context& context, Console& console, const operations::Renewal& renewal, bool force) {
+  const auto found = console.find(operations::kRenewal);
+  if (found && found->state != operations::State::kEnded) {
+    if (std::get<operations::Renewal>(found->kind).only_finishes != renewal.only_finishes)
+      throw Failure{fmt::format("`{}` has not ended. See it go on: {} operation resume", operations::command_of(*found),
+                                context.invocation())};
+    return console.go_on(*found, {});
+  }
+  Operation operation = console.check(Operation(renewal));
+  if (operation.state != operations::State::kRunning) return console.exit_code(operation);
+  for (const std::string& line : operations::plan_in_words(operation)) console.say(line);
+  if (context.is_dry_run()) return 0;
+  const char* question = renewal.only_finishes ? "Lock out all that have only the former one?" : "Renew all secrets?";
+  if (!force && !context.prompt().confirm(question)) throw Aborted{};
+  return console.exit_code(console.submit(std::move(operation)));
+}
+
+}  // namespace
+
+int run_rotate_secrets(Context& context, Words words) {
+  operations::Renewal renewal;
+  bool force = false;
+  std::optional<std::string> timeout;
+  Arguments arguments(context, "",
+                      "Renew all that a removed host knows, while the cluster serves: the passwords of the API, of the "
+                      "cluster's database users and of PgBouncer's console, the store's secret, and the authority. "
+                      "Run it on a member's host. If it fails, run it again");
+  arguments
+      .flag("--finish", renewal.only_finishes,
+            "Stop trusting the former authority, or list who still needs the new one")
+      .option("--without", renewal.without,
+              "Lock out this stream of a replication client, or with --finish this router; may be repeated", "NAME")
+      .option("--timeout", timeout, "How long to wait for standbys to replay new passwords (default 60s)")
+      .flag("--allow-plain-http", renewal.allow_plain_http, "Send secrets to APIs without TLS")
+      .flag("--force", force, "Do not ask");
+  arguments.parse(std::move(words));
+  renewal.timeout_ms = duration_of(arguments, "--timeout", timeout, model::Milliseconds{60'000}).count();
+  Console console(context, context.cluster_name({}));
+  return console.carry_out([&] { return renew_secrets(context, console, renewal, force); });
+}
+
+}  // namespace matriarch::ctl

@@ -1,0 +1,92 @@
+// The steps of `rotate-secrets`.
+#pragma once
+
+#include "operations/model/step.hpp"
+
+namespace matriarch::operations {
+
+inline constexpr const char* kRenewal = "rotate-secrets";
+
+// The marks (setup::mark_of) of the secret that a member proves itself with, and of one that it accepts too.
+struct SecretMarks {
+  std::string first, second;
+};
+BOOST_DESCRIBE_STRUCT(SecretMarks, (), (first, second))
+
+struct MemberSecrets {
+  Words obstacles;
+  Words unrenewed;  // secrets on its host that the cluster cannot change
+  SecretMarks api, store;
+  std::string authority;  // setup::authority_mark; empty: it has none of the cluster's own
+  bool has_former_authority = false;
+  bool is_certified = false;  // the present authority has signed all of its certificates that are the cluster's
+  bool store_has_authority = false;
+  Words poolers;  // the addresses in matriarch.pgbouncer.hosts
+};
+BOOST_DESCRIBE_STRUCT(MemberSecrets, (),
+                      (obstacles, unrenewed, api, store, authority, has_former_authority, is_certified,
+                       store_has_authority, poolers))
+
+BOOST_DEFINE_ENUM_CLASS(SharedSecret, kApi, kStore)
+
+struct SecretChange {
+  SharedSecret which = SharedSecret::kApi;
+  std::string first;  // the mark of one of the member's two, which becomes the first
+  std::string offer;  // becomes the second; empty: the other of the two does
+  bool drops_second = false;
+};
+BOOST_DESCRIBE_STRUCT(SecretChange, (), (which, first, offer, drops_second))
+
+struct NewAuthority {
+  std::string file, key;  // the text of authority.crt, and of authority.key
+};
+BOOST_DESCRIBE_STRUCT(NewAuthority, (), (file, key))
+
+struct MeantAuthority {
+  std::string mark;
+};
+BOOST_DESCRIBE_STRUCT(MeantAuthority, (), (mark))
+
+struct OwnSessions {
+  Words users;
+  Words hosts;  // of the members, whose streams and agents stay
+};
+BOOST_DESCRIBE_STRUCT(OwnSessions, (), (users, hosts))
+
+struct NewPassword {
+  std::string password;
+};
+BOOST_DESCRIBE_STRUCT(NewPassword, (), (password))
+
+struct Named {
+  Words names;
+};
+BOOST_DESCRIBE_STRUCT(Named, (), (names))
+
+// The step has changed files, and counts as done once its agent has them in force.
+struct FilesChanged {
+  bool agent_reloads = true;
+};
+BOOST_DESCRIBE_STRUCT(FilesChanged, (), (agent_reloads))
+
+namespace step {
+
+inline constexpr Step<Nothing, MemberSecrets> kDescribeSecrets{"describe-secrets", Guard::kOnFiles};
+inline constexpr Step<SecretChange, FilesChanged> kChangeSecret{"change-secret", Guard::kOfOperation};
+// Returns from where the sessions came.
+inline constexpr Step<OwnSessions, Named> kEndOwnSessions{"end-own-sessions", Guard::kOfOperation};
+inline constexpr Step<NewPassword, FilesChanged> kChangeConsole{"change-console-password", Guard::kOfOperation};
+inline constexpr Step<Nothing> kTellConsole{"tell-console-password", Guard::kOfOperation};
+
+inline constexpr Step<Nothing, NewAuthority> kMakeAuthority{"make-authority", Guard::kOfOperation};
+inline constexpr Step<NewAuthority> kOfferAuthority{"offer-authority", Guard::kOfOperation};
+inline constexpr Step<MeantAuthority, FilesChanged> kTakeAuthority{"take-authority", Guard::kOfOperation};
+inline constexpr Step<MeantAuthority, FilesChanged> kRetireAuthority{"retire-former-authority", Guard::kOfOperation};
+inline constexpr Step<MeantAuthority, FilesChanged> kDropAuthority{"drop-former-authority", Guard::kOfOperation};
+
+// Each returns those that do not show the newest secret or authority.
+inline constexpr Step<Nothing, Named> kAskStores{"ask-stores", Guard::kOnFiles};
+inline constexpr Step<Nothing, Named> kAskRouters{"ask-routers", Guard::kOnFiles};
+
+}  // namespace step
+}  // namespace matriarch::operations

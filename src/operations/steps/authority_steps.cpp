@@ -1,0 +1,206 @@
+// A member's part in the exchange of the cluster's authority (setup/authorities.hpp).
+//
+// Nodes keep their keys, which no other host has seen. So each file can be replaced by itself, and a node starts after
+// a crash between any two.
+#include "operations/steps/authority_steps.hpp"
+
+#include <set>
+
+#include "model/routers.hpp"
+#include "net/http_client.hpp"
+#include "operations/steps/steps.hpp"
+#include "postgres/connection/accepting.hpp"
+#include "setup/authorities.hpp"
+#include "setup/node_certificates.hpp"
+#include "setup/own_files.hpp"
+#include "system/file.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+// Holds a new authority until all members have it.
+std::string offered_authority_file(const Node& node) {
+  return node.settings.authority_keyfile + ".next";
+}
+
+std::vector<setup::UsedCertificate> certificates_with_ctl(const model::Settings& settings) {
+  auto used = setup::certificates_in(settings);
+  if (!settings.ctl.certfile.empty()) used.push_back({"ctl", settings.ctl.certfile, settings.ctl.keyfile});
+  return used;
+}
+
+// Those beside restapi.cafile by which this node verifies others.
+std::set<std::string> other_authority_files(const model::Settings& settings) {
+  const model::PostgresSettings& server = settings.postgresql;
+  std::set<std::string> files{settings.store_tls().cafile, settings.ctl.cacert, settings.pgbouncer.sslrootcert};
+  for (const model::Credentials& user :
+       {server.superuser, server.replication, server.rewind.value_or(server.superuser)}) {
+    if (user.other.contains("sslrootcert")) files.insert(user.other.at("sslrootcert"));
+  }
+  if (server.parameters.contains("ssl_ca_file"))
+    files.insert(fs::path(server.data_dir) / server.parameters.at("ssl_ca_file"));
+  std::erase_if(files, [&](const std::string& file) {
+    std::error_code missing;
+    return file.empty() || fs::equivalent(file, settings.restapi.tls.cafile, missing) || missing;
+  });
+  return files;
+}
+
+void note_certificates(const model::Settings& settings, const setup::Authority& authority, MemberSecrets& told) {
+  std::set<std::string> written{settings.restapi.tls.cafile, settings.authority_keyfile};
+  told.is_certified = true;
+  for (const setup::UsedCertificate& one : certificates_with_ctl(settings)) {
+    const std::string certificate = must(setup::read_pem(one.certfile));
+    if (must(setup::is_ours(one, settings, authority))) {
+      written.insert(one.certfile);
+      told.is_certified = told.is_certified && setup::is_signed_by(certificate, authority);
+      told.store_has_authority = told.store_has_authority || one.what == "store";
+    } else if (setup::is_signed_by_cluster(certificate, authority.certificate)) {
+      told.obstacles.push_back(one.certfile + " has its key inside: give that a file of its own");
+    } else {
+      told.unrenewed.push_back("the key of your own certificate " + one.certfile);
+    }
+  }
+  for (const std::string& file : written) {
+    if (const auto own = setup::read_own_file(file); !own) told.obstacles.push_back(own.error());
+  }
+}
+
+// Each keeps its names, so that no client notices.
+void install_authority(const Node& node, const setup::Authority& authority, setup::FileTexts files) {
+  const setup::Authority before = must(setup::read_authority(node.settings));
+  for (const setup::UsedCertificate& one : certificates_with_ctl(node.settings)) {
+    if (!must(setup::is_ours(one, node.settings, before))) continue;
+    const setup::Subject subject{node.settings.name.text, setup::hosts_in(must(setup::read_pem(one.certfile)))};
+    const std::string request = must(setup::make_request(must(setup::read_pem(one.keyfile))));
+    files[one.certfile] = must(setup::sign(request, subject, authority)) + authority.certificate;
+  }
+  must(setup::rewrite({{node.settings.restapi.tls.cafile, authority.certificate}}));
+  must(setup::rewrite(files));
+}
+
+FilesChanged after_change_of_authority(const Node& node) {
+  if (node.settings.uses_embedded_store()) call_own_store(node, "/matriarch/store/reload");
+  return {};
+}
+
+setup::Authority authority_as_meant(const Node& node, const MeantAuthority& meant) {
+  setup::Authority authority = must(setup::read_authority(node.settings));
+  if (setup::authority_mark(authority.certificate) != meant.mark)
+    throw Failed("it has another authority than the others");
+  return authority;
+}
+
+// Does nothing unless the authority of that mark is the one on offer.
+void install_offered_authority(const Node& node, const std::string& mark) {
+  const std::string file = offered_authority_file(node);
+  if (!fs::exists(file)) return;
+  const auto offered = decode<NewAuthority>(read_json_file(file).as_object());
+  if (setup::authority_mark(offered.file) != mark) return;
+  install_authority(node, {offered.file, offered.key}, {{node.settings.authority_keyfile, offered.key}});
+  fs::remove(file);
+}
+
+// A crash in an earlier run may have left this member with that run's authority, but not yet with its key.
+NewAuthority make_next_authority(const Node& node) {
+  install_offered_authority(node, setup::authority_mark(must(setup::read_pem(node.settings.restapi.tls.cafile))));
+  const setup::Authority made = must(setup::with_new_authority(must(setup::read_authority(node.settings))));
+  return {made.certificate, made.key};
+}
+
+void offer_next_authority(const Node& node, const NewAuthority& offered) {
+  must(system::write_atomically(offered_authority_file(node), model::write_json(encode(offered))));
+}
+
+FilesChanged take_next_authority(const Node& node, const MeantAuthority& meant) {
+  install_offered_authority(node, meant.mark);
+  authority_as_meant(node, meant);
+  return after_change_of_authority(node);
+}
+
+FilesChanged retire_former_authority(const Node& node, const MeantAuthority& meant) {
+  const std::string retired = setup::with_former_retired(authority_as_meant(node, meant).certificate);
+  must(setup::rewrite({{node.settings.restapi.tls.cafile, retired}}));
+  return after_change_of_authority(node);
+}
+
+// The certificates are made again, because their files have the former authority's signature too.
+FilesChanged drop_former_authority(const Node& node, const MeantAuthority& meant) {
+  setup::Authority authority = authority_as_meant(node, meant);
+  authority.certificate = setup::without_former_authority(authority.certificate);
+  install_authority(node, authority, {});
+  return after_change_of_authority(node);
+}
+
+bool shows_certificate_of(const model::HostPort& pooler, const fs::path& authority) {
+  return postgres::answers_login({{"host", pooler.host},
+                                  {"port", std::to_string(pooler.port)},
+                                  {"sslmode", "verify-ca"},
+                                  {"sslrootcert", authority},
+                                  {"user", "matriarch_probe"},
+                                  {"dbname", "pgbouncer"},
+                                  {"connect_timeout", "3"}});
+}
+
+// Only `route` knows which authority it has given a router to trust. What a PgBouncer shows its clients can be seen.
+Named ask_routers(const Node& node) {
+  const std::string file = must(setup::read_pem(node.settings.restapi.tls.cafile));
+  const Scratch scratch;
+  const fs::path present = scratch.path() / "authority.crt";
+  must(system::write_atomically(present, setup::present_authority(file)));
+  Named behind;
+  for (const model::Router& router : model::routers_in(node.settings.dynamic.document)) {
+    if (router.authority != setup::authority_mark(file) ||
+        (router.is_pooler() && router.has_tls && !shows_certificate_of(router.address, present)))
+      behind.names.push_back(router.name);
+  }
+  return behind;
+}
+
+}  // namespace
+
+void describe_authority(const Node& node, MemberSecrets& told) {
+  const model::Settings& settings = node.settings;
+  const auto authority =
+      settings.authority_keyfile.empty() ? setup::Authority() : must(setup::read_authority(settings));
+  if (setup::kind_of_authority(authority.certificate) == setup::AuthorityKind::kForeign) {
+    for (const setup::UsedCertificate& one : certificates_with_ctl(settings))
+      told.unrenewed.push_back("the key of your own certificate " + one.certfile);
+    if (!authority.key.empty())
+      told.unrenewed.push_back(fmt::format(
+          "the key of your own authority, {}, and invitations until their hour is over", settings.authority_keyfile));
+    return;
+  }
+  told.authority = setup::authority_mark(authority.certificate);
+  told.has_former_authority = setup::has_former_authority(authority.certificate);
+  note_certificates(settings, authority, told);
+  if (const std::string name = setup::altered_by_hand(settings); !name.empty())
+    told.obstacles.push_back(fmt::format("ALTER SYSTEM has set {0}. First run there: ALTER SYSTEM RESET {0}", name));
+  for (const std::string& file : other_authority_files(settings)) {
+    if (mentions(setup::read_pem(file).value_or(""), setup::present_authority(authority.certificate)))
+      told.obstacles.push_back(fmt::format("{} is a copy of the authority: let the configuration name {} in its place",
+                                           file, settings.restapi.tls.cafile));
+  }
+}
+
+// The store may be starting just now.
+json::object call_own_store(const Node& node, const std::string& path) {
+  boost::asio::io_context io;
+  net::HttpClient client(io.get_executor(), net::UnixEndpoint{node.store_socket});
+  std::string failure;
+  for (auto wait = waiting(15s, 200ms); wait.again();) {
+    const auto answer = net::result_of(io, client.request({.method = "POST", .target = path, .body = "{}"}, 30s));
+    if (answer && answer->status == 200) return model::read_json_object(answer->body);
+    if (answer && answer->status == 404) throw Failed("its store runs an earlier version: restart the service");
+    failure = answer ? text_at(model::read_json_object(answer->body), "message") : answer.error().what;
+  }
+  throw Failed("its store: " + failure);
+}
+
+std::vector<StepWork> authority_steps() {
+  return {{step::kMakeAuthority, make_next_authority},   {step::kOfferAuthority, offer_next_authority},
+          {step::kTakeAuthority, take_next_authority},   {step::kRetireAuthority, retire_former_authority},
+          {step::kDropAuthority, drop_former_authority}, {step::kAskRouters, ask_routers}};
+}
+
+}  // namespace matriarch::operations
