@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <array>
 
+#include "model/routers.hpp"
+
 namespace matriarch::model {
 namespace {
 
@@ -116,11 +118,17 @@ Admission admission_by(const std::vector<HbaRule>& rules, const Surroundings& su
   return admission;
 }
 
-// Members replicate without a router, so a line for that alone opens none.
-HbaLines lines_for_proxy(const std::vector<HbaRule>& rules) {
+bool names_poolers(const HbaWord& user) {
+  return user.text.starts_with(kPoolers) || user.text == fmt::format("+{}", kPoolers);
+}
+
+HbaLines lines_for_proxy(const std::vector<HbaRule>& rules, const std::set<std::string>& member_users) {
+  const auto is_ours = [&](const HbaWord& user) { return member_users.contains(user.text) || names_poolers(user); };
   HbaLines lines;
   for (const HbaRule& rule : rules) {
-    if (!is_for_network(rule) || without_replication(rule.databases).empty()) continue;
+    if (!is_for_network(rule) || without_replication(rule.databases).empty() ||
+        std::ranges::all_of(rule.users, is_ours))
+      continue;
     const bool rejects = rule.method == "reject";
     // A proxy does not see whether a client uses TLS. With a line for TLS it keeps the address out altogether.
     if (rejects && (!is_for_everybody(rule) || rule.type == "hostnossl")) continue;

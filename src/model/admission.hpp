@@ -50,6 +50,9 @@ bool has_unknown_addresses(const HbaRule& rule);
 bool is_for_everybody(const HbaRule& rule);
 
 // For a proxy, which sees neither user nor database: lines that admit each address from which anybody gets in.
-HbaLines lines_for_proxy(const std::vector<HbaRule>& rules);
+// Members and poolers come by no proxy, so a line for replication, for `member_users` or for poolers alone opens none.
+HbaLines lines_for_proxy(const std::vector<HbaRule>& rules, const std::set<std::string>& member_users = {});
+// The role of a PgBouncer, or their group.
+bool names_poolers(const HbaWord& user);
 
 }  // namespace matriarch::model

@@ -47,6 +47,8 @@ Lines lines_for_router(const std::vector<HbaRule>& rules, const HbaLogin& origin
     if (rule.mistake.empty() && rule.type.starts_with("host") && rule.method != "reject" && !is_elsewhere)
       lines.push_back(&rule);
   }
+  // The line that PgBouncer needs beside it gives away nothing without a password that only that host has.
+  std::erase_if(lines, [](const HbaRule* rule) { return std::ranges::all_of(rule->users, names_poolers); });
   std::ranges::sort(lines);
   return lines;
 }
@@ -88,10 +90,11 @@ std::set<std::string> names_among(const Lines& one, const Lines& other, HbaField
 
 class BypassSearch {
  public:
-  BypassSearch(const Router& router, const HbaLogin& origin, const std::vector<HbaRule>& rules, bool has_plain_clients)
+  BypassSearch(const Router& router, const HbaLogin& origin, const std::vector<HbaRule>& rules,
+               const std::set<std::string>& member_users, bool has_plain_clients)
       : router_(router),
         rules_(rules),
-        of_proxy_(parse_hba(lines_for_proxy(rules))),
+        of_proxy_(parse_hba(lines_for_proxy(rules, member_users))),
         of_router_(lines_for_router(rules, origin)),
         takes_tls_(origin.may_use_tls),
         has_plain_clients_(has_plain_clients) {
@@ -179,11 +182,11 @@ class BypassSearch {
 }  // namespace
 
 std::vector<std::string> hba_bypasses(const Router& router, const HbaLogin& origin, const std::vector<HbaRule>& rules,
-                                      bool has_plain_clients) {
+                                      const std::set<std::string>& member_users, bool has_plain_clients) {
   if (router.kind == RouterKind::kDirect || router.is_only_for_its_host() ||
       (router.is_pooler() && router.follows_hba()))
     return {};
-  BypassSearch search(router, origin, rules, has_plain_clients);
+  BypassSearch search(router, origin, rules, member_users, has_plain_clients);
   std::set<Region> regions{{router.address.host.find(':') == std::string::npos ? "4" : "6"}};
   for (const Network& named : search.named()) regions.insert({named});
   for (const HbaRule& rule : rules) {

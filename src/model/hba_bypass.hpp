@@ -3,6 +3,8 @@
 // Pure.
 #pragma once
 
+#include <set>
+
 #include "model/hba_rules.hpp"
 #include "model/routers.hpp"
 
@@ -10,7 +12,8 @@ namespace matriarch::model {
 
 // Sorted, and each like "the user bob in any database from 10.9.0.0/16". Equal rules give equal texts, however they
 // are written. `origin`: the router, as the server sees it. `has_plain_clients`: a PgBouncer offers no TLS.
+// `member_users`: see lines_for_proxy().
 std::vector<std::string> hba_bypasses(const Router& router, const HbaLogin& origin, const std::vector<HbaRule>& rules,
-                                      bool has_plain_clients = false);
+                                      const std::set<std::string>& member_users, bool has_plain_clients);
 
 }  // namespace matriarch::model

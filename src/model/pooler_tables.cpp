@@ -51,7 +51,8 @@ std::vector<Pool> pools_in(const ConsoleTable& table) {
                      .waiting = of("cl_waiting"),
                      .servers = of("sv_active") + of("sv_idle") + of("sv_used") + of("sv_tested"),
                      .busy_servers = of("sv_active"),
-                     .longest_wait_s = of("maxwait")});
+                     .longest_wait_s = of("maxwait"),
+                     .logins = of("sv_login")});
   }
   return pools;
 }

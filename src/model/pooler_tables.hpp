@@ -40,7 +40,9 @@ struct Pool {
   std::int64_t clients = 0, waiting = 0;       // those that wait are among the clients
   std::int64_t servers = 0, busy_servers = 0;  // that have logged in
   std::int64_t longest_wait_s = 0;
+  std::int64_t logins = 0;  // at the server, that are under way
   bool waits_for_login() const { return waiting > 0 && servers == 0; }
+  bool may_be_paused() const { return waits_for_login() && logins == 0; }
 };
 // Without the console's own.
 std::vector<Pool> pools_in(const ConsoleTable& table);

@@ -61,14 +61,15 @@ std::vector<HbaRule> for_any_address(std::vector<HbaRule> rules) {
 }  // namespace
 
 // PgBouncer takes TLS where it is offered, and does not try again without.
-RouterAccess::RouterAccess(Router router, const std::string& member, bool takes_tls)
+RouterAccess::RouterAccess(Router router, const std::string& member, bool takes_tls, std::set<std::string> member_users)
     : router_(std::move(router)),
       origin_{.address = source_at(router_, member),
               .may_use_tls = takes_tls,
               .may_be_plain = !takes_tls || !router_.is_pooler(),
               .has_certificate = !router_.is_pooler(),
               .is_from_same_host = router_.beside == member,
-              .groups = std::vector<std::string>()} {}
+              .groups = std::vector<std::string>()},
+      member_users_(std::move(member_users)) {}
 
 std::vector<TrustingLine> RouterAccess::trusting_lines(const std::vector<HbaRule>& rules) const {
   if (router_.kind == RouterKind::kDirect) return {};
@@ -87,7 +88,7 @@ std::string_view RouterAccess::danger() const {
 }
 
 std::vector<std::string> RouterAccess::bypasses(const std::vector<HbaRule>& rules, bool has_plain_clients) const {
-  auto found = hba_bypasses(router_, origin_, rules, has_plain_clients);
+  auto found = hba_bypasses(router_, origin_, rules, member_users_, has_plain_clients);
   std::erase_if(found, [&](const std::string& one) { return std::ranges::count(router_.bypasses, one) > 0; });
   return found;
 }

@@ -11,8 +11,8 @@ namespace matriarch::model {
 
 class RouterAccess {
  public:
-  // At the server of `member`.
-  RouterAccess(Router router, const std::string& member, bool takes_tls);
+  // At the server of `member`. `member_users`: those for replication and rewind, unless they are the superuser.
+  RouterAccess(Router router, const std::string& member, bool takes_tls, std::set<std::string> member_users = {});
 
   // Without those that an operator has accepted.
   std::vector<TrustingLine> trusting_lines(const std::vector<HbaRule>& rules) const;
@@ -39,6 +39,7 @@ class RouterAccess {
  private:
   Router router_;
   HbaLogin origin_;
+  std::set<std::string> member_users_;
 };
 
 // "a, b, c and 4 more"

@@ -134,7 +134,8 @@ def test_a_long_pause_ends_nobody(cluster, gate):
     """Before any switchover: a new primary ends a pause."""
     open_session(gate, "patient", f"{BY_TRANSACTION} dbname=postgres")
     for held in ("", " postgres"):
-        gate.type(f"matriarch route console --pool transaction 'PAUSE{held}'; echo 'SELECT 2;' >> /root/patient.sql; sleep 8; matriarch route console --pool transaction 'RESUME{held}'")
+        console = "matriarch route console --pool transaction"
+        gate.type(f"{console} 'PAUSE{held}'; echo 'SELECT 2;' >> /root/patient.sql; sleep 8; {console} 'RESUME{held}'")
     until(lambda: gate.read("/root/patient") == "first\n2\n2\n", 10, lambda: gate.read("/root/patient"))
 
 

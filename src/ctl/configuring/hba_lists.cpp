@@ -80,6 +80,19 @@ std::set<std::string> users_of_members(const ClusterHba& hba) {
   return users;
 }
 
+// Those for replication and rewind, unless an agent logs in as the same.
+std::set<std::string> users_for_copies(const ClusterHba& hba) {
+  std::set<std::string> users, others;
+  for (const auto& [member, told] : hba.members) {
+    for (const auto& needed : field_at<std::vector<json::object>>(told, "logins")) {
+      const std::string purpose = model::text_at(needed, "purpose");
+      (purpose == "replication" || purpose == "rewind" ? users : others).insert(model::text_at(needed, "user"));
+    }
+  }
+  std::erase_if(users, [&](const std::string& user) { return others.contains(user); });
+  return users;
+}
+
 // A line that trusts a router's address, or that it cannot follow, is marked as unsure: it locks nobody out, so it must
 // not stop the change.
 std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const model::RouterAccess& access,
@@ -151,7 +164,7 @@ std::vector<HbaTrouble> troubles_at(const ClusterHba& before, const ClusterHba& 
   }
   for (const model::Router& router : model::routers_in(after.shared)) {
     if (router.is_pooler() && !leads) continue;
-    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true));
+    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true), users_for_copies(after));
     std::ranges::move(troubles_of_router(router, access, old_rules, rules, users_of_members(after)),
                       std::back_inserter(troubles));
   }
@@ -212,7 +225,7 @@ std::vector<LockOut> lock_outs(const ClusterHba& before, const ClusterHba& after
 RouterObjections objections_to(const model::Router& router, const ClusterHba& hba, bool has_plain_clients) {
   RouterObjections found;
   for (const auto& [server, told] : hba.members) {
-    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true));
+    const model::RouterAccess access(router, server, field_at(told, "takes_tls", true), users_for_copies(hba));
     found.danger = access.danger();
     for (const bool leads : {true, false}) {
       const auto rules = rules_in_force(hba, server, leads);
@@ -220,7 +233,7 @@ RouterObjections objections_to(const model::Router& router, const ClusterHba& hb
         (line.is_certain ? found.trusting : found.perhaps_trusting)[line.rule.text].insert(server);
       for (std::string& one : access.bypasses(rules, has_plain_clients)) found.bypasses.insert(std::move(one));
       for (std::string& line : access.widened_lines(rules)) found.widened.insert(model::without_secrets(line));
-      if (leads) found.of_proxy = model::lines_for_proxy(rules);
+      if (leads) found.of_proxy = model::lines_for_proxy(rules, users_for_copies(hba));
       const model::HbaVerdict login = access.own_login(rules);
       if (!leads || login.kind != model::HbaVerdict::kRefused) continue;
       found.refusal = fmt::format("pg_hba of {} would keep it out: {}", server, model::without_secrets(login.why));

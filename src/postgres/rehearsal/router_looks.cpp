@@ -218,7 +218,7 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
     judge_settings_of_site(tables["DATABASES"], config, router, look.probed);
   }
 
-  const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::waits_for_login);
+  const bool holds_somebody = std::ranges::any_of(pools, &model::Pool::may_be_paused);
   const bool is_held = co_await is_paused(**console, model::question_of_pause(config), holds_somebody, deadline);
   std::string paused = is_held ? "it" : "", next;
   for (const model::ConsoleRow& database : tables["DATABASES"]) {

@@ -44,9 +44,16 @@ ServerAccess read_access(const Rows& rows, int version) {
   return {rows[0][0] == "on", rows[0][1] == "on", std::move(rules)};
 }
 
-void judge_access(const ServerAccess& server, const model::Router& router, const std::string& member, Probed& probed) {
+std::set<std::string> users_of_members(const model::PostgresSettings& settings) {
+  std::set<std::string> users{settings.replication.username, settings.rewind.value_or(settings.replication).username};
+  users.erase(settings.superuser.username);
+  return users;
+}
+
+void judge_access(const ServerAccess& server, const model::Router& router, const model::Settings& settings,
+                  Probed& probed) {
   using Kind = ProbeFinding::Kind;
-  const model::RouterAccess access(router, member, server.takes_tls);
+  const model::RouterAccess access(router, settings.name.text, server.takes_tls, users_of_members(settings.postgresql));
   for (const model::TrustingLine& line : access.trusting_lines(server.rules)) {
     probed.findings["router_trusted"].push_back(
         {.says = fmt::format("{} the address of {} by '{}': {}", line.is_certain ? "trusts" : "may trust",
@@ -141,12 +148,14 @@ asio::awaitable<Probed> look_at_routers(Site& site, std::shared_ptr<const model:
   const auto rows = co_await site.session.query(kAccessQuery, site.tool_deadline());
   const ServerAccess server = read_access(rows.value_or(Rows()), site.version());
   for (const model::Router& router : model::routers_in(settings->dynamic.document)) {
-    if (rows) judge_access(server, router, settings->name.text, probed);
+    if (rows) judge_access(server, router, *settings, probed);
   }
   if (!rows) probed.could_not_ask(kChecksOfAccess, rows.error().what);
   const std::vector<model::Router> routers = routers_to_ask(*settings, probed);
   if (!is_primary) co_return probed;
-  if (rows) probed.inventory.proxy_hba = model::ProxyHba{access_stamp, model::lines_for_proxy(server.rules)};
+  if (rows)
+    probed.inventory.proxy_hba =
+        model::ProxyHba{access_stamp, model::lines_for_proxy(server.rules, users_of_members(settings->postgresql))};
   if (model::import_route_in(settings->dynamic.document).is_closed) {
     probed.findings["router_astray"].push_back({.says = "is closed by an import, so the routers lead to its other side",
                                                 .kind = ProbeFinding::Kind::kExcused});

@@ -122,6 +122,14 @@ TEST(Admission, NamedClientsGetInUnlessALineIsMeantForThem) {
   EXPECT_TRUE(is_admitted(admission, "10.0.0.4", "bob")) << "the server judges the router's own host";
 }
 
+TEST(Admission, ALineForTheClustersOwnUsersOpensNoProxy) {
+  const auto rules =
+      parse_hba({"hostssl all rewinder all md5", "hostssl replication all all md5", "hostssl shop app 10.0.0.0/8 md5",
+                 "hostssl matriarch_pgbouncer +matriarch_pgbouncer 10.0.0.4/32 md5"});
+  EXPECT_THAT(lines_for_proxy(rules, {"rewinder"}), ElementsAre("host all all 10.0.0.0/8 md5"));
+  EXPECT_THAT(RouterAccess(proxy(), "db1", true, {"rewinder"}).bypasses(rules), IsEmpty());
+}
+
 TEST(Bypasses, AreNamedOnlyWhereARouterCannotFollow) {
   const auto of = [](const Router& router, const HbaLines& lines) {
     return RouterAccess(router, "db1", true).bypasses(parse_hba(lines));
