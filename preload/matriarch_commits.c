@@ -93,7 +93,7 @@ static void on_utility(PlannedStmt* plan, const char* text,
 #endif
                        ProcessUtilityContext context, ParamListInfo parameters, QueryEnvironment* environment,
                        DestReceiver* receiver, QueryCompletion* completion) {
-  guard_pooled_statement(plan->utilityStmt);
+  guard_pooled_statement(plan->utilityStmt, receiver->mydest);
   if (finishes_prepared_transaction(plan->utilityStmt, context)) before_commit_record();
   next_process_utility(plan, text,
 #if PG_VERSION_NUM >= 140000

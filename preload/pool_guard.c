@@ -23,6 +23,7 @@
 // It is kept apart from the setting that brings it, which the pool's reset would empty.
 static const char* kept_by_pool = NULL;
 static bool may_have_set = false;  // in this transaction
+static bool is_resetting = false;
 static object_access_hook_type next_object_access;
 
 static void refuse(const char* what, const char* instead) {
@@ -135,22 +136,42 @@ static void on_pooled_transaction(XactEvent event, void* arg) {
       refuse_temporary_objects();
   }
   may_have_set = false;
+  if (is_resetting && event == XACT_EVENT_COMMIT) ExitOnAnyError = is_resetting = false;
 }
 
 // By number, for the names of these constants differ between versions (pg_proc.dat).
-enum { kSetConfig = 2078, kFirstLockByOneKey = 2880, kFirstLockByTwoKeys = 2886, kKindsOfLock = 4 };
+enum { kSetSeed = 1599, kSetConfig = 2078, kFirstLockByOneKey = 2880, kFirstLockByTwoKeys = 2886, kKindsOfLock = 4 };
 
 static void on_object_access(ObjectAccessType access, Oid catalog, Oid object, int part, void* arg) {
   if (next_object_access != NULL) next_object_access(access, catalog, object, part, arg);
   if (access != OAT_FUNCTION_EXECUTE) return;
   if (object == kSetConfig || object >= FirstNormalObjectId) may_have_set = true;  // extensions set some themselves
+  if (object == kSetSeed) refuse("the seed of random()", "");  // no reset takes it from the next client
   // Not even a rollback would release it.
   if (object - kFirstLockByOneKey < kKindsOfLock || object - kFirstLockByTwoKeys < kKindsOfLock)
     refuse("a session's advisory lock", "pg_advisory_xact_lock() works here. ");
 }
 
-void guard_pooled_statement(const Node* statement) {
+// Each makes up for a fault of PgBouncer.
+static void watch_over_pool(const Node* statement, CommandDest destination) {
+  // It takes no notice of a reset that has failed, and would give the session to the next client.
+  if (IsA(statement, DiscardStmt) && ((const DiscardStmt*)statement)->target == DISCARD_ALL)
+    ExitOnAnyError = is_resetting = true;
+  // Before 1.21 it can take a connection away in the middle of a pipeline, with the BEGIN and what has followed.
+  if (IsA(statement, TransactionStmt) && ((const TransactionStmt*)statement)->kind == TRANS_STMT_COMMIT &&
+      destination == DestRemoteExecute && !IsTransactionBlock())
+    ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
+                    errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
+#if PG_VERSION_NUM >= 140000
+  // After a COPY that fails, its client keeps this connection for as long as it stays, and the pool runs dry.
+  if (IsA(statement, CopyStmt) && ((const CopyStmt*)statement)->is_from)
+    SetConfigOption("idle_session_timeout", "10s", PGC_USERSET, PGC_S_CLIENT);
+#endif
+}
+
+void guard_pooled_statement(const Node* statement, CommandDest destination) {
   if (kept_by_pool == NULL) return;
+  watch_over_pool(statement, destination);
   if (IsA(statement, VariableSetStmt) && !((const VariableSetStmt*)statement)->is_local) may_have_set = true;
   if (IsA(statement, ListenStmt)) refuse("LISTEN", "");
   if (IsA(statement, LoadStmt)) refuse("LOAD", "");

@@ -2,8 +2,9 @@
 #pragma once
 
 #include "nodes/nodes.h"
+#include "tcop/dest.h"
 
 // Once, when the library is loaded.
 void define_pool_guard(void);
 // Before each utility statement. Raises an error for one whose effect a transaction pool would lose.
-void guard_pooled_statement(const Node* statement);
+void guard_pooled_statement(const Node* statement, CommandDest destination);

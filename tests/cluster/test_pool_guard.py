@@ -1,8 +1,10 @@
 """preload/pool_guard.c: what a transaction pool's reset would lose gets an error, and nothing else does."""
 import contextlib
+import subprocess
 
 import psycopg2
 import pytest
+from herd import system
 from test_commit_library import execute, running  # noqa: F401
 
 pytestmark = pytest.mark.smoke
@@ -34,7 +36,8 @@ LASTING = ["SET ROLE tenant", "SET SESSION AUTHORIZATION tenant", "SET search_pa
            "CREATE TEMP TABLE t (n int)", "CREATE TEMP TABLE t (n int) ON COMMIT DELETE ROWS", "SELECT 1 INTO TEMP t", "CREATE TEMP SEQUENCE s",
            "CREATE FUNCTION pg_temp.f() RETURNS int LANGUAGE sql AS 'SELECT 1'",
            "SELECT pg_advisory_lock(1)", "SELECT pg_try_advisory_lock_shared(1)", "SELECT pg_advisory_lock(1, 2)",
-           "SELECT pg_try_advisory_lock_shared(1, 2)", "LISTEN news", "PREPARE p AS SELECT 1", "DECLARE c CURSOR WITH HOLD FOR SELECT 1"]
+           "SELECT pg_try_advisory_lock_shared(1, 2)", "SELECT setseed(0.5)", "LISTEN news",
+           "PREPARE p AS SELECT 1", "DECLARE c CURSOR WITH HOLD FOR SELECT 1"]
 
 
 @pytest.mark.parametrize("statement", LASTING)
@@ -54,6 +57,32 @@ def test_what_ends_with_its_transaction_or_is_kept_by_the_pool_passes(pooled, st
     for _ in range(2):
         execute(pooled, f"BEGIN; {statement}; COMMIT")
         execute(pooled, "DISCARD ALL")
+
+
+def test_a_reset_that_fails_ends_the_session(pooled):
+    with pytest.raises(psycopg2.OperationalError):
+        execute(pooled, "BEGIN; DISCARD ALL")
+    assert pooled.closed
+
+
+def test_an_error_after_a_reset_ends_no_session(pooled):
+    with pytest.raises(psycopg2.DataError):
+        execute(pooled, "SELECT 1 / 0")
+    assert execute(pooled, "SELECT 1") == [(1,)]
+
+
+@pytest.mark.parametrize("begin, rows", [("BEGIN;", 1), ("", 0)])
+def test_the_end_of_a_pipeline_whose_beginning_was_lost_commits_nothing(server, begin, rows):
+    body = f"{begin}\nINSERT INTO rows VALUES (1);\nCOMMIT;"
+    if server.ask("SHOW server_version_num") < [("140000",)]:  # its pgbench has no pipelines
+        body = body if begin else "COMMIT;"
+    else:
+        body = f"\\startpipeline\n{body}\n\\endpipeline"
+    script = f"SET matriarch.transaction_pool = 'TimeZone';\n{body}\n"
+    done = subprocess.run([system.POSTGRES_BIN / "pgbench", "-n", "-t1", "-Mextended", "-f-", "-Upostgres", "-h", server.directory, "postgres"],
+                          input=script, text=True, capture_output=True, timeout=30)
+    assert ("lost its beginning" in done.stderr) == (rows == 0), done.stderr
+    assert len(server.ask("DELETE FROM rows RETURNING n")) == rows
 
 
 def test_no_client_turns_it_off(pooled):
