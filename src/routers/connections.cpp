@@ -57,10 +57,10 @@ model::Result<void> try_ending_a_connection(boost::asio::io_context& io) {
       "container CAP_NET_ADMIN"));
 }
 
-model::Result<std::set<std::string>> clients_of_port(std::uint16_t port) {
+model::Result<std::multiset<std::string>> clients_of_port(std::uint16_t port) {
   const auto listed = run_ss({"state", "established", "sport", fmt::format(":{}", port)});
   if (!listed) return tl::unexpected(listed.error());
-  std::set<std::string> addresses;
+  std::multiset<std::string> addresses;
   std::istringstream words(*listed);
   for (std::string received, sent, local, peer; words >> received >> sent >> local >> peer;) {
     peer.resize(std::min(peer.rfind(':'), peer.size()));

@@ -13,8 +13,8 @@ namespace matriarch::routers {
 bool may_end_connections();
 // Makes a connection and tries to end it.
 model::Result<void> try_ending_a_connection(boost::asio::io_context& io);
-// The addresses of those who are connected to that port.
-model::Result<std::set<std::string>> clients_of_port(std::uint16_t port);
+// The addresses of those who are connected to that port, once for each connection.
+model::Result<std::multiset<std::string>> clients_of_port(std::uint16_t port);
 // Returns whether there were any.
 model::Result<bool> end_connections_to(const model::HostPort& server);
 // Ends the connections that still wait for the server's first answer, so that their clients try the next host.

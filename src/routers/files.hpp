@@ -37,6 +37,7 @@ struct PgbouncerTargets {
 };
 // What it does with each connection to the server.
 struct PoolerDuties {
+  bool has_sessions = false;            // its pool is known to be one of sessions
   bool resets_transactions = false;     // and has the server's guard refuse what that would lose
   std::string tracked_parameters = {};  // its track_extra_parameters
   std::int64_t server_connections = 0;  // for ordinary users, of which it leaves a reserve; 0: not known

@@ -31,6 +31,7 @@ model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted
   const auto state = console_.state();
   if (!state) return tl::unexpected(state.error());
   // The site's own settings win over ours, so its mode is what it says.
+  has_seen_state_ = true;
   memory_.pools_transactions = !model::pools_sessions(state->config);
   memory_.tracked_parameters = model::cell_of(state->config, "track_extra_parameters");
   if (!watch_) return {};
@@ -44,12 +45,16 @@ model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted
 // While the server cannot be asked, the last users stay.
 model::Result<void> FollowedPooler::learn_users(Wanted& wanted) {
   if (!watch_ || !what_.users) return {};
-  if (!wanted.files.users)
-    wanted.files.users = users_file(database_lines_in(text_of_file(*what_.users).value_or("")), own_);
-  if (const auto& users = watch_->known(); users && std::exchange(stamp_, users->stamp) != users->stamp) {
+  const auto file_with = [&](const std::string& database_lines) {
     OwnLogins own = own_;
-    if (users->console.name == own.console.name) own.console = users->console;
-    wanted.files.users = users_file(users->lines, own);
+    if (!memory_.console_verifier.empty()) own.console.password = memory_.console_verifier;
+    return users_file(database_lines, own);
+  };
+  if (!wanted.files.users) wanted.files.users = file_with(database_lines_in(text_of_file(*what_.users).value_or("")));
+  if (const auto& users = watch_->known(); users && std::exchange(stamp_, users->stamp) != users->stamp) {
+    memory_.console_verifier = users->console.name == own_.console.name ? users->console.password : "";
+    memory_.has_transaction_pool = users->has_transaction_pool;
+    wanted.files.users = file_with(users->lines);
     wanted.access = users->access;
     memory_.connections = users->connections;
     memory_.has_seen_guard = memory_.has_seen_guard || users->guards_pools;
@@ -69,9 +74,12 @@ model::Result<void> FollowedPooler::remember(const Applied& applied) {
 // A pool that version 0.4.0 has set up has no `pool`. Its clients may rely on what a reset takes away, so it gets the
 // reset only with the guard, which tells them.
 PoolerDuties FollowedPooler::duties() const {
-  return {.resets_transactions = memory_.pools_transactions && (what_.pool || memory_.has_seen_guard),
+  // Idle sessions must leave room for transactions.
+  const bool has_sessions = !memory_.pools_transactions, shares = has_sessions && memory_.has_transaction_pool;
+  return {.has_sessions = has_sessions && (what_.pool || has_seen_state_),
+          .resets_transactions = memory_.pools_transactions && (what_.pool || memory_.has_seen_guard),
           .tracked_parameters = memory_.tracked_parameters,
-          .server_connections = memory_.connections};
+          .server_connections = shares ? memory_.connections * 4 / 5 : memory_.connections};
 }
 
 std::optional<model::HbaLines> FollowedPooler::hba() const {

@@ -14,9 +14,13 @@ struct PoolerMemory {
   bool has_seen_guard = false;
   std::string tracked_parameters;
   std::int64_t connections = 0;
-  Roles roles;  // Applied::roles
+  bool has_transaction_pool = false;  // the cluster
+  std::string console_verifier;       // of a renewal; empty: the own file has the password
+  Roles roles;                        // Applied::roles
 };
-BOOST_DESCRIBE_STRUCT(PoolerMemory, (), (pools_transactions, has_seen_guard, tracked_parameters, connections, roles))
+BOOST_DESCRIBE_STRUCT(PoolerMemory, (),
+                      (pools_transactions, has_seen_guard, tracked_parameters, connections, has_transaction_pool,
+                       console_verifier, roles))
 
 class FollowedPooler {
  public:
@@ -48,6 +52,7 @@ class FollowedPooler {
   std::optional<UsersWatch> watch_;
   std::optional<KeptFile> memory_file_;
   PoolerMemory memory_;
+  bool has_seen_state_ = false;
   std::string stamp_;  // of the users that are wanted
   std::string mark_;   // of those that were written
   std::chrono::steady_clock::time_point state_due_, held_until_, memory_due_;

@@ -78,7 +78,8 @@ class Follower {
     const bool frees_clients = what_.router && (what_.router != RouterKind::kHaproxy || may_end_connections());
     if (what_.router != RouterKind::kPgbouncer && (frees_clients || clients_)) monitor.targets(std::nullopt);
 
-    Learnt learnt{.duties = {.resets_transactions = what_.pool == model::PoolMode::kTransaction}};
+    Learnt learnt{.duties = {.has_sessions = what_.pool != model::PoolMode::kTransaction,
+                             .resets_transactions = what_.pool == model::PoolMode::kTransaction}};
     if (pooler_) {
       if (!monitor.successor_is_due()) note("state", pooler_->learn_state(monitor.has_primary(), wanted_, applied_));
       note("users", pooler_->learn_users(wanted_));

@@ -119,6 +119,22 @@ std::string way_to_state(const RoutedCluster& cluster) {
          "  use_backend state if { req.payload(0,4) -m str 'GET ' }\n";
 }
 
+// Without the rules that change nothing for any address, for each change of the file reloads HAProxy.
+std::vector<model::AdmissionRule> deciding_rules(const std::vector<model::AdmissionRule>& rules) {
+  std::vector<model::AdmissionRule> kept;  // from the last to the first
+  for (auto rule = rules.rbegin(); rule != rules.rend(); ++rule) {
+    const auto covers = [&](const model::AdmissionRule& other) { return rule->network.starts_with(other.network); };
+    const auto decides_otherwise = [&](const model::AdmissionRule& later) {
+      return later.network.starts_with(rule->network) && later.admits() != rule->admits();
+    };
+    const auto wider = std::find_if(kept.rbegin(), kept.rend(), covers);
+    const bool is_same_without = (wider != kept.rend() && wider->admits()) == rule->admits() &&
+                                 std::none_of(kept.rbegin(), wider, decides_otherwise);
+    if (!is_same_without && std::none_of(rule + 1, rules.rend(), covers)) kept.push_back(*rule);
+  }
+  return {kept.rbegin(), kept.rend()};
+}
+
 // The first line that matches decides. HAProxy compares an IPv4 address with an IPv6 network as ::ffff:a.b.c.d.
 std::string admission_lines(const HaproxyOptions& options) {
   if (!options.admission) return "";
@@ -129,7 +145,7 @@ std::string admission_lines(const HaproxyOptions& options) {
         fmt::format("  tcp-request session set-var(sess.admitted) int({}) if !{{ var(sess.admitted) -m found }}{}\n",
                     admits ? 1 : 0, condition);
   };
-  for (const model::AdmissionRule& rule : *options.admission) {
+  for (const model::AdmissionRule& rule : deciding_rules(*options.admission)) {
     decide(rule.admits(), fmt::format(" {{ src {} }}{}", model::network_text(rule.network),
                                       mapped.starts_with(rule.network) ? " !{ src 0.0.0.0/0 }" : ""));
   }

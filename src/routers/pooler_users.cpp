@@ -37,7 +37,8 @@ constexpr std::string_view kOwnFollow = "; PgBouncer's own\n";
 constexpr std::string_view kUsersQuestion = R"(
 SELECT u.*, r.oid, r.rolconnlimit, md5(u.passwd) AS digest, current_setting('matriarch.pools_guarded', true) AS guard,
   current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
-    - COALESCE(current_setting('reserved_connections', true)::int, 0) AS connections
+    - COALESCE(current_setting('reserved_connections', true)::int, 0) AS connections,
+  EXISTS (SELECT FROM pg_roles WHERE rolname ~ '^matriarch_pgbouncer_(transaction|session):') AS has_both
 FROM matriarch.users('{}') u LEFT JOIN pg_roles r ON r.rolname = u.usename ORDER BY u.usename)";
 
 // The row without a name tells of the server.
@@ -45,7 +46,8 @@ ServerUsers users_in(const model::ConsoleTable& rows) {
   using model::cell_of;
   ServerUsers users{.stamp = cell_of(rows.front(), "stamp"),
                     .connections = model::number_of(rows.front(), "connections"),
-                    .guards_pools = cell_of(rows.front(), "guard") == "on"};
+                    .guards_pools = cell_of(rows.front(), "guard") == "on",
+                    .has_transaction_pool = cell_of(rows.front(), "has_both") == "t"};
   std::erase(users.stamp, '\'');
   for (const model::ConsoleRow& row : rows) {
     const std::string name = cell_of(row, "usename"), told = cell_of(row, "passwd");

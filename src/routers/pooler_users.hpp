@@ -32,6 +32,7 @@ struct ServerUsers {
   PoolerLogin console;                 // with a verifier; empty: it is not told
   std::int64_t connections = 0;        // that the server has for ordinary users
   bool guards_pools = false;
+  bool has_transaction_pool = false;  // beside one of sessions
 };
 
 // The whole file. `database_lines`: those of ServerUsers.

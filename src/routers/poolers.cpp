@@ -13,8 +13,7 @@
 namespace matriarch::routers {
 namespace {
 
-// The paths are those of Debian's packages. Waiting clients are served as soon as the file names the new primary, and a
-// session of the old one ends with its transaction.
+// The paths are those of Debian's packages. Waiting clients are served as soon as the file names the new primary.
 // No tcp_user_timeout: Linux applies it also to a healthy client that pauses while it reads a large result.
 constexpr std::string_view kPgbouncerSettings = R"(
 [pgbouncer]
@@ -25,7 +24,6 @@ pidfile = /var/run/postgresql/pgbouncer.pid
 unix_socket_dir = /var/run/postgresql
 server_connect_timeout = 2
 server_login_retry = 0.2
-server_fast_close = 1
 tcp_keepidle = 10
 tcp_keepintvl = 3
 tcp_keepcnt = 3
@@ -49,6 +47,12 @@ std::string pgbouncer_tls(const std::string& ca_file) {
 // The server checks a password only for a new connection. So none is used again after 25 s, or at most twice that,
 // for PgBouncer spreads their ends over as long again (its objects.c, life_over). A session is never ended for that.
 constexpr std::string_view kLifetime = "server_lifetime = 25\n";
+
+// What DISCARD ALL does. PgBouncer takes no notice if that fails, as by the last client's statement_timeout, and gives
+// the session to the next. After a failure in a transaction block it does not, and closes the connection when idle.
+constexpr std::string_view kResetOfSession =
+    "server_reset_query = BEGIN; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; CLOSE ALL; DEALLOCATE ALL; UNLISTEN *; "
+    "SELECT pg_catalog.pg_advisory_unlock_all(); DISCARD PLANS; DISCARD TEMP; DISCARD SEQUENCES; COMMIT\n";
 
 // PgBouncer has no limit for all its pools together, and knows of no other pooler. So a connection that would take from
 // the reserve ends itself, as does one whose role has become a superuser behind the follower's back.
@@ -78,6 +82,9 @@ std::string connect_query(const PoolerDuties& duties) {
 
 std::string pool_settings(const PgbouncerOptions& options) {
   std::string lines = fmt::format("pool_mode = {}\n", to_text(options.pool));
+  // Before 1.24 each reload counts as a change of the server, and must not end sessions.
+  lines += options.pool == model::PoolMode::kSession ? "server_fast_close = 0\n" : "server_fast_close = 1\n";
+  if (options.duties.has_sessions) lines += kResetOfSession;
   if (options.duties.resets_transactions) lines += "server_reset_query_always = 1\n";
   if (options.reads_users) lines += kLifetime;
   if (options.duties.server_connections > 0)

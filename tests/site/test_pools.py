@@ -36,6 +36,23 @@ def test_a_session_keeps_its_state_and_leaves_none(cluster, gate):
     until(lambda: answer(gate, dsn, look) == "||t", 10, "the next client finds nothing")
 
 
+def test_a_session_whose_reset_fails_goes_to_no_other_client(cluster, gate):
+    """It cannot lock so many temporary tables."""
+    dsn = f"{POOLED} dbname=postgres"
+    tables = "SELECT format('CREATE TEMP TABLE t%s (a int PRIMARY KEY, b text)', n) FROM generate_series(1, 4000) n \\gexec\n"
+    gate.type(f"psql -q '{dsn}'", f"SET search_path = other;\n{tables}")
+    for _ in range(8):
+        assert answer(gate, dsn, "SELECT current_setting($$search_path$$) = $$other$$ FROM pg_sleep(0.5)") == "f"
+    assert "out of shared memory" in cluster.settle().journal()
+
+
+def test_clients_whose_copy_has_failed_do_not_keep_the_transaction_pool(cluster, gate):
+    cluster.settle().ask("CREATE TABLE loaded (n int); GRANT ALL ON loaded TO app")
+    open_session(gate, "loader", f"{BY_TRANSACTION} dbname=postgres")
+    assert "invalid input" in say(gate, "loader", "\\copy loaded FROM PROGRAM 'echo wrong; seq 3000000'")
+    until(lambda: cluster.settle().ask("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app' AND query ~* '^copy'") == "0", 30, "it is free")
+
+
 @pytest.mark.parametrize("statement", ["SET search_path = other", "CREATE TEMP TABLE t (n int)", "SELECT pg_advisory_lock(1)", "LISTEN news"])
 def test_the_transaction_pool_refuses_what_it_would_lose(gate, statement):
     assert "use the session pool" in answer(gate, f"{BY_TRANSACTION} dbname=postgres", statement)
@@ -80,9 +97,13 @@ try:
 except psycopg2.Error as error:
     print(len(sessions), error)
 direct = [psycopg2.connect("host={primary.address} user=app password=secret dbname=postgres") for _ in range(3)]
+transactions = [psycopg2.connect("{BY_TRANSACTION} dbname=postgres") for _ in range(10)]
+for connection in transactions:
+    connection.cursor().execute("SELECT 1")
 """)
     count, error = gate.type("timeout 100 python3 /root/crowd.py").split(maxsplit=1)
-    assert int(count) > 80 and "query_wait_timeout" in error
+    assert int(count) > 60, error  # a fifth is left for the transaction pool
+    assert "query_wait_timeout" in gate.journal()
     wait_for(cluster)
 
 
@@ -137,3 +158,9 @@ def test_without_the_library_a_transaction_pool_is_a_choice(cluster, gate):
     assert answer(gate, f"{BY_TRANSACTION} dbname=postgres", "SET search_path = other") == "SET"
     assert answer(gate, f"{BY_TRANSACTION} dbname=postgres", "SHOW search_path") != "other"
     until(lambda: "pool_unguarded" not in causes(cluster), 30, lambda: causes(cluster))
+
+
+def test_a_removal_that_is_repeated_leaves_the_other_pool(cluster, gate):
+    for _ in range(2):
+        assert "add --pool transaction" in route(gate, cluster, "pgbouncer --remove")
+    assert answer(gate, f"{BY_TRANSACTION} dbname=postgres") == "f"

@@ -452,7 +452,8 @@ int run_generate(Context& context, Words words) {
     what.render = render;
     routers::follow(world, what, monitor);
   }
-  const Learnt learnt{.duties = {.resets_transactions = options.pool == "transaction"}};
+  const Learnt learnt{
+      .duties = {.has_sessions = options.pool != "transaction", .resets_transactions = options.pool == "transaction"}};
   deliver(context, options, value_of(render(monitor, learnt)), 0644);
   return 0;
 }

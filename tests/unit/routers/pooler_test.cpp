@@ -46,6 +46,23 @@ TEST(PoolerFile, ResetAndGuardComeTogether) {
   EXPECT_THAT(file(false), HasSubstr("pool_mode = session\n"));
 }
 
+TEST(PoolerFile, NoReloadEndsASession) {
+  EXPECT_THAT(pgbouncer_file("s", {{"db1", 5432}}, {}), HasSubstr("server_fast_close = 0\n"));
+}
+
+TEST(HaproxyFile, ChangesOnlyWithWhoGetsIn) {
+  const auto file = [](const model::HbaLines& lines) {
+    const RoutedCluster cluster{.scope = "s", .members = {{"a", {"db1", 5432}, {"db1", 8008}}}};
+    return haproxy_file(cluster, {.admission = model::admission_by(model::parse_hba(lines), {}).rules});
+  };
+  const std::string all = "host all all all md5", some = "host all all 10.1.0.0/16 md5",
+                    none = "host all all 10.0.0.0/8 reject";
+  EXPECT_EQ(file({some, all}), file({all}));
+  EXPECT_EQ(file({all, none}), file({all}));
+  EXPECT_EQ(file({none, some, all}), file({none, all}));
+  EXPECT_THAT(file({some, none, all}), testing::ContainsRegex(R"(int\(1\).*10.1.0.0/16.*int\(0\).*10.0.0.0/8)"));
+}
+
 PoolerState with_one_waiting(const char* mode, std::int64_t servers) {
   return {.config = {{"pool_mode", mode}, {"query_wait_timeout", "120"}},
           .pools = {{.database = "shop", .user = "app", .waiting = 1, .servers = servers}},
