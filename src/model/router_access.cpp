@@ -140,6 +140,7 @@ std::set<std::string> RouterAccess::databases_lost(const std::vector<HbaRule>& b
   std::erase_if(users, [&](const auto& user) { return own_users.contains(user) || user.starts_with(kPoolers); });
   std::set<std::string> databases = names_in_field(after, &HbaRule::databases);
   databases.merge(names_in_field(before, &HbaRule::databases));
+  databases.erase(kPoolers);
   const auto from_elsewhere = for_any_address(after);
   auto by_name = before;
   std::erase_if(by_name, [](const HbaRule& rule) { return rule.databases == HbaField{{.text = "all"}}; });

@@ -10,9 +10,9 @@ namespace matriarch::model {
 namespace {
 
 constexpr std::string_view kSecretMask = "***";
-constexpr std::array<std::string_view, 15> kSecretEndings{"password", "passwd", "passphrase", "_pwd",   "_pass",
-                                                          "-pass",    ".pass",  "sshpass",    "secret", "secrets",
-                                                          "token",    "_key",   "-key",       "apikey", "accountkey"};
+constexpr std::array<std::string_view, 17> kSecretEndings{
+    ".pwd",    ".salt",  "password", "passwd", "passphrase", "_pwd", "_pass",  "-pass",     ".pass",
+    "sshpass", "secret", "secrets",  "token",  "_key",       "-key", "apikey", "accountkey"};
 
 bool is_in_a_name(char c) {
   return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';

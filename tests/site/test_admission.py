@@ -55,7 +55,7 @@ def test_a_rejected_host_gets_in_nowhere(cluster, gate, client, address):
 
 def test_pgbouncer_follows_a_group_and_haproxy_is_a_risk(cluster, gate, client):
     with first_line(cluster, "host all +staff 10.0.0.21/32 reject") as said:
-        assert "would keep out whom HAProxy" in said and "whom PgBouncer" not in said
+        assert "would not hold at HAProxy" in said and "at PgBouncer" not in said
         gets_in_by(client, [PROXY], "bob")
         gets_in_by(client, [SERVER, POOLER, PROXY])
         wait_for(cluster, "router_bypasses_hba")
@@ -108,6 +108,7 @@ def test_a_router_for_localhost_serves_no_other_host(cluster, gate, client):
     until(lambda: [answer(gate, f"host=localhost port={port} user=app password=secret dbname=postgres") for port in (6432, 5000)] == ["f", "f"], 20, "it serves")
     assert "clients_held" in cluster.type("matriarch events")
     wait_for(cluster)
+    assert "unknown" not in cluster.type("matriarch status")
 
 
 def test_a_wrong_login_leaves_no_router(cluster, gate):

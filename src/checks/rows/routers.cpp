@@ -52,7 +52,8 @@ std::vector<Check> router_rows() {
        "each member's pg_hba, for clients that a router cannot tell apart",
        "A router lets in somebody whom pg_hba keeps out.",
        {"{matriarch} hba list",
-        "give the router's address no more than its clients have, or take PgBouncer, which sees users"},
+        "give the router's address no more than its clients have, take PgBouncer, which sees users, or repeat `route "
+        "haproxy` with --risk-bypassing-hba"},
        by_probe("router_bypasses_hba")},
       {"pool_unguarded",
        Verdict::kRisk,

@@ -174,9 +174,6 @@ std::vector<HbaChange> plan_hba_changes(Context& context, ClusterHba& hba, HbaRe
   for (HbaList list : lists) {
     const auto found = meant.in(list);
     if (found.empty() != request.adds()) continue;
-    if (request.adds() && list.owner.empty() && has_secret(request.line))
-      fmt::print(context.streams().err,
-                 "Warning: this line has a secret, and GET /config shows the shared lines to everybody\n");
     const HbaChange change{.list = list,
                            .at = found.empty() ? place_of_new_line(list, request, before) : found.front()};
     const auto place = list.lines.begin() + static_cast<std::ptrdiff_t>(change.at);

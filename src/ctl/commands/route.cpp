@@ -53,7 +53,8 @@ RouteOptions read_route_options(Context& context, Words words) {
             "haproxy: go on although it lets in users whom pg_hba keeps out")
       .flag("--risk-lost-session-state", options.risks_state,
             "With --pool transaction: go on although no error tells a client that its SET is lost")
-      .flag("--force", options.force, "Do not ask before a router of version 0.4.0 excludes clients")
+      .flag("--force", options.force,
+            "Do not ask before a router of version 0.4.0 excludes clients or changes its pool")
       .flag("--remove", options.removes, "Take it away again")
       .option("--name", options.name, "The router's host [default: this one]; with --remove, one that is gone", "HOST");
   arguments.parse(std::move(words));

@@ -122,8 +122,8 @@ std::vector<HbaTrouble> troubles_of_router(const model::Router& router, const mo
   std::erase_if(bypasses,
                 [old = access.bypasses(before)](const auto& one) { return std::ranges::count(old, one) > 0; });
   if (!bypasses.empty())
-    troubles.push_back(
-        {true, fmt::format("would keep out whom {} lets in", router.title()), model::first_few(bypasses)});
+    troubles.push_back({true, fmt::format("would not hold at {}, which would still let in", router.title()),
+                        model::first_few(bypasses)});
   const auto known = access.trusting_lines(before);
   for (const model::TrustingLine& line : access.trusting_lines(after)) {
     if (std::ranges::any_of(known, [&](const auto& one) { return one.rule.text == line.rule.text; })) continue;

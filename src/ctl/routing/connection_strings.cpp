@@ -224,9 +224,14 @@ WayIn way_in_named(std::string_view name, std::optional<model::PoolMode> pool,
   std::erase_if(meant, [&](const model::Router& one) { return one.name != name && to_text(one.kind) != name; });
   if (meant.empty()) throw Failure{fmt::format("'{}' is no way in of this cluster: `route` lists them", name)};
   std::erase_if(meant, [&](const model::Router& one) { return pool && (!one.is_pooler() || one.pool != *pool); });
-  if (pool && meant.empty())
-    throw Failure{
-        fmt::format("'{0}' has no {1} pool. To set one up: route pgbouncer --pool {1}", name, to_text(*pool))};
+  if (pool && meant.empty()) {
+    // Without a port of its own, that command would replace a transaction pool of version 0.4.0.
+    const auto is_earlier = [](const model::Router& one) {
+      return one.pools_transactions() && one.way() == "pgbouncer";
+    };
+    throw Failure{fmt::format("'{0}' has no {1} pool. To set one up: route pgbouncer --pool {1}{2}", name,
+                              to_text(*pool), std::ranges::any_of(routers, is_earlier) ? " --port 6433" : "")};
+  }
   prefer(meant, [](const model::Router& one) { return !one.pools_transactions(); });
   prefer(meant, [](const model::Router& one) { return !one.is_only_for_its_host(); });
 

@@ -133,6 +133,11 @@ bool change_lists(const PoolerSetup& setup, json::object arguments, const char* 
   return are_all_told;
 }
 
+routers::PoolerMemory memory_of(const RouterService& service) {
+  const auto kept = routers::text_of_file(service.followed_file("users.json"));
+  return model::decode<routers::PoolerMemory>(model::read_json_object(kept.value_or("")));
+}
+
 // The login on which all others depend works, and the follower has seen PgBouncer load what it gives.
 void await_users(Context& context, const RouterService& service, std::uint16_t port, const routers::PoolerLogin& role) {
   const routers::World world = world_for_routers(context);
@@ -140,8 +145,7 @@ void await_users(Context& context, const RouterService& service, std::uint16_t p
   std::string failure;
   for (auto wait = context.waiting(std::chrono::seconds(15), model::Milliseconds(100)); wait.again();) {
     const auto users = routers::read_users_once(world, *session);
-    const auto kept = routers::text_of_file(service.followed_file("users.json"));
-    const auto loaded = model::decode<routers::PoolerMemory>(model::read_json_object(kept.value_or("")));
+    const auto loaded = memory_of(service);
     if (users && loaded.connections > 0 && loaded.roles == users->access.roles &&
         system::exists(service.followed_file("hba.json")))
       return;
@@ -166,6 +170,10 @@ Words members_without_guard(const MemberSteps& members) {
 
 }  // namespace
 
+std::int64_t connections_of_server(const RouterService& service) {
+  return memory_of(service).connections;
+}
+
 bool has_own_certificate(const RouterService& service) {
   return !setting_of_site(service, "client_tls_cert_file").empty();
 }
@@ -188,12 +196,14 @@ bool PoolerSetup::choose_pool(const RouteOptions& options, const RouterService& 
       fmt::join(lacking, ", "));
   const std::string choices = fmt::format(
       "Choose one:\n  pool sessions:     {0} route pgbouncer --pool session\n"
-      "  load the library:  {0} edit-config -s matriarch.protect_commits=true, then {0} rolling-restart\n"
+      "  load the library:  {0} rolling-restart, with matriarch.protect_commits on and this version on all nodes\n"
       "  accept that:       {0} route pgbouncer --pool transaction --risk-lost-session-state",
       members.context.invocation());
   if (asked || !is_listed) throw Failure{fmt::format("{}.\nNothing was changed. {}", danger, choices)};
-  fmt::print(members.context.streams().err, "Warning: {}. `status` says RISK until you have chosen. {}\n", danger,
-             choices);
+  fmt::print(members.context.streams().err,
+             "Warning: the library that guards a transaction pool is not loaded on {}. So this pool does not reset its "
+             "sessions, and a client's settings pass to the next. `status` says RISK until you have chosen. {}\n",
+             fmt::join(lacking, ", "), choices);
   return false;
 }
 

@@ -28,6 +28,8 @@ struct PoolerSetup {
   void drop_old_functions() const;
 };
 
+// As its follower has last seen them; 0: it has not.
+std::int64_t connections_of_server(const RouterService& service);
 // The site has given PgBouncer one, in site.ini.
 bool has_own_certificate(const RouterService& service);
 

@@ -19,6 +19,7 @@
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
 #include "routers/addresses.hpp"
+#include "routers/connections.hpp"
 #include "routers/members.hpp"
 #include "routers/quoting.hpp"
 #include "settings/values.hpp"
@@ -123,11 +124,9 @@ std::string choose_way(const RouteOptions& options, const std::string& host, con
   if (options.way() != "pgbouncer") return options.way();
   const auto find = [&](const std::string& way) { return std::ranges::find(listed, host + "-" + way, &Router::name); };
   const auto first = find("pgbouncer");
-  const std::string pool = options.pool.value_or(options.removes ? "transaction" : "session"),
-                    further = "pgbouncer_" + pool;
-  if (first != listed.end() && (!options.pool || to_text(first->pool) == pool)) return "pgbouncer";
+  if (!options.pool || (first != listed.end() && to_text(first->pool) == options.pool)) return "pgbouncer";
+  const std::string &pool = *options.pool, further = "pgbouncer_" + pool;
   if (find(further) != listed.end()) return further;
-  if (!options.pool) return "pgbouncer";
   const bool is_beside_first =
       first != listed.end() &&
       (options.removes || (options.port && options.port != std::to_string(first->address.port)));
@@ -150,7 +149,9 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
     router.address.port = !router.is_pooler() ? 5000 : router.way() == "pgbouncer" ? 6432 : 6433;
   if (options.port) router.address.port = value_of(setup::read_port(*options.port));
   if (options.listen)
-    router.listen = options.listen == "all" ? "" : options.listen == "localhost" ? "127.0.0.1" : *options.listen;
+    router.listen = options.listen == "all" || options.listen == "0.0.0.0" ? ""
+                    : options.listen == "localhost"                        ? "127.0.0.1"
+                                                                           : *options.listen;
   // The members ask and pause it, so they must reach it where it listens.
   const bool is_at_one = !router.listen.empty() && !router.is_only_for_its_host();
   if (is_at_one && (std::ranges::count(host::own_addresses(), router.listen) == 0 ||
@@ -164,6 +165,21 @@ void choose_address(const RouteOptions& options, const RouterService& service, b
   if (is_listed || !has_port || system::exists(service.followed_file())) return;
   service.require_free(router.address.port);
   if (!router.is_pooler()) service.require_free(router.address.port + 1);
+}
+
+// A transaction pool may have far more clients than the server has connections.
+void confirm_sessions(Context& context, const RouteOptions& options, const RouterService& service,
+                      const Router& router) {
+  if (router.pools_transactions()) return;
+  const auto clients = std::ssize(value_of(routers::clients_of_port(router.address.port)));
+  const std::int64_t room = connections_of_server(service);
+  fmt::print(
+      context.streams().err,
+      "{} pools transactions, and will pool sessions. Each of its clients, {} now, then needs one of the server's "
+      "{} connections. For a session pool beside it, add --port {} instead.\n",
+      router.title(), clients, room, router.address.port + 1);
+  if (2 * clients > room && !options.force && !context.is_dry_run() && !context.prompt().confirm("Replace it?"))
+    throw Failure{"nothing was changed"};
 }
 
 void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool is_guarded, RouterService& service,
@@ -258,6 +274,10 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
     unlist_router(pooler, before, is_listed);
     if (is_here) service.remove();
     if (before.is_pooler()) pooler.drop_login(before);
+    for (const Router& other : others) {
+      if (before.is_pooler() && other.is_pooler() && other.host_name() == host)
+        fmt::print(context.out(), "{} stays. To remove that too, add --pool {}\n", other.title(), to_text(other.pool));
+    }
     return {};
   }
 
@@ -271,6 +291,7 @@ std::pair<std::string, std::string> route_by_service(Context& context, const Rou
   if (router.is_only_for_its_host() && !router.clients.empty())
     throw Failure{"on a loopback address it has no clients of other hosts: give --listen all, or --clients none"};
   const bool is_guarded = router.is_pooler() && pooler.choose_pool(options, service, is_listed, router);
+  if (is_listed && before.pool != router.pool) confirm_sessions(context, options, service, router);
   if (router.kind != RouterKind::kDirect) {
     note_sources(context, cluster, router);
     const bool has_plain_clients = router.is_pooler() && !router.has_tls && !has_own_certificate(service);

@@ -265,7 +265,8 @@ asio::awaitable<RouterLook> look_at_proxy(std::string primary, model::Router rou
   if (!admits_us) {
     if (servers.empty())
       look.probed.fail("router_astray", fmt::format("is the primary, but {} leads to no server", router.title()));
-    look.probed.excuse("router_astray", fmt::format("is no client of {}, and cannot try it", router.title()));
+    if (!router.is_only_for_its_host())
+      look.probed.excuse("router_astray", fmt::format("is no client of {}, and cannot try it", router.title()));
     co_return look;
   }
   // No alarm: a standby may just have been lost, or a firewall may keep only the nodes from that port.
