@@ -158,8 +158,9 @@ static void watch_over_pool(const Node* statement, CommandDest destination) {
   if (IsA(statement, DiscardStmt) && ((const DiscardStmt*)statement)->target == DISCARD_ALL)
     ExitOnAnyError = is_resetting = true;
   // Before 1.21 it can take a connection away in the middle of a pipeline, with the BEGIN and what has followed.
+  // Pipelines use the extended protocol, where a COMMIT has no destination (pquery.c, PortalRunMulti).
   if (IsA(statement, TransactionStmt) && ((const TransactionStmt*)statement)->kind == TRANS_STMT_COMMIT &&
-      destination == DestRemoteExecute && !IsTransactionBlock())
+      destination == DestNone && !IsTransactionBlock())
     ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
                     errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
 #if PG_VERSION_NUM >= 140000
