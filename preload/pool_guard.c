@@ -4,6 +4,8 @@
 
 #include "pool_guard.h"
 
+#include <signal.h>
+
 #include "access/genam.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -18,12 +20,14 @@
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
+#include "utils/timeout.h"
 
 // The settings that the pool itself gives back to each client, between commas. NULL: this session is in no such pool.
 // It is kept apart from the setting that brings it, which the pool's reset would empty.
 static const char* kept_by_pool = NULL;
 static bool may_have_set = false;  // in this transaction
-static bool is_resetting = false;
+static bool is_resetting = false, is_copying = false;
+static bool is_held = false;  // from a COPY that has failed until the next reset
 static object_access_hook_type next_object_access;
 
 static void refuse(const char* what, const char* instead) {
@@ -128,6 +132,20 @@ static void refuse_temporary_objects(void) {
 
 // ---- hooks ---------------------------------------------------------------------------------------------------------
 
+static void end_if_idle(void) {
+  if (is_held && !IsTransactionOrTransactionBlock()) kill(MyProcPid, SIGTERM);
+}
+
+// After a COPY that fails, PgBouncer leaves its client this connection for as long as that stays, and the pool runs
+// dry. idle_session_timeout does not help: the rest of the data stops that timer.
+static void watch_held_connection(void) {
+  static TimeoutId timeout = MAX_TIMEOUTS;
+
+  if (!is_held) return;
+  if (timeout == MAX_TIMEOUTS) timeout = RegisterTimeout(USER_TIMEOUT, end_if_idle);
+  enable_timeout_after(timeout, 10000);
+}
+
 // The state at the commit is judged, and not the statements before it. So whatever a transaction takes back is allowed.
 static void on_pooled_transaction(XactEvent event, void* arg) {
   if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE) {
@@ -137,6 +155,10 @@ static void on_pooled_transaction(XactEvent event, void* arg) {
   }
   may_have_set = false;
   if (is_resetting && event == XACT_EVENT_COMMIT) ExitOnAnyError = is_resetting = false;
+  if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT) return;
+  is_held = is_held || (is_copying && event == XACT_EVENT_ABORT);
+  is_copying = false;
+  watch_held_connection();
 }
 
 // By number, for the names of these constants differ between versions (pg_proc.dat).
@@ -163,11 +185,9 @@ static void watch_over_pool(const Node* statement, CommandDest destination) {
       destination == DestNone && !IsTransactionBlock())
     ereport(ERROR, (errcode(ERRCODE_NO_ACTIVE_SQL_TRANSACTION),
                     errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
-#if PG_VERSION_NUM >= 140000
-  // After a COPY that fails, its client keeps this connection for as long as it stays, and the pool runs dry.
-  if (IsA(statement, CopyStmt) && ((const CopyStmt*)statement)->is_from)
-    SetConfigOption("idle_session_timeout", "10s", PGC_USERSET, PGC_S_CLIENT);
-#endif
+  if (IsA(statement, CopyStmt) && ((const CopyStmt*)statement)->is_from) is_copying = true;
+  if (is_resetting) is_held = false;
+  watch_held_connection();
 }
 
 void guard_pooled_statement(const Node* statement, CommandDest destination) {

@@ -1,5 +1,6 @@
 """preload/pool_guard.c: what a transaction pool's reset would lose gets an error, and nothing else does."""
 import contextlib
+import io
 import subprocess
 
 import psycopg2
@@ -63,6 +64,20 @@ def test_a_reset_that_fails_ends_the_session(pooled):
     with pytest.raises(psycopg2.OperationalError):
         execute(pooled, "BEGIN; DISCARD ALL")
     assert pooled.closed
+
+
+@pytest.mark.long
+def test_a_connection_that_is_not_reset_after_a_failed_copy_ends(server, pooled):
+    """PgBouncer counts the rest of the data as the start of another statement."""
+    with contextlib.closing(server.connect()) as released:
+        execute(released, "SET matriarch.transaction_pool = 'TimeZone'")
+        for connection in (released, pooled):
+            with pytest.raises(psycopg2.DataError):
+                connection.cursor().copy_expert("COPY rows FROM STDIN", io.StringIO("wrong\n" + "1\n" * 500_000))
+        execute(released, "DISCARD ALL")
+        look = f"SELECT pid FROM pg_stat_activity WHERE pid = {pooled.get_backend_pid()}"
+        system.wait_until(lambda: not server.ask(look), 60, "it has ended")
+        assert execute(released, "SELECT 1") == [(1,)]
 
 
 def test_an_error_after_a_reset_ends_no_session(pooled):

@@ -46,13 +46,6 @@ def test_a_session_whose_reset_fails_goes_to_no_other_client(cluster, gate):
     assert "out of shared memory" in cluster.settle().journal()
 
 
-def test_clients_whose_copy_has_failed_do_not_keep_the_transaction_pool(cluster, gate):
-    cluster.settle().ask("CREATE TABLE loaded (n int); GRANT ALL ON loaded TO app")
-    open_session(gate, "loader", f"{BY_TRANSACTION} dbname=postgres")
-    assert "invalid input" in say(gate, "loader", "\\copy loaded FROM PROGRAM 'echo wrong; seq 3000000'")
-    until(lambda: cluster.settle().ask("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app' AND query ~* '^copy'") == "0", 30, "it is free")
-
-
 @pytest.mark.parametrize("statement", ["SET search_path = other", "CREATE TEMP TABLE t (n int)", "SELECT pg_advisory_lock(1)", "LISTEN news"])
 def test_the_transaction_pool_refuses_what_it_would_lose(gate, statement):
     assert "use the session pool" in answer(gate, f"{BY_TRANSACTION} dbname=postgres", statement)
