@@ -133,6 +133,7 @@ def test_no_old_password_or_key_lets_the_removed_host_in(cluster, removed, app, 
     assert primary.ask(lingers) == "0"
     until(lambda: enters_console(primary, primary), 30, "the console takes the new password")
     assert not enters_console(primary, removed) and primary.ask(pooler_roles) == "matriarch_pgbouncer_app" and routers_serve(app)
+    assert removed.address not in cluster.type("matriarch dsn --via pgbouncer") and f"{removed.address}:6432" not in primary.read(FILE)
     assert "Nothing was changed" not in (refusal := app.type(f"{invitation} --dry-run 2>&1; echo code $?")) and "code 1" in refusal and "token" in refusal
 
     seen = said + primary.type("matriarch store snapshot /root/snapshot >/dev/null && strings /root/snapshot; matriarch events --audit", quiet=True)
@@ -144,8 +145,7 @@ def test_no_old_password_or_key_lets_the_removed_host_in(cluster, removed, app, 
 def test_both_authorities_count_until_the_finish(cluster, removed, app, writer):
     former, both = removed.read(AUTHORITY), cluster.hosts[0].read(AUTHORITY)
     said = cluster.type("matriarch rotate-secrets --finish --force 2>&1; echo code $?")
-    assert "code 1" in said and all(f"the router {name}:" in said for name in ("app-pgbouncer", "app-haproxy", "db4-pgbouncer"))
-    cluster.type("matriarch route pgbouncer --remove --name db4")
+    assert "code 1" in said and all(f"the router {name}:" in said for name in ("app-pgbouncer", "app-haproxy"))
     for way in "pgbouncer", "haproxy":
         route(app, cluster, way)
     await_causes(cluster.hosts[0], {"renewal_unfinished"})
