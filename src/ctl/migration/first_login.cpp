@@ -36,6 +36,7 @@ bool FirstLogin::is_due() {
   if (!facts.store_answered() || !checks::left_to_move(facts, checks::Software::kInOwnUnit).empty()) return false;
   bool is_needed = false;
   std::vector<std::string> obstacles;
+  obstacles.reserve(facts.lost.size());
   for (const auto& lost : facts.lost) obstacles.push_back(lost.name + " is away");
   for (const MemberFacts& member : facts.members) {
     const CallResult answer = ask(member, true);

@@ -125,7 +125,8 @@ std::string choose_way(const RouteOptions& options, const std::string& host, con
   const auto find = [&](const std::string& way) { return std::ranges::find(listed, host + "-" + way, &Router::name); };
   const auto first = find("pgbouncer");
   if (!options.pool || (first != listed.end() && to_text(first->pool) == options.pool)) return "pgbouncer";
-  const std::string &pool = *options.pool, further = "pgbouncer_" + pool;
+  const std::string& pool = *options.pool;
+  std::string further = "pgbouncer_" + pool;
   if (find(further) != listed.end()) return further;
   const bool is_beside_first =
       first != listed.end() &&
@@ -136,7 +137,7 @@ std::string choose_way(const RouteOptions& options, const std::string& host, con
 // By which the cluster knows this host; empty: it has no such router.
 std::string name_of_this_host(Context& context, Changes& changes, const std::string& cluster, const std::string& kind) {
   for (const char* further : {"", "_transaction", "_session"}) {
-    const std::string name(settings::trimmed(RouterService(context, changes, cluster, kind + further).read("name")));
+    std::string name(settings::trimmed(RouterService(context, changes, cluster, kind + further).read("name")));
     if (!name.empty()) return name;
   }
   return {};
