@@ -232,7 +232,8 @@ TEST_F(Generate, EveryMetricExists) {
 }
 
 TEST_F(Generate, NamesStayNamesInRules) {
-  routers::RoutedCluster odd{.scope = "a\"b\\{{ .x }}\n- c", .members = {{.name = "m@\"1"}, {.name = "m2"}}, .left_out = {}};
+  routers::RoutedCluster odd{
+      .scope = "a\"b\\{{ .x }}\n- c", .members = {{.name = "m@\"1"}, {.name = "m2"}}, .left_out = {}};
   const auto rules = settings::parse_yaml(alert_rules(odd), "rules");
   ASSERT_TRUE(rules) << settings::to_text(rules.error());
   const auto& group = rules->value.at("groups").at(0).as_object();
