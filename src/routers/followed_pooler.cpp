@@ -30,9 +30,9 @@ model::Result<void> FollowedPooler::learn_state(bool has_primary, Wanted& wanted
   state_due_ = now + 1s;
   const auto state = console_.state();
   if (!state) return tl::unexpected(state.error());
-  // The site's own settings win over ours, so its mode is what it says.
+  // The site's own settings win over ours, so its mode is what it says, once it has read the present files.
   has_seen_state_ = true;
-  memory_.pools_transactions = !model::pools_sessions(state->config);
+  if (!what_.pool || applied.reloaded.config) memory_.pools_transactions = !model::pools_sessions(state->config);
   memory_.tracked_parameters = model::cell_of(state->config, "track_extra_parameters");
   if (!watch_) return {};
   const bool holds_somebody = std::ranges::any_of(state->pools, [](const auto& pool) { return pool.waiting > 0; });
