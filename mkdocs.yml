@@ -47,6 +47,7 @@ nav:
       - reference/service.md
       - reference/platforms.md
       - reference/access.md
+      - reference/secrets.md
       - reference/limits.md
       - reference/compatibility.md
       - reference/migrating-by-hand.md
