@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "ctl/configuring/hba_warning.hpp"
 #include "model/json_fields.hpp"
 #include "model/secrets.hpp"
 #include "model/visible_text.hpp"

@@ -7,6 +7,9 @@
 
 namespace matriarch::ctl {
 
+// A member may have to wait for its turn, its server and its disk.
+inline constexpr std::chrono::milliseconds kForLogins{15'000};
+
 // By member, as postgres/logins/present_logins.hpp has them.
 using PresentLogins = std::map<std::string, std::vector<boost::json::object>>;
 

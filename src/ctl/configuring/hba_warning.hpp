@@ -9,9 +9,6 @@
 
 namespace matriarch::ctl {
 
-// A member may have to wait for its turn, its server and its disk.
-inline constexpr std::chrono::milliseconds kForLogins{15'000};
-
 // Asks each member for its lines (POST /matriarch/logins, which changes nothing), and where the `sought` ones stand
 // among them. Adds to `silent` why a member has told nothing, also for members that are away.
 ClusterHba ask_about_hba(Context& context, const model::Cluster& cluster, std::map<std::string, std::string>& silent,

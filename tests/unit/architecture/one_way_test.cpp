@@ -27,8 +27,8 @@ const std::vector<Way> kWays{
     {"QuotingForAShell", R"("\(?'\\\\?'')", R"(replace_all(word, "'", "'\\''");)", ".*", "model/shell_word"},
     {"Waiting", R"((this_thread::|context_?\.)sleep_for\(|\b(usleep|nanosleep)\()", "context.sleep_for(1s);", ".*",
      "system/wait|"
-     "ctl/(commands/events|routing/follower|showing/watch)|"   // loops without an end
-     "operations/steps/(backup/pgbackrest|restore/recovery)|"  // a pause before another attempt
+     "ctl/(commands/events|routing/router_world|showing/watch)|"  // loops without an end
+     "operations/steps/(backup/pgbackrest|restore/recovery)|"     // a pause before another attempt
      "runtime/(guarded_postmaster|journal)|system/interface_address"},
     {"BlockingOnACoroutine", R"(\.run_one\(\))", "while (!result) io.run_one();", ".*",
      "net/blocking|"
