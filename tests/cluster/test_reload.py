@@ -38,6 +38,7 @@ def covers(section, names=""):
 
 
 covers("next_store")  # test_store_move.py
+covers("embedded", "secret second_secret")  # test_rotate_secrets.py
 covers("etcd", "username password")  # test_etcd_api_2.py
 # The file is PostgreSQL 19's. test_versions.py changes the first two in the dynamic configuration, not in a node's file.
 UNTESTED = {f"postgresql.pg_hosts{role}" for role in ("", "_primary", "_replica", "_standby_leader")}
