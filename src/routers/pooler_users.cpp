@@ -42,7 +42,7 @@ SELECT u.*, r.oid, r.rolconnlimit, md5(u.passwd) AS digest, current_setting('mat
 FROM matriarch.users('{}') u LEFT JOIN pg_roles r ON r.rolname = u.usename ORDER BY u.usename)";
 
 // The row without a name tells of the server.
-ServerUsers users_in(const model::ConsoleTable& rows) {
+ServerUsers users_in(const model::ConsoleTable& rows, const std::optional<ServerUsers>& before) {
   using model::cell_of;
   ServerUsers users{.stamp = cell_of(rows.front(), "stamp"),
                     .connections = model::number_of(rows.front(), "connections"),
@@ -59,6 +59,12 @@ ServerUsers users_in(const model::ConsoleTable& rows) {
     users.access.run = told.substr(0, told.find(' '));
     users.access.stamp = told;
     const boost::json::object facts = model::read_json_object(cell_of(row, "facts"));
+    // A new primary reloads while its clients log in, and PgBouncer 1.18 fails them if it reconnects then. So only a
+    // reload with another pg_hba counts. Until that reload the file may be ahead of the server.
+    users.loaded_at = model::text_at(facts, "loaded_at");
+    users.loaded_rules =
+        before && before->loaded_at == users.loaded_at ? before->loaded_rules : model::text_at(facts, "rules");
+    if (facts.contains("catalogs")) users.access.stamp = model::text_at(facts, "catalogs") + users.loaded_rules;
     if (facts.contains("hba")) users.hba = model::field_at<model::HbaLines>(facts, "hba");
     users.console = {model::text_at(facts, "console_user"), model::text_at(facts, "console_verifier")};
   }
@@ -70,7 +76,7 @@ boost::asio::awaitable<bool> ask_for_users(ports::SqlSession& session, UsersWatc
   std::string question = fmt::format(kUsersQuestion, state.known ? state.known->stamp : "");
   const auto rows = co_await session.ask(std::move(question), limit);
   state.failure = rows ? "" : rows.error();
-  if (rows && !rows->empty()) state.known = users_in(*rows);
+  if (rows && !rows->empty()) state.known = users_in(*rows, state.known);
   co_return rows.has_value();
 }
 

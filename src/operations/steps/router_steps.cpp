@@ -71,9 +71,10 @@ constexpr std::string_view kPooledHba = R"(
 // pg_hba.conf with a mistake is not the one in force, so it is not told.
 constexpr std::string_view kUsersBody = R"(
 DECLARE
-  access text := md5(pg_postmaster_start_time()::text) || ' ' || md5(concat(pg_conf_load_time(),
+  catalogs text := md5(concat(
     ARRAY(SELECT xmin FROM pg_database ORDER BY oid), ARRAY(SELECT xmin FROM pg_auth_members ORDER BY roleid, member),
     ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)));
+  access text := md5(pg_postmaster_start_time()::text) || ' ' || md5(concat(pg_conf_load_time(), catalogs));
   console jsonb := COALESCE((SELECT to_jsonb(c) FROM matriarch.console c LIMIT 1), '{{}}');
   present text := md5(concat(access, console, ARRAY(SELECT xmin FROM pg_authid), floor(extract(epoch FROM now()) / 5)));
   has_patterns bool := current_setting('server_version_num')::int >= 160000;
@@ -83,7 +84,8 @@ BEGIN
   END IF;
   IF present = known THEN RETURN; END IF;
   RETURN QUERY WITH pooled AS MATERIALIZED ({users})
-    SELECT present, NULL::name, access, console || CASE
+    SELECT present, NULL::name, access, console || jsonb_build_object('catalogs', catalogs, 'loaded_at', pg_conf_load_time(),
+      'rules', md5(ARRAY(SELECT r::text FROM pg_hba_file_rules() r)::text)) || CASE
       WHEN EXISTS (SELECT FROM pg_hba_file_rules() WHERE error IS NOT NULL) THEN '{{}}'
       ELSE jsonb_build_object('hba', ({hba})) END
     UNION ALL SELECT present, rolname, rolpassword, NULL FROM pooled ORDER BY 2;
