@@ -1,7 +1,7 @@
 // The follower's part for a PgBouncer whose console it has: what should hold there, and the commands for that.
 #pragma once
 
-#include "routers/follower.hpp"
+#include "routers/following.hpp"
 #include "routers/pooler_console.hpp"
 #include "routers/pooler_users.hpp"
 #include "routers/written_file.hpp"
