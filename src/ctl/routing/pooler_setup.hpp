@@ -3,7 +3,8 @@
 #pragma once
 
 #include "ctl/routing/member_steps.hpp"
-#include "ctl/routing/router_setup.hpp"
+#include "ctl/routing/route_options.hpp"
+#include "ctl/routing/service.hpp"
 #include "model/routers.hpp"
 #include "setup/tls_names.hpp"
 

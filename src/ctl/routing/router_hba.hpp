@@ -1,7 +1,8 @@
 // What `route` demands of pg_hba before it changes anything. Throws Failure.
 #pragma once
 
-#include "ctl/routing/router_setup.hpp"
+#include "ctl/routing/route_options.hpp"
+#include "ctl/routing/service.hpp"
 #include "model/routers.hpp"
 
 namespace matriarch::ctl {

@@ -2,18 +2,10 @@
 // Everything throws Failure.
 #pragma once
 
+#include "ctl/routing/route_options.hpp"
 #include "ctl/routing/service.hpp"
 
 namespace matriarch::ctl {
-
-struct RouteOptions {
-  Words words;
-  std::optional<std::string> port, address, name, interface, lag, pool, listen;
-  Words tls_names, clients;
-  bool removes = false, force = false, risks_trust = false, risks_bypass = false, risks_state = false;
-
-  std::string way() const { return words.empty() ? "" : words.front(); }
-};
 
 // Returns the clients' connection string, and more lines for people; none after a removal.
 std::pair<std::string, std::string> route_by_service(Context& context, const RouteOptions& options, Changes& changes);
