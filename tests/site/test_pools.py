@@ -44,6 +44,9 @@ def test_a_session_whose_reset_fails_goes_to_no_other_client(cluster, gate):
     for _ in range(8):
         assert answer(gate, dsn, "SELECT current_setting($$search_path$$) = $$other$$ FROM pg_sleep(0.5)") == "f"
     assert "out of shared memory" in cluster.settle().journal()
+    # PostgreSQL leaves them to the next session that makes a temporary table, which would fail in the same way.
+    orphans = "SELECT format('DROP TABLE %s', oid::regclass) FROM pg_class WHERE relpersistence = 't' AND relkind = 'r' \\gexec\n"
+    cluster.settle().type("runuser -u postgres -- psql -Xq", orphans)
 
 
 @pytest.mark.parametrize("statement", ["SET search_path = other", "CREATE TEMP TABLE t (n int)", "SELECT pg_advisory_lock(1)", "LISTEN news"])
