@@ -4,7 +4,10 @@
 
 #include "pool_guard.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <signal.h>
+#include <sys/socket.h>
 
 #include "access/genam.h"
 #include "access/table.h"
@@ -15,6 +18,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_namespace.h"
 #include "commands/tablecmds.h"
+#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -28,6 +32,9 @@ static const char* kept_by_pool = NULL;
 static bool may_have_set = false;  // in this transaction
 static bool is_resetting = false, is_copying = false;
 static bool is_held = false;  // from a COPY that has failed until the next reset
+enum { kBetweenLooksMs = 5000 };
+static TimeoutId next_look = MAX_TIMEOUTS;
+static uint64 received_at_end = 0, received_at_look = 0;  // of the last transaction; by end_if_held
 static object_access_hook_type next_object_access;
 
 static void refuse(const char* what, const char* instead) {
@@ -132,18 +139,32 @@ static void refuse_temporary_objects(void) {
 
 // ---- hooks ---------------------------------------------------------------------------------------------------------
 
-static void end_if_idle(void) {
-  if (is_held && !IsTransactionOrTransactionBlock()) kill(MyProcPid, SIGTERM);
+// 0: it is not known, as for a Unix socket.
+static uint64 bytes_received(void) {
+  uint64 info[17] = {0};  // the kernel's tcp_info up to tcpi_bytes_received, which that of the C library may lack
+  socklen_t size = sizeof info;
+
+  if (MyProcPort == NULL || getsockopt(MyProcPort->sock, IPPROTO_TCP, TCP_INFO, info, &size) != 0) return 0;
+  return info[16];
 }
 
-// After a COPY that fails, PgBouncer leaves its client this connection for as long as that stays, and the pool runs
-// dry. idle_session_timeout does not help: the rest of the data stops that timer.
-static void watch_held_connection(void) {
-  static TimeoutId timeout = MAX_TIMEOUTS;
+// After a COPY that fails, PgBouncer leaves its client a connection for as long as that stays, and the pool runs dry.
+// It is the one of the COPY, or the next one that gets the rest of the data, and answers nothing to it.
+// idle_session_timeout does not help: that data stops its timer.
+static void end_if_held(void) {
+  const uint64 received = bytes_received();
+  const bool stays_held = (is_held || received != received_at_end) && received == received_at_look;
 
-  if (!is_held) return;
-  if (timeout == MAX_TIMEOUTS) timeout = RegisterTimeout(USER_TIMEOUT, end_if_idle);
-  enable_timeout_after(timeout, 10000);
+  if (stays_held && !IsTransactionOrTransactionBlock()) kill(MyProcPid, SIGTERM);
+  received_at_look = received;
+  enable_timeout_after(next_look, kBetweenLooksMs);
+}
+
+static void watch_held_connection(void) {
+  received_at_end = bytes_received();
+  received_at_look = PG_UINT64_MAX;
+  if (next_look == MAX_TIMEOUTS) next_look = RegisterTimeout(USER_TIMEOUT, end_if_held);
+  if (!get_timeout_active(next_look)) enable_timeout_after(next_look, kBetweenLooksMs);  // an error ends all timers
 }
 
 // The state at the commit is judged, and not the statements before it. So whatever a transaction takes back is allowed.
@@ -187,7 +208,6 @@ static void watch_over_pool(const Node* statement, CommandDest destination) {
                     errmsg("there is no transaction to commit: the transaction pool may have lost its beginning")));
   if (IsA(statement, CopyStmt) && ((const CopyStmt*)statement)->is_from) is_copying = true;
   if (is_resetting) is_held = false;
-  watch_held_connection();
 }
 
 void guard_pooled_statement(const Node* statement, CommandDest destination) {

@@ -54,6 +54,25 @@ def test_the_transaction_pool_refuses_what_it_would_lose(gate, statement):
     assert "use the session pool" in answer(gate, f"{BY_TRANSACTION} dbname=postgres", statement)
 
 
+def test_clients_whose_copy_has_failed_do_not_keep_its_connections(cluster, gate):
+    primary = cluster.settle()
+    primary.ask("CREATE USER loader PASSWORD 'secret'; CREATE TABLE loaded (n int, line text); GRANT ALL ON loaded TO loader")
+    gate.write("/root/load.py", f"""import io, time, psycopg2
+clients = [psycopg2.connect("{BY_TRANSACTION} dbname=postgres user=loader") for _ in range(4)]
+for client in clients:
+    client.autocommit = True
+    try:
+        client.cursor().copy_expert("COPY loaded FROM STDIN", io.StringIO("wrong\\n" + ("1\\t" + "x" * 100 + "\\n") * 200_000))
+    except psycopg2.DataError:
+        print("failed", flush=True)
+time.sleep(3600)
+""")
+    gate.serve("loader", "sh -c 'python3 /root/load.py > /root/loaded'")
+    until(lambda: gate.type("cat /root/loaded", may_fail=True).count("failed") == 4, 30, lambda: gate.type("journalctl -u loader"))
+    until(lambda: primary.ask("SELECT count(*) FROM pg_stat_activity WHERE usename = 'loader'") == "0", 25, "the pool has its connections back")
+    gate.type("systemctl stop loader")
+
+
 def test_it_keeps_what_drivers_set_at_login_for_that_client_alone(gate):
     dsn = f"{BY_TRANSACTION} dbname=postgres"
     open_session(gate, "driver", dsn)
