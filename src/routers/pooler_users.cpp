@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/hex.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -39,10 +40,10 @@ SELECT u.*, r.oid, r.rolconnlimit, md5(u.passwd) AS digest, current_setting('mat
   current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
     - COALESCE(current_setting('reserved_connections', true)::int, 0) AS connections,
   EXISTS (SELECT FROM pg_roles WHERE rolname ~ '^matriarch_pgbouncer_(transaction|session):') AS has_both
-FROM matriarch.users('{}') u LEFT JOIN pg_roles r ON r.rolname = u.usename ORDER BY u.usename)";
+FROM matriarch.users('{}'{}) u LEFT JOIN pg_roles r ON r.rolname = u.usename ORDER BY u.usename)";
 
 // The row without a name tells of the server.
-ServerUsers users_in(const model::ConsoleTable& rows, const std::optional<ServerUsers>& before) {
+ServerUsers users_in(const model::ConsoleTable& rows) {
   using model::cell_of;
   ServerUsers users{.stamp = cell_of(rows.front(), "stamp"),
                     .connections = model::number_of(rows.front(), "connections"),
@@ -60,23 +61,30 @@ ServerUsers users_in(const model::ConsoleTable& rows, const std::optional<Server
     users.access.stamp = told;
     const boost::json::object facts = model::read_json_object(cell_of(row, "facts"));
     // A new primary reloads while its clients log in, and PgBouncer 1.18 fails them if it reconnects then. So only a
-    // reload with another pg_hba counts. Until that reload the file may be ahead of the server.
-    users.loaded_at = model::text_at(facts, "loaded_at");
-    users.loaded_rules =
-        before && before->loaded_at == users.loaded_at ? before->loaded_rules : model::text_at(facts, "rules");
-    if (facts.contains("catalogs")) users.access.stamp = model::text_at(facts, "catalogs") + users.loaded_rules;
+    // reload with another pg_hba counts.
+    if (facts.contains("catalogs"))
+      users.access.stamp = model::text_at(facts, "catalogs") + model::text_at(facts, "rules");
+    if (facts.contains("loaded")) users.loaded = boost::json::serialize(facts.at("loaded"));
     if (facts.contains("hba")) users.hba = model::field_at<model::HbaLines>(facts, "hba");
     users.console = {model::text_at(facts, "console_user"), model::text_at(facts, "console_verifier")};
   }
   return users;
 }
 
+// In hex digits, whatever the session makes of a backslash.
+std::string question_after(const std::optional<ServerUsers>& known) {
+  if (!known || known->loaded.empty()) return fmt::format(kUsersQuestion, known ? known->stamp : "", "");
+  return fmt::format(kUsersQuestion, known->stamp,
+                     fmt::format(", convert_from(decode('{}', 'hex'), pg_client_encoding())::jsonb",
+                                 boost::algorithm::hex(known->loaded)));
+}
+
 boost::asio::awaitable<bool> ask_for_users(ports::SqlSession& session, UsersWatch::State& state,
                                            model::Milliseconds limit) {
-  std::string question = fmt::format(kUsersQuestion, state.known ? state.known->stamp : "");
+  std::string question = question_after(state.known);
   const auto rows = co_await session.ask(std::move(question), limit);
   state.failure = rows ? "" : rows.error();
-  if (rows && !rows->empty()) state.known = users_in(*rows, state.known);
+  if (rows && !rows->empty()) state.known = users_in(*rows);
   co_return rows.has_value();
 }
 

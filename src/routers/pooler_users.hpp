@@ -28,10 +28,10 @@ struct ServerUsers {
   std::string stamp;  // of all this
   std::string lines;  // of an auth_file
   Access access;
-  std::string loaded_at, loaded_rules;  // of the last reload: its time, and a digest of pg_hba then
-  std::optional<model::HbaLines> hba;   // with groups and patterns expanded. Nothing: it is not told
-  PoolerLogin console;                  // with a verifier; empty: it is not told
-  std::int64_t connections = 0;         // that the server has for ordinary users
+  std::string loaded;                  // pg_hba as of the last reload, to be handed back with the next question
+  std::optional<model::HbaLines> hba;  // with groups and patterns expanded. Nothing: it is not told
+  PoolerLogin console;                 // with a verifier; empty: it is not told
+  std::int64_t connections = 0;        // that the server has for ordinary users
   bool guards_pools = false;
   bool has_transaction_pool = false;  // beside one of sessions
 };

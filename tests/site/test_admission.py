@@ -78,6 +78,29 @@ def test_pgbouncer_follows_samerole_and_asks_for_no_less_than_the_server(cluster
         gets_in_by(client, [PROXY], "bob")
 
 
+def test_pgbouncer_goes_by_what_the_server_has_loaded_and_not_by_its_disk(cluster, gate, client):
+    for node in cluster.hosts:
+        node.type("echo bob > /etc/banned")
+    with first_line(cluster, "host all @/etc/banned,+strangers 10.0.0.21/32 reject"):
+        primary = cluster.settle()
+        gets_in_by(client, [PROXY], "bob")
+        primary.type("echo nobody > /etc/banned; sleep 7")
+        gets_in_by(client, [PROXY], "bob")
+        primary.type("mv /etc/banned /etc/away; sleep 7")
+        primary.ask("CREATE ROLE strangers ROLE app")
+        gets_in_by(client, [PROXY])
+        primary.ask("DROP ROLE strangers")
+        primary.type("mv /etc/away /etc/banned")
+
+
+def test_a_keyword_in_quotes_lets_nobody_else_in(cluster, gate, client):
+    cluster.settle().ask('CREATE DATABASE "sameuser"')
+    with first_line(cluster, 'host "sameuser" bob 10.0.0.21/32 reject'):
+        gets_in_by(client, [PROXY], "bob", "sameuser")
+    with first_line(cluster, "host staff all 10.0.0.21/32 reject"), first_line(cluster, 'hostssl staff "all" 10.0.0.21/32 scram-sha-256'):
+        gets_in_by(client, [PROXY], "bob", "staff")
+
+
 def test_addresses_that_no_router_can_know_are_refused_and_then_keep_all_out(cluster, gate, client):
     line = "host all all .elsewhere.example reject"
     assert "would lock out the clients of PgBouncer" in hba(cluster, f"add --first '{line}'", may_fail=True)

@@ -37,18 +37,35 @@ constexpr std::string_view kPooledUsers = R"(
   WHERE rolcanlogin AND rolpassword IS NOT NULL AND COALESCE(rolvaliduntil > now(), true)
     AND NOT EXISTS (SELECT FROM barred WHERE pg_has_role(asked.oid, barred.oid, 'member')))";
 
+// The lines of pg_hba.conf as the disk has them; NULL if they have a mistake. pg_hba_file_rules() drops the quotes that
+// make a keyword a name, so the file's own text tells which lines have such.
+constexpr std::string_view kHbaOnDisk = R"sql(
+  WITH line AS MATERIALIZED (
+    SELECT r.*, COALESCE(to_jsonb(r)->>'file_name', current_setting('hba_file')) AS file
+    FROM pg_hba_file_rules() WITH ORDINALITY r),
+  file AS MATERIALIZED (
+    SELECT file, string_to_array(encode(pg_read_binary_file(file, 0, 16777216, true), 'escape'), E'\n') AS texts
+    FROM line GROUP BY file)
+  SELECT CASE WHEN count(error) = 0 THEN COALESCE(jsonb_agg(jsonb_build_object(
+      'type', type, 'database', database, 'user_name', user_name, 'address', address, 'netmask', netmask,
+      'method', CASE WHEN auth_method IN ('scram-sha-256', 'md5', 'password', 'trust')
+        AND NOT EXISTS (SELECT FROM unnest(options) one WHERE one LIKE 'clientcert%') THEN auth_method ELSE 'reject' END,
+      'quotes_keyword', texts[line_number] ~ '^[^#]*"(all|sameuser|samerole|samegroup|replication|[+][^"]*)"')
+    ORDER BY ordinality), '[]') END
+  FROM line JOIN file USING (file))sql";
+
 // pg_hba for a pooler: a line for each database, with the names that groups and patterns stand for. Only the server
-// knows those. What asks for more than a password rejects, since a pooler cannot pass it on.
+// knows those. What asks for more than a password rejects, since a pooler cannot pass it on. Where a keyword may
+// be a name, a line that rejects means both, and one that admits is left out.
 constexpr std::string_view kPooledHba = R"(
-  SELECT COALESCE(jsonb_agg(concat_ws(' ', line.type, place.word, who.words, line.address, line.netmask,
-      CASE WHEN line.auth_method IN ('scram-sha-256', 'md5', 'password', 'trust')
-        AND NOT EXISTS (SELECT FROM unnest(line.options) one WHERE one LIKE 'clientcert%')
-      THEN line.auth_method ELSE 'reject' END) ORDER BY line.ordinality, place.word, place.members_of), '[]')
-  FROM pg_hba_file_rules() WITH ORDINALITY line, unnest(line.database) given,
+  SELECT COALESCE(jsonb_agg(concat_ws(' ', line.type, place.word, who.words, line.address, line.netmask, line.method)
+    ORDER BY line.ordinality, place.word, place.members_of), '[]')
+  FROM ROWS FROM (jsonb_to_recordset(lines) AS (type text, database text[], user_name text[], address text,
+      netmask text, method text, quotes_keyword bool)) WITH ORDINALITY line, unnest(line.database) given,
     LATERAL (
       SELECT given, NULL::oid WHERE given IN ('all', 'sameuser')
       UNION ALL SELECT '"' || replace(given, '"', '""') || '"', NULL
-        WHERE given NOT IN ('all', 'sameuser', 'samerole', 'samegroup', 'replication')
+        WHERE given NOT IN ('all', 'sameuser', 'samerole', 'samegroup', 'replication') OR line.quotes_keyword
       UNION ALL SELECT '"' || replace(datname, '"', '""') || '"', CASE WHEN given NOT LIKE '/%' THEN r.oid END
         FROM pg_database LEFT JOIN pg_authid r ON rolname = datname
         WHERE datname !~ '[[:cntrl:]]' AND CASE WHEN given IN ('samerole', 'samegroup') THEN r.oid IS NOT NULL
@@ -63,12 +80,14 @@ constexpr std::string_view kPooledHba = R"(
               THEN pg_has_role(u.oid, (SELECT g.oid FROM pg_authid g WHERE g.rolname = substr(named, 2)), 'member')
             WHEN has_patterns AND named LIKE '/%' THEN u.rolname::text ~ substr(named, 2) END)) END
     ) who(words)
-  WHERE line.type <> 'local' AND who.words IS NOT NULL)";
+  WHERE line.type <> 'local' AND who.words IS NOT NULL AND (line.method = 'reject' OR line.quotes_keyword IS NOT TRUE))";
 
 // It is asked several times a second, and gives no row while the stamp is the known one. What the roles' rows do not
 // show, such as a password that expires, comes with the next 5 s. It checks its caller itself, and so needs no grant.
-// The row without a name tells which run of a server this is, and what else decides how a login goes there. A
-// pg_hba.conf with a mistake is not the one in force, so it is not told.
+// The row without a name tells which run of a server this is, and what else decides how a login goes there.
+// Nothing shows the pg_hba that is in force. So the caller keeps it as `loaded`, from the first question after a
+// reload, and the disk counts only after the next reload that finds no mistake. A session that began after a reload has
+// an earlier time of it.
 constexpr std::string_view kUsersBody = R"(
 DECLARE
   catalogs text := md5(concat(
@@ -78,26 +97,32 @@ DECLARE
   console jsonb := COALESCE((SELECT to_jsonb(c) FROM matriarch.console c LIMIT 1), '{{}}');
   present text := md5(concat(access, console, ARRAY(SELECT xmin FROM pg_authid), floor(extract(epoch FROM now()) / 5)));
   has_patterns bool := current_setting('server_version_num')::int >= 160000;
+  run text := split_part(access, ' ', 1);
+  lines jsonb;
 BEGIN
   IF NOT pg_has_role(session_user, 'matriarch_pgbouncer', 'member') THEN
     RAISE insufficient_privilege USING MESSAGE = 'only the PgBouncers of matriarch route may read the users';
   END IF;
   IF present = known THEN RETURN; END IF;
+  IF (loaded->>'run' = run AND (loaded->>'at')::timestamptz >= pg_conf_load_time()) IS NOT TRUE THEN
+    lines := COALESCE(({disk}), CASE WHEN loaded->>'run' = run THEN loaded->'lines' END);
+    loaded := jsonb_strip_nulls(jsonb_build_object('run', run, 'at', pg_conf_load_time(), 'lines', lines));
+  END IF;
+  lines := COALESCE(loaded->'lines', ({disk}));
   RETURN QUERY WITH pooled AS MATERIALIZED ({users})
-    SELECT present, NULL::name, access, console || jsonb_build_object('catalogs', catalogs, 'loaded_at', pg_conf_load_time(),
-      'rules', md5(ARRAY(SELECT r::text FROM pg_hba_file_rules() r)::text)) || CASE
-      WHEN EXISTS (SELECT FROM pg_hba_file_rules() WHERE error IS NOT NULL) THEN '{{}}'
-      ELSE jsonb_build_object('hba', ({hba})) END
+    SELECT present, NULL::name, access, console || jsonb_build_object('catalogs', catalogs, 'loaded', loaded,
+      'rules', md5(lines::text)) || CASE WHEN lines IS NULL THEN '{{}}' ELSE jsonb_build_object('hba', ({hba})) END
     UNION ALL SELECT present, rolname, rolpassword, NULL FROM pooled ORDER BY 2;
 END)";
 constexpr std::string_view kUsersFunction = R"(
 CREATE SCHEMA IF NOT EXISTS matriarch;
 GRANT USAGE ON SCHEMA matriarch TO PUBLIC;
 CREATE TABLE IF NOT EXISTS matriarch.console (console_user text, console_verifier text);
-DROP FUNCTION IF EXISTS matriarch.users(text);
-CREATE FUNCTION matriarch.users(known text) RETURNS TABLE (stamp text, usename name, passwd text, facts jsonb)
+DROP FUNCTION IF EXISTS matriarch.users(text), matriarch.users(text, jsonb);
+CREATE FUNCTION matriarch.users(known text, loaded jsonb DEFAULT NULL)
+  RETURNS TABLE (stamp text, usename name, passwd text, facts jsonb)
   LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET jit = off AS {body};
-GRANT EXECUTE ON FUNCTION matriarch.users(text) TO PUBLIC;
+GRANT EXECUTE ON FUNCTION matriarch.users(text, jsonb) TO PUBLIC;
 GRANT CONNECT ON DATABASE matriarch_pgbouncer TO matriarch_pgbouncer;
 COMMENT ON DATABASE matriarch_pgbouncer IS 'The PgBouncers of matriarch route read the users here')";
 // Whether the schema is a superuser's, and whether the poolers can use the function as it is meant.
@@ -106,7 +131,7 @@ SELECT owner.rolsuper, prosrc = {body} AND prosecdef AND (SELECT rolsuper FROM p
   AND to_regclass('matriarch.console') IS NOT NULL AND has_database_privilege(poolers.oid, current_database(), 'connect')
   AND has_schema_privilege(poolers.oid, n.oid, 'usage') AND has_function_privilege(poolers.oid, f.oid, 'execute')
 FROM pg_namespace n JOIN pg_roles owner ON owner.oid = nspowner
-  LEFT JOIN pg_proc f ON f.oid = to_regprocedure('matriarch.users(text)')
+  LEFT JOIN pg_proc f ON f.oid = to_regprocedure('matriarch.users(text, jsonb)')
   LEFT JOIN pg_roles poolers ON poolers.rolname = 'matriarch_pgbouncer'
 WHERE nspname = 'matriarch')";
 
@@ -137,8 +162,8 @@ struct PoolerLogins {
 bool make_function(const PoolerLogins& logins) {
   Session session(logins.node.login(model::kPoolers));
   session.ask("SET search_path = pg_catalog");
-  const std::string body =
-      sql_literal(fmt::format(kUsersBody, fmt::arg("users", kPooledUsers), fmt::arg("hba", kPooledHba)));
+  const std::string body = sql_literal(fmt::format(kUsersBody, fmt::arg("users", kPooledUsers),
+                                                   fmt::arg("hba", kPooledHba), fmt::arg("disk", kHbaOnDisk)));
   const auto found = session.ask(fmt::format(kStateOfFunction, fmt::arg("body", body)));
   if (!found.empty() && found[0][0] != "t")
     throw Failed(fmt::format("the schema matriarch in {} belongs to no superuser: drop it", model::kPoolers));
@@ -202,7 +227,8 @@ bool PoolerLogins::drop_unused_database() const {
       !session.ask("SELECT FROM pg_catalog.pg_roles WHERE rolname LIKE 'matriarch\\_pgbouncer\\_%'").empty())
     return false;
   const std::string is_bare = ask_one(node.login(model::kPoolers), R"(SET search_path = pg_catalog;
-SELECT ARRAY(SELECT oid FROM pg_proc WHERE oid >= 16384) = ARRAY[to_regprocedure('matriarch.users(text)')::oid]
+SELECT ARRAY(SELECT oid FROM pg_proc WHERE oid >= 16384) = ARRAY[
+    COALESCE(to_regprocedure('matriarch.users(text, jsonb)'), to_regprocedure('matriarch.users(text)'))::oid]
   AND NOT EXISTS (SELECT FROM pg_class WHERE oid >= 16384 AND relnamespace <> 'pg_toast'::regnamespace
     AND oid IS DISTINCT FROM to_regclass('matriarch.console'))
   AND NOT EXISTS (SELECT FROM pg_largeobject_metadata))");
