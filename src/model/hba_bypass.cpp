@@ -59,13 +59,16 @@ struct Attempt {
   bool is_in_groups = false;  // groups and patterns are not known here, so both ways are tried
 };
 
+bool is_group(const std::string& word) {
+  return word.starts_with('+') || word.starts_with('/') || word.starts_with('@') || word == "sameuser" ||
+         word == "samerole" || word == "samegroup";
+}
+
 bool is_matched_by(const HbaField& field, const std::string& name, const Attempt& attempt) {
   return std::ranges::any_of(field, [&](const HbaWord& word) {
     if (word.text == name) return true;
     if (name == "replication") return false;
-    const bool is_group = word.text.starts_with('+') || word.text.starts_with('/') || word.text.starts_with('@') ||
-                          word.text == "sameuser" || word.text == "samerole" || word.text == "samegroup";
-    return word.text == "all" || (is_group && attempt.is_in_groups);
+    return word.text == "all" || (is_group(word.text) && attempt.is_in_groups);
   });
 }
 
@@ -116,7 +119,13 @@ class BypassSearch {
     for (const std::string& database : databases) {
       for (const std::string& user : users) {
         const auto slips = [&](const std::string& into, const std::string& who) {
-          return slips_in(lines, into, who, is_named);
+          if (!slips_in(lines, into, who, is_named)) return false;
+          if (is_group(into) || is_group(who) || slips_in(lines, into, who, is_named, false)) return true;
+          // It may be in a group, and then that group is named.
+          return std::ranges::none_of(
+                     users, [&](const auto& one) { return is_group(one) && slips_in(lines, into, one, is_named); }) &&
+                 std::ranges::none_of(
+                     databases, [&](const auto& one) { return is_group(one) && slips_in(lines, one, who, is_named); });
         };
         if ((database == "replication" && router_.is_pooler()) || !slips(database, user)) continue;
         const bool is_among_more = (user != "all" && slips(database, "all")) ||
@@ -148,10 +157,12 @@ class BypassSearch {
     return lines.front()->method != "reject";
   }
 
-  bool slips_in(const Lines& lines, const std::string& database, const std::string& user, bool is_named) const {
+  bool slips_in(const Lines& lines, const std::string& database, const std::string& user, bool is_named,
+                bool may_be_in_groups = true) const {
     for (const bool with_tls : {true, false}) {
       if (router_.is_pooler() ? with_tls != (takes_tls_ && !has_plain_clients_) : with_tls && !takes_tls_) continue;
       for (const bool is_in_groups : {false, true}) {
+        if (is_in_groups && !may_be_in_groups) continue;
         const HbaRule* own = deciding_line(lines, {database, user, with_tls, is_in_groups});
         const HbaRule* routed =
             deciding_line(of_router_, {database, user, router_.is_pooler() ? takes_tls_ : with_tls, is_in_groups});
