@@ -146,13 +146,18 @@ def test_both_authorities_count_until_the_finish(cluster, removed, app, writer):
     former, both = removed.read(AUTHORITY), cluster.hosts[0].read(AUTHORITY)
     said = cluster.type("matriarch rotate-secrets --finish --force 2>&1; echo code $?")
     assert "code 1" in said and all(f"the router {name}:" in said for name in ("app-pgbouncer", "app-haproxy"))
+    own_login = "head -1 /etc/matriarch-main-pgbouncer/users"
+    earlier = app.type(own_login, quiet=True)
     for way in "pgbouncer", "haproxy":
         route(app, cluster, way)
+    assert app.type(own_login, quiet=True) != earlier
+    generated = cluster.hosts[0].type("matriarch generate haproxy", quiet=True)
     await_causes(cluster.hosts[0], {"renewal_unfinished"})
     assert all(verifies(app, node, authority) for node in cluster.hosts for authority in (former, both))
     app.write("/etc/authority.crt", both)
     cluster.type("matriarch rotate-secrets --finish --force")
     present = cluster.hosts[0].read(AUTHORITY)
+    assert cluster.hosts[0].type("matriarch generate haproxy", quiet=True) != generated  # so that its --reload runs
     assert present.count("BEGIN") == 1 and present != former
     for node in cluster.hosts:
         assert node.read(AUTHORITY) == present
@@ -219,3 +224,10 @@ def test_no_confirmed_row_is_lost(cluster, writer, record_property):
     primary = cluster.settle()
     writer.check(primary)
     record_property("confirmed rows through three renewals", len(writer.confirmed()))
+
+
+def test_a_router_that_is_cut_off_loses_its_role(cluster, app):
+    cluster.type("matriarch rotate-secrets --force")
+    cluster.type("matriarch rotate-secrets --finish --force --without app-pgbouncer --without app-haproxy")
+    assert cluster.settle().ask("SELECT count(*) FROM pg_roles WHERE rolname = 'matriarch_pgbouncer_app'") == "0"
+    assert json.loads(cluster.type("matriarch route --json"))["ways_in"] == []

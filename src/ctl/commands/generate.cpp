@@ -22,6 +22,8 @@
 #include "routers/connections.hpp"
 #include "routers/follower.hpp"
 #include "routers/written_file.hpp"
+#include "setup/node_certificates.hpp"
+#include "setup/passwords.hpp"
 #include "system/command.hpp"
 #include "system/file.hpp"
 
@@ -261,18 +263,25 @@ RoutedCluster members_for(Context& context, const GenerateOptions& options, Prog
   return cluster;
 }
 
+// A router reads that file only when it is reloaded, so its own text must change with it.
+std::string note_of_authority(char comment, const std::string& ca_file) {
+  const auto authorities = setup::read_pem(ca_file);
+  return authorities ? fmt::format("{} The authorities: {}\n", comment, setup::mark_of(*authorities)) : "";
+}
+
 routers::Render haproxy_render(Context& context, const routers::World& world, const GenerateOptions& options,
                                std::uint16_t port, const std::string& lag) {
   const std::string before = options.follow ? routers::text_of_file(options.output.value_or("")).value_or("") : "";
   const auto addresses = std::make_shared<routers::Addresses>(world, 2s, routers::addresses_in_haproxy_file(before));
   return [=, &context](ClusterMonitor& monitor, const Learnt& learnt) {
     const auto& settings = context.settings();
-    return routers::haproxy_file(
+    const std::string ca_file =
+        monitor.authority().empty() ? options.ca_file.value_or(settings.api_authority()) : monitor.authority();
+    const std::string text = routers::haproxy_file(
         monitor.cluster(),
         {.port = port,
          .lag = lag,
-         .ca_file =
-             monitor.authority().empty() ? options.ca_file.value_or(settings.api_authority()) : monitor.authority(),
+         .ca_file = ca_file,
          .cert_file = options.cert_file.value_or(""),
          .verifies_certificate = options.ca_file || !settings.ctl.insecure,
          .is_started_by_root = !options.is_unprivileged,
@@ -280,6 +289,7 @@ routers::Render haproxy_render(Context& context, const routers::World& world, co
          .addresses = options.follow ? addresses->of(monitor.cluster()) : routers::Addresses::ByName(),
          .listen = options.listen,
          .admission = learnt.admission});
+    return text + note_of_authority('#', ca_file);
   };
 }
 
@@ -288,17 +298,19 @@ routers::Render pgbouncer_render(const GenerateOptions& options, std::uint16_t p
     const auto targets = monitor.targets(options.databases.empty() ? std::nullopt : std::optional(lag));
     if (!targets)
       return tl::unexpected(std::string("no member says that it is the primary: see `matriarch why-no-leader`"));
-    return routers::pgbouncer_file(
+    const std::string ca_file =
+        options.ca_file && !monitor.authority().empty() ? monitor.authority() : options.ca_file.value_or("");
+    const std::string text = routers::pgbouncer_file(
         monitor.cluster().scope, *targets,
         {.port = port,
          .databases = options.databases,
-         .ca_file =
-             options.ca_file && !monitor.authority().empty() ? monitor.authority() : options.ca_file.value_or(""),
+         .ca_file = ca_file,
          .auth_database = options.auth_database.value_or(""),
          .reads_users = options.users.has_value(),
          .pool = model::parse_pool_mode(options.pool.value_or("")).value_or(model::PoolMode::kSession),
          .duties = learnt.duties,
          .listen = options.listen});
+    return text + note_of_authority(';', ca_file);
   };
 }
 

@@ -1,4 +1,6 @@
 // rotate-secrets: new secrets in place of all that a removed host knows.
+#include <algorithm>
+
 #include "ctl/asking/durations.hpp"
 #include "ctl/operations/console.hpp"
 #include "ctl/routing/router_setup.hpp"
@@ -8,14 +10,19 @@ namespace matriarch::ctl {
 namespace {
 
 // The primary logs in at each PgBouncer that it lists, and would bring the console's new password to a removed host.
+// One that is cut off loses its role too, by which it reads the users' hashes.
 // REQUIRES: every member is there, as the operation's check demands.
-void forget_routers_of_former_members(Context& context) {
+void forget_lost_routers(Context& context, const operations::Renewal& renewal) {
   const auto view = context.read(context.cluster_name({}));
   Changes changes(context, false);
   for (const model::Router& router : model::routers_in(view->configuration())) {
-    if (router.beside.empty() || view->find(model::MemberName(router.beside)) != nullptr) continue;
-    context.progress() << fmt::format("{} ran beside {}, which is no member any more:\n", router.title(),
-                                      router.beside);
+    const bool is_cut_off = renewal.only_finishes && std::ranges::count(renewal.without, router.name) > 0;
+    const bool is_orphan =
+        !renewal.only_finishes && !router.beside.empty() && view->find(model::MemberName(router.beside)) == nullptr;
+    if (!is_cut_off && !is_orphan) continue;
+    context.progress() << (is_cut_off ? fmt::format("{} is cut off:\n", router.title())
+                                      : fmt::format("{} ran beside {}, which is no member any more:\n", router.title(),
+                                                    router.beside));
     RouteOptions removal{.words = {std::string(to_text(router.kind))}, .name = router.host_name(), .removes = true};
     if (router.is_pooler()) removal.pool = to_text(router.pool);
     route_by_service(context, removal, changes);
@@ -36,7 +43,7 @@ int renew_secrets(Context& context, Console& console, const operations::Renewal&
   if (context.is_dry_run()) return 0;
   const char* question = renewal.only_finishes ? "Lock out all that have only the former one?" : "Renew all secrets?";
   if (!force && !context.prompt().confirm(question)) throw Aborted{};
-  if (!renewal.only_finishes) forget_routers_of_former_members(context);
+  forget_lost_routers(context, renewal);
   return console.exit_code(console.submit(std::move(operation)));
 }
 

@@ -208,10 +208,12 @@ bool PoolerSetup::choose_pool(const RouteOptions& options, const RouterService& 
 }
 
 void PoolerSetup::set_up(RouterService& service, const std::string& program, model::Router& router,
-                         const setup::TlsNames& names, bool is_guarded) const {
+                         const setup::TlsNames& names, bool is_guarded, bool has_new_authority) const {
   const int version = program.empty() ? 0 : pooler_version(program);
   const routers::OwnLogins kept = routers::own_logins_in(service.read("users"));
-  const std::string password = kept_or_new(kept.role.password), key = value_of(setup::make_key());
+  // After a renewal of the secrets a copy of this host's files must be of no use.
+  const std::string password = kept_or_new(has_new_authority ? "" : kept.role.password);
+  const std::string key = value_of(setup::make_key());
   auto all_names = setup::hosts_in(service.read("server.crt"));  // those of earlier commands stay
   all_names.insert(all_names.end(), names.begin(), names.end());
   json::object asked{{"host", router.host_name()},

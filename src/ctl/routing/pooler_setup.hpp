@@ -20,7 +20,7 @@ struct PoolerSetup {
                    model::Router& router) const;
   // Notes in `router` whether it has TLS. `is_guarded`: as choose_pool() has returned.
   void set_up(RouterService& service, const std::string& program, model::Router& router, const setup::TlsNames& names,
-              bool is_guarded) const;
+              bool is_guarded, bool has_new_authority) const;
   // The members no longer pause it.
   // False: a member is down, and still has it.
   bool unlist(const model::HostPort& address) const;

@@ -184,15 +184,16 @@ void confirm_sessions(Context& context, const RouteOptions& options, const Route
 }
 
 void start_router(const PoolerSetup& pooler, const RouteOptions& options, bool is_guarded, RouterService& service,
-                  Router& router) {
+                  const std::optional<Router>& before, Router& router) {
   const std::string program = service.install();
   service.write("name", router.host_name() + "\n");
   switch (router.kind) {
     case RouterKind::kPgbouncer: {
       const auto names = value_of(setup::parse_tls_names(options.tls_names));
       const Words own{router.address.host, router.address_for_clients().host};
+      const bool has_new_authority = before && !before->authority.empty() && before->authority != router.authority;
       return pooler.set_up(service, program, router, setup::subject_of("", {own, host::own_names(), names}).hosts,
-                           is_guarded);
+                           is_guarded, has_new_authority);
     }
     case RouterKind::kHaproxy:
       set_up_haproxy(service, program, router);
@@ -214,12 +215,12 @@ void start_and_list(const PoolerSetup& pooler, const RouteOptions& options, bool
     });
   };
   if (listed || router.kind != RouterKind::kHaproxy) {
-    start_router(pooler, options, is_guarded, service, router);
+    start_router(pooler, options, is_guarded, service, listed, router);
     return list();
   }
   list();
   try {
-    start_router(pooler, options, is_guarded, service, router);
+    start_router(pooler, options, is_guarded, service, listed, router);
   } catch (const Failure&) {
     service.remove();
     unlist_router(pooler, router, true);

@@ -168,7 +168,9 @@ Words who_is_behind(const Turn& turn) {
 }
 
 constexpr const char* kClientsNeed =
-    "clients that verify certificates, a second site, and whoever has a certificate of the former authority";
+    "clients that verify certificates, routers of `generate` (reload them), a second site, and whoever has a "
+    "certificate "
+    "of the former authority";
 
 void require_nobody_behind(Turn& turn) {
   if (const Words lines = who_is_behind(turn); !lines.empty())
