@@ -27,6 +27,9 @@ std::vector<LostMember> lost_members(const model::Cluster& cluster, const std::o
 std::vector<std::string> members_away(const model::Cluster& cluster) {
   std::vector<std::string> names = cluster.status.retain_slots;
   for (const auto& [name, member] : cluster.members) std::erase(names, model::slot_name_of(name));
+  for (const auto& [name, entry] : cluster.roster.entries) {
+    if (entry.is_removed()) std::erase(names, model::slot_name_of(name));
+  }
   for (const auto& lost : lost_members(cluster, std::nullopt)) {
     std::erase(names, model::slot_name_of(model::MemberName(lost.name)));
     names.push_back(lost.name);
