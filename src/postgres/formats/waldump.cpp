@@ -51,10 +51,10 @@ std::optional<model::Lsn> parse_end_of_record(std::string_view output, std::stri
   const auto record = parse_wal_record(records.front());
   if (!record || record->lsn != checkpoint) return std::nullopt;
 
+  // A warning may come first, as when the working directory was removed.
   const auto complaints = lines_of(trim(errors));
-  if (complaints.size() != 1) return std::nullopt;
-  if (lsn_after(complaints.front(), "error in WAL record at ") != checkpoint) return std::nullopt;
-  return parse_end_of_wal(complaints.front());
+  if (complaints.empty() || lsn_after(complaints.back(), "error in WAL record at ") != checkpoint) return std::nullopt;
+  return parse_end_of_wal(complaints.back());
 }
 
 std::optional<model::Lsn> parse_end_of_wal(std::string_view errors) {

@@ -21,7 +21,7 @@ struct WalRecord {
 std::optional<WalRecord> parse_wal_record(std::string_view line);
 
 // `pg_waldump -n 2` at a shutdown checkpoint that nothing follows: exactly one record, which begins at `checkpoint`, and
-// one complaint that the record after it has an invalid length at Y. Then Y, the end of the record; else nothing.
+// last a complaint that the record after it has an invalid length at Y. Then Y, the end of the record; else nothing.
 // The complaint's end differs by version ("wanted 24, got 0", "expected at least 24, got 0").
 std::optional<model::Lsn> parse_end_of_record(std::string_view output, std::string_view errors, model::Lsn checkpoint);
 

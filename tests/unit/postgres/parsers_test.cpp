@@ -82,6 +82,10 @@ TEST(Waldump, TheEndOfTheLastRecordIsWhereTheNextIsMissing) {
             model::Lsn{0x1511B78});
   EXPECT_FALSE(parse_end_of_record(record + record, "pg_waldump: error: error in WAL record at 0/1511B00: invalid record length at 0/1511B78: wanted 24, got 0", checkpoint));
   EXPECT_FALSE(parse_end_of_record(record, "", checkpoint));
+  EXPECT_TRUE(parse_end_of_record(record,
+                                  "could not identify current directory: No such file or directory\npg_waldump: error: "
+                                  "error in WAL record at 0/1511B00: invalid record length at 0/1511B78: wanted 24",
+                                  checkpoint));
   EXPECT_FALSE(parse_end_of_record(record, "pg_waldump: error: error in WAL record at 0/1511A88: invalid record length at 0/1511B78: wanted 24, got 0", checkpoint));
 }
 
