@@ -38,6 +38,7 @@ model::Observation Observer::observe(Tasks& tasks, const Writer& writer, const D
   seen.peers_complete = peers_complete_;
   seen.peers_awaited = peers_awaited_;
   seen.hosts = probes_.hosts();
+  seen.full_size_probes = full_size_probes_;
   if (seen.store.cluster && cut_for_ != seen.cluster().sync.revision) cut_for_.reset();
   seen.cut_for = cut_for_;
   // A host that answers again may run its primary again.
@@ -95,6 +96,7 @@ void Observer::satisfy(const model::Needs& needs) {
   if (needs.failsafe_round) spawn_once("failsafe", ask_failsafe());
   if (needs.cut) spawn_once("cut", cut_stream(*needs.cut));
   if (needs.fence_command) spawn_once("fence_command", run_fence_command(*needs.fence_command));
+  for (const auto& name : needs.full_size_probes) spawn_once("full size to " + name.text, probe_full_size(name));
   probes_.keep(needs.probing);
 }
 
@@ -149,6 +151,20 @@ asio::awaitable<void> Observer::run_fence_command(model::LeaderKey key) {
   }
   world_.journal.log(ports::Level::kError, fmt::format("{}: {} keeps its lease", done.error().what, key.name));
   world_.journal.event("fence_command_failed", {{"primary", key.name.text}, {"reason", done.error().what}});
+}
+
+// Losses count as in a row only within one hang of commits.
+asio::awaitable<void> Observer::probe_full_size(model::MemberName name) {
+  constexpr model::Milliseconds kPatience{1'000};
+  const auto view = world_.store.view();
+  const model::Member* member = view ? view->find(name) : nullptr;
+  const Instant sent_at = world_.clock.now();
+  ports::PeerAddress address{.name = name, .api_url = member != nullptr ? member->api_url : ""};
+  const bool is_lost = co_await world_.peers.loses_large_packets(std::move(address), kPatience);
+  const Instant hang = world_.postgres.node()->commits_hang_since;
+  std::erase_if(full_size_probes_, [&](const auto& probe) { return probe.second.sent_at < hang; });
+  model::FullSizeProbe& probe = full_size_probes_[name];
+  probe = {.sent_at = sent_at, .lost = is_lost ? probe.lost + 1 : 0};
 }
 
 asio::awaitable<void> Observer::poll(std::set<model::MemberName> names) {

@@ -41,6 +41,7 @@ class Observer {
   boost::asio::awaitable<void> run_once(std::string what, boost::asio::awaitable<void> work);
   void note_view(const model::Cluster* cluster);
   void note_addresses(const model::Cluster& cluster);
+  boost::asio::awaitable<void> probe_full_size(model::MemberName name);
   boost::asio::awaitable<void> poll(std::set<model::MemberName> names);
   boost::asio::awaitable<void> read_again(std::uint64_t term);
   boost::asio::awaitable<void> read_linearizable();
@@ -61,6 +62,7 @@ class Observer {
   std::shared_ptr<const model::Settings> settings_;
   std::set<std::string> under_way_;
   std::map<model::MemberName, model::PeerStatus> peers_;
+  std::map<model::MemberName, model::FullSizeProbe> full_size_probes_;
   model::Instant peers_asked_at_{};
   std::set<model::MemberName> asked_;
   std::optional<model::Instant> read_at_;

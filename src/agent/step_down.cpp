@@ -87,7 +87,9 @@ asio::awaitable<void> StepDown::pause_poolers() {
 
 asio::awaitable<void> StepDown::hold_clients() {
   const auto node = world_.postgres.node();
-  if (settings_->pgbouncer.hosts.empty() || !node->is_running || !node->is_primary || node->disk_stalls) co_return;
+  if (settings_->pgbouncer.hosts.empty() || !node->is_running || !node->is_primary ||
+      fitness_of(node->troubles) == model::Fitness::kStalled)
+    co_return;
   co_await write_dirty_buffers();
   co_await pause_poolers();
 }
@@ -142,13 +144,14 @@ asio::awaitable<ports::PostgresResult<void>> StepDown::leave() {
 
 asio::awaitable<void> StepDown::give_way_if_stalled(bool is_overdue) {
   const auto is_stalled = [this, is_overdue] {
-    return (is_overdue || world_.postgres.node()->disk_stalls) && world_.keeper.state().holds(world_.clock.now());
+    return (is_overdue || fitness_of(world_.postgres.node()->troubles) == model::Fitness::kStalled) &&
+           world_.keeper.state().holds(world_.clock.now());
   };
   if (!is_stalled()) co_return;
   const auto successors = co_await ask_successors();
   if (!is_stalled() || !can_take_over(successors)) co_return;
-  std::string reason =
-      "giving way in the stop: " + (is_overdue ? "it takes too long" : world_.postgres.node()->disk_trouble);
+  std::string reason = "giving way in the stop: " +
+                       (is_overdue ? "it takes too long" : to_text(handicaps_of(world_.postgres.node()->troubles)));
   world_.journal.log(ports::Level::kWarning, reason);
   const auto fenced = co_await world_.postgres.fence(std::move(reason), kImmediateStopLimit);
   if (!fenced && !fenced.error().is_dying) {
@@ -164,6 +167,7 @@ bool StepDown::can_take_over(const Successors& successors) const {
   const auto view = world_.store.view();
   if (!view) return false;
   succession::Electorate all{*view, settings_->dynamic};
+  all.borne = model::bearable_of(world_.postgres.node()->troubles);
   for (const auto& [name, answer] : successors) all.answered.push_back(succession::candidate_of(name, answer, *view));
   return succession::can_take_over(succession::position_of(*world_.postgres.node()), all);
 }

@@ -15,6 +15,12 @@ bool leaves_it_to_a_better_one(const Expectation& expected) {
   return expected.rule == "peer-ahead" || expected.rule == "peer-preferred" || expected.rule == "peer-has-slots";
 }
 
+Gate gate_of_fitness(const model::Troubles& handicaps) {
+  if (troubles_of(handicaps, model::Topic::kDisks) == handicaps)
+    return {"disk", false, "its disk: " + to_text(handicaps)};
+  return {"fitness", false, to_text(handicaps)};
+}
+
 // Puts into words why the rules would not let this member lead. They have decided that already, in `expected`.
 Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, const MemberFacts& member,
                  const Expectation& expected) {
@@ -25,7 +31,7 @@ Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, cons
   if (rule == "votes-missing")
     return {"sync", false, "too few synchronous standbys could prove that it has every confirmed commit"};
   if (rule == "watchdog-unusable") return {"watchdog", false, "its watchdog is required and not usable"};
-  if (rule == "disk-in-trouble") return {"disk", false, "its disk: " + member.live.disk_trouble};
+  if (rule == "disk-in-trouble") return gate_of_fitness(handicaps_of(member.live.troubles));
   if (rule == "data-went-back") {
     return {"data", false,
             "had more WAL before: it was brought back from an older copy, or its WAL is still being replayed; "

@@ -85,11 +85,11 @@ std::vector<model::ProbeResult> Answered::found_by(const std::string& probe) con
 
 bool Answered::has_no_free_connection() const {
   if (!found_by("connections_used_up").empty()) return true;
-  return complaint.starts_with("the agent is not let in") && complaint.find("too many clients") != std::string::npos;
+  return has(model::TroubleKind::kNoFreeConnection);
 }
 
 bool Answered::keeps_agent_out() const {
-  return complaint.starts_with("the agent is not let in") && !has_no_free_connection();
+  return has(model::TroubleKind::kNotLetIn) && !has_no_free_connection();
 }
 
 const json::object& Facts::configuration() const {
@@ -115,7 +115,8 @@ std::string state_of(const MemberFacts& member) {
 }
 
 std::string complaint_of(const MemberFacts& member) {
-  return member.live.complaint.empty() ? "" : ": " + member.live.complaint;
+  const std::string complaint = complaint_in(member.live);
+  return complaint.empty() ? "" : ": " + complaint;
 }
 
 model::Census census_of_primary(const Facts& facts) {

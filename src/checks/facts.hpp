@@ -45,6 +45,8 @@ struct Answered : model::MemberState, model::Rehearsal {
   bool knows_a_leader() const { return there && reaches_store && !leader.empty(); }
   // What the member's probe of this name has found. Empty also if it has not run that probe.
   std::vector<model::ProbeResult> found_by(const std::string& probe) const;
+  bool has(model::TroubleKind kind) const { return has_trouble(troubles, kind); }
+  std::string words_on(model::Topic topic) const { return to_text(troubles, topic); }
   bool has_no_free_connection() const;
   bool keeps_agent_out() const;  // its server refuses the agent's login, and not for lack of connections
   bool runs_as_primary() const { return there && has_positions && !in_recovery && state == "running"; }

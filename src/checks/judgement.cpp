@@ -78,16 +78,17 @@ std::vector<Consequence> make_consequences() {
       {"failsafe_active", {}, {"store_unreachable"}},
       {"member_not_running", {"diverged", "disk_trouble", "library_missing"}},
       {"not_streaming", {"diverged", "disk_trouble"}, no_source + CheckNames{"store_unreachable"}},
+      {"standby_unfit", {"disk_trouble", "replay_stands", "database_closed", "health_command"}},
       {"not_compared", {}, no_source},
       {"timeline_differs", {"diverged", "not_streaming"}},
-      {"standby_behind", {"diverged", "not_streaming"}},
+      {"standby_behind", {"diverged", "replay_stands", "not_streaming"}},
       {"replication_login", {}, {"primary_port_closed"}},
       {"rewind_login", {}, {"primary_port_closed"}},
       {"commits_blocked", {}, no_standby},
       {"commits_wait", {}, CheckNames{"commits_blocked", "primary_port_closed"} + no_standby},
       {"no_sync_standby", {}, no_standby},
       {"no_candidate", no_standby + CheckNames{"store_voter_silent", "member_without_store", "store_takes_no_writes",
-                                               "disk_trouble", "watchdog_unusable"}},
+                                               "disk_trouble", "standby_unfit", "watchdog_unusable"}},
   };
 }
 

@@ -49,7 +49,7 @@ model::PostgresNode server_of(const MemberFacts& member, model::Instant now) {
   node.may_have_unread_wal = live.may_have_unread_wal;
   node.has_recovery_signal = true;
   node.may_have_own_wal = live.may_have_own_wal;
-  node.disk_trouble = live.disk_trouble;
+  node.troubles = live.troubles;
   node.observed_at = node.state_since = now;
   return node;
 }

@@ -3,19 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 namespace matriarch::checks {
-namespace {
-
-// Recognises libpq's messages for a connection that was not made, and ours for a deadline that has passed.
-bool tells_of_no_connection(const std::string& text) {
-  constexpr std::array kWords{"timed out",        "timeout",     "Connection refused",
-                              "No route to host", "unreachable", "no answer"};
-  return std::ranges::any_of(kWords, [&](const char* words) { return text.find(words) != std::string::npos; });
-}
-
-}  // namespace
 
 std::string sign_of_another_primary(const Facts& facts, const std::string& candidate) {
   for (const MemberFacts* member : facts.members_and_strays()) {
@@ -59,9 +48,9 @@ std::vector<std::string> standbys_shut_out(const Facts& facts) {
     const Answered& live = member.live;
     if (&member == leader || !live.has_positions || member.is_late_on_purpose() || member.stored.tags.replicatefrom())
       continue;
-    const bool hears_nothing = !live.streams() && tells_of_no_connection(live.complaint + live.cannot_compare);
+    const bool hears_nothing = !live.streams() && live.has(model::TroubleKind::kUpstreamSilent);
     const bool cannot_log_in = std::ranges::any_of(live.found_by("replication_login"), [&](const auto& tried) {
-      return tried.if_serving == leader->name && tells_of_no_connection(tried.says);
+      return tried.if_serving == leader->name && tried.unreached;
     });
     if (!hears_nothing && !cannot_log_in) return {};
     names.push_back(member.name);

@@ -127,9 +127,11 @@ struct Needs {
   bool failsafe_round = false;
   std::optional<Revision> cut;                 // cut the stream, and prove it, for this version of /sync
   std::optional<LeaderKey> fence_command;      // run it against this holder
+  std::set<MemberName> full_size_probes;       // send these members one
   Probing probing;                             // until the next decision
   bool empty() const {
-    return poll_peers.empty() && !control_data && !divergence_check && !fresh_positions && !history && !linearizable_view && !failsafe_round && !cut && !fence_command;
+    return poll_peers.empty() && !control_data && !divergence_check && !fresh_positions && !history && !linearizable_view && !failsafe_round && !cut && !fence_command &&
+           full_size_probes.empty();
   }
   bool operator==(const Needs&) const = default;
 };

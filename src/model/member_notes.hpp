@@ -1,17 +1,19 @@
 // What a member's key in the store says beyond Patroni's fields. Patroni writes none of it.
 #pragma once
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "model/fitness.hpp"
 #include "model/json_codec.hpp"
 
 namespace matriarch::model {
 
 struct MemberNotes {
   static constexpr bool kOmitsDefaults = true;
-  bool disk_trouble = false;
+  bool disk_trouble = false;  // it is less than fit. Version 0.4.0 sends and reads this alone
   std::string matriarch_version = {};
   bool knows_fence = false;        // it takes part in a take-over
   bool streams_as_member = false;  // its connection to the primary can be told from a stranger's of the same name
@@ -25,11 +27,16 @@ struct MemberNotes {
   std::vector<std::string> two_phase_slots = {}, unkept_slots = {};
   bool promoted_by_hand = false;  // while an operation holds the member
   std::string unit = {};          // of systemd, that runs it
+  Fitness fitness = Fitness::kFit;
   bool operator==(const MemberNotes&) const = default;
 };
 BOOST_DESCRIBE_STRUCT(MemberNotes, (),
                       (disk_trouble, matriarch_version, knows_fence, streams_as_member, access_stamp, copies_slots,
                        completes_archive, own_wal, lacks_slots, failover_slots, two_phase_slots, unkept_slots,
-                       promoted_by_hand, unit))
+                       promoted_by_hand, unit, fitness))
+
+inline Fitness fitness_of(const MemberNotes& notes) {
+  return notes.disk_trouble ? std::max(notes.fitness, Fitness::kImpaired) : notes.fitness;
+}
 
 }  // namespace matriarch::model

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "model/fitness.hpp"
 #include "model/json_fields.hpp"
 
 namespace matriarch::model {
@@ -28,8 +29,6 @@ struct StateField {
 constexpr std::string_view kInPatroni = "matriarch";  // the other sections are in /matriarch/status
 
 const StateField kStateFields[] = {
-    {"postgres", "disk_trouble", &MemberState::disk_trouble, Written::kAlways},
-    {kInPatroni, "disk_trouble", &MemberState::disk_trouble},
     {kInPatroni, "replay_delayed", &MemberState::replay_delayed},
     {kInPatroni, "replay_blockers", &MemberState::replay_blockers},
     {kInPatroni, "complete", &MemberState::is_complete},
@@ -46,7 +45,6 @@ const StateField kStateFields[] = {
     {"postgres", "library_trouble", &MemberState::library_trouble},
     {"postgres", "synchronous_commit", &MemberState::synchronous_commit, Written::kAlways},
     {"postgres", "cannot_compare", &MemberState::cannot_compare, Written::kAlways},
-    {"postgres", "complaint", &MemberState::complaint, Written::kAlways},
     {"postgres", "may_have_own_wal", &MemberState::may_have_own_wal, Written::kAlways},
     {"postgres", "upstream_lacks_wal", &MemberState::lacks_wal, Written::kAlways},
     {"postgres", "diverged", &MemberState::has_diverged, Written::kAlways},
@@ -128,6 +126,23 @@ void write_fields(const MemberState& state, bool is_patroni, json::object& docum
   }
 }
 
+// The field `disk_trouble`, by which 0.4.0 knows who should not lead.
+std::string disk_trouble_in(const MemberState& state) {
+  const std::string of_disks = to_text(state.troubles, Topic::kDisks);
+  return of_disks.empty() ? to_text(state.troubles, Topic::kHealthCommand) : of_disks;
+}
+
+void read_troubles(const json::object& in_patroni, const json::object& in_status, MemberState& state) {
+  const json::object& section = in_status.contains("troubles") ? in_status : in_patroni;
+  read_at(section, "troubles", state.troubles);
+  if (disk_trouble_in(state).empty()) {
+    const std::string says = text_at(in_status.contains("disk_trouble") ? in_status : in_patroni, "disk_trouble");
+    replace_troubles(state.troubles, Topic::kDisks, {{TroubleKind::kDiskUnknown, says}});
+  }
+  if (complaint_in(state).empty())
+    replace_troubles(state.troubles, Topic::kServer, {{TroubleKind::kUnknown, text_at(in_status, "complaint")}});
+}
+
 void read_positions(const json::object& patroni, MemberState& state) {
   const json::object& wal = object_at(patroni, object_at(patroni, "wal").empty() ? "xlog" : "wal");
   if (wal.empty()) return;
@@ -149,10 +164,22 @@ ReplayHold hold_of(const MemberState& state) {
 
 void write_into_patroni(const MemberState& state, json::object& document) {
   write_fields(state, true, document);
+  json::object& section = document[kInPatroni].as_object();
+  if (const std::string says = disk_trouble_in(state); !says.empty()) section["disk_trouble"] = says;
+  if (const Troubles some = handicaps_of(state.troubles); !some.empty()) section["troubles"] = codec::write(some);
 }
 
 void write_into_status(const MemberState& state, json::object& document) {
   write_fields(state, false, document);
+  json::object& section = document["postgres"].as_object();
+  section["disk_trouble"] = written_form(disk_trouble_in(state));
+  section["complaint"] = written_form(complaint_in(state));
+  section["troubles"] = codec::write(state.troubles);
+}
+
+std::string complaint_in(const MemberState& state) {
+  const std::string of_server = to_text(state.troubles, Topic::kServer);
+  return of_server.empty() ? to_text(state.troubles, Topic::kNextStart) : of_server;
 }
 
 MemberState read_member_state(const json::object& patroni, const json::object& status) {
@@ -173,6 +200,7 @@ MemberState read_member_state(const json::object& patroni, const json::object& s
     const json::object& section = object_at(row.section == kInPatroni ? patroni : status, row.section);
     std::visit([&](auto field) { read_at(section, row.key, state.*field); }, row.field);
   }
+  read_troubles(object_at(patroni, kInPatroni), object_at(status, "postgres"), state);
   return state;
 }
 
@@ -187,7 +215,7 @@ PeerStatus peer_status_of(const MemberState& state) {
                     .timeline = {state.timeline.value_or(0)},
                     .tags = state.tags,
                     .watchdog_failed = state.watchdog_failed,
-                    .disk_trouble = state.disk_trouble,
+                    .troubles = handicaps_of(state.troubles),
                     .written = state.location,
                     .is_complete = state.is_complete,
                     .may_have_unread_wal = state.may_have_unread_wal,

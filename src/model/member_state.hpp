@@ -26,7 +26,7 @@ struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in th
   Tags tags;
 
   // Our part of it: what a failover goes by.
-  std::string disk_trouble;
+  Troubles troubles;  // GET /patroni has only those that make it less than fit
   std::string replay_blockers;
   bool replay_delayed = false;  // by recovery_min_apply_delay
   std::optional<bool> is_complete;
@@ -40,7 +40,6 @@ struct MemberState {  // NOLINT(clang-analyzer-optin.performance.Padding): in th
 
   // GET /matriarch/status: for the operator.
   std::string cannot_compare;  // why
-  std::string complaint;       // of a server that does not run, or receives no WAL
   bool may_have_own_wal = false;
   bool lacks_wal = false;     // its upstream has removed what it needs
   bool has_diverged = false;  // from the leader, and cannot follow as it is
@@ -70,6 +69,9 @@ void write_into_status(const MemberState& state, boost::json::object& document);
 
 // What is missing or cannot be read keeps its default: Patroni and earlier versions tell less.
 MemberState read_member_state(const boost::json::object& patroni, const boost::json::object& status);
+
+// Why its server does not run, receives no WAL, or would not start again. Empty: it has said nothing.
+std::string complaint_in(const MemberState& state);
 
 // What the rules need of it.
 PeerStatus peer_status_of(const MemberState& state);

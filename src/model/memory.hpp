@@ -229,6 +229,7 @@ struct Candidacy {
   Moment abstain_until;           // after a failed pre_promote or repeated failed promotions
   bool pre_promote_failed = false;
   int failed_promotions = 0;
+  Moment failed_at;               // the last of both
   std::optional<PromotionProgress> promotion;
   bool operator==(const Candidacy&) const = default;
 };

@@ -71,6 +71,7 @@ struct Observation {
   bool peers_complete = false;                 // every asked peer answered or its deadline passed
   std::set<MemberName> peers_awaited;          // asked at that time, and their machines have given no sign yet
   std::map<MemberName, HostState> hosts;       // of Needs::probing
+  std::map<MemberName, FullSizeProbe> full_size_probes;
   std::optional<Revision> cut_for;             // the version of /sync since which this standby is proven to confirm nothing to a fenced member
   std::optional<LeaderKey> fenced_by_command;  // matriarch.failover.fence_command has succeeded against this holder
   std::optional<RunningTask> task;

@@ -5,6 +5,7 @@
 
 #include "model/cluster.hpp"
 #include "model/replay.hpp"
+#include "model/trouble.hpp"
 
 namespace matriarch::model {
 
@@ -15,7 +16,7 @@ struct PeerStatus {
   Timeline timeline;
   Tags tags;
   bool watchdog_failed = false;
-  std::string disk_trouble;         // a Matriarch peer: why its disk keeps it from leading
+  Troubles troubles;                // a Matriarch peer: those that make it less than fit
   std::optional<bool> wal_flows;    // a Matriarch peer: its WAL receiver got something within the last heartbeats
   std::optional<WallTime> dcs_last_seen;  // its own last exchange with the store; nothing: not said
   std::string error;                // when not reachable
@@ -45,6 +46,13 @@ struct HostState {
   bool refuses = false;      // the last of them: the host lives, its agent does not
   bool is_silent() const { return missed > 0 && !refuses; }
   bool operator==(const HostState&) const = default;
+};
+
+// Whether a packet of full size gets to a member.
+struct FullSizeProbe {
+  Instant sent_at{};  // the last
+  int lost = 0;       // in a row, while a small one got through
+  bool operator==(const FullSizeProbe&) const = default;
 };
 
 // An accepted failsafe document, as its receiver remembers it.

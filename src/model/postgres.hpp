@@ -15,6 +15,7 @@
 #include "model/names.hpp"
 #include "model/replay.hpp"
 #include "model/time.hpp"
+#include "model/trouble.hpp"
 
 namespace matriarch::model {
 
@@ -135,9 +136,6 @@ struct ManualWork {
 // How long a new connection to the local server may take before it counts as unanswered.
 inline constexpr Milliseconds kConnectionPatience{2'000};
 
-// As PostgresNode::disk_trouble, by which members of every version know who should not lead.
-inline constexpr std::string_view kFailsHealthCommand = "matriarch.health.command says that this node should not lead";
-
 // Everything known of the local instance at one moment. Kept by the postgres room; never read from disk by rules.
 struct PostgresNode {
   DataDirectory data_directory = DataDirectory::kEmpty;
@@ -168,6 +166,7 @@ struct PostgresNode {
   ReplayHold replay_hold = ReplayHold::kNothing;
   std::vector<ClientSession> replay_blockers;  // with kSessions: those who may be the cause, in the order in which they would be ended
   Instant replay_busy_at{};              // standby: when replay last got further, or waited for something else than WAL
+  Instant startup_worked_at{};           // standby: the same, or when its startup process last read or wrote
   bool has_recovery_signal = false;      // standby.signal or recovery.signal
   // It was a primary, or went another way than the leader, since it last streamed from one. Kept in the data directory.
   bool may_have_own_wal = false;
@@ -187,16 +186,13 @@ struct PostgresNode {
   bool protects_commits = false;         // it has loaded preload/matriarch_commits
   bool may_stream_as_stranger = false;   // standby: its primary_conninfo does not say to that library that it is a member
   std::string library_trouble;           // why it was started without, although that was asked for
-  std::string complaint;                 // why it does not run, or receives no WAL, in the server's own words; empty: it said nothing
+  Troubles troubles;
   bool awaits_other_timeline = false;    // standby: its upstream is not on the timeline that it asks for
   bool upstream_lacks_wal = false;       // standby: its upstream does not have what comes next here
   ArchiveState archive;
   std::string access_stamp;              // changes when logins here may fare differently: the other members rehearse theirs again
-  std::string disk_trouble;              // why this node can write nothing, or soon will not; empty: it can
-  bool disk_stalls = false;              // ... because nothing was written, or its files were of no use, for matriarch.health.storage_stall_after
-  bool is_unfit = false;                 // ... because the disk is full, or matriarch.health.command says so
-  std::string health_warning;            // of that command
-  int disk_used = 0;                     // percent, of the fullest file system with data or WAL
+  std::string health_warning;            // of matriarch.health.command
+  int disk_used = 0;                     // percent, of the fullest file system with data, WAL or tables
   std::string postmaster_start_time;     // "2026-07-01 10:00:00.123456+00:00", empty if not running
   std::map<std::string, std::pair<std::string, std::string>> pending_restart;  // GUC -> old, new value
   std::optional<Upstream> upstream;      // what the recovery settings say

@@ -17,8 +17,9 @@ struct ProbeResult {
   bool unknown = false;
   bool excused = false;         // an unknown that leaves the verdict alone
   std::string if_serving = {};  // it counts only while this other member serves
+  bool unreached = false;       // no server has answered the login
 };
-BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving))
+BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving, unreached))
 
 // What fills up over days, for the dashboard.
 struct ServerLoad {

@@ -133,6 +133,17 @@ std::shared_ptr<void> HttpPeers::probe(ports::PeerAddress member, model::Millise
   });
 }
 
+asio::awaitable<bool> HttpPeers::loses_large_packets(ports::PeerAddress member, model::Milliseconds deadline) {
+  constexpr std::size_t kWithinHeaderLimits = 6'000;
+  const std::string path = "/liveness";
+  net::HttpRequest large, small;
+  large.headers.push_back({"Padding", std::string(kWithinHeaderLimits, 'x')});
+  const auto to_large = co_await ask(member.api_url, path, std::move(large), deadline);
+  if (to_large || to_large.error().failure != net::NetFailure::kTimedOut) co_return false;
+  const auto to_small = co_await ask(member.api_url, path, std::move(small), deadline);
+  co_return to_small.has_value();
+}
+
 asio::awaitable<void> HttpPeers::ask_one_failsafe(ports::PeerAddress member, std::string document, model::Milliseconds deadline, model::FailsafeRound* round) {
   net::HttpRequest request{.method = "POST", .headers = {{"Content-Type", "application/json"}}, .body = std::move(document)};
   std::string path = "/failsafe";

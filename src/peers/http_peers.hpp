@@ -27,6 +27,7 @@ class HttpPeers : public ports::Peers {
   boost::asio::awaitable<model::FailsafeRound> ask_failsafe(std::vector<ports::PeerAddress> members, std::string document,
                                                             model::Milliseconds deadline) override;
   std::shared_ptr<void> probe(ports::PeerAddress member, model::Milliseconds interval, std::function<void(Probe)> on_probe) override;
+  boost::asio::awaitable<bool> loses_large_packets(ports::PeerAddress member, model::Milliseconds deadline) override;
   boost::asio::awaitable<bool> another_answers(ports::PeerAddress member, model::Milliseconds deadline) override;
 
   using Bodies = std::map<model::MemberName, std::string>;

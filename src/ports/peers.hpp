@@ -27,6 +27,8 @@ class Peers {
   // Asks the kernel of that member's host for a sign of life at each interval, for as long as the result is kept.
   enum class Probe { kTaken, kRefused, kUnanswered };
   virtual std::shared_ptr<void> probe(PeerAddress member, model::Milliseconds interval, std::function<void(Probe)> on_probe) = 0;
+  // True if a question that fills a packet gets no answer within `deadline`, and then a small one does.
+  virtual boost::asio::awaitable<bool> loses_large_packets(PeerAddress member, model::Milliseconds deadline) = 0;
   // POST /failsafe to all; accepted only if every one accepted.
   virtual boost::asio::awaitable<model::FailsafeRound> ask_failsafe(std::vector<PeerAddress> members, std::string document,
                                                                     model::Milliseconds deadline) = 0;

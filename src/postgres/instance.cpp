@@ -14,6 +14,7 @@
 #include "postgres/health/disk.hpp"
 #include "postgres/health/observe.hpp"
 #include "postgres/health/refresh.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/lifecycle/attach.hpp"
 #include "postgres/lifecycle/blockers.hpp"
 #include "postgres/lifecycle/bootstrap.hpp"
@@ -212,7 +213,7 @@ namespace {
 asio::awaitable<Outcome> read_control(Shared site) { co_return co_await read_control_data(*site); }
 asio::awaitable<Outcome> rewind_and_tell(Shared site, ports::Source source) {
   const auto outcome = co_await rewind_data(site, std::move(source));
-  site->board.change([&](model::PostgresNode& node) { node.complaint = outcome ? "" : "the rewind failed: " + outcome.error().what; });
+  note_complaint(*site, {model::TroubleKind::kRewindFailed, outcome ? "" : "the rewind failed: " + outcome.error().what});
   co_return outcome;
 }
 asio::awaitable<Outcome> reload_now(Shared site) { co_return co_await reload_configuration(site, true); }

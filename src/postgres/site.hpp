@@ -23,6 +23,7 @@
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/formats/slot_losses.hpp"
 #include "postgres/formats/slot_row.hpp"
+#include "postgres/formats/standstill.hpp"
 #include "postgres/formats/status_query.hpp"
 #include "postgres/node_board.hpp"
 #include "postgres/process/callbacks.hpp"
@@ -116,6 +117,7 @@ struct Observed {
   Event replication_ended;                          // a WAL sender, or the receiver
   std::set<std::string> confirmed_while_waiting;    // process and positions of each synchronous sender that was behind while commits waited
   ReturningConsumers consumers;
+  Standstill standstill;
 
   void forget_processes() {
     status.reset();
@@ -124,6 +126,7 @@ struct Observed {
     receiver_end = {};
     confirmed_while_waiting.clear();
     consumers = {};
+    standstill = {};
   }
 };
 
@@ -222,7 +225,6 @@ struct Site : std::enable_shared_from_this<Site> {
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started
   std::optional<model::Instant> lacks_files_since;  // those that the server cannot do without: by `disk`
-  bool fails_health_command = false;                // with exit code 2; `disk` tells it with its next look
   bool closed = false;                              // the Instance is gone: background coroutines end
 
   const model::PostgresSettings& postgresql() const { return settings->postgresql; }

@@ -59,13 +59,12 @@ void describe_server(const Reading& reading, MemberState& state) {
   const model::PostgresNode& node = *reading.postgres;
   if (node.system_id) state.system_id = node.system_id->text;
   state.pending_restart = !node.pending_restart.empty();
-  state.disk_trouble = node.disk_trouble;
+  state.troubles = node.troubles;
   state.disk_used = node.disk_used;
   if (!node.replay_blockers.empty()) state.replay_blockers = model::to_text(node.replay_blockers);
   state.replay_delayed = node.replay_hold == model::ReplayHold::kDelay;
   state.may_have_unread_wal = node.may_have_unread_wal;
   state.is_connecting = only_tries_to_stream(node);
-  state.complaint = node.complaint;
   state.may_have_own_wal = node.may_have_own_wal;
   state.lacks_wal = node.upstream_lacks_wal;
   state.archive_trouble = node.archive.trouble;

@@ -35,6 +35,7 @@ void add(model::Needs& all, const model::Needs& more) {
   all.linearizable_view |= more.linearizable_view;
   all.failsafe_round |= more.failsafe_round;
   if (more.cut) all.cut = more.cut;
+  all.full_size_probes.insert(more.full_size_probes.begin(), more.full_size_probes.end());
   if (more.fence_command) all.fence_command = more.fence_command;
   if (!more.probing.members.empty()) all.probing = more.probing;
 }

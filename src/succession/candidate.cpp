@@ -1,5 +1,6 @@
 #include "succession/candidate.hpp"
 
+#include "model/fitness.hpp"
 #include "succession/divergence.hpp"
 
 namespace matriarch::succession {
@@ -38,7 +39,7 @@ Candidate candidate_of(const model::MemberName& name, const model::PeerStatus& a
           .tags = answer.tags,
           .site = key != nullptr ? key->site() : "",
           .lacks_watchdog = answer.watchdog_failed,
-          .disk_trouble = answer.disk_trouble,
+          .handicaps = handicaps_of(answer.troubles),
           .lacks_slots = key == nullptr || key->notes.copies_slots || !key->notes.lacks_slots.empty(),
           .saw_store_at = answer.dcs_last_seen,
           .would_lead_as_furthest = answer.is_complete.has_value(),
@@ -63,7 +64,7 @@ Candidate own_candidate(const model::Observation& seen, const model::Memory& mem
           .tags = seen.settings->tags,
           .site = seen.settings->site,
           .lacks_watchdog = seen.settings->watchdog.mode == model::WatchdogMode::kRequired && !seen.watchdog_healthy,
-          .disk_trouble = server.disk_trouble,
+          .handicaps = handicaps_of(server.troubles),
           .has_cut = seen.cut_for == seen.cluster().sync.revision,
           .has_strayed = has_strayed(memory.comparison, server, seen.cluster())};
 }

@@ -32,7 +32,7 @@ struct Candidate {
   model::Tags tags;
   std::string site;
   bool lacks_watchdog = false;
-  std::string disk_trouble;
+  model::Troubles handicaps;  // model/fitness.hpp
   bool lacks_slots = false;
   std::optional<model::WallTime> saw_store_at;
   bool would_lead_as_furthest = true;  // Patroni and earlier versions do not

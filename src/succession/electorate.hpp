@@ -23,7 +23,8 @@ struct Electorate {
   model::Instant::duration waited_running{0};  // of that, since the candidate's server is up
   model::Milliseconds ttl{0};
   model::WallTime now{};
-  bool is_takeover = false;  // the leader on record may still run
+  bool is_takeover = false;    // the leader on record may still run
+  model::Troubles borne = {};  // by a leader that gives way: they do not speak against a successor
 
   bool is_synchronous() const { return settings.synchronous() && cluster.sync.active(); }
   // Also while a quorum is still recorded although the configured mode is another.

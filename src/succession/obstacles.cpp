@@ -1,5 +1,6 @@
 #include "succession/obstacles.hpp"
 
+#include "model/fitness.hpp"
 #include "succession/proof.hpp"
 #include "succession/without_votes.hpp"
 
@@ -170,8 +171,11 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
   const auto it = [&](std::string_view is) { return fmt::format("Member {} {}", member.name, is); };
   if (has(Reason::kNotAllowed)) return it("is not allowed to promote");
   if (has(Reason::kNoWatchdog)) return it("is not watchdog capable");
-  if (member.disk_trouble == model::kFailsHealthCommand) return it("fails its health command");
-  if (!member.disk_trouble.empty()) return it("has trouble with its disk: " + member.disk_trouble);
+  if (const auto handicaps = handicaps_of(member.handicaps, all.borne); !handicaps.empty()) {
+    if (has_trouble(handicaps, model::TroubleKind::kHealthCommand)) return it("fails its health command");
+    const bool is_of_disks = troubles_of(handicaps, model::Topic::kDisks) == handicaps;
+    return it((is_of_disks ? "has trouble with its disk: " : "is unfit: ") + to_text(handicaps));
+  }
   if (member.has_strayed && !all.is_in_set(member.name)) return it("has diverged by writes of its own");
   if (has(Reason::kOutsideFailsafe)) return it("is not in the failsafe topology");
   if (has(Reason::kWentBack) || has(Reason::kLagging)) return it("exceeds maximum replication lag");
@@ -180,14 +184,24 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
                      all.cluster.timeline());
 }
 
-bool can_go_on_from(Position end, const Candidate& member) {
-  return member.is_standby && may_be_promoted(member) && member.disk_trouble.empty() && has_all(member.at, end);
+bool can_go_on_from(Position end, const Candidate& member, const model::Troubles& borne) {
+  return member.is_standby && may_be_promoted(member) && handicaps_of(member.handicaps, borne).empty() &&
+         has_all(member.at, end);
+}
+
+// WAL of its own is another history, unless it is that of the leader from which the holder has its WAL.
+bool can_stand_in_for(const Candidate& holder, const Candidate& member, const Electorate& all) {
+  const bool shows_all_it_has = holder.has == Completeness::kComplete || holder.has == Completeness::kUnproven;
+  const bool has_same_history = member.at.timeline.known() && member.at.timeline == holder.at.timeline &&
+                                !member.has_strayed && (!member.may_have_own_wal || member.name == all.former_leader);
+  return all.led_last(holder.name) && holder.is_standby && holder.at.lsn.known() && shows_all_it_has &&
+         has_same_history && !refusal(member, all) && can_go_on_from(holder.at, member, all.borne);
 }
 
 bool can_take_over(Position end, const Electorate& all) {
   const auto able = std::ranges::count_if(all.answered, [&](const Candidate& member) {
     return !refusal(member, all) &&
-           (all.is_synchronous() ? all.cluster.sync.is_voter(member.name) : can_go_on_from(end, member));
+           (all.is_synchronous() ? all.cluster.sync.is_voter(member.name) : can_go_on_from(end, member, all.borne));
   });
   return all.is_synchronous() ? could_elect(able, all.cluster.sync) : able > 0;
 }

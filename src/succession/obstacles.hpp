@@ -31,8 +31,11 @@ Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& a
 bool may_be_promoted(const Candidate& member);
 // Why a leader must not count on this member to take over, in the leader's words.
 Obstacle refusal(const Candidate& member, const Electorate& all);
-// It has everything up to there, and a disk to go on with.
-bool can_go_on_from(Position end, const Candidate& member);
+// It has everything up to there, and is fit but for what is `borne`.
+bool can_go_on_from(Position end, const Candidate& member, const model::Troubles& borne = {});
+// `holder` was elected, and has confirmed nothing since. So a member with all its WAL has every confirmed commit
+// (docs/reference/invariants.md S5).
+bool can_stand_in_for(const Candidate& holder, const Candidate& member, const Electorate& all);
 // Enough of those who answered could, without the loss of a confirmed commit, if the leader were killed at `end`.
 bool can_take_over(Position end, const Electorate& all);
 

@@ -38,8 +38,7 @@ inline constexpr Waiver kRequestedCandidate{0, 1, "the candidate of a switchover
                                             "the same as in an automatic failover"};
 inline constexpr Waiver kWithSlots{500, 0, "a standby with the same WAL and all permanent logical slots",
                                    "changes for the consumers of the missing slots"};
-inline constexpr Waiver kWithSoundDisk{0, 1, "a standby with as much WAL, while the own disk is full or hangs",
-                                       "nothing"};
+inline constexpr Waiver kFitterStandby{0, 1, "a fit standby with as much WAL, while this one is not fit", "nothing"};
 inline constexpr Waiver kOwnWalInQuorum{1'000, 0,
                                         "the standbys' receipt of a former primary's last WAL, in quorum mode",
                                         "nothing: they cease to be synchronous"};
@@ -53,7 +52,7 @@ inline constexpr std::array kWaivers{kSilentMember,       kSilentStandby,
                                      kBetterCandidate,    kSameSite,
                                      kEveryMember,        kFurthest,
                                      kRequestedCandidate, kWithSlots,
-                                     kWithSoundDisk,      kOwnWalInQuorum,
+                                     kFitterStandby,      kOwnWalInQuorum,
                                      kOwnWalInStrictMode, kCut};
 
 }  // namespace matriarch::succession

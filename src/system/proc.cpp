@@ -124,6 +124,13 @@ std::uint64_t times_asleep(pid_t pid) noexcept {
   return status_number(read_into(buffer, proc_path(pid, "status")), "\nvoluntary_ctxt_switches:\t", 10);
 }
 
+Traffic traffic_of(pid_t pid) noexcept {
+  StatusText buffer{};
+  const std::string_view counts = read_into(buffer, proc_path(pid, "io"));
+  if (counts.empty()) return {.written = times_asleep(pid)};
+  return {status_number(counts, "rchar: ", 10), status_number(counts, "wchar: ", 10)};
+}
+
 SystemResult<Fd> open_pidfd_of(const ProcessStat& stat) {
   auto fd = open_pidfd(stat.pid);
   if (!fd) return fd;

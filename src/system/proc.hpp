@@ -37,6 +37,12 @@ SystemResult<std::string> process_executable(pid_t pid);
 bool has_pending_signal(pid_t pid, int signal) noexcept;
 // How often it has gone to sleep of its own accord since it began; 0 when there is no such process.
 std::uint64_t times_asleep(pid_t pid) noexcept;
+// The bytes of its read() and write(), but not of recv() and send(). Only whether a count has changed means something:
+// where the kernel does not count them, any sign of life has to do.
+struct Traffic {
+  std::uint64_t read = 0, written = 0;
+};
+Traffic traffic_of(pid_t pid) noexcept;
 
 // A pidfd for exactly the process that `stat` describes; ESRCH when its pid belongs to another by now.
 SystemResult<Fd> open_pidfd_of(const ProcessStat& stat);

@@ -172,6 +172,51 @@ void candidate_does_not_catch_up(Act& act) {
   silence_at_most(act, Milliseconds(500));
 }
 
+// L12: a member that runs and cannot serve gives way.
+template <model::TroubleKind kKind>
+void primary_refuses_commits(Act& act) {
+  SimNode& primary = act.primary();
+  act.mark();
+  act.scene.instance_of(primary).troubles().refuses_commits = kKind;
+  act.until_another_writes(primary, Milliseconds(8'000));
+  act.measure(act.silence());
+}
+void all_refuse_commits(Act& act) {
+  SimNode& primary = act.primary();
+  for (auto& instance : act.scene.instances) instance->troubles().refuses_commits = model::TroubleKind::kTablespaceFull;
+  act.pass(Milliseconds(30'000));
+  act.expect(act.scene.leader() == &primary, "the primary was replaced by one that is no better");
+}
+void large_packets_are_lost(Act& act) {
+  SimNode& primary = act.primary();
+  act.mark();
+  act.scene.instance_of(primary).troubles().loses_large_packets = true;
+  act.until_another_writes(primary, Milliseconds(10'000));
+  act.measure(act.silence());
+}
+// L13
+template <bool Troubles::*kTrouble, bool kPrimaryIsLost, int kLimit>
+void promotion_comes_to_nothing(Act& act) {
+  SimNode& primary = act.primary();
+  SimNode& candidate = act.standby(true);
+  act.scene.instance_of(candidate).troubles().*kTrouble = true;
+  act.mark();
+  if (kPrimaryIsLost) primary.power_cut();
+  else primary.ask({.kind = Kind::kWriteFailover, .body = {{"leader", primary.name()}, {"member", candidate.name()}}});
+  act.pass(Milliseconds(kLimit + 5'000));
+  silence_at_most(act, Milliseconds(kLimit));
+}
+template <int kBefore, int kLimit>
+void replay_hangs(Act& act) {
+  SimNode& primary = act.primary();
+  act.scene.instance_of(act.standby(true)).hang_replay();
+  act.pass(Milliseconds(kBefore));
+  act.mark();
+  primary.power_cut();
+  act.pass(Milliseconds(kLimit + 5'000));
+  silence_at_most(act, Milliseconds(kLimit));
+}
+
 }  // namespace
 
 const std::vector<Script>& bounds() {
@@ -198,6 +243,19 @@ const std::vector<Script>& bounds() {
       {"session_does_not_end", "it holds a switchover for 5 s", nullptr, session_does_not_end},
       {"candidate_misses_the_end", "after such a fence the old primary starts again, and loses nothing", asynchronous, candidate_misses_the_end},
       {"candidate_does_not_catch_up", "the switchover is refused, and nobody notices", asynchronous, candidate_does_not_catch_up},
+      {"tablespace_is_full", "the primary hands over within 8 s", nullptr, primary_refuses_commits<model::TroubleKind::kTablespaceFull>},
+      {"no_inodes", "the same in a quorum", quorum, primary_refuses_commits<model::TroubleKind::kNoInodes>},
+      {"all_tablespaces_are_full", "nobody moves", synchronous, all_refuse_commits},
+      {"large_packets_are_lost", "a standby takes over within 10 s", synchronous, large_packets_are_lost},
+      {"candidate_refuses", "after a switchover to it another leads within 8 s", synchronous, promotion_comes_to_nothing<&Troubles::pre_promote_fails, false, 8'000>},
+      {"successor_refuses", "the same after the primary's loss", synchronous, promotion_comes_to_nothing<&Troubles::pre_promote_fails, true, 8'000>},
+      {"strict_candidate_refuses", "and in strict mode", strict, promotion_comes_to_nothing<&Troubles::pre_promote_fails, false, 12'000>},
+      {"quorum_successor_refuses", "and in a quorum", quorum, promotion_comes_to_nothing<&Troubles::pre_promote_fails, true, 12'000>},
+      {"promotion_fails", "the signal cannot be given: the same", synchronous, promotion_comes_to_nothing<&Troubles::refuses_promotion, true, 8'000>},
+      {"pre_promote_hangs", "another leads within 30 s", synchronous, promotion_comes_to_nothing<&Troubles::pre_promote_hangs, true, 30'000>},
+      {"recovery_end_hangs", "another leads within 25 s", synchronous, promotion_comes_to_nothing<&Troubles::recovery_end_hangs, true, 25'000>},
+      {"replay_has_hung", "the other standby was made synchronous, and the failover is as fast as ever", synchronous, replay_hangs<20'000, 3'500>},
+      {"replay_hangs_at_failover", "another leads within 25 s", synchronous, replay_hangs<1'000, 25'000>},
   };
   return all;
 }

@@ -1,5 +1,6 @@
 // What goes wrong with a server and its disk. Each ends by itself, as an operator who is called would end it.
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 
 #include "simulation/faults.hpp"
@@ -8,14 +9,15 @@
 namespace matriarch::simulation {
 namespace {
 
-constexpr Milliseconds kShort{1'000}, kLong{20'000};
+constexpr Milliseconds kShort{1'000}, kLong{20'000}, kLonger{60'000};
 
 // `begin` now, `end` after a while.
-void trouble(Scene& scene, Random& dice, SimNode& node, std::string what, std::function<void(Troubles&)> begin, std::function<void(Troubles&)> end) {
+void trouble(Scene& scene, Random& dice, SimNode& node, std::string what, std::function<void(Troubles&)> begin, std::function<void(Troubles&)> end,
+             Milliseconds longest = kLong) {
   scene.say(-1, fmt::format("{}: {}", node.name(), what));
   SimInstance& instance = scene.instance_of(node);
   begin(instance.troubles());
-  scene.after(dice.between(kShort, kLong), [&scene, &node, &instance, what = std::move(what), end = std::move(end)] {
+  scene.after(dice.between(kShort, longest), [&scene, &node, &instance, what = std::move(what), end = std::move(end)] {
     scene.say(-1, fmt::format("{}: no longer: {}", node.name(), what));
     end(instance.troubles());
   });
@@ -49,6 +51,23 @@ void slow_archive(Scene& scene, Random& dice) { delay_archive(scene, dice, Milli
 void hanging_archive(Scene& scene, Random& dice) { delay_archive(scene, dice, std::chrono::hours(1)); }
 void hanging_promotion(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.target(dice), "recovery_end_command hangs", [](Troubles& t) { t.recovery_end_hangs = true; }, [](Troubles& t) { t.recovery_end_hangs = false; });
+}
+void hanging_pre_promote(Scene& scene, Random& dice) {
+  trouble(scene, dice, scene.some_node(dice), "pre_promote hangs", [](Troubles& t) { t.pre_promote_hangs = true; }, [](Troubles& t) { t.pre_promote_hangs = false; }, kLonger);
+}
+void hanging_replay(Scene& scene, Random& dice) {
+  SimNode& node = scene.some_node(dice);
+  trouble(scene, dice, node, "replay hangs", [&](Troubles&) { scene.instance_of(node).hang_replay(); }, [](Troubles& t) { t.replay_hangs_at.reset(); }, kLonger);
+}
+void refused_commits(Scene& scene, Random& dice) {
+  using enum model::TroubleKind;
+  constexpr std::array kKinds{kTablespaceFull, kNoInodes, kDatabaseClosed, kSharedMemoryLost, kCannotFork};
+  const auto kind = kKinds.at(static_cast<std::size_t>(dice.between(0, static_cast<int>(kKinds.size()) - 1)));
+  trouble(scene, dice, scene.target(dice), "commits fail: " + model::name_of(kind), [kind](Troubles& t) { t.refuses_commits = kind; },
+          [](Troubles& t) { t.refuses_commits.reset(); });
+}
+void lost_large_packets(Scene& scene, Random& dice) {
+  trouble(scene, dice, scene.target(dice), "its large packets are lost", [](Troubles& t) { t.loses_large_packets = true; }, [](Troubles& t) { t.loses_large_packets = false; });
 }
 void slow_status(Scene& scene, Random& dice) {
   trouble(scene, dice, scene.target(dice), "status queries are slow", [](Troubles& t) { t.status_is_slow = true; }, [](Troubles& t) { t.status_is_slow = false; });
@@ -282,6 +301,10 @@ const std::vector<Fault>& postgres_faults() {
       {"hanging promotion", hanging_promotion},
       {"failing pre_promote", failing_pre_promote},
       {"slow pre_promote", slow_pre_promote},
+      {"hanging pre_promote", hanging_pre_promote},
+      {"hanging replay", hanging_replay},
+      {"refused commits", refused_commits},
+      {"lost large packets", lost_large_packets},
       {"lagging standby", lagging_standby},
       {"late archive", late_archive},
       {"slow archive", slow_archive},

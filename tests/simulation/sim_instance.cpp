@@ -146,6 +146,8 @@ void SimInstance::sigkill_postmaster() {
 // WAL senders and waiting clients go with the last backend.
 void SimInstance::drop_connections() {
   troubles_.reader_holds_replay_at.reset();
+  troubles_.replay_hangs_at.reset();
+  if (troubles_.refuses_commits == model::TroubleKind::kSharedMemoryLost) troubles_.refuses_commits.reset();
   troubles_.consumer_holds_stop = troubles_.session_is_stuck = false;
   waiters_.clear();
   senders_.clear();
@@ -181,6 +183,10 @@ void SimInstance::hold_replay() {
   if (accepts_connections() && in_recovery_ && !replay_is_held()) troubles_.reader_holds_replay_at = disk_.position.lsn;
 }
 
+void SimInstance::hang_replay() {
+  if (accepts_connections() && in_recovery_ && !has_unread_wal()) troubles_.replay_hangs_at = replayed().value;
+}
+
 void SimInstance::free_replay() {
   if (replay_is_held()) after(Milliseconds(10), Milliseconds(60), [this] { troubles_.reader_holds_replay_at.reset(); });
 }
@@ -194,7 +200,7 @@ void SimInstance::promote(std::uint32_t timeline) {
 }
 
 void SimInstance::end_recovery(std::uint32_t timeline) {
-  if (replay_is_held() || troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
+  if (replay_is_held() || replay_hangs() || troubles_.recovery_end_hangs || waits_for_archive()) return after(Milliseconds(20), Milliseconds(40), [this, timeline] { end_recovery(timeline); });
   promoting_ = false;
   in_recovery_ = false;
   leave_upstream(Milliseconds(1));
@@ -281,7 +287,7 @@ bool SimInstance::waits_for_archive() {
 bool SimInstance::may_connect() {
   constexpr Milliseconds kRetryInterval{5'000};  // wal_retrieve_retry_interval
   const bool sleeps = world_.now() >= skips_archive_until_ && world_.now() < connected_at_ + kRetryInterval;
-  if (replay_is_held() || has_unread_wal() || sleeps || waits_for_archive()) return false;
+  if (replay_is_held() || replay_hangs() || has_unread_wal() || sleeps || waits_for_archive()) return false;
   connected_at_ = world_.now();
   return true;
 }
@@ -360,7 +366,7 @@ void SimInstance::receive(Position position, NodeId from, std::uint64_t connecti
 }
 
 void SimInstance::send_wal() {
-  if (troubles_.senders_are_stopped) {
+  if (troubles_.loses_large_packets || troubles_.senders_are_stopped) {
     if (std::exchange(sends_later_, true)) return;
     return after(kLookAgain, kLookAgain, [this] {
       sends_later_ = false;
@@ -435,6 +441,7 @@ void SimInstance::client_commit() {
   const bool by_survivor = process_ == Process::kNone && surviving_backends_;
   if (frozen_ || troubles_.disk_stalls || !disk_.initialized || (!may_write() && !by_survivor)) return;
   if (troubles_.disk_is_full) return die(false);
+  if (troubles_.refuses_commits) return;
   if (!waiters_.empty() && world_.random().chance(0.02)) cancel_oldest_waiter();
   disk_.position.lsn += kCommitBytes;
   send_wal();

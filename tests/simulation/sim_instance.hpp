@@ -40,7 +40,10 @@ struct Troubles {
   bool refuses_promotion = false;   // the signal cannot be given
   bool recovery_end_hangs = false;  // the site's recovery_end_command
   bool pre_promote_fails = false;   // the site's script says no
-  bool pre_promote_is_slow = false;
+  bool pre_promote_is_slow = false, pre_promote_hangs = false;
+  std::optional<std::uint64_t> replay_hangs_at;  // until the server ends: it receives, but no promotion ends
+  std::optional<model::TroubleKind> refuses_commits;  // the server runs on, as with a tablespace that is full
+  bool loses_large_packets = false;              // no WAL leaves it
   bool replay_is_paused = false;    // by the server itself, because of a parameter
   std::optional<std::uint64_t> reader_holds_replay_at;  // until it is ended: no promotion ends, and no receiver starts
   bool receiver_lingers = false;    // whatever primary_conninfo says, as while an operator has paused replay
@@ -110,7 +113,11 @@ class SimInstance {
   bool is_streaming() const { return streaming_from_ >= 0; }
   bool is_promoting() const { return promoting_; }
   bool replay_is_held() const { return in_recovery_ && troubles_.reader_holds_replay_at; }
-  model::Lsn replayed() const { return {replay_is_held() ? *troubles_.reader_holds_replay_at : shown().value}; }
+  bool replay_hangs() const { return in_recovery_ && troubles_.replay_hangs_at; }
+  void hang_replay();
+  model::Lsn replayed() const {
+    return {replay_is_held() ? *troubles_.reader_holds_replay_at : replay_hangs() ? *troubles_.replay_hangs_at : shown().value};
+  }
   // After a crash a standby answers before it has replayed all that is on its disk, and shows no more than that.
   bool has_unread_wal() const { return in_recovery_ && world_.now() < reads_wal_until_; }
   model::Lsn shown() const { return {disk_.position.lsn - (has_unread_wal() ? unread_ : 0)}; }

@@ -354,7 +354,9 @@ model::PeerStatus SimNode::status_for_peers() const {
   }
   if (const auto last = snapshot(); last && last->seen.store.cluster) status.has_strayed = succession::has_strayed(last->decision.memory.comparison, last->seen.postgres, last->seen.cluster());
   status.tags = process_->settings->tags;
-  if (instance.troubles().disk_is_full) status.disk_trouble = "no room is left";
+  if (const auto last = snapshot()) status.troubles = troubles_of(last->seen.postgres.troubles, model::Topic::kReplay);
+  if (instance.troubles().disk_is_full) status.troubles.push_back({model::TroubleKind::kDiskFull, "no room is left"});
+  if (const auto kind = instance.troubles().refuses_commits) status.troubles.push_back({*kind, "commits fail"});
   status.watchdog_failed = !process_->watchdog.is_healthy();
   const auto& clock = process_->clock;
   const auto silent_for = clock.now() - process_->board.lease().last_contact;

@@ -119,6 +119,22 @@ asio::awaitable<model::FailsafeRound> SimPeers::ask_failsafe(std::vector<ports::
   co_return round;
 }
 
+asio::awaitable<bool> SimPeers::loses_large_packets(ports::PeerAddress member, Milliseconds deadline) {
+  const NodeId target = node_of(member.name);
+  if (target < 0) co_return false;
+  const auto ask = [this, target, deadline](bool is_large) {
+    std::function<void(std::function<void(bool)>)> serve = [&stage = stage_, from = node_, target, is_large](std::function<void(bool)> answer) {
+      const bool is_lost = is_large && stage.instances[static_cast<std::size_t>(from)]->troubles().loses_large_packets;
+      if (!is_lost && stage.nodes[static_cast<std::size_t>(target)]->answers_peers()) answer(true);
+    };
+    return call<bool>(stage_.network, clock_, node_, target, deadline, std::move(serve));
+  };
+  const auto to_large = co_await ask(true);
+  if (to_large) co_return false;
+  const auto to_small = co_await ask(false);
+  co_return to_small.has_value();
+}
+
 asio::awaitable<bool> SimPeers::another_answers(ports::PeerAddress member, Milliseconds deadline) {
   const NodeId target = node_of(member.name);
   if (target == node_ || stage_.bugs.namesakes_are_let_in) co_return false;

@@ -100,6 +100,7 @@ class SimPeers : public ports::Peers {
                                     std::function<void(model::MemberName)>) override;
   boost::asio::awaitable<model::FailsafeRound> ask_failsafe(std::vector<ports::PeerAddress> members, std::string document, Milliseconds deadline) override;
   std::shared_ptr<void> probe(ports::PeerAddress member, Milliseconds interval, std::function<void(Probe)> on_probe) override;
+  boost::asio::awaitable<bool> loses_large_packets(ports::PeerAddress member, Milliseconds deadline) override;
   boost::asio::awaitable<bool> another_answers(ports::PeerAddress member, Milliseconds deadline) override;
 
  private:

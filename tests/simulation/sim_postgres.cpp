@@ -85,9 +85,18 @@ void SimPostgres::learn_disk(model::PostgresNode& node) {
   if (!troubles.disk_stalls) disk_stalls_since_ = {};
   else if (disk_stalls_since_ == Instant{}) disk_stalls_since_ = clock_.now();
   const Milliseconds patience = settings_ ? settings_->dynamic.storage_stall_after : Milliseconds(0);
-  node.disk_stalls = troubles.disk_stalls && patience.count() > 0 && clock_.now() >= disk_stalls_since_ + patience;
-  node.disk_trouble = node.disk_stalls ? "nothing was written" : troubles.disk_is_full ? "no room is left" : "";
-  node.is_unfit = troubles.disk_is_full && !node.disk_stalls;
+  using enum model::TroubleKind;
+  std::erase_if(node.troubles, [](const model::Trouble& one) { return one.kind != kReplayStands; });
+  if (troubles.disk_stalls && patience.count() > 0 && clock_.now() >= disk_stalls_since_ + patience) node.troubles.push_back({kDiskStalled, "nothing was written"});
+  if (troubles.disk_is_full) node.troubles.push_back({kDiskFull, "no room is left"});
+  if (troubles.refuses_commits) node.troubles.push_back({*troubles.refuses_commits, "commits fail"});
+}
+
+void SimPostgres::watch_replay(model::PostgresNode& node) {
+  if (!instance().replay_hangs() && !instance().troubles().recovery_end_hangs) ++work_of_replay_;
+  if (standstill_.look(node)) standstill_.note_work(node, work_of_replay_);
+  node.startup_worked_at = standstill_.worked_at();
+  replace_troubles(node.troubles, model::Topic::kReplay, {{model::TroubleKind::kReplayStands, standstill_.stands(node) ? "its replay stands still" : ""}});
 }
 
 void SimPostgres::look() {
@@ -153,6 +162,7 @@ void SimPostgres::look() {
     learn_slots(*node);
     node->postmaster_start_time = fmt::format("start {}", instance().postmaster());
     node->observed_at = clock_.now();
+    watch_replay(*node);
     if (node->is_primary && node->role != PostgresRole::kPrimary && node->role != PostgresRole::kPromoted) node->role = PostgresRole::kPrimary;
   } else if (instance().process() == SimInstance::Process::kStarting) {
     node->state = PostgresState::kStarting;
@@ -422,6 +432,7 @@ asio::awaitable<PostgresResult<void>> SimPostgres::restart(std::optional<Millise
 
 asio::awaitable<PostgresResult<void>> SimPostgres::pre_promote() {
   co_await takes(Milliseconds(0), Milliseconds(instance().troubles().pre_promote_is_slow ? 3'000 : 20));
+  while (instance().troubles().pre_promote_hangs) co_await takes(Milliseconds(100), Milliseconds(100));
   if (instance().troubles().pre_promote_fails) co_return failed("pre_promote ended with code 1");
   co_return PostgresResult<void>{};
 }

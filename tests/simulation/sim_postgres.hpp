@@ -6,6 +6,7 @@
 
 #include "ports/postgres.hpp"
 #include "postgres/formats/slot_plan.hpp"
+#include "postgres/formats/standstill.hpp"
 #include "simulation/sim_instance.hpp"
 
 namespace matriarch::simulation {
@@ -95,6 +96,7 @@ class SimPostgres : public ports::Postgres {
   void renew_slot(const std::string& name, const model::Cluster& view);
   void learn_control(model::PostgresNode& node) const;
   void learn_disk(model::PostgresNode& node);
+  void watch_replay(model::PostgresNode& node);
   void learn_history(model::PostgresNode& node) const;
   void read_control();
   ports::PostgresResult<void> give_up_half_rewound();
@@ -119,6 +121,8 @@ class SimPostgres : public ports::Postgres {
   Instant timeline_asked_at_{};
   std::shared_ptr<const model::Settings> settings_;
   model::Instant disk_stalls_since_{};
+  postgres::Standstill standstill_;
+  std::uint64_t work_of_replay_ = 0;
   std::shared_ptr<const model::PostgresNode> seen_ = std::make_shared<model::PostgresNode>();
   std::function<void(std::string)> changed_;
 };

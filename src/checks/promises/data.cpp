@@ -76,7 +76,7 @@ std::string settings_are_not_seen(const Look& look) {
 
 std::string tablespaces_are_not_seen(const Look& look) {
   for (const MemberFacts* member : those_that_confirm(look.facts)) {
-    if (member->live.disk_trouble.starts_with("the tablespace ")) return member->name + " lacks a tablespace";
+    if (member->live.has(model::TroubleKind::kTablespaceMissing)) return member->name + " lacks a tablespace";
   }
   return {};
 }

@@ -122,27 +122,28 @@ std::string where_ways_in_lead(const Look& look) {
 }  // namespace
 
 Promise writes_promise() {
-  return {
-      .name = "writes",
-      .label = "writes",
-      .title = "Writes work",
-      .asked_by = "Every cluster asks for it, except a standby cluster.",
-      .declined = takes_no_writes,
-      .conditions = {{"Exactly one member leads, and runs as a primary.",
-                      {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running",
-                       "leader_in_recovery"},
-                      Whose::kPrimary},
-                     {"It can use its files, and is not read-only.", {"disk_trouble", "primary_read_only"}},
-                     {"It takes new connections.", {"no_connections", "connections_used_up", "primary_port_closed"}},
-                     {"Commits return.", {"commits_blocked", "commits_wait"}},
-                     {"It answers, and its agent has logged in anew within the last minute.",
-                      {"leader_unreachable", "agent_login", "agent_stuck"},
-                      Whose::kPrimary,
-                      true}},
-      .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
-                   {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for}},
-      .sentence = where_writes_work,
-      .otherwise = what_clients_meet};
+  return {.name = "writes",
+          .label = "writes",
+          .title = "Writes work",
+          .asked_by = "Every cluster asks for it, except a standby cluster.",
+          .declined = takes_no_writes,
+          .conditions = {{"Exactly one member leads, and runs as a primary.",
+                          {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running",
+                           "leader_in_recovery"},
+                          Whose::kPrimary},
+                         {"It can use its files, and is not read-only.",
+                          {"disk_trouble", "database_closed", "primary_read_only"}},
+                         {"It takes new connections.",
+                          {"no_connections", "cannot_fork", "connections_used_up", "primary_port_closed"}},
+                         {"Commits return.", {"commits_blocked", "commits_wait"}},
+                         {"It answers, and its agent has logged in anew within the last minute.",
+                          {"leader_unreachable", "agent_login", "agent_stuck"},
+                          Whose::kPrimary,
+                          true}},
+          .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
+                       {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for}},
+          .sentence = where_writes_work,
+          .otherwise = what_clients_meet};
 }
 
 Promise failover_promise() {
@@ -157,7 +158,8 @@ Promise failover_promise() {
                          {"The store answers here.", {"store_unreachable"}, Whose::kPrimary, true},
                          {"Nothing would hold that standby up.",
                           {"store_takes_no_writes", "agent_stuck", "replay_paused", "standby_behind", "script_missing"},
-                          Whose::kSuccessor}},
+                          Whose::kSuccessor},
+                         {"It is fit to serve.", {"standby_unfit"}, Whose::kSuccessor}},
           .evidence = {{"That standby answers.", "each member's API", nobody_is_ready}},
           .sentence = who_takes_over,
           .otherwise = why_nobody_takes_over};

@@ -23,13 +23,12 @@ std::string does_not_stream(const Look& look, const MemberFacts& member) {
     return "streams again only after its delay, and no slot or archive is known to keep its WAL";
   if (!is_running_standby(look, member) || member.follows_as_meant() || live.needs_copy) return {};
   std::string text = live.replication_state.empty() ? "has no source of WAL" : "is " + live.replication_state;
-  if (!live.cannot_compare.empty() && live.complaint.find("pg_hba") == std::string::npos)
+  if (!live.cannot_compare.empty() && !live.has(model::TroubleKind::kUpstreamRejects))
     text += " (it cannot compare itself with the leader: " + live.cannot_compare + ")";
   return text + complaint_of(member);
 }
 std::optional<Steps> steps_to_stream(const Look&, const MemberFacts& member) {
-  if (member.live.complaint.find("no pg_hba.conf entry for replication") == std::string::npos)
-    return steps_for_a_new_copy(member);
+  if (!member.live.has(model::TroubleKind::kUpstreamRejects)) return steps_for_a_new_copy(member);
   return Steps{{"{matriarch} edit-config {cluster}",
                 "or the nodes' files and reload: postgresql.pg_hba needs a line for replication"}};
 }
@@ -107,6 +106,7 @@ std::optional<Steps> steps_to_finish_copy(const Look& look, const MemberFacts& m
 std::string lacks_commit_library(const Look& look, const MemberFacts& member) {
   const Answered& live = member.live;
   if (!look.dynamic.protect_commits || !live.has_positions || live.protects_commits == true) return {};
+  if (!live.own_error.empty()) return {};  // it has not told, and another row says why
   if (live.protects_commits && live.library_trouble.empty() && live.pending_restart) return {};
   const std::string why = !live.protects_commits         ? "its agent is Patroni or an earlier Matriarch"
                           : live.library_trouble.empty() ? "PostgreSQL was not started by its agent"

@@ -47,11 +47,7 @@ Step choose_one_half() {
 }
 
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {
-  // PostgreSQL's words for a standby that has replayed beyond the beginning of its leader's timeline.
-  const bool is_forked = std::ranges::any_of(
-      std::array{" forked off current database system timeline ", " is not a child of this server's history"},
-      [&](const char* words) { return member.live.complaint.find(words) != std::string::npos; });
-  if (is_forked && !member.live.needs_copy && !member.live.lacks_wal)
+  if (member.live.has(model::TroubleKind::kForked) && !member.live.needs_copy && !member.live.lacks_wal)
     return Steps{{"{matriarch} reinit {cluster} {member}",
                   "if no rewind mends it within a minute; it deletes that data: first save what only this member has"}};
   if (!member.live.lacks_wal && !member.live.needs_copy) return std::nullopt;
@@ -63,7 +59,7 @@ std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {
 std::optional<Steps> steps_if_all_data_is_lost(const Look& look) {
   const Facts& facts = look.facts;
   const auto has_none = [](const MemberFacts& member) {
-    return member.stored.role == "uninitialized" || member.live.disk_trouble.starts_with("PostgreSQL cannot use");
+    return member.stored.role == "uninitialized" || member.live.has(model::TroubleKind::kFilesUnusable);
   };
   if (look.dynamic.backup.stanza.empty() || !facts.lost.empty() || !facts.held.empty() || facts.members.empty() ||
       !std::ranges::all_of(facts.members, has_none))

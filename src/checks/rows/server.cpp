@@ -10,8 +10,11 @@
 namespace matriarch::checks {
 namespace {
 
+using model::Topic;
+using model::TroubleKind;
+
 bool has_disk_trouble(const MemberFacts& member) {
-  return !member.live.disk_trouble.empty() && member.live.disk_trouble != model::kFailsHealthCommand;
+  return !member.live.words_on(Topic::kDisks).empty();
 }
 
 Findings members_unreachable(const Look& look) {
@@ -45,14 +48,15 @@ std::optional<Steps> steps_to_start(const Look& look, const MemberFacts& member)
   if (live.keeps_agent_out()) return Steps{mend_the_setting()};
   if (has_disk_trouble(member)) return Steps{};  // the steps of `disk_trouble` come first
   const Step mend{"mend the reason above", "{member} tries again by itself"};
-  if (live.complaint.starts_with("the rewind failed"))
+  if (live.has(TroubleKind::kRewindFailed))
     return Steps{mend,
                  {"{matriarch} reinit {cluster} {member}",
                   "if that cannot be mended; it deletes that data: first save what only this member has"}};
-  if (live.complaint.starts_with("the copy") || live.complaint.starts_with("the rewind")) return Steps{mend};
-  if (live.complaint.starts_with("the stop"))
+  if (live.has(TroubleKind::kCopyFailed) || live.has(TroubleKind::kCopyStalls) || live.has(TroubleKind::kRewindStalls))
+    return Steps{mend};
+  if (live.has(TroubleKind::kStopWaits))
     return Steps{{"on {member}: see whether archive_command hangs", "it comes back by itself afterwards"}};
-  if (live.complaint.empty() && !live.state.ends_with("start failed")) return std::nullopt;
+  if (complaint_in(live).empty() && !live.state.ends_with("start failed")) return std::nullopt;
   return Steps{
       {"{matriarch} restart {cluster} {member}", "once the reason above is mended; a setting, with edit-config"}};
 }
@@ -69,8 +73,7 @@ std::string is_full_of_sessions(const Look&, const MemberFacts& member) {
 }
 
 std::string refuses_a_setting(const Look&, const MemberFacts& member) {
-  return member.live.state == "running" && member.live.complaint.starts_with("the next start") ? member.live.complaint
-                                                                                               : "";
+  return member.live.state == "running" ? member.live.words_on(Topic::kNextStart) : "";
 }
 
 std::string waits_for_restart(const Look&, const MemberFacts& member) {
@@ -93,23 +96,41 @@ std::optional<Steps> steps_to_restart(const Look& look, const MemberFacts&) {
 const Step kMakeRoom{"on {member}: make room on that disk, or mend it", "never remove files from pg_wal"};
 
 std::string disk_in_trouble(const Look&, const MemberFacts& member) {
-  return has_disk_trouble(member) ? "has trouble with its disk: " + member.live.disk_trouble : "";
+  return has_disk_trouble(member) ? "has trouble with its disk: " + member.live.words_on(Topic::kDisks) : "";
 }
 std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member) {
   const auto is_sound_standby = [](const MemberFacts& other) {
     return other.live.streams() && !has_disk_trouble(other);
   };
   if (auto steps = steps_if_all_data_is_lost(look)) return steps;
-  if (member.live.disk_trouble.starts_with("PostgreSQL cannot use"))
+  if (member.live.has(TroubleKind::kFilesUnusable))
     return Steps{{"on {member}: bring that file back, with its owner and rights"},
                  {"{matriarch} reinit {cluster} {member}", "if the data is gone, once another member leads"}};
-  if (member.live.disk_trouble.starts_with("the tablespace")) {
+  if (member.live.has(TroubleKind::kSharedMemoryLost)) {
+    return Steps{{"on {member}: set RemoveIPC=no in /etc/systemd/logind.conf, and let nothing clear /dev/shm",
+                  "the server is restarted by itself"}};
+  }
+  if (member.live.has(TroubleKind::kTablespaceMissing)) {
     return Steps{{"on {member}: mount that disk, or give the directory back to its owner"},
                  {"{matriarch} reinit {cluster} {member}",
                   "if its files are gone or the finding stays; only while a member with all files leads"}};
   }
   if (!member.live.runs_as_primary() || std::ranges::none_of(look.facts.members, is_sound_standby)) return std::nullopt;
   return Steps{kMakeRoom, {"{matriarch} switchover {cluster}", "if that takes longer"}};
+}
+
+template <Topic kTopic>
+std::string is_unfit_by(const Look&, const MemberFacts& member) {
+  const std::string says = member.live.words_on(kTopic);
+  return says.empty() ? "" : "is unfit: " + says;
+}
+
+// The rules let it lead if nobody else can, but that brings no writes back.
+std::string standby_is_unfit(const Look& look, const MemberFacts& member) {
+  const MemberFacts* leader = look.facts.leader();
+  if (leader == nullptr || leader == &member) return {};
+  const auto handicaps = handicaps_of(member.live.troubles, model::bearable_of(leader->live.troubles));
+  return fitness_of(handicaps) >= model::Fitness::kUnfit ? "could not serve as the primary: " + to_text(handicaps) : "";
 }
 
 std::string disk_nearly_full(const Look&, const MemberFacts& member) {
@@ -165,6 +186,24 @@ std::vector<Check> server_rows() {
       {"disk_trouble", Verdict::kRisk, "a write to each disk, and the server's own files",
        "A disk is full or writes nothing, or the server cannot use its files.", kMakeRoom,
        with_steps(of_each_agent(disk_in_trouble), steps_for_disk)},
+      {"replay_stands",
+       Verdict::kRisk,
+       "each standby's startup process",
+       "A standby receives WAL, and has replayed none for 10 s.",
+       {"on {member}: see what PostgreSQL's startup process waits for", "mostly a disk; then restart that member"},
+       of_each_agent(is_unfit_by<Topic::kReplay>)},
+      {"database_closed",
+       Verdict::kRisk,
+       "a login to each database",
+       "A host lacks the locale of a database.",
+       {"on {member}: install that locale", "then restart that member"},
+       of_each_agent(is_unfit_by<Topic::kDatabases>)},
+      {"cannot_fork",
+       Verdict::kRisk,
+       "a new connection to the primary",
+       "The postmaster can start no process.",
+       {"on {member}: free memory, or raise the limit on processes", "TasksMax of the service, or pids.max"},
+       of_each_agent(is_unfit_by<Topic::kProcesses>)},
       {"no_connections",
        Verdict::kRisk,
        "a new connection to the primary",
@@ -186,6 +225,12 @@ std::vector<Check> server_rows() {
        of_each_agent(agent_is_stuck)},
       {"certificate_ended", Verdict::kRisk, "the certificates of API and store", "A certificate has ended.", kRenew,
        certificates_ended},
+      {"standby_unfit",
+       Verdict::kWarn,
+       "all that a standby knows against itself",
+       "A standby could not serve as the primary.",
+       {"{matriarch} why {member}"},
+       of_each_agent(standby_is_unfit)},
       {"member_unreachable",
        Verdict::kWarn,
        "each standby's API",
@@ -204,8 +249,8 @@ std::vector<Check> server_rows() {
        "A member cannot open its watchdog.",
        {"on {member}: give the service its watchdog device", "/usr/share/doc/matriarch/watchdog.md"},
        of_each_member(lacks_watchdog)},
-      {"disk_nearly_full", Verdict::kWarn, "free space of data and WAL", "A disk is 90 % full.", kMakeRoom,
-       of_each_agent(disk_nearly_full)},
+      {"disk_nearly_full", Verdict::kWarn, "room and inodes of data, WAL and tablespaces", "A disk is 90 % full.",
+       kMakeRoom, of_each_agent(disk_nearly_full)},
       {"archive_trouble",
        Verdict::kWarn,
        "the WAL that is kept for the archive",

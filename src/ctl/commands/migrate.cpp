@@ -255,8 +255,10 @@ class Migration : HostTurn {
 
   std::string why_not_arrived(const Facts& facts) const {
     const MemberFacts* own = facts.find(name_);
-    if (!answers_as(facts, to_) || !own->stored.is_running())
-      return own == nullptr || own->live.complaint.empty() ? name_ + " starts" : name_ + ": " + own->live.complaint;
+    if (!answers_as(facts, to_) || !own->stored.is_running()) {
+      const std::string complaint = own != nullptr ? complaint_in(own->live) : "";
+      return complaint.empty() ? name_ + " starts" : name_ + ": " + complaint;
+    }
     return checks::why_not_settled(facts);
   }
 

@@ -79,8 +79,8 @@ int run_why_no_leader(Context& context, Words words) {
     const auto* member = facts.find(candidate.name);
     const auto& verdict = model::object_at(member ? &member->live.own : nullptr, "verdict");
     if (!verdict.empty()) fmt::print(context.out(), "  says {:<11} {}\n", cell_at(verdict, "rule"), cell_at(verdict, "says"));
-    if (member && member->live.state != "running" && !member->live.complaint.empty()) {
-      fmt::print(context.out(), "  to be mended first: {}\n", member->live.complaint);
+    if (member && member->live.state != "running" && !complaint_in(member->live).empty()) {
+      fmt::print(context.out(), "  to be mended first: {}\n", complaint_in(member->live));
       continue;
     }
     if (!rival.empty() || !member || !member->live.there) continue;

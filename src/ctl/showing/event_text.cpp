@@ -50,6 +50,8 @@ constexpr EventRow kEventRows[] = {
     {"small_buffers", "warning", "runs PostgreSQL with shared_buffers=128MB. With the derived value, {reason}"},
     {"unresponsive", "error", "stops PostgreSQL: {reason}"},
     {"disk_stalled", "error", "stops PostgreSQL because of its disk: {reason}"},
+    {"trouble", "error", "is unfit: {reason}"},
+    {"trouble_over", "info", "no longer has this trouble: {reason}"},
     {"disk_trouble", "error", "has trouble with its disk: {reason}"},
     {"disk_sound", "info", "has a working disk again"},
     {"sessions_ended", "warning", "ended sessions ({sessions}): {reason}"},

@@ -44,13 +44,13 @@ std::optional<Endpoint> endpoint_of(const Conninfo& conninfo) {
 
 }  // namespace
 
-asio::awaitable<bool> accepts_connections(Conninfo address, Deadline deadline) {
+asio::awaitable<Reception> knock_without_a_word(Conninfo address, Deadline deadline) {
   const auto resolved = co_await with_addresses(std::move(address), deadline);
   const auto endpoint = resolved ? endpoint_of(*resolved) : std::nullopt;
-  if (!endpoint) co_return true;  // nothing was asked, so nothing is known against it
+  if (!endpoint) co_return Reception::kAnswer;  // nothing was asked, so nothing is known against it
   const auto executor = co_await asio::this_coro::executor;
   system::Fd fd(::socket(endpoint->protocol().family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!fd) co_return true;
+  if (!fd) co_return Reception::kAnswer;
   asio::posix::stream_descriptor connection(executor, fd.release());
   const auto connect = [&] {
     return ::connect(connection.native_handle(), endpoint->data(), static_cast<socklen_t>(endpoint->size())) == 0
@@ -59,18 +59,22 @@ asio::awaitable<bool> accepts_connections(Conninfo address, Deadline deadline) {
   };
   int code = connect();
   while (code == EAGAIN) {  // the queue is full: of a storm of clients, or because nobody takes them from it
-    if (has_passed(deadline)) co_return false;
+    if (has_passed(deadline)) co_return Reception::kSilence;
     co_await sleep_for(model::Milliseconds(50));
     code = connect();
   }
   if (code == EINPROGRESS) {
     const bool has_connected = co_await wait_ready(connection, asio::posix::stream_descriptor::wait_write, deadline);
-    if (!has_connected) co_return false;
+    if (!has_connected) co_return Reception::kSilence;
   } else if (code != 0) {
-    co_return true;
+    co_return Reception::kAnswer;
   }
   ::shutdown(connection.native_handle(), SHUT_WR);
-  co_return co_await wait_ready(connection, asio::posix::stream_descriptor::wait_read, deadline);
+  const bool has_reacted = co_await wait_ready(connection, asio::posix::stream_descriptor::wait_read, deadline);
+  if (!has_reacted) co_return Reception::kSilence;
+  char type = 0;
+  const bool is_error = ::recv(connection.native_handle(), &type, 1, MSG_DONTWAIT) == 1 && type == 'E';
+  co_return is_error ? Reception::kNoProcess : Reception::kAnswer;
 }
 
 bool answers_login(const Conninfo& address) {

@@ -10,6 +10,7 @@
 
 #include "model/names.hpp"
 #include "postgres/formats/conninfo.hpp"
+#include "postgres/formats/login_error.hpp"
 #include "postgres/process/waiting.hpp"
 
 struct pg_conn;
@@ -25,6 +26,11 @@ struct QueryError {
 
 // With a standby's replay: nothing of the statement was done. An idle session is ended, and its next statement told so.
 inline bool is_conflict(const QueryError& error) { return error.sqlstate == "40001"; }
+
+// Of a login: nothing answered at that address.
+inline bool is_unreached(const QueryError& error) {
+  return error.timed_out || (error.sqlstate.empty() && tells_of_no_server(error.what));
+}
 
 using Row = std::vector<std::optional<std::string>>;
 using Rows = std::vector<Row>;

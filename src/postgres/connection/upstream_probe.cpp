@@ -42,8 +42,10 @@ asio::awaitable<UpstreamAnswer> probe_upstream(Conninfo conninfo, model::Timelin
   conninfo["dbname"] = "replication";                // what a password file is searched for
   conninfo["application_name"] = "Matriarch probe";  // no commit waits for this name
   const auto upstream = co_await Connection::open(std::move(conninfo), deadline);
-  if (!upstream)
-    co_return UpstreamAnswer{Kind::kUnknown, "could not connect to its upstream: " + upstream.error().what};
+  if (!upstream) {
+    co_return UpstreamAnswer{is_unreached(upstream.error()) ? Kind::kSilent : Kind::kUnknown,
+                             "could not connect to its upstream: " + upstream.error().what};
+  }
   const auto ends = co_await ask_for_timelines(**upstream, deadline);
   if (!ends) co_return UpstreamAnswer{Kind::kUnknown, "could not ask its upstream: " + ends.error()};
   if (switch_point(*ends, timeline).value_or(model::Lsn{}) < position) {

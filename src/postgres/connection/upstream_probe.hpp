@@ -12,6 +12,7 @@ namespace matriarch::postgres {
 struct UpstreamAnswer {
   enum class Kind {
     kUnknown,       // it could not be asked
+    kSilent,        // no server answers there
     kServes,        // it has what comes next, or nothing new
     kLacksWal,      // it has removed what comes next
     kOtherHistory,  // the position is not in its WAL

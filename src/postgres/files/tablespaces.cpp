@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -37,9 +38,22 @@ TablespaceRecord read_tablespace_record(const std::string& data_directory) {
   return record;
 }
 
-std::string trouble_of(const std::string& data_directory, const std::string& link, const std::string& state) {
-  return fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
-                     state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files");
+model::Trouble trouble_of(const std::string& data_directory, const std::string& link, const std::string& state) {
+  return {model::TroubleKind::kTablespaceMissing,
+          fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
+                      state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files")};
+}
+
+// Behind a tablespace that hangs, commits to other tables may go on. So it has twice the time of the other disks, and
+// one without tables never counts as stalled.
+model::Troubles trouble_of_long_look(const std::string& data_directory, std::chrono::steady_clock::duration time,
+                                     model::Milliseconds patience) {
+  if (time < (patience.count() > 0 ? patience : model::Milliseconds(30'000))) return {};
+  const bool may_have_tables = std::ranges::any_of(read_tablespace_record(data_directory),
+                                                   [](const auto& noted) { return noted.second.state != "empty"; });
+  const bool stalls = patience.count() > 0 && time >= 2 * patience && may_have_tables;
+  return {{stalls ? model::TroubleKind::kDiskStalled : model::TroubleKind::kDiskHangs,
+           fmt::format("a tablespace in {}/pg_tblspc does not answer", data_directory)}};
 }
 
 bool is_all_digits(const std::filesystem::path& path) {
@@ -60,7 +74,7 @@ bool has_tables(const std::filesystem::path& directory) {
 struct TablespaceWatch::Shared {
   std::mutex mutex;
   std::optional<std::chrono::steady_clock::time_point> began_at;  // the look under way
-  std::string trouble;
+  FileSystemLook found;
 
   // Of the thread that looks.
   struct Known {
@@ -69,10 +83,11 @@ struct TablespaceWatch::Shared {
   };
   std::map<std::string, Known> known;
 
-  std::string look(const std::string& data_directory, bool is_standby) {
+  FileSystemLook look(const std::string& data_directory, bool is_standby) {
     const TablespaceRecord before = read_tablespace_record(data_directory);
     TablespaceRecord record;
-    std::string found, text;
+    FileSystemLook last;
+    std::string text;
     auto earlier = std::exchange(known, {});
     for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
       NotedTablespace& noted = record[link] = before.contains(link) ? before.at(link) : NotedTablespace{"tables"};
@@ -84,12 +99,19 @@ struct TablespaceWatch::Shared {
       if (seen.inode != 0 && state != "incomplete") state = seen.has_tables ? "tables" : "empty";
       known[link] = seen.inode != 0 ? Known{seen.inode, 0} : Known{was.inode, std::min(was.misses + 1, 2)};
       text += fmt::format("{} {} {}\n", link, state, noted.inode);
+      // Temporary files may fill one for a moment, and on any member.
+      if (seen.has_tables && are_on_two_devices(data_directory, seen.directory))
+        last.add(look_at_file_system(seen.directory, Holds::kTablespace));
       if (state == "empty" || (state == "tables" && known[link].misses < 2)) continue;
-      found = trouble_of(data_directory, link, state);
+      last.troubles.push_back(trouble_of(data_directory, link, state));
     }
-    if (record == before) return found;
+    if (record == before) return last;
     const auto written = system::write_atomically(tablespace_record_in(data_directory), text);
-    return written || !found.empty() ? found : "the tablespaces cannot be noted: " + written.error().message();
+    if (!written) {
+      last.troubles.push_back(
+          {model::TroubleKind::kDiskUnknown, "the tablespaces cannot be noted: " + written.error().message()});
+    }
+    return last;
   }
 };
 
@@ -107,7 +129,7 @@ std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& dat
       struct stat status {};
       if (is_tablespace_of(version, one->path().filename().native()) &&
           ::access(one->path().c_str(), R_OK | W_OK | X_OK) == 0 && ::stat(one->path().c_str(), &status) == 0)
-        seen = {status.st_ino, has_tables(one->path())};
+        seen = {status.st_ino, has_tables(one->path()), one->path()};
     }
   }
   return found;
@@ -131,31 +153,34 @@ std::string missing_tablespace(const std::string& data_directory) {
 
 TablespaceWatch::TablespaceWatch() : shared_(std::make_shared<Shared>()) {}
 
-std::string TablespaceWatch::trouble(const std::string& data_directory, bool is_standby) const {
-  constexpr std::chrono::seconds kLongestLook{30};
+FileSystemLook TablespaceWatch::look(const std::string& data_directory, bool is_standby,
+                                     model::Milliseconds patience) const {
   const auto now = std::chrono::steady_clock::now();
   const std::lock_guard held(shared_->mutex);
-  if (shared_->began_at)
-    return now > *shared_->began_at + kLongestLook ? "the tablespace of a mount does not answer" : shared_->trouble;
+  if (shared_->began_at) {
+    FileSystemLook found = shared_->found;
+    found.add({trouble_of_long_look(data_directory, now - *shared_->began_at, patience)});
+    return found;
+  }
   std::error_code none;
   if (shared_->known.empty() && std::filesystem::is_empty(data_directory + "/pg_tblspc", none)) return {};
   // Until the first look has ended, what was known before a restart holds.
   for (const auto& [link, noted] :
        shared_->known.empty() ? read_tablespace_record(data_directory) : TablespaceRecord()) {
-    if (noted.state == "incomplete") shared_->trouble = trouble_of(data_directory, link, noted.state);
+    if (noted.state == "incomplete") shared_->found = {{trouble_of(data_directory, link, noted.state)}};
   }
   try {
     std::thread([shared = shared_, data_directory, is_standby] {
-      std::string found = shared->look(data_directory, is_standby);
+      FileSystemLook found = shared->look(data_directory, is_standby);
       const std::lock_guard telling(shared->mutex);
-      shared->trouble = std::move(found);
+      shared->found = std::move(found);
       shared->began_at.reset();
     }).detach();
     shared_->began_at = now;
   } catch (const std::system_error&) {
-    return shared_->trouble;  // no thread is to be had now: the next look tries again
+    return shared_->found;  // no thread is to be had now: the next look tries again
   }
-  return shared_->trouble;
+  return shared_->found;
 }
 
 }  // namespace matriarch::postgres

@@ -9,11 +9,15 @@
 #include <memory>
 #include <string>
 
+#include "model/time.hpp"
+#include "postgres/files/file_system.hpp"
+
 namespace matriarch::postgres {
 
 struct SeenTablespace {
   ino_t inode = 0;  // of the server's directory there; 0: it cannot use one
   bool has_tables = false;
+  std::string directory = {};
 };
 // By the name of the link in pg_tblspc.
 std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& data_directory);
@@ -21,13 +25,13 @@ std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& dat
 // Why no WAL may be replayed there now. Empty: it may.
 std::string missing_tablespace(const std::string& data_directory);
 
-// Watches them during one run of a server. It looks on a thread of its own: a mount that hangs must not pass for a disk
-// that stalls. Copies of this object share what is known.
+// Watches them during one run of a server. It looks on a thread of its own: a mount that hangs must not hide what is
+// wrong with the other disks.
 class TablespaceWatch {
  public:
   TablespaceWatch();
-  // Begins the next look, and tells what those before have found. Empty: nothing is wrong.
-  std::string trouble(const std::string& data_directory, bool is_standby) const;
+  // Begins the next look, and tells what those before have found. `patience`: storage_stall_after.
+  FileSystemLook look(const std::string& data_directory, bool is_standby, model::Milliseconds patience) const;
 
   struct Shared;
 

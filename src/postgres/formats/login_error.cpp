@@ -1,5 +1,8 @@
 #include "postgres/formats/login_error.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
@@ -34,6 +37,11 @@ LoginError read_login_error(std::string_view verbose_message) {
   }
   error.what = one_line(error.what);
   return error;
+}
+
+bool tells_of_no_server(std::string_view message) {
+  constexpr std::array kWords{"timed out", "timeout expired", "Connection refused", "No route to host", "unreachable"};
+  return std::ranges::any_of(kWords, [&](const char* words) { return message.find(words) != std::string_view::npos; });
 }
 
 std::string causes_in(std::string_view what) {

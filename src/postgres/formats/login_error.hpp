@@ -16,6 +16,9 @@ struct LoginError {
 // that of the attempt which pg_hba.conf let through.
 LoginError read_login_error(std::string_view verbose_message);
 
+// libpq keeps the errno of a failed connect() to itself, and tells only its text.
+bool tells_of_no_server(std::string_view message);
+
 // The causes in LoginError::what, each once and without the addresses.
 std::string causes_in(std::string_view what);
 

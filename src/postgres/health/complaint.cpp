@@ -6,11 +6,16 @@
 #include <boost/asio/detached.hpp>
 
 #include "postgres/formats/log_formats.hpp"
+#include "postgres/formats/login_error.hpp"
 #include "postgres/formats/recovery_settings.hpp"
+#include "postgres/health/troubles.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::postgres {
 namespace {
+
+using model::Topic;
+using model::TroubleKind;
 
 using Complaint = std::string (*)(std::string_view log);
 
@@ -21,18 +26,17 @@ asio::awaitable<std::string> read_complaint(Site& site, Complaint complaint) {
 
 struct Diagnosis {
   std::string text;
+  TroubleKind kind = TroubleKind::kReceivesNothing;
   bool lacks_wal = false, awaits_other_timeline = false;
 };
 
 void show_diagnosis(Site& site, const char* event, const Diagnosis& found) {
-  const auto& now = site.board.now();
-  if (now.complaint == found.text && now.upstream_lacks_wal == found.lacks_wal &&
-      now.awaits_other_timeline == found.awaits_other_timeline)
-    return;
   if (!found.text.empty() && std::exchange(site.server_log.last_told, found.text) != found.text)
     site.journal.event(event, {{"reason", found.text}});
+  note_complaint(site, {found.kind, found.text});
+  const auto& now = site.board.now();
+  if (now.upstream_lacks_wal == found.lacks_wal && now.awaits_other_timeline == found.awaits_other_timeline) return;
   site.board.change([&](model::PostgresNode& node) {
-    node.complaint = found.text;
     node.upstream_lacks_wal = found.lacks_wal;
     node.awaits_other_timeline = found.awaits_other_timeline;
   });
@@ -41,10 +45,14 @@ void show_diagnosis(Site& site, const char* event, const Diagnosis& found) {
 // The upstream's answer counts. The log adds what only the server knows, and stands in while there is no answer.
 Diagnosis diagnose_streaming(const UpstreamAnswer& answer, const std::string& logged) {
   Diagnosis found{.text = logged.empty() ? answer.says : logged,
+                  .kind = kind_of_complaint(logged, TroubleKind::kReceivesNothing),
                   .lacks_wal = tells_of_missing_wal(logged),
                   .awaits_other_timeline = tells_of_other_timeline(logged)};
   switch (answer.kind) {
     case UpstreamAnswer::Kind::kUnknown:
+      break;
+    case UpstreamAnswer::Kind::kSilent:
+      found.kind = TroubleKind::kUpstreamSilent;
       break;
     case UpstreamAnswer::Kind::kServes:
       found.lacks_wal = found.lacks_wal && found.awaits_other_timeline;
@@ -109,7 +117,7 @@ asio::awaitable<std::shared_ptr<system::Fd>> open_server_log(std::shared_ptr<Sit
 asio::awaitable<void> learn_why_it_ended(std::shared_ptr<Site> site) {
   co_await await_last_words(site);
   const std::string logged = co_await read_complaint(*site, complaint_in);
-  show_diagnosis(*site, "postgres_said", {.text = logged});
+  show_diagnosis(*site, "postgres_said", {.text = logged, .kind = kind_of_complaint(logged, TroubleKind::kEnded)});
 }
 
 asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site) {
@@ -141,26 +149,23 @@ asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline) {
   const std::string refused = cause.empty() ? "" : "the next start would fail because of " + cause;
   if (std::exchange(site.of_configuration.refused, refused) == refused) co_return;
   if (!refused.empty()) site.journal.event("setting_refused", {{"reason", refused}});
-  forget_complaint(site);
+  note_troubles(site, Topic::kNextStart, {{TroubleKind::kSettingRefused, refused}});
 }
 
-void note_if_not_let_in(Site& site, std::string_view error) {
-  const std::string said = plain_message(error);
-  const bool is_passing = error.find("the database system is") != std::string_view::npos ||
-                          error.find("terminating ") != std::string_view::npos;
-  if (!said.starts_with("FATAL:") || is_passing) return;
-  site.board.change([&](model::PostgresNode& node) { node.complaint = "the agent is not let in: " + said; });
+// Class 57 is of a server that starts or stops, and class 40 of a conflict with replay: both pass.
+void note_if_not_let_in(Site& site, const QueryError& error) {
+  const std::string& code = error.sqlstate;
+  const std::string said = plain_message(error.what);
+  if (code.empty() || code.starts_with("57") || code.starts_with("40") || !said.starts_with("FATAL:")) return;
+  note_complaint(site, {code == kTooManyConnections ? TroubleKind::kNoFreeConnection : TroubleKind::kNotLetIn,
+                        "the agent is not let in: " + said});
 }
 
 void forget_complaint(Site& site) {
   site.observed.probe.reset();
   const auto& now = site.board.now();
   if (now.is_primary || now.replication_state == model::ReplicationState::kStreaming) site.server_log.last_told.clear();
-  if (site.board.now().complaint == site.of_configuration.refused) return;
-  site.board.change([&](model::PostgresNode& node) {
-    node.complaint = site.of_configuration.refused;
-    node.upstream_lacks_wal = node.awaits_other_timeline = false;
-  });
+  show_diagnosis(site, "", {});
 }
 
 }  // namespace matriarch::postgres

@@ -1,4 +1,4 @@
-// Keeps node().complaint: why the server does not run, receives no WAL, or would not start again, in its own words.
+// Finds out why the server does not run, receives no WAL, or would not start again, in its own words.
 #pragma once
 
 #include <memory>
@@ -18,8 +18,8 @@ asio::awaitable<void> learn_why_it_receives_nothing(std::shared_ptr<Site> site);
 // After a reload: a running server passes over a wrong line of its files, and does not start with it.
 asio::awaitable<void> learn_what_it_refuses(Site& site, Deadline deadline);
 // Takes the error of one of the agent's own queries, and shows it if the server has refused the login.
-void note_if_not_let_in(Site& site, std::string_view error);
-// For a server that serves, or receives WAL. A complaint about its configuration files stays.
+void note_if_not_let_in(Site& site, const QueryError& error);
+// For a server that serves, or receives WAL.
 void forget_complaint(Site& site);
 
 }  // namespace matriarch::postgres

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +15,7 @@
 #include <system_error>
 
 #include "postgres/files/tablespaces.hpp"
+#include "postgres/health/troubles.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
 
@@ -24,33 +24,18 @@ namespace {
 
 constexpr model::Milliseconds kBetweenLooks(2'000), kLeastBetweenLooks(200);
 
-struct Look {
-  std::string trouble;
-  int used = 0;  // percent
+using model::TroubleKind;
+
+struct Look : FileSystemLook {
   std::string ballast_error = {};
-  bool is_unfit = false;  // the trouble is certain, and a clean stop still possible
-  bool lacks_files = false;
+  bool lacks_files() const { return has_trouble(troubles, TroubleKind::kFilesUnusable); }
 };
 
-void look_for_room(const std::string& directory, Look& look) {
-  struct statvfs room {};
-  if (::statvfs(directory.c_str(), &room) != 0 || room.f_blocks == 0) return;
-  const auto free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
-  const auto taken = room.f_blocks - room.f_bfree;
-  look.used = std::max(look.used, static_cast<int>(taken * 100 / std::max<fsblkcnt_t>(taken + room.f_bavail, 1)));
-  if (free < kLeastFreeBytes) look.trouble = fmt::format("only {} MB are free in {}", free >> 20, directory);
-}
-
-// Always the same block, so that it takes no room that may be missing.
-void write_a_block(const std::string& directory, const char* name, Look& look) {
-  const std::string file = directory + "/" + name;
-  const system::Fd fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  const std::array<char, 512> block{};
-  const bool written = fd && ::pwrite(fd.get(), block.data(), block.size(), 0) == static_cast<ssize_t>(block.size()) &&
-                       ::fdatasync(fd.get()) == 0;
-  if (!written && errno != ENOSPC && errno != EDQUOT)
-    look.trouble = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(errno));
-}
+// What is kept from look to look, during one run of the server. Of the disk's thread.
+struct Watches {
+  TablespaceWatch tablespaces;
+  SharedMemoryWatch shared_memory;
+};
 
 // The directory of a database, if the server can enter none of them. Empty: it can enter one, or there is none at all.
 std::string one_of_closed_databases(const std::string& data_directory) {
@@ -80,8 +65,8 @@ void look_at_files(const std::string& data_directory, Look& look) {
     if (::access(path.c_str(), rights) == 0) continue;
     const int why = errno;
     if (why != ENOENT && why != ENOTDIR && why != EACCES && why != EPERM && why != EROFS && why != EIO) continue;
-    look = {.trouble = fmt::format("PostgreSQL cannot use {}: {}", path, std::generic_category().message(why)),
-            .lacks_files = true};
+    look.troubles.push_back({TroubleKind::kFilesUnusable,
+                             fmt::format("PostgreSQL cannot use {}: {}", path, std::generic_category().message(why))});
     return;
   }
 }
@@ -93,30 +78,21 @@ void look_at_ballast(const std::string& wal, std::int64_t size, Look& look) {
   const auto ballast = trim_ballast(wal, static_cast<std::uint64_t>(size), *free);
   if (!ballast) look.ballast_error = ballast.error().message();
   if (ballast == Ballast::kReleased) {
-    look.trouble = fmt::format("{} is full: its reserve was released, {} MB have to be free again", wal,
-                               (kLeastFreeBytes + 2 * static_cast<std::uint64_t>(size)) >> 20);
+    look.troubles.push_back(
+        {TroubleKind::kDiskFull, fmt::format("{} is full: its reserve was released, {} MB have to be free again", wal,
+                                             (kLeastFreeBytes + 2 * static_cast<std::uint64_t>(size)) >> 20)});
   }
 }
 
-bool are_on_two_devices(const std::string& one, const std::string& other) {
-  struct stat first {};
-  struct stat second {};
-  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev != second.st_dev;
-}
-
-// The probes are files that no copy takes along: one in pg_wal, where commits wait, and one whose name begins with
-// pgsql_tmp.
 Look look_at(const std::string& data_directory, std::int64_t ballast, std::atomic<bool>& wal_writes) {
   Look look;
   const std::string wal = data_directory + "/pg_wal";
   look_at_files(data_directory, look);
-  if (look.lacks_files) return look;
+  if (look.lacks_files()) return look;
   look_at_ballast(wal, ballast, look);
-  for (const std::string& directory : {data_directory, wal}) look_for_room(directory, look);
-  look.is_unfit = !look.trouble.empty();
-  write_a_block(wal, "matriarch.probe", look);
+  look.add(look_at_file_system(wal, Holds::kWal));
   wal_writes = true;
-  if (are_on_two_devices(data_directory, wal)) write_a_block(data_directory, "pgsql_tmp.matriarch.probe", look);
+  if (are_on_two_devices(data_directory, wal)) look.add(look_at_file_system(data_directory, Holds::kData));
   return look;
 }
 
@@ -126,39 +102,25 @@ struct UnderWay {
   std::shared_ptr<std::atomic<bool>> wal_writes = std::make_shared<std::atomic<bool>>(false);
 };
 
-// Without a tablespace a member is a worse choice to lead, but a primary stays: its other tables work.
 asio::awaitable<void> look(std::shared_ptr<Site> site, std::shared_ptr<UnderWay> under_way,
-                           TablespaceWatch tablespaces) {
-  auto work = [data = site->data_directory(), size = site->settings->dynamic.ballast,
-               wal_writes = under_way->wal_writes, tablespaces, is_standby = !site->board.now().is_primary] {
-    Look found = look_at(data, size, *wal_writes);
-    if (found.trouble.empty()) found.trouble = tablespaces.trouble(data, is_standby);
+                           std::shared_ptr<Watches> watches) {
+  auto work = [data = site->data_directory(), settings = site->settings, node = site->board.node(),
+               postmaster = site->postmaster.process, wal_writes = under_way->wal_writes, watches] {
+    Look found = look_at(data, settings->dynamic.ballast, *wal_writes);
+    if (found.lacks_files()) return found;
+    found.add(watches->tablespaces.look(data, !node->is_primary, settings->dynamic.storage_stall_after));
+    if (postmaster && node->state == model::PostgresState::kRunning)
+      found.add(watches->shared_memory.look(postmaster->pid, node->server_version >= 150000));
     return found;
   };
   under_way->look = co_await on_file_thread(site->disk_thread, std::move(work));
-  if (site->fails_health_command &&
-      (under_way->look->trouble.empty() || under_way->look->trouble.starts_with("the tablespace"))) {
-    under_way->look->trouble = model::kFailsHealthCommand;
-    under_way->look->is_unfit = true;
-  }
   under_way->ended.notify_all();
 }
 
-void tell(Site& site, const Look& look, bool stalls) {
-  const bool is_news = site.board.now().disk_trouble != look.trouble || site.board.now().disk_stalls != stalls;
-  if (site.board.now().disk_trouble.empty() != look.trouble.empty()) {
-    site.journal.event(look.trouble.empty() ? "disk_sound" : "disk_trouble",
-                       {{"reason", look.trouble.empty() ? "it writes, and has room" : look.trouble}});
-  }
-  site.board.change([&](model::PostgresNode& node) {
-    node.disk_trouble = look.trouble;
-    node.disk_stalls = stalls;
-    node.is_unfit = look.is_unfit;
-    node.disk_used = look.used;
-  });
-  if (!is_news) return;
-  if (!look.trouble.empty()) site.warn(fmt::format("the disk: {}", look.trouble));
-  site.board.tell("the disk changed");
+void tell(Site& site, const FileSystemLook& look) {
+  if (site.board.now().disk_used != look.used)
+    site.board.change([&](model::PostgresNode& node) { node.disk_used = look.used; });
+  note_troubles(site, model::Topic::kDisks, look.troubles);
 }
 
 // If all nodes share one storage, the others must have reported their trouble before the primary is called stalled, or
@@ -177,14 +139,15 @@ asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
     const std::string trouble =
         fmt::format("nothing was written to {}{} for {} s", site.data_directory(),
                     *under_way.wal_writes ? "" : "/pg_wal", std::chrono::duration<double>(time).count());
-    tell(site, {.trouble = trouble, .used = site.board.now().disk_used}, stalls);
+    tell(site, {{{stalls ? TroubleKind::kDiskStalled : TroubleKind::kDiskHangs, trouble}}, site.board.now().disk_used});
   };
   model::Lsn before = site.board.now().lsn;
   for (int halves = 1; !under_way.look && !site.closed; ++halves) {
     const Deadline half_over = patience.count() > 0 ? deadline_in(patience / 2) : kNever;
     const bool in_time = co_await under_way.ended.wait_beyond(0, half_over);
     if (in_time) co_return;
-    if (halves == 1) tell_of(patience / 2, site.board.now().disk_stalls);  // an earlier look may hang still
+    // An earlier look may hang still.
+    if (halves == 1) tell_of(patience / 2, has_trouble(site.board.now().troubles, TroubleKind::kDiskStalled));
     if (halves % 2 != 0) continue;
     const bool wal_stands = std::exchange(before, site.board.now().lsn) == site.board.now().lsn;
     tell_of(patience, !*under_way.wal_writes || wal_stands);
@@ -194,28 +157,31 @@ asio::awaitable<void> await_look(Site& site, UnderWay& under_way) {
 // A server that cannot use its files for `storage_stall_after` counts as stalled. That leaves time to undo a slip of
 // chown or mv.
 bool has_lacked_files_for_long(Site& site, const Look& look) {
-  if (!look.lacks_files) site.lacks_files_since.reset();
-  if (!look.lacks_files) return false;
+  if (!look.lacks_files()) site.lacks_files_since.reset();
+  if (!look.lacks_files()) return false;
   if (!site.lacks_files_since) site.lacks_files_since = boot_now();
   const model::Milliseconds patience = site.settings->dynamic.storage_stall_after;
   return patience.count() > 0 && boot_now() >= *site.lacks_files_since + patience;
 }
 
 // Nothing when the agent ends meanwhile.
-asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site, TablespaceWatch tablespaces) {
+asio::awaitable<std::optional<Look>> look_and_tell(std::shared_ptr<Site> site, std::shared_ptr<Watches> watches) {
   const auto under_way = std::make_shared<UnderWay>();
-  asio::co_spawn(site->executor, look(site, under_way, std::move(tablespaces)), asio::detached);
+  asio::co_spawn(site->executor, look(site, under_way, std::move(watches)), asio::detached);
   co_await await_look(*site, *under_way);
-  if (under_way->look) tell(*site, *under_way->look, has_lacked_files_for_long(*site, *under_way->look));
+  if (!under_way->look) co_return std::nullopt;
+  if (has_lacked_files_for_long(*site, *under_way->look))
+    under_way->look->troubles.push_back({TroubleKind::kDiskStalled, "that has not passed"});
+  tell(*site, *under_way->look);
   co_return under_way->look;
 }
 
 asio::awaitable<void> look_while_down(std::shared_ptr<Site> site, std::weak_ptr<void> wanted) {
-  const TablespaceWatch tablespaces;
+  const auto watches = std::make_shared<Watches>();
   for (;;) {
     co_await sleep_for(kBetweenLooks);
     if (wanted.expired() || site->closed) co_return;
-    if (!site->is_running()) co_await look_and_tell(site, tablespaces);
+    if (!site->is_running()) co_await look_and_tell(site, watches);
   }
 }
 
@@ -244,22 +210,24 @@ asio::awaitable<Outcome> prepare_disks(Site& site) {
     const std::string wal = data + "/pg_wal";
     Look look;
     if (system::free_space(wal).value_or(kLeastFreeBytes) < kLeastFreeBytes) look_at_ballast(wal, size, look);
-    look.trouble = missing_tablespace(data);
+    look.troubles.clear();
+    if (std::string missing = missing_tablespace(data); !missing.empty())
+      look.troubles = {{TroubleKind::kTablespaceMissing, std::move(missing)}};
     return look;
   };
   const Look look = co_await on_file_thread(site.files, std::move(work));
   if (!look.ballast_error.empty()) site.warn(look.ballast_error);
-  if (look.trouble.empty()) co_return Outcome();
-  tell(site, look, false);
-  co_return failure(look.trouble);
+  if (look.troubles.empty()) co_return Outcome();
+  tell(site, look);
+  co_return failure(to_text(look.troubles));
 }
 
 asio::awaitable<void> watch_disk(std::shared_ptr<Site> site, ProcessId process) {
   std::string ballast_error;
-  const TablespaceWatch tablespaces;
+  const auto watches = std::make_shared<Watches>();
   site->lacks_files_since.reset();
   while (site->postmaster.is(process) && !site->closed) {
-    const auto seen = co_await look_and_tell(site, tablespaces);
+    const auto seen = co_await look_and_tell(site, watches);
     if (!seen) co_return;
     const std::string before = std::exchange(ballast_error, seen->ballast_error);
     if (!ballast_error.empty() && ballast_error != before)

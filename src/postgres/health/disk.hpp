@@ -1,18 +1,16 @@
-// Keeps what node() says of the disks below data and WAL: how full they are, whether they still write, and
-// whether the server can use its files there.
+// Keeps what node() says of the file systems that the server writes to: how full they are, whether they still
+// write, and whether the server can use its files there.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
 
+#include "postgres/files/file_system.hpp"
 #include "postgres/site.hpp"
 #include "system/error.hpp"
 
 namespace matriarch::postgres {
-
-// With less room a server does not write for long: a promotion alone takes a new file of WAL.
-inline constexpr std::uint64_t kLeastFreeBytes = 32 << 20;
 
 // A file in pg_wal that only takes room. It is given up when the disk is full, so that the server can still recover,
 // write a checkpoint and remove old WAL.

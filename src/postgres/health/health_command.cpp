@@ -1,6 +1,7 @@
 #include "postgres/health/health_command.hpp"
 
 #include "postgres/formats/text.hpp"
+#include "postgres/health/troubles.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -36,7 +37,8 @@ asio::awaitable<void> watch_health(std::shared_ptr<Site> site, ProcessId process
   while (site->postmaster.is(process) && !site->closed) {
     if (site->board.now().state == model::PostgresState::kRunning) {
       const Health health = co_await ask_health_command(*site);
-      site->fails_health_command = health.is_unfit;
+      const char* says = health.is_unfit ? "matriarch.health.command says that this node should not lead" : "";
+      note_troubles(*site, model::Topic::kHealthCommand, {{model::TroubleKind::kHealthCommand, says}});
       if (health.warning != site->board.now().health_warning)
         site->board.change([&](model::PostgresNode& node) { node.health_warning = health.warning; });
     }

@@ -15,7 +15,9 @@
 #include "postgres/formats/member_names.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/complaint.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/lifecycle/blockers.hpp"
+#include "postgres/process/server_process.hpp"
 #include "system/process.hpp"
 
 namespace matriarch::postgres {
@@ -107,6 +109,20 @@ asio::awaitable<void> note_running_primary(std::shared_ptr<Site> site) {
   if (!noted) site->warn(noted.error().what);
 }
 
+void watch_replay(Site& site) {
+  Standstill& standstill = site.observed.standstill;
+  const auto node = site.board.node();
+  if (standstill.look(*node) && site.is_running()) {
+    const auto startup = ServerProcess::startup_of(site.postmaster.process->pid);
+    standstill.note_work(*node, startup ? startup->work_done() : 0);
+  }
+  if (!node->is_primary)
+    site.board.change([&](model::PostgresNode& next) { next.startup_worked_at = standstill.worked_at(); });
+  const std::string says =
+      standstill.stands(*node) ? fmt::format("its replay stands still at {}, while WAL arrives", node->replayed) : "";
+  note_troubles(site, model::Topic::kReplay, {{model::TroubleKind::kReplayStands, says}});
+}
+
 // ---- the beat between two refreshes --------------------------------------------------------------------------------
 
 bool deserves_attention(const Site& site) {
@@ -128,7 +144,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   auto status = rows && rows->size() == 1 ? parse_status(rows->front()) : std::nullopt;
   if (!status) {
     site->board.change([](model::PostgresNode& node) { apply_silence(node); });
-    if (!rows) note_if_not_let_in(*site, rows.error().what);
+    if (!rows) note_if_not_let_in(*site, rows.error());
     co_return failure(rows ? "the status query gave no answer that can be read" : rows.error().what);
   }
   // The first answer tells the version; what it was asked with may have been the oldest.
@@ -155,6 +171,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
     if (!status->in_recovery) node.has_recovery_signal = false;
   });
   watch_ends(site, *status);
+  watch_replay(*site);
   if (!status->in_recovery && !site->board.now().may_have_own_wal) asio::co_spawn(site->executor, note_running_primary(site), asio::detached);
   co_await learn_whether_names_are_in_force(site, std::move(names_before), deadline);
   if (was_in_recovery && !status->in_recovery) site->board.tell("left recovery");
@@ -186,14 +203,18 @@ asio::awaitable<Welcome> knock(Site& site) {
 
 // A postmaster that is stopped, or stuck, leaves the connections it has to their backends: they go on answering.
 asio::awaitable<void> watch_connecting(std::shared_ptr<Site> site, ProcessId process) {
+  constexpr model::Milliseconds kStormPasses{10'000};
+  model::Instant forked_at = boot_now();
   while (site->postmaster.is(process) && !site->closed) {
+    bool cannot_fork = false;
     const bool may_write = site->board.now().is_primary || site->board.now().role == model::PostgresRole::kPromoted;
     if (may_write && site->board.now().state == model::PostgresState::kRunning) {
       const model::Instant began = boot_now();
       Conninfo address = to_address(local_address(*site->settings, site->postmaster.file, !site->postmaster.file.socket_directory.empty()));
-      const bool is_taken = co_await accepts_connections(std::move(address), deadline_in(model::kConnectionPatience));
+      const Reception reception = co_await knock_without_a_word(std::move(address), deadline_in(model::kConnectionPatience));
       if (!site->postmaster.is(process)) co_return;
-      const bool is_silent = !is_taken;
+      cannot_fork = reception == Reception::kNoProcess;
+      const bool is_silent = reception == Reception::kSilence;
       const bool was_silent = site->board.now().unanswered > 0;
       if (is_silent || was_silent) {
         site->board.change([&](model::PostgresNode& node) {
@@ -203,6 +224,9 @@ asio::awaitable<void> watch_connecting(std::shared_ptr<Site> site, ProcessId pro
         site->board.tell(is_silent ? "takes no connections" : "takes connections again");
       }
     }
+    if (!cannot_fork) forked_at = boot_now();
+    const char* says = boot_now() < forked_at + kStormPasses ? "" : "PostgreSQL cannot start a process for a session";
+    note_troubles(*site, model::Topic::kProcesses, {{model::TroubleKind::kCannotFork, says}});
     co_await sleep_for(site->settings->dynamic.timing.loop_wait);
   }
 }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "postgres/formats/text.hpp"
+#include "postgres/health/troubles.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 
@@ -114,7 +115,7 @@ asio::awaitable<Outcome> clear_lock_files(Site& site, std::string socket_directo
   auto remove = [places, suspects] { return remove_unused_locks(places, suspects); };
   const auto removed = co_await on_file_thread(site.files, std::move(remove));
   if (!removed) {
-    site.board.change([&](model::PostgresNode& node) { node.complaint = removed.error(); });
+    note_complaint(site, {model::TroubleKind::kEnded, removed.error()});
     co_return failure(removed.error());
   }
   for (const auto& file : *removed)

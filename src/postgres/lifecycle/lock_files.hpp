@@ -7,7 +7,7 @@
 namespace matriarch::postgres {
 
 // Removes such files: postmaster.pid, and the locks of our port in `socket_directories` (as unix_socket_directories
-// lists them). Fails, also into node().complaint, when a server may be using one.
+// lists them). Fails, also into node().troubles, when a server may be using one.
 asio::awaitable<Outcome> clear_lock_files(Site& site, std::string socket_directories);
 // With the directories that our own settings name.
 asio::awaitable<Outcome> clear_lock_files(Site& site);

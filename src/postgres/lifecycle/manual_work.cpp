@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "postgres/formats/recovery_settings.hpp"
+#include "postgres/health/troubles.hpp"
 #include "system/file.hpp"
 #include "system/proc.hpp"
 
@@ -72,10 +73,8 @@ asio::awaitable<void> look_for_manual_work(Site& site, Found found) {
   const auto work = co_await find_manual_work(site, std::move(found));
   if (site.is_running() || (!work && !site.board.now().manual_work)) co_return;
   const bool is_news = work != site.board.now().manual_work;
-  site.board.change([&](model::PostgresNode& node) {
-    node.manual_work = work;
-    node.complaint = work ? work->what : "";
-  });
+  site.board.change([&](model::PostgresNode& node) { node.manual_work = work; });
+  note_complaint(site, {model::TroubleKind::kManualWork, work ? work->what : ""});
   if (is_news) (void)co_await read_control_data(site);  // of other data now; a failure shows in node()
 }
 

@@ -5,7 +5,7 @@
 
 namespace matriarch::postgres {
 
-// Sets node().manual_work and node().complaint. For data without a server of ours; `found` is what runs there all the
+// Sets node().manual_work and the complaint. For data without a server of ours; `found` is what runs there all the
 // same.
 asio::awaitable<void> look_for_manual_work(Site& site, Found found);
 

@@ -89,7 +89,7 @@ asio::awaitable<Outcome> await_running(std::shared_ptr<Site> site, ProcessId pro
 asio::awaitable<std::string> why_it_did_not_start(std::shared_ptr<Site> shared, std::vector<std::string> arguments) {
   Site& site = *shared;
   co_await learn_why_it_ended(std::move(shared));
-  if (!site.board.now().complaint.empty()) co_return ": " + site.board.now().complaint;
+  if (const auto said = to_text(site.board.now().troubles, model::Topic::kServer); !said.empty()) co_return ": " + said;
   std::vector<std::string> check{"-D", site.data_directory(), "-C", "port", "--config-file=" + site.paths().conf()}, environment{"LC_ALL=C"};
   check.insert(check.end(), arguments.begin(), arguments.end());
   const auto outcome = co_await run_tool(site, "postgres", std::move(check), std::move(environment), site.tool_deadline());

@@ -13,6 +13,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/waldump.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/lifecycle/blockers.hpp"
 #include "postgres/lifecycle/postmaster.hpp"
 #include "postgres/lifecycle/single_user.hpp"
@@ -79,8 +80,11 @@ asio::awaitable<void> look_for_shutdown_checkpoint(std::shared_ptr<Site> site, s
   if (!positions || std::exchange(progress->told_checkpoint, true)) co_return;
   site->board.change([](model::PostgresNode& node) {
     node.is_primary = false;  // it takes and writes nothing any more
-    if (node.is_running) node.complaint = "the stop waits until archive_command and the standbys have all its WAL";
   });
+  if (site->is_running()) {
+    note_complaint(*site, {model::TroubleKind::kStopWaits,
+                           "the stop waits until archive_command and the standbys have all its WAL"});
+  }
   run_callback(*site, "on_stop");
   co_await site->callbacks.scripts.give_head_start(kHeadStartOfOnStop);
   if (!progress->is_over) progress->request.on_shutdown_checkpoint(*positions);
@@ -209,7 +213,7 @@ asio::awaitable<ports::ShutdownPositions> positions_after_fence(std::shared_ptr<
 void finish(Site& site, const StopOptions& options, StopProgress& progress) {
   if (options.is_restart) return;
   site.set_state(model::PostgresState::kStopped);
-  if (std::exchange(progress.told_checkpoint, true)) site.board.change([](model::PostgresNode& node) { node.complaint.clear(); });
+  if (std::exchange(progress.told_checkpoint, true)) note_complaint(site, {});
   else run_callback(site, "on_stop");
 }
 
@@ -243,7 +247,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   const EndOfNews end_of_news(progress);
   if (!site->is_running()) {
     if (!options.is_restart) site->set_state(model::PostgresState::kStopped);
-    if (site->board.now().disk_stalls) co_return ports::ShutdownPositions{};
+    if (has_trouble(site->board.now().troubles, model::TroubleKind::kDiskStalled)) co_return ports::ShutdownPositions{};
     (void)co_await read_control_data(*site);  // a directory without control data has no positions to tell
     co_return (co_await shutdown_positions(*site)).value_or(ports::ShutdownPositions{});
   }
@@ -263,7 +267,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
     if (!done) site->warn(fmt::format("before the stop: {}", done.error().what));
   }
   if (!options.is_restart) site->set_state(model::PostgresState::kStopping);
-  const bool gives_way = mode == ports::StopMode::kImmediate && site->board.now().disk_stalls;
+  const bool gives_way = mode == ports::StopMode::kImmediate && has_trouble(site->board.now().troubles, model::TroubleKind::kDiskStalled);
   if (!gives_way) co_await run_before_stop(site, limit_from_now(options.request));  // even to start it may wait for the disk
   const auto blockers = std::make_shared<StopBlockers>(StopBlockers{.another_site_takes_over = options.request.archives_last_wal});
   if (mode == ports::StopMode::kFast) {
@@ -290,7 +294,7 @@ asio::awaitable<Stopped> stop_server(std::shared_ptr<Site> site, StopOptions opt
   }
   finish(*site, options, *progress);
   ports::ShutdownPositions result;
-  if (mode == ports::StopMode::kImmediate && site->board.now().disk_stalls) co_return result;  // the lease must not wait for it
+  if (mode == ports::StopMode::kImmediate && has_trouble(site->board.now().troubles, model::TroubleKind::kDiskStalled)) co_return result;  // the lease must not wait for it
   const auto control = co_await read_control_data(*site);
   if (control) result = (co_await shutdown_positions(*site)).value_or(result);
   if (blockers->was_fenced && was_primary && !result.last.known()) result = co_await positions_after_fence(site, options.request, timeline);

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "postgres/formats/log_formats.hpp"
+#include "postgres/formats/login_error.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
 #include "system/log_copy.hpp"
@@ -103,6 +104,15 @@ std::string complaint_about_streaming_in(std::string_view log) {
     return message.starts_with("LOG:  started streaming WAL") || message.starts_with("LOG:  restarted WAL streaming");
   };
   return last_message(log, is_wanted, streams);
+}
+
+model::TroubleKind kind_of_complaint(std::string_view complaint, model::TroubleKind otherwise) {
+  if (contains_any(complaint,
+                   {" forked off current database system timeline ", " is not a child of this server's history"}))
+    return model::TroubleKind::kForked;
+  if (contains_any(complaint, {"no pg_hba.conf entry for replication"})) return model::TroubleKind::kUpstreamRejects;
+  const bool is_of_streaming = otherwise == model::TroubleKind::kReceivesNothing;
+  return is_of_streaming && tells_of_no_server(complaint) ? model::TroubleKind::kUpstreamSilent : otherwise;
 }
 
 bool tells_of_other_timeline(std::string_view complaint) {

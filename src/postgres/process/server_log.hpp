@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/trouble.hpp"
 #include "system/fd.hpp"
 #include "system/process.hpp"
 
@@ -16,6 +17,8 @@ namespace matriarch::postgres {
 std::string complaint_in(std::string_view log);
 // The same for a standby that runs, but receives no WAL.
 std::string complaint_about_streaming_in(std::string_view log);
+// Of either: what its words tell, or `otherwise`.
+model::TroubleKind kind_of_complaint(std::string_view complaint, model::TroubleKind otherwise);
 // That the server asks for a timeline which its upstream is not on, or for the rest of a record that it never had.
 bool tells_of_other_timeline(std::string_view complaint);
 // That the upstream does not have what comes next here, and never will.

@@ -54,6 +54,11 @@ void ServerProcess::wake() const {
   signal_process(process_, SIGHUP);
 }
 
+std::uint64_t ServerProcess::work_done() const {
+  const system::Traffic traffic = system::traffic_of(process_.pid);
+  return traffic.read + traffic.written;
+}
+
 bool ServerProcess::is_busy() const {
   const auto now = system::process_stat(process_.pid);
   return now && (now->state == 'R' || now->state == 'D');

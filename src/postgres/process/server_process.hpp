@@ -24,6 +24,8 @@ class ServerProcess {
   void wake() const;
   // It runs, or waits for a processor or a disk.
   bool is_busy() const;
+  // Changes whenever it reads or writes.
+  std::uint64_t work_done() const;
   // The shell that it waits for, if that runs an interruptible command of this kind.
   std::optional<system::ProcessStat> awaited(RecoveryCommand kind) const;
   // Makes that command fail. True if there was one.

@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "postgres/connection/past_conflicts.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/login_error.hpp"
 #include "postgres/formats/session_options.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/rehearsal/spot_check.hpp"
 
 namespace matriarch::postgres {
@@ -92,6 +95,7 @@ void note_vain_visit(const Site& site, const std::string& database, const QueryE
   const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
   const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
   if (lacks_locale) needs.collations = {{.says = says, .next = "on {member}: install that locale, and restart"}};
+  if (lacks_locale) needs.closed_by = causes_in(error.what);
   if (is_kept_out) needs.refused_under = site.board.now().access_stamp;
   const bool is_excused = lacks_locale || is_kept_out || was_dropped || error.sqlstate == kTooManyConnections;
   needs.not_seen = {.says = says, .kind = is_excused ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kUnknown};
@@ -138,6 +142,13 @@ Databases with_what_is_known(const Rows& names, const Databases& known) {
   return databases;
 }
 
+model::Troubles closed_databases(const Databases& databases) {
+  const auto closed = std::ranges::find_if(databases, [](const auto& one) { return !one.second.closed_by.empty(); });
+  if (closed == databases.end()) return {};
+  return {{model::TroubleKind::kDatabaseClosed,
+           fmt::format("the database {} cannot be opened: {}", closed->first, closed->second.closed_by)}};
+}
+
 }  // namespace
 
 Conninfo rehearsal_conninfo(const Site& site) {
@@ -166,6 +177,7 @@ asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& conne
       note_vain_visit(site, name, rows.error(), needs);
     needs.visited_at = std::chrono::steady_clock::now();
   }
+  note_troubles(site, model::Topic::kDatabases, closed_databases(databases));
   co_return QueryResult<void>();
 }
 

@@ -26,6 +26,7 @@ struct DatabaseNeeds {
   ProbeFindings collations, missing_tables;
   CopiesBySubscription copies;
   std::optional<ProbeFinding> not_seen;
+  std::string closed_by;  // why no session can enter it on this host
   Deadline visited_at{};
   std::string refused_under;  // the access stamp, if the agent may not enter
 };

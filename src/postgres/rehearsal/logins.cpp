@@ -85,6 +85,7 @@ void note_failed_login(const FailedLogin& login, const LoginTarget& target, Prob
   ProbeFinding finding = finding_of(login);
   if (target.has_other_pg_hba && is_refused_by_pg_hba(login.error)) finding = leaders_hba_is_untried(login.where);
   if (login.may_pass() && !target.source.remote) finding.if_serving = login.where;
+  finding.unreached = is_unreached(login.error);
   probed.wants_retry = probed.wants_retry || login.may_pass();
   probed.findings[login.section + "_login"].push_back(std::move(finding));
 }

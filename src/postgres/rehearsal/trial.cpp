@@ -37,9 +37,10 @@ void RehearsalReport::add(const Trial& trial, std::span<const char* const> check
   if (const Probed* result = trial.result(now_)) {
     for (const auto& [check, findings] : result->findings) {
       auto& told = all_.probes[check];
-      for (const auto& [says, next, kind, if_serving] : findings)
-        told.push_back(
-            {says, next, kind != ProbeFinding::Kind::kFailed, kind == ProbeFinding::Kind::kExcused, if_serving});
+      for (const auto& [says, next, kind, if_serving, unreached] : findings) {
+        told.push_back({says, next, kind != ProbeFinding::Kind::kFailed, kind == ProbeFinding::Kind::kExcused,
+                        if_serving, unreached});
+      }
     }
     model::codec::Reader().read_members(model::encode(result->inventory), all_.inventory);  // the parts that it has
     return;

@@ -23,6 +23,7 @@ struct ProbeFinding {
   std::string next = {};  // empty: that of the check
   Kind kind = Kind::kFailed;
   std::string if_serving = {};  // it counts only while this other member serves
+  bool unreached = false;       // no server has answered the login
 };
 using ProbeFindings = std::vector<ProbeFinding>;
 

@@ -10,6 +10,7 @@
 #include "postgres/formats/own_timelines.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/tool_options.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/lifecycle/postmaster.hpp"
 #include "postgres/repair/handed_conninfo.hpp"
 #include "postgres/repair/source_server.hpp"
@@ -71,7 +72,7 @@ asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source,
   copy.options.emplace_back("--verbose");
   Command request{.argv = basebackup_command(site.program("pg_basebackup"), copy), .environment = handed->environment, .on_error_line = reporter(std::move(progress))};
   request.environment.emplace_back("LC_ALL=C");
-  const auto outcome = co_await run_transfer(site, "the copy", source, std::move(request));
+  const auto outcome = co_await run_transfer(site, Transfer::kCopy, source, std::move(request));
   if (!outcome) co_return failure("could not run pg_basebackup: " + outcome.error());
   if (!outcome->success()) co_return failure("pg_basebackup " + (outcome->timed_out ? kStalled : outcome->describe()));
   co_return Outcome();
@@ -299,7 +300,7 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
     if (outcome) break;
   }
   site->set_state(model::PostgresState::kStopped);
-  site->board.change([&](model::PostgresNode& node) { node.complaint = outcome ? "" : "the copy failed: " + outcome.error().what; });
+  note_complaint(*site, {model::TroubleKind::kCopyFailed, outcome ? "" : "the copy failed: " + outcome.error().what});
   if (outcome) co_return outcome;
   co_await look_at_directory(*site);
   if (site->directory.state == model::DataDirectory::kPresent) (void)co_await read_control_data(*site);  // of the data that stayed

@@ -74,7 +74,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site
   request.environment = environment_despite(found);
   request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C"});
   request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
-  auto outcome = co_await run_transfer(site, "the rewind", source, std::move(request));
+  auto outcome = co_await run_transfer(site, Transfer::kRewind, source, std::move(request));
   if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));
   co_return outcome;
 }

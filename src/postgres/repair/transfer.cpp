@@ -3,9 +3,8 @@
 #include <fmt/format.h>
 
 #include "postgres/files/site_files.hpp"
-#include "postgres/formats/text.hpp"
+#include "postgres/health/troubles.hpp"
 #include "postgres/repair/source_server.hpp"
-#include "system/file.hpp"
 #include "system/process_tree.hpp"
 
 namespace matriarch::postgres {
@@ -24,16 +23,6 @@ struct Activity {
   bool runs_command = false;           // through a shell, as pg_rewind runs restore_command
 };
 
-// What send() takes is not in it. Where the kernel does not count, any sign of life has to do.
-std::uint64_t bytes_written_by(pid_t pid) {
-  constexpr std::string_view kField = "wchar: ";
-  const std::string counts = system::read_file(fmt::format("/proc/{}/io", pid), 4096).value_or("");
-  for (const auto line : lines_of(counts)) {
-    if (line.starts_with(kField)) return to_number<std::uint64_t>(line.substr(kField.size())).value_or(0);
-  }
-  return system::times_asleep(pid);
-}
-
 std::vector<std::string> command_line_of(pid_t pid) {
   return system::process_arguments(pid).value_or(std::vector<std::string>());
 }
@@ -49,7 +38,7 @@ Activity activity_of(pid_t tool) {
   for (const auto& process : tree.descendants(tool)) {
     const auto arguments = command_line_of(process.pid);
     if (arguments == command_line_of(process.parent)) {
-      activity.written_by_forks += bytes_written_by(process.pid);
+      activity.written_by_forks += system::traffic_of(process.pid).written;
       continue;
     }
     count(process);
@@ -85,8 +74,11 @@ asio::awaitable<bool> prepares_backup(Site& site, const ports::Source& source) {
 
 class StallWatch {
  public:
-  StallWatch(Site& site, const char* what, const ports::Source& source)
-      : site_(site), what_(what), source_(source), complaint_before_(site.board.now().complaint) {}
+  StallWatch(Site& site, Transfer what, const ports::Source& source)
+      : site_(site),
+        what_(what),
+        source_(source),
+        complaint_before_(troubles_of(site.board.now().troubles, model::Topic::kServer)) {}
 
   void hear(std::string_view line) {
     if (line.ends_with("waiting for checkpoint to complete")) phase_ = Phase::kPreparation;
@@ -111,13 +103,16 @@ class StallWatch {
     if (quiet < kStallIsToldAfter) {
       withdraw_complaint();
     } else {
-      complain(fmt::format("{} from {} has made no progress for {} s{}, and is given up at {} s", what_, source_.name,
-                           quiet.count(), activity.runs_command ? " in restore_command" : "", limit.count()));
+      const bool rewinds = what_ == Transfer::kRewind;
+      note_complaint(site_, {rewinds ? model::TroubleKind::kRewindStalls : model::TroubleKind::kCopyStalls,
+                             fmt::format("the {} from {} has made no progress for {} s{}, and is given up at {} s",
+                                         rewinds ? "rewind" : "copy", source_.name, quiet.count(),
+                                         activity.runs_command ? " in restore_command" : "", limit.count())});
     }
     co_return quiet < limit;
   }
 
-  void withdraw_complaint() { complain(complaint_before_); }
+  void withdraw_complaint() { note_troubles(site_, model::Topic::kServer, complaint_before_); }
 
  private:
   enum class Phase { kPreparation, kFiles, kLastWal };
@@ -128,15 +123,10 @@ class StallWatch {
            (phase_ == Phase::kLastWal && activity.written_by_forks != last_.written_by_forks);
   }
 
-  void complain(const std::string& text) {
-    if (site_.board.now().complaint != text)
-      site_.board.change([&](model::PostgresNode& node) { node.complaint = text; });
-  }
-
   Site& site_;
-  const char* what_;
+  Transfer what_;
   const ports::Source& source_;
-  std::string complaint_before_;
+  model::Troubles complaint_before_;
   Phase phase_ = Phase::kFiles;
   Activity last_;
   Deadline began_ = std::chrono::steady_clock::now(), moved_at_ = began_, asked_at_ = began_;
@@ -146,13 +136,14 @@ class StallWatch {
 
 void begin_transfer(Site& site, model::PostgresState state) {
   site.set_state(state);
-  site.board.change([](model::PostgresNode& node) {
-    // Why the attempt before this one failed stays in sight.
-    if (!node.complaint.starts_with("the rewind") && !node.complaint.starts_with("the copy")) node.complaint.clear();
-  });
+  // Why the attempt before this one failed stays in sight.
+  const model::Troubles& troubles = site.board.now().troubles;
+  if (!has_trouble(troubles, model::TroubleKind::kRewindFailed) &&
+      !has_trouble(troubles, model::TroubleKind::kCopyFailed))
+    note_complaint(site, {});
 }
 
-asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, const char* what, const ports::Source& source,
+asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer what, const ports::Source& source,
                                                            Command request) {
   const auto watch = std::make_shared<StallWatch>(site, what, source);
   auto also = std::move(request.on_error_line);

@@ -10,9 +10,11 @@ namespace matriarch::postgres {
 // know.
 void begin_transfer(Site& site, model::PostgresState state);
 
-// As run_child(). `what` is "the rewind" or "the copy": node().complaint tells of it while it stands still.
+enum class Transfer { kRewind, kCopy };
+
+// As run_child(). node().troubles tells of it while it stands still.
 // pg_basebackup has to run with --verbose, which tells its phases.
-asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, const char* what, const ports::Source& source,
+asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer what, const ports::Source& source,
                                                            Command request);
 
 // What to say of a tool whose outcome is `timed_out`.

@@ -57,7 +57,8 @@ CandidatesProgress progress_of_candidates(const Situation& s) {
   CandidatesProgress progress;
   for (const model::MemberName& name : candidates(s, false)) {
     const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
-    if (!is_eligible(s, name, answer) || !answer->disk_trouble.empty()) continue;
+    if (!is_eligible(s, name, answer)) continue;
+    if (!handicaps_of(answer->troubles, model::bearable_of(s.seen.postgres.troubles)).empty()) continue;
     const std::string why = succession::why_behind(*as_leader(s).catch_up, *answer);
     if (why.empty())
       progress.one_is_ready = true;

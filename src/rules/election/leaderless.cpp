@@ -184,10 +184,15 @@ Plan postpone_race(const Situation& s) {
 }
 
 // Disks fill up together, and whoever has more WAL leads all the same, so that the others receive it.
-bool disk_is_in_trouble(const Situation& s) {
-  return !s.seen.postgres.disk_trouble.empty() && time_without_leader(s) < succession::kWithSoundDisk.after(ttl(s)) && somebody_can_go_on_from_here(s);
+bool another_is_fitter(const Situation& s) {
+  return !contest(s).me.handicaps.empty() && time_without_leader(s) < succession::kFitterStandby.after(ttl(s)) &&
+         somebody_can_go_on_from_here(s);
 }
-Plan stand_back_for_disk(const Situation& s) { return stand_back(s, kNotHealthiest, "the disk: " + s.seen.postgres.disk_trouble); }
+Plan stand_back_as_unfit(const Situation& s) {
+  const model::Troubles& handicaps = contest(s).me.handicaps;
+  const bool is_of_disks = troubles_of(handicaps, model::Topic::kDisks) == handicaps;
+  return stand_back(s, kNotHealthiest, (is_of_disks ? "the disk: " : "") + to_text(handicaps));
+}
 
 // A consent that was given before this agent was restarted is forgotten here, but the primary that has it counts on it.
 bool consent_may_be_forgotten(const Situation& s) { return !may_count_on_forgotten_consent(s).empty(); }
@@ -258,7 +263,7 @@ Table leaderless_table() {
               {"await-own-cut", own_cut_is_missing, await_own_cut, "A fenced member may still run as a primary: only a standby that has ended its stream may stand for election (S32).", "following"},
               {"requested-race", request_is_in_force, hand_over, "An operator asked for a switchover or failover: it steers the race.", "requested-race"},
               {"watchdog-unusable", has<Reason::kNoWatchdog>, stand_back_for<Reason::kNoWatchdog>, "The watchdog is required and unusable: do not lead (S10).", "following"},
-              {"disk-in-trouble", disk_is_in_trouble, stand_back_for_disk, "This node's disk is full, or writes nothing, and another member has as much WAL and can write: leave the lead to that one, for a ttl at most.", "following"},
+              {"disk-in-trouble", another_is_fitter, stand_back_as_unfit, "This node is not fit, as with a disk that is full, and a fit member has as much WAL: leave the lead to that one, for a ttl at most.", "following"},
               {"outside-sync", has<Reason::kOutsideSyncSet>, stand_back_outside_sync, "Not in the synchronous set: confirmed commits may be missing here (S10).", "following"},
               {"race", always, hand_over, "Compare with the others.", "race"},
           },

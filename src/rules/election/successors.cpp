@@ -14,10 +14,11 @@ namespace {
 using model::MemberName;
 using model::PeerStatus;
 
-succession::Obstacle refusal_of(const Situation& s, const MemberName& name, const PeerStatus& answer) {
+succession::Obstacle refusal_of(const Situation& s, const MemberName& name, const PeerStatus& answer,
+                                const model::Troubles& borne) {
   if (!answer.reachable) return fmt::format("Member {} is not reachable", name);
   return succession::refusal(succession::candidate_of(name, answer, cluster(s)),
-                             {.cluster = cluster(s), .settings = s.seen.dynamic()});
+                             {.cluster = cluster(s), .settings = s.seen.dynamic(), .borne = borne});
 }
 
 // Whether an answer is too old to refuse a member by. It is if it came before the operator's request, who may have
@@ -29,25 +30,7 @@ bool is_overtaken(const Situation& s, const PeerStatus& answer) {
   return answer.asked_at < s.memory.rhythm.status_written_at && s.seen.now > answer.asked_at + kJustNow;
 }
 
-}  // namespace
-
-Names candidates(const Situation& s, bool exclude_candidate) {
-  const auto& request = cluster(s).failover;
-  const MemberName wanted = request ? request->candidate : MemberName();
-  const bool only_the_wanted = !wanted.empty() && !exclude_candidate;
-  const bool to_anybody = request && !request->is_switchover();
-  Names names;
-  for (const auto& [name, member] : cluster(s).members) {
-    if (name == me(s) || member.api_url.empty() || member.tags.nofailover()) continue;
-    if (exclude_candidate && name == wanted) continue;
-    if (only_the_wanted && name != wanted) continue;
-    if (sync_active(s) && !to_anybody && !cluster(s).sync.is_voter(name)) continue;
-    names.insert(name);
-  }
-  return names;
-}
-
-Successors successors(const Situation& s, bool exclude_candidate) {
+Successors judge_successors(const Situation& s, bool exclude_candidate, const model::Troubles& borne) {
   const Names asked = candidates(s, exclude_candidate);
   if (asked.empty()) return {.notes = {fmt::format("{}: candidates list is empty", action_name(s))}};
   const model::Instant since = unlocked(s) ? since_leaderless(s) : since_lately(s);
@@ -57,7 +40,7 @@ Successors successors(const Situation& s, bool exclude_candidate) {
   for (const MemberName& name : asked) {
     const PeerStatus* answer = answer_of(s, name, since);
     if (!answer) continue;
-    auto refusal = refusal_of(s, name, *answer);
+    auto refusal = refusal_of(s, name, *answer, borne);
     if (!refusal)
       ++good;
     else if (is_overtaken(s, *answer))
@@ -77,11 +60,39 @@ Successors successors(const Situation& s, bool exclude_candidate) {
   return result;
 }
 
-bool somebody_can_go_on_from_here(const Situation& s) {
+}  // namespace
+
+Names candidates(const Situation& s, bool exclude_candidate) {
+  const auto& request = cluster(s).failover;
+  const MemberName wanted = request ? request->candidate : MemberName();
+  const bool only_the_wanted = !wanted.empty() && !exclude_candidate;
+  const bool to_anybody = request && !request->is_switchover() && !exclude_candidate;
+  Names names;
+  for (const auto& [name, member] : cluster(s).members) {
+    if (name == me(s) || member.api_url.empty() || member.tags.nofailover()) continue;
+    if (exclude_candidate && name == wanted) continue;
+    if (only_the_wanted && name != wanted) continue;
+    if (sync_active(s) && !to_anybody && !cluster(s).sync.is_voter(name)) continue;
+    names.insert(name);
+  }
+  return names;
+}
+
+Successors successors(const Situation& s, bool exclude_candidate) {
+  return judge_successors(s, exclude_candidate, model::bearable_of(s.seen.postgres.troubles));
+}
+
+Successors successors_without(const Situation& s, model::TroubleKind trouble) {
+  model::Troubles borne = model::bearable_of(s.seen.postgres.troubles);
+  std::erase_if(borne, [&](const model::Trouble& one) { return one.kind == trouble; });
+  return judge_successors(s, false, borne);
+}
+
+bool somebody_can_go_on_from_here(const Situation& s, const model::Troubles& borne) {
   return std::ranges::any_of(s.seen.peers, [&](const auto& peer) {
     return peer.second.reachable &&
            succession::can_go_on_from(succession::position_of(s.seen.postgres),
-                                      succession::candidate_of(peer.first, peer.second, cluster(s)));
+                                      succession::candidate_of(peer.first, peer.second, cluster(s)), borne);
   });
 }
 

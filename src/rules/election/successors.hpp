@@ -14,8 +14,10 @@ struct Successors {
 Names candidates(const Situation& s, bool exclude_candidate);
 // Could somebody lead if I gave the lease up? `exclude_candidate`: the requested one is known to be unable.
 Successors successors(const Situation& s, bool exclude_candidate);
-// Some standby has all of this node's WAL, and a disk that works.
-bool somebody_can_go_on_from_here(const Situation& s);
+// The same for a leader that wants to be rid of this trouble.
+Successors successors_without(const Situation& s, model::TroubleKind trouble);
+// Some standby has all of this node's WAL, and is fit but for what is `borne`.
+bool somebody_can_go_on_from_here(const Situation& s, const model::Troubles& borne = {});
 
 // For a lock holder whose server has died or recovers by itself. What synchronous replication confirmed is on a
 // synchronous standby, so it gives way, unless the primary has changed too often. Otherwise it does so only if

@@ -209,7 +209,7 @@ bool clings_to_an_abandoned_timeline(const Situation& s) {
   const auto& node = s.seen.postgres;
   const bool is_to_stream = is_standby(s) && !node.is_starting() && node.upstream && !node.upstream->host.empty();
   const auto mine = standby_timeline(s);
-  const bool has_another_trouble = !node.complaint.empty() && !node.awaits_other_timeline;
+  const bool has_another_trouble = !troubles_of(node.troubles, model::Topic::kServer).empty() && !node.awaits_other_timeline;
   // A receiver tells of the timeline that it asks for, not of the one that is replayed.
   const bool leader_refuses = node.awaits_other_timeline && node.upstream && cluster(s).is_led_by(node.upstream->name);
   const bool is_behind = mine.known() && reference(s) && (mine < reference(s)->timeline || leader_refuses);

@@ -1,4 +1,5 @@
-// Nobody holds the lease for ever without serving. Starts have their deadline in `starting` and `task_running`.
+// Nobody holds the lease for ever without serving. Starts have their deadline in `starting` and `task_running`,
+// promotions in `failed_promotion`.
 #pragma once
 
 #include <vector>
@@ -9,7 +10,6 @@ namespace matriarch::rules {
 
 // For the table "situation": they hold with a task and between two.
 std::vector<Rule> deadline_duties();
-Rule overdue_promotion_verdict();
 Rule failover_past_holder_verdict();
 
 // For the table "task-running".

@@ -99,7 +99,7 @@ bool names_a_site(const Situation& s) { return !request(s).site.empty(); }
 Plan choose_in_site(const Situation& s) {
   if (under_way(s, model::WriteKind::kFailover)) return {};
   const auto rank = [&](const model::Member& member) {
-    const bool is_fit = member.is_running() && !member.notes.disk_trouble && member.notes.lacks_slots.empty() &&
+    const bool is_fit = member.is_running() && fitness_of(member.notes) == model::Fitness::kFit && member.notes.lacks_slots.empty() &&
                         !(sync_active(s) && member.tags.nosync());
     return std::tuple(is_fit, streams_from_here(s, member.name), member.tags.failover_priority(),
                       cluster(s).sync.is_voter(member.name), flushed_by(s, member.name));

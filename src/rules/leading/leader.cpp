@@ -9,10 +9,12 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
 #include "rules/engine/tables.hpp"
-#include "rules/leading/disk.hpp"
+#include "rules/leading/failed_promotion.hpp"
+#include "rules/leading/unfit.hpp"
 #include "rules/leading/failover_request.hpp"
 #include "rules/leading/history.hpp"
 #include "rules/leading/unresponsive.hpp"
+#include "rules/sync/large_packets.hpp"
 #include "rules/sync/standbys.hpp"
 
 namespace matriarch::rules {
@@ -24,10 +26,8 @@ using model::PostgresRole;
 using model::TaskKind;
 using model::WriteKind;
 
-// A node that cannot be promoted after this many attempts gives the lease to somebody who can.
 // Longer than the others leave the lock to somebody who was preferred: else the same node would take it again, and again.
 constexpr int kAbstainForTtls = 2;
-constexpr int kMaxFailedPromotions = 3;
 
 bool holder(const Situation& s) { return holds_lease(s); }
 bool serving(const Situation& s) { return holds_lease(s) && may_write(s) && s.seen.postgres.is_primary; }
@@ -199,27 +199,6 @@ Plan give_back_without_watchdog(const Situation& s) {
           .memory = remembering(s, [&](Memory& memory) { memory.candidacy.abstain_until = s.seen.now + kAbstainForTtls * ttl(s); })};
 }
 
-bool pre_promote_refused(const Situation& s) { return !paused(s) && s.memory.candidacy.pre_promote_failed && !may_write(s); }
-Plan give_back_after_pre_promote(const Situation& s) {
-  return {.actions = {model::ReleaseLease{.reason = "the pre_promote script failed"}},
-          .says = "Promotion cancelled because the pre-promote script failed",
-          .memory = remembering(s, [&](Memory& memory) {
-            memory.candidacy.abstain_until = s.seen.now + kAbstainForTtls * ttl(s);
-            memory.candidacy.pre_promote_failed = false;
-          })};
-}
-
-bool cannot_be_promoted(const Situation& s) { return !paused(s) && s.memory.candidacy.failed_promotions >= kMaxFailedPromotions && is_standby(s); }
-Plan give_back_after_failures(const Situation& s) {
-  return {.actions = {model::ReleaseLease{.reason = "the promotion failed repeatedly"},
-                      model::RecordEvent{"promotion_failed", {{"attempts", s.memory.candidacy.failed_promotions}}}},
-          .says = "released the leader lock because the promotion failed repeatedly",
-          .memory = remembering(s, [&](Memory& memory) {
-            memory.candidacy.abstain_until = s.seen.now + kAbstainForTtls * ttl(s);
-            memory.candidacy.failed_promotions = 0;
-          })};
-}
-
 bool is_primary(const Situation& s) { return s.seen.postgres.is_primary; }
 Plan serve(const Situation& s) {
   Plan plan{.says = fmt::format("no action. I am ({}), the leader with the lock", me(s)), .is_calm = true, .keep_lease = true};
@@ -257,6 +236,8 @@ Table leader_table() {
       unresponsive_duty(),
       stalled_disk_duty(),
       unfit_duty(),
+      large_packets_duty(),
+      lost_packets_duty(),
   });
   for (const Rule& rule : standby_duties()) duties.push_back(rule);
   duties.insert(duties.end(), {
@@ -280,6 +261,7 @@ Table leader_table() {
               {"not-primary-in-pause", not_a_primary_in_pause, give_back_in_pause, "In pause the lock holder is not a primary: drop the lock."},
               unresponsive_verdict(),
               stalled_disk_verdict(),
+              lost_packets_verdict(),
               unfit_verdict(),
               {"give-way", switchover_can_begin, step_down, "An operator asked this leader to give way and somebody can take over: begin."},
               {"leader-wishes", wishes_wait, lead_meanwhile, "An operator asked for something that needs the server.", "wishes"},
@@ -287,8 +269,9 @@ Table leader_table() {
               {"lead-standby-cluster", leads_standby_cluster, lead_standby_cluster, "The leader of a standby cluster follows the remote primary.", "following"},
               {"primary-without-watchdog", primary_without_watchdog, demote_without_watchdog, "The watchdog is required and cannot be activated: step down."},
               {"standby-without-watchdog", watchdog_failed, give_back_without_watchdog, "The watchdog is required and cannot be activated: do not promote."},
-              {"pre-promote-refused", pre_promote_refused, give_back_after_pre_promote, "The site's pre_promote script refused: give the lock back and let others go first."},
-              {"promotion-failed-repeatedly", cannot_be_promoted, give_back_after_failures, "The promotion failed three times: give the lock to somebody who can."},
+              await_successor_verdict(),
+              refused_promotion_verdict(),
+              failed_promotion_verdict(),
               {"serve", is_primary, serve, "A healthy leader: go on."},
               {"promoted", is_promoted, promote_again, "The promote signal was accepted, and recovery has not ended in time: give it again, the server may have lost it."},
               {"promote-me", always, hand_over, "The lock holder is still a standby: promote it.", "promotion"},

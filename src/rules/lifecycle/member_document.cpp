@@ -80,7 +80,7 @@ model::MemberNotes own_notes(const Situation& s) {
   auto lacking = unfinished_slots(s);
   if (is_standby(s)) lacking.insert(node.slots_to_copy.begin(), node.slots_to_copy.end());
   model::MemberNotes notes{
-      .disk_trouble = !node.disk_trouble.empty(),
+      .disk_trouble = fitness_of(node.troubles) != model::Fitness::kFit,
       .matriarch_version = std::string(model::kVersion),
       .knows_fence = s.seen.dynamic().takeover && (node.server_version == 0 || node.server_version >= 130000),
       .streams_as_member = s.seen.dynamic().protect_commits && !node.may_stream_as_stranger,
@@ -89,7 +89,8 @@ model::MemberNotes own_notes(const Situation& s) {
       .completes_archive = node.is_primary && node.archive.has_the_rest,
       .own_wal = is_standby(s) && node.may_have_own_wal && sync_requested(s),
       .lacks_slots = fmt::format("{}", fmt::join(lacking, ", ")),
-      .unit = s.seen.settings->unit};
+      .unit = s.seen.settings->unit,
+      .fitness = fitness_of(node.troubles)};
   // Also while it stops or is down: a standby would take silence to mean that there are none, and miss their loss.
   if (node.is_primary || node.role == model::PostgresRole::kPrimary) note_slots_of_primary(s, notes);
   return notes;

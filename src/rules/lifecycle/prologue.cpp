@@ -172,6 +172,7 @@ Plan note_failed_promotion(const Situation& s) {
                                 [&](Memory& memory) {
                                   if (s.seen.finished->pre_promote_failed) memory.candidacy.pre_promote_failed = true;
                                   else ++memory.candidacy.failed_promotions;
+                                  memory.candidacy.failed_at = s.seen.now;
                                   // Nobody else is to lead in pause: it is tried for ever, but not all the time.
                                   if (paused(s)) memory.starts.retry_at = s.seen.now + loop_wait(s);
                                 }),

@@ -4,6 +4,8 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/leading/deadlines.hpp"
+#include "rules/leading/failed_promotion.hpp"
+#include "rules/leading/unfit.hpp"
 #include "rules/modes/failsafe.hpp"
 #include "rules/sync/leave_sync.hpp"
 #include "rules/takeover/old_primary.hpp"
@@ -125,6 +127,7 @@ Table situation_table() {
   std::vector<Rule> duties = failsafe_duties();
   for (const auto& more : {old_primary_duties(), suspicion_duties(), cut_duties()}) duties.insert(duties.end(), more.begin(), more.end());
   duties.push_back({"other-data-in-pause", other_data_in_pause, warn_of_other_data, "In pause the data directory belongs to another cluster: warn."});
+  for (const Rule& rule : failed_promotion_duties()) duties.push_back(rule);
   for (const Rule& rule : deadline_duties()) duties.push_back(rule);
   return {
       .name = "situation",
@@ -140,6 +143,8 @@ Table situation_table() {
                "The agent was asked to stop: keep the lease until PostgreSQL is down; a primary without it is killed."},
               {"store-unreachable", store_is_unreachable, hand_over, "The store does not answer.", "store-unreachable"},
               overdue_promotion_verdict(),
+              overdue_preparation_verdict(),
+              lingering_preparation_verdict(),
               failover_past_holder_verdict(),
               {"task-running", task_runs, hand_over, "A task occupies the server.", "task-running"},
               {"unidentified-primary", unidentified_primary_without_lease, fence_unidentified,
@@ -159,6 +164,7 @@ Table situation_table() {
               {"store-uninitialised", store_is_uninitialised, write_initialize,
                "The store knows nothing of the data this node has: write its system identifier."},
               {"postgres-down", postgres_is_down, hand_over, "There is data, but no postmaster.", "postgres-down"},
+              lost_shared_memory_verdict(),
               {"leaderless", unlocked, hand_over, "Nobody holds the leader lock.", "leaderless"},
               {"lock-is-mine", has_lock, hand_over, "This node holds the leader lock.", "leader"},
               {"lock-is-not-mine", always, hand_over, "Another node holds the leader lock.", "follower"},

@@ -6,7 +6,7 @@
 #include "rules/engine/facts.hpp"
 #include "rules/engine/tables.hpp"
 #include "rules/leading/deadlines.hpp"
-#include "rules/leading/disk.hpp"
+#include "rules/leading/unfit.hpp"
 
 namespace matriarch::rules {
 namespace {

@@ -9,6 +9,7 @@
 #include "model/senders.hpp"
 #include "rules/election/catch_up.hpp"
 #include "rules/engine/facts.hpp"
+#include "rules/sync/large_packets.hpp"
 #include "rules/sync/sync_names.hpp"
 
 namespace matriarch::rules {
@@ -111,7 +112,7 @@ std::vector<Ranked> ranked_by_site(const Situation& s, const std::vector<Standby
   const bool is_balanced = s.seen.dynamic().synchronous_cross_site == model::CrossSite::kBalanced && !here.empty();
   std::vector<Ranked> ranked;
   std::map<std::string, int> seen_of_site;
-  std::map<MemberName, std::tuple<bool, bool, bool, bool, int, bool>> place;
+  std::map<MemberName, std::tuple<bool, bool, model::Fitness, bool, int, bool>> place;
   for (const Standby& standby : standbys) {
     const Member& member = *cluster(s).find(standby.name);
     const std::string site = member.site();
@@ -119,7 +120,7 @@ std::vector<Ranked> ranked_by_site(const Situation& s, const std::vector<Standby
     const bool adds_a_site = round == 0 && !site.empty() && site != here;
     place[standby.name] = {shares_its_name(s, standby.name),
                            standby.nofailover,
-                           member.notes.disk_trouble,
+                           fitness_of(member.notes),
                            site.empty(),
                            round,
                            site == here};
@@ -145,14 +146,14 @@ std::vector<Standby> sync_candidates(const Situation& s) {
                         .priority = member.tags.sync_priority(), .nofailover = member.tags.nofailover()});
   }
   std::sort(standbys.begin(), standbys.end(), comes_first);
-  // Only who is synchronous can take over: rather one that has the logical slots, and above all one whose disk writes.
+  // Only who is synchronous can take over: rather one that has the logical slots, and above all the fittest.
   std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) {
     return cluster(s).find(standby.name)->notes.lacks_slots.empty();
   });
   std::stable_partition(standbys.begin(), standbys.end(),
                         [&](const Standby& standby) { return site_fit_of(s, standby.name) == SiteFit::kWanted; });
-  std::stable_partition(standbys.begin(), standbys.end(),
-                        [&](const Standby& standby) { return !cluster(s).find(standby.name)->notes.disk_trouble; });
+  std::ranges::stable_sort(standbys, {},
+                           [&](const Standby& standby) { return fitness_of(cluster(s).find(standby.name)->notes); });
   std::stable_partition(standbys.begin(), standbys.end(), [](const Standby& standby) { return !standby.nofailover; });
   std::stable_partition(standbys.begin(), standbys.end(), [&](const Standby& standby) { return !shares_its_name(s, standby.name); });
   return standbys;
@@ -357,7 +358,7 @@ Names mute_suspects(const Situation& s) {
   Names names;
   if (!commits_hang(s) || s.seen.now < patience_ends(s)) return names;
   for (const MemberName& name : suspects(s)) {
-    if (is_mute(s, name) || has_stalled(s, name)) names.insert(name);
+    if (is_mute(s, name) || (has_stalled(s, name) && !large_packets_may_be_lost(s))) names.insert(name);
   }
   return names;
 }

@@ -147,6 +147,10 @@ bool offer_or_fence_is_outdated(const Situation& s) {
 
 bool names_are_awaited(const Situation& s) { return !names_are_settled(s) && s.seen.now < s.memory.sync.asked_at + kReloadTakes; }
 
+// They may have been written all the same, and no standby is recorded while they could still come into effect.
+Plan take_request_back(const Situation& s) { return set_names(s, names_in_effect(s)); }
+bool names_were_asked_in_vain(const Situation& s) { return !names_are_settled(s); }
+
 model::Moment end_of_patience(const Situation& s) { return s.memory.primary.promoted_at + loop_wait(s); }
 bool standbys_may_still_come(const Situation& s) { return commits_are_blocked(s) && picked_standbys(s).empty() && s.seen.now < end_of_patience(s); }
 Plan await_standbys(const Situation& s) {
@@ -210,7 +214,7 @@ bool names_must_change(const Situation& s) { return names_in_effect(s) != text_w
 Plan assign_names(const Situation& s) { return set_names(s, text_wanted(s)); }
 
 Names new_voters(const Situation& s) { return united(voters_now(s), intersection(picked_standbys(s), caught_up_standbys(s))); }
-bool somebody_caught_up(const Situation& s) { return names_are_settled(s) && new_voters(s) != voters_now(s); }
+bool somebody_caught_up(const Situation& s) { return new_voters(s) != voters_now(s); }
 Plan add_voters(const Situation& s) {
   return record(s, new_voters(s), 0, fmt::format("Synchronous standby status assigned to {}", listed(new_voters(s))));
 }
@@ -235,7 +239,7 @@ Plan assign_quorum_names(const Situation& s) {
   const auto step = std::get<SetNames>(quorum_step(s));
   return set_names(s, sync_names_text(step.names, step.confirmations, true));
 }
-bool quorum_record_must_change(const Situation& s) { return names_are_settled(s) && std::holds_alternative<RecordVoters>(quorum_step(s)); }
+bool quorum_record_must_change(const Situation& s) { return std::holds_alternative<RecordVoters>(quorum_step(s)); }
 Plan record_quorum(const Situation& s) {
   const auto step = std::get<RecordVoters>(quorum_step(s));
   return record(s, step.voters, step.quorum, fmt::format("Setting leader to {}, quorum to {} of ({})", me(s), step.quorum, listed(step.voters)));
@@ -299,6 +303,8 @@ Table priority_table() {
                "A synchronous standby does not stream any more, or commits do not wait for it: take it off the record first (S9)."},
               {"drop-replaced-voters", has_replaced_voters, drop_replaced_voters, "The chosen standbys have caught up: the ones they replace leave the record (S9)."},
               {"assign-sync-names", names_must_change, assign_names, "Let commits wait for the chosen standbys, and for those that they will replace."},
+              {"sync-names-taken-back", names_were_asked_in_vain, take_request_back,
+               "Other names were asked for and are wanted no more: write those in effect again."},
               {"add-voters", somebody_caught_up, add_voters, "A chosen standby is waited for and has caught up: it may be promoted from now on (S5)."},
               {"await-catch-up", somebody_must_catch_up, look_again, "A chosen standby has not caught up yet: look again soon."},
               {"sync-settled", always, nothing, "The chosen standbys confirm every commit."},
@@ -313,6 +319,8 @@ Table quorum_table() {
       .verdicts =
           {
               {"assign-quorum-names", quorum_names_must_change, assign_quorum_names, "The record is good under the new names too: let commits wait for them."},
+              {"quorum-names-taken-back", names_were_asked_in_vain, take_request_back,
+               "Other names were asked for and are wanted no more: write those in effect again."},
               {"record-quorum", quorum_record_must_change, record_quorum, "Record standbys and a quorum that are good under the names in effect, and under the next ones."},
               {"list-to-quorum", names_are_a_list, turn_into_quorum, "The names in effect are a list: write them as a quorum."},
               {"await-votes", votes_must_catch_up, look_again, "A standby has not caught up yet: look again soon."},

@@ -35,7 +35,8 @@ TEST(Compatibility, KeysOfTheStoreAreThoseOfTheCode) {
 TEST(Compatibility, FieldsOfAMemberAreThoseOfTheCode) {
   Names in_code = matches_in(text_of(kProject / "src/rules/lifecycle/member_document.cpp"), R"xx(document\["([a-z_]+)"\])xx");
   const std::string notes = text_of(kProject / "src/model/member_notes.hpp");
-  in_code.merge(matches_in(notes.substr(notes.find("BOOST_DESCRIBE_STRUCT")), R"xx(\b([a-z_]+)[,)])xx"));
+  const std::string from_fields = notes.substr(notes.find("BOOST_DESCRIBE_STRUCT"));
+  in_code.merge(matches_in(from_fields.substr(0, from_fields.find("\n\n")), R"xx(\b([a-z_]+)[,)])xx"));
   expect_same(known_in("member fields", 0, 1), in_code);
 }
 

@@ -243,7 +243,7 @@ TEST(Judgement, AdvisesInAPauseToStartOnlyThePrimaryThatLedLast) {
   facts.cluster.leader.reset();
   facts.cluster.history = model::HistoryKey{.lines = {{.timeline = {7}, .new_leader = "pg-b"}}};
   for (const char* name : {"pg-a", "pg-b"}) {
-    static_cast<model::MemberState&>(member(facts, name).live) = {.state = "stopped", .role = "primary", .complaint = "FATAL: its last words"};
+    static_cast<model::MemberState&>(member(facts, name).live) = {.state = "stopped", .role = "primary", .troubles = {{model::TroubleKind::kEnded, "FATAL: its last words"}}};
   }
   const auto next = judge(facts, "matriarch").next();
   EXPECT_THAT(next, testing::Contains(HasSubstr("restart orders pg-b")));
@@ -263,7 +263,7 @@ TEST(Judgement, ProposesNoMoreRestartsAfterAFailedOne) {
     auto facts = healthy();
     member(facts, "pg-b").live.pending_restart = true;
     member(facts, "pg-c").live.state = state;
-    member(facts, "pg-c").live.complaint = "FATAL: no";
+    member(facts, "pg-c").live.troubles = {{model::TroubleKind::kEnded, "FATAL: no"}};
     EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("restart orders pg-c "))) << state;
   }
 }
@@ -346,10 +346,10 @@ TEST(Judgement, MissesTheLastStandby) {
 TEST(Judgement, AFullDiskStandsBackOnlyForOneWithRoom) {
   auto facts = healthy();
   facts.cluster.config->document.erase("synchronous_mode");
-  member(facts, "pg-b").live.disk_trouble = "its reserve was released";
+  member(facts, "pg-b").live.troubles = {{model::TroubleKind::kDiskFull, "its reserve was released"}};
   EXPECT_EQ(judge(facts, "matriarch").candidates.front().name, "pg-c");
   EXPECT_FALSE(judge(facts, "matriarch").candidates.back().eligible());
-  member(facts, "pg-c").live.disk_trouble = "its reserve was released";
+  member(facts, "pg-c").live.troubles = {{model::TroubleKind::kDiskFull, "its reserve was released"}};
   EXPECT_TRUE(judge(facts, "matriarch").candidates.front().eligible());
 }
 
@@ -459,7 +459,7 @@ TEST(StatusReport, BlamesThePrimaryWhenNoStandbyGetsThrough) {
   for (const char* name : {"pg-b", "pg-c"}) {
     EXPECT_NE(verdict(facts), "RISK primary_port_closed");
     member(facts, name).live.replication_state = "";
-    member(facts, name).live.complaint = "could not connect to the primary server: Connection timed out";
+    member(facts, name).live.troubles = {{model::TroubleKind::kUpstreamSilent, "could not connect to the primary server: Connection timed out"}};
   }
   EXPECT_EQ(verdict(facts), "RISK primary_port_closed");
   EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-a: open")));

@@ -46,10 +46,18 @@ TEST(Promises, AreStatedOnlyWhileTheirConditionsAreSeenToHold) {
   } const rows[] = {
       {"", [](Facts&) {}},
       {"consumers unknown, ways_in unknown", [](Facts& f) { member(f, "pg-c").live = {.error = "timed out"}; }},
-      {"", [](Facts& f) { member(f, "pg-c").live.disk_trouble = "it is full"; }},
-      {"writes not kept", [](Facts& f) { member(f, "pg-a").live.disk_trouble = "PostgreSQL cannot use base"; }},
+      {"",
+       [](Facts& f) {
+         member(f, "pg-c").live.troubles = {{model::TroubleKind::kDiskFull, "it is full"}};
+       }},
+      {"writes not kept",
+       [](Facts& f) {
+         member(f, "pg-a").live.troubles = {{model::TroubleKind::kFilesUnusable, "PostgreSQL cannot use base"}};
+       }},
       {"commits unknown, failover not kept",
-       [](Facts& f) { member(f, "pg-b").live.disk_trouble = "the tablespace x is missing"; }},
+       [](Facts& f) {
+         member(f, "pg-b").live.troubles = {{model::TroubleKind::kTablespaceMissing, "the tablespace x is missing"}};
+       }},
       {"writes unknown", [](Facts& f) { probe_finds(f, "pg-a", "agent_login"); }},
       {"commits not kept, consumers not kept, subscriptions not kept",
        [](Facts& f) { probe_finds(f, "pg-a", "stranger_confirms"); }},

@@ -45,6 +45,7 @@ struct FakePeers : ports::Peers {
   boost::asio::awaitable<model::FailsafeRound> ask_failsafe(std::vector<ports::PeerAddress>, std::string, model::Milliseconds) override {
     co_return model::FailsafeRound{};
   }
+  boost::asio::awaitable<bool> loses_large_packets(ports::PeerAddress, model::Milliseconds) override { co_return false; }
   boost::asio::awaitable<bool> another_answers(ports::PeerAddress, model::Milliseconds) override { co_return false; }
 };
 

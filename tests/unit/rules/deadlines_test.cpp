@@ -18,6 +18,7 @@ Scene a_promotion_that_stands_for(Milliseconds time) {
                           TaskPhase::kPromoteSignalled, time);
   scene.settings.dynamic.primary_start_timeout = 20s;
   scene.seen.postgres.role = PostgresRole::kPromoted;
+  scene.seen.postgres.startup_worked_at = scene.seen.now;  // at one long record
   scene.memory.candidacy.promotion = {.replayed = scene.seen.postgres.replayed, .since = scene.seen.now - time};
   return scene;
 }
@@ -28,6 +29,17 @@ TEST(Deadlines, APromotionThatStandsStillStopsItsServerBeforeItGivesWay) {
   ASSERT_THAT(decision, FiredRule("promotion-overdue"));
   EXPECT_EQ(task_in(decision)->demote, DemoteMode::kImmediate);
   EXPECT_FALSE(has<ReleaseLease>(decision));
+}
+
+TEST(Deadlines, OneWhoseStartupProcessDoesNothingGivesWayAfterTenSeconds) {
+  Scene scene = a_promotion_that_stands_for(15s);
+  scene.seen.postgres.startup_worked_at -= 9s;
+  EXPECT_THAT(decided(scene), FiredRule("lease-during-task"));
+  scene.seen.postgres.startup_worked_at -= 1s;
+  EXPECT_THAT(decided(scene), FiredRule("promotion-overdue"));
+  scene.memory.candidacy.abstain_until = scene.seen.now - 20s;
+  EXPECT_THAT(decided(scene), FiredRule("lease-during-task"))
+      << "it has given way before: the trouble follows the lead";
 }
 
 TEST(Deadlines, APromotionThatReplaysGoesOn) {

@@ -12,18 +12,17 @@ using ::testing::Not;
 
 TEST(Disk, APrimaryWhoseDiskStandsStillGivesWayToAMemberThatCanWrite) {
   auto scene = a_healthy_leader();
-  scene.seen.postgres.disk_stalls = true;
-  scene.seen.postgres.disk_trouble = "nothing was written for 10 s";
+  scene.seen.postgres.troubles = {{TroubleKind::kDiskStalled, "nothing was written for 10 s"}};
   const auto asks = decided(scene);
   EXPECT_THAT(asks, FiredRule("serve"));
   EXPECT_THAT(asks.needs.poll_peers, Contains(MemberName("n2")));
 
   auto answer = a_standby_at(scene, Lsn{0x5000000});
-  answer.disk_trouble = "nothing was written for 10 s";
+  answer.troubles = {{TroubleKind::kDiskHangs, "nothing was written for 10 s"}};
   scene.answers("n2", answer);
   EXPECT_THAT(decided(scene), FiredRule("serve")) << "one storage below all nodes: nobody could do better";
 
-  answer.disk_trouble.clear();
+  answer.troubles.clear();
   scene.answers("n2", answer);
   const auto gives_way = decided(scene);
   EXPECT_THAT(gives_way, FiredRule("disk-stalls-and-successor-ready"));
@@ -33,7 +32,7 @@ TEST(Disk, APrimaryWhoseDiskStandsStillGivesWayToAMemberThatCanWrite) {
 
 TEST(Disk, ATaskThatWaitsForItDoesNotKeepTheLease) {
   auto scene = a_healthy_leader();
-  scene.seen.postgres.disk_stalls = true;
+  scene.seen.postgres.troubles = {{TroubleKind::kDiskStalled, "nothing was written for 10 s"}};
   for (const TaskRequest& task : {TaskRequest{.kind = TaskKind::kRestart}, TaskRequest{.kind = TaskKind::kPromote},
                                   TaskRequest{.kind = TaskKind::kDemote, .demote = DemoteMode::kGraceful}}) {
     auto busy = scene;
@@ -54,8 +53,7 @@ TEST(Disk, ATaskThatWaitsForItDoesNotKeepTheLease) {
 
 TEST(Disk, WithoutSynchronousReplicationTheSuccessorMustHaveEverything) {
   auto scene = a_healthy_leader();
-  scene.seen.postgres.disk_stalls = true;
-  scene.seen.postgres.disk_trouble = "nothing was written for 10 s";
+  scene.seen.postgres.troubles = {{TroubleKind::kDiskStalled, "nothing was written for 10 s"}};
   auto answer = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value - 1});
   scene.answers("n2", answer);
   scene.answers("n3", answer);
@@ -64,7 +62,7 @@ TEST(Disk, WithoutSynchronousReplicationTheSuccessorMustHaveEverything) {
 
 TEST(Disk, AStandbyThatCannotWriteLeavesTheLeadToOneThatCan) {
   auto scene = a_leaderless_cluster();
-  scene.seen.postgres.disk_trouble = "only 3 MB are free";
+  scene.seen.postgres.troubles = {{TroubleKind::kDiskFull, "only 3 MB are free"}};
   EXPECT_THAT(decided(scene).notes, Contains("the disk: only 3 MB are free"));
   auto late = scene;
   late.memory.role = model::Electing{scene.seen.now - scene.settings.dynamic.timing.ttl};
@@ -72,7 +70,7 @@ TEST(Disk, AStandbyThatCannotWriteLeavesTheLeadToOneThatCan) {
   auto ahead = scene;
   for (auto& [name, answer] : ahead.seen.peers) answer.lsn = Lsn{ahead.seen.postgres.lsn.value - 1};
   EXPECT_THAT(decided(ahead), FiredRule("take-lock")) << "the others have less";
-  for (auto& [name, answer] : scene.seen.peers) answer.disk_trouble = "only 4 MB are free";
+  for (auto& [name, answer] : scene.seen.peers) answer.troubles = {{TroubleKind::kDiskFull, "only 4 MB are free"}};
   EXPECT_THAT(decided(scene), FiredRule("take-lock"));
 }
 
@@ -118,7 +116,7 @@ TEST(Disk, AStandbyWhoseLeaderLacksItsWalIsCopiedAnew) {
 
 TEST(Disk, MoreBytesOnAnotherTimelineAreNotEverything) {
   auto scene = a_healthy_leader();
-  scene.seen.postgres.disk_stalls = true;
+  scene.seen.postgres.troubles = {{TroubleKind::kDiskStalled, "nothing was written for 10 s"}};
   scene.seen.postgres.timeline = {2};
   for (const std::uint32_t timeline : {1U, 2U, 3U}) {
     auto answer = a_standby_at(scene, Lsn{scene.seen.postgres.lsn.value + 8});

@@ -117,7 +117,8 @@ TEST(Follower, AServerThatClingsToAnAbandonedTimelineIsRestartedOnce) {
   scene.seen.postgres.wal_came_at -= 1s;
   const auto decision = decided(scene);
   EXPECT_THAT(decision, FiredRule("abandoned-timeline"));
-  scene.seen.postgres.complaint = "FATAL:  no pg_hba.conf entry for replication connection";
+  scene.seen.postgres.troubles = {
+      {TroubleKind::kUpstreamRejects, "FATAL:  no pg_hba.conf entry for replication connection"}};
   EXPECT_FALSE(task_in(decided(scene))) << "a restart is no remedy";
   scene.seen.postgres.awaits_other_timeline = true;
   EXPECT_TRUE(task_in(decided(scene)));
@@ -131,7 +132,7 @@ TEST(Follower, AServerThatClingsToAnAbandonedTimelineIsRestartedOnce) {
   EXPECT_FALSE(task_in(decided(scene))) << "the standby that it streams from is catching up";
   scene.seen.postgres.upstream->name = MemberName("n2");
   EXPECT_TRUE(task_in(decided(scene))) << "it asks for the leader's timeline, at a position that is not on it";
-  scene.seen.postgres.complaint.clear();
+  scene.seen.postgres.troubles.clear();
   scene.seen.postgres.awaits_other_timeline = false;
   EXPECT_FALSE(task_in(decided(scene))) << "it is on the leader's timeline";
 }

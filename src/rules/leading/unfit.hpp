@@ -1,4 +1,4 @@
-// A disk that writes nothing any more, or has no room: as much an illness as a dead server, though the server lives.
+// A primary that runs and cannot serve gives way to a member that can (model/fitness.hpp). If all are alike, it stays.
 #pragma once
 
 #include "rules/engine/rule.hpp"
@@ -14,5 +14,11 @@ Rule stalled_task_verdict();
 
 Rule unfit_duty();
 Rule unfit_verdict();
+
+Rule lost_packets_duty();
+Rule lost_packets_verdict();
+
+// For any member: a restart mends it.
+Rule lost_shared_memory_verdict();
 
 }  // namespace matriarch::rules

@@ -1,0 +1,120 @@
+#include "postgres/files/file_system.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <fstream>
+#include <system_error>
+#include <utility>
+
+#include "system/fd.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+using model::TroubleKind;
+
+// A checkpoint, a reload and a promotion each make a few files.
+constexpr fsfilcnt_t kLeastFreeInodes = 32;
+
+int percent_taken(std::uint64_t taken, std::uint64_t free) {
+  return static_cast<int>(taken * 100 / std::max<std::uint64_t>(taken + free, 1));
+}
+
+TroubleKind kind_if_full(Holds holds, TroubleKind of_data) {
+  if (holds == Holds::kTablespace) return TroubleKind::kTablespaceFull;
+  return holds == Holds::kSharedMemory ? TroubleKind::kSharedMemoryFull : of_data;
+}
+
+FileSystemLook measure_room(const std::string& directory, Holds holds) {
+  struct statvfs room {};
+  if (::statvfs(directory.c_str(), &room) != 0 || room.f_blocks == 0) return {};
+  FileSystemLook look{.used = percent_taken(room.f_blocks - room.f_bfree, room.f_bavail)};
+  const auto free = static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize;
+  const bool may_be_small = holds == Holds::kTablespace || holds == Holds::kSharedMemory;
+  if (free < kLeastFreeBytes && (!may_be_small || room.f_bavail < room.f_blocks / 20)) {
+    look.troubles.push_back(
+        {kind_if_full(holds, TroubleKind::kDiskFull), fmt::format("only {} MB are free in {}", free >> 20, directory)});
+  }
+  if (room.f_files == 0) return look;  // it makes inodes as they are needed
+  look.used = std::max(look.used, percent_taken(room.f_files - room.f_ffree, room.f_favail));
+  if (room.f_favail < kLeastFreeInodes) {
+    look.troubles.push_back({kind_if_full(holds, TroubleKind::kNoInodes),
+                             fmt::format("only {} inodes are free in {}", room.f_favail, directory)});
+  }
+  return look;
+}
+
+// No copy takes these files along. A named one takes no room that may be missing; but DROP TABLESPACE fails for a file
+// that it does not know.
+system::Fd open_probe(const std::string& directory, Holds holds) {
+  if (holds == Holds::kTablespace) return system::Fd(::open(directory.c_str(), O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600));
+  const std::string file = directory + (holds == Holds::kWal ? "/matriarch.probe" : "/pgsql_tmp.matriarch.probe");
+  return system::Fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+}
+
+model::Troubles write_a_block(const std::string& directory, Holds holds) {
+  const system::Fd fd = open_probe(directory, holds);
+  const std::array<char, 512> block{};
+  if (fd && ::pwrite(fd.get(), block.data(), block.size(), 0) == std::ssize(block) && ::fdatasync(fd.get()) == 0)
+    return {};
+  const int why = errno;
+  const std::string says = fmt::format("{} cannot be written: {}", directory, std::generic_category().message(why));
+  if (why == EIO || why == EROFS) return {{TroubleKind::kDiskFails, says}};
+  // The room that a quota leaves is not in statvfs().
+  if (why == EDQUOT) return {{kind_if_full(holds, TroubleKind::kDiskFull), says}};
+  // Not every file system has files without a name, and a tablespace may be dropped just now.
+  if (why == ENOSPC || holds == Holds::kTablespace) return {};
+  return {{TroubleKind::kDiskUnknown, says}};
+}
+
+constexpr std::string_view kSharedMemory = "/dev/shm";
+
+std::string shared_memory_file_of(pid_t postmaster) {
+  std::ifstream maps(fmt::format("/proc/{}/maps", postmaster));
+  for (std::string word; maps >> word;) {
+    if (word.starts_with(fmt::format("{}/PostgreSQL.", kSharedMemory))) return word;
+  }
+  return {};
+}
+
+bool is_removed(const std::string& file) {
+  return ::access(file.c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
+}  // namespace
+
+void FileSystemLook::add(const FileSystemLook& other) {
+  troubles.insert(troubles.end(), other.troubles.begin(), other.troubles.end());
+  used = std::max(used, other.used);
+}
+
+FileSystemLook look_at_file_system(const std::string& directory, Holds holds) {
+  FileSystemLook look = measure_room(directory, holds);
+  if (holds != Holds::kSharedMemory) look.add({write_a_block(directory, holds)});
+  return look;
+}
+
+bool are_on_two_devices(const std::string& one, const std::string& other) {
+  struct stat first {};
+  struct stat second {};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev != second.st_dev;
+}
+
+FileSystemLook SharedMemoryWatch::look(pid_t postmaster, bool sessions_need_it) {
+  if (file_.empty() || is_removed(file_)) file_ = shared_memory_file_of(postmaster);  // a crash makes a new one
+  const bool is_missing = !file_.empty() && is_removed(file_);
+  // It takes two looks: the postmaster may be removing it itself.
+  if (std::exchange(was_missing_, is_missing) && is_missing && sessions_need_it)
+    return {{{TroubleKind::kSharedMemoryLost, file_ + " was removed, so that no session can begin"}}};
+  if (file_.empty()) return {};
+  return {look_at_file_system(std::string(kSharedMemory), Holds::kSharedMemory).troubles};
+}
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,355 @@
+#include "rules/leading/failed_promotion.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "rules/election/successors.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/sync/record.hpp"
+#include "rules/sync/sync_names.hpp"
+#include "succession/obstacles.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Memory;
+using model::Milliseconds;
+using model::TaskKind;
+using model::TaskPhase;
+
+// Both leave the next member time to serve within 30 s.
+constexpr Milliseconds kPatienceWithReplay{10'000}, kPatienceWithScript{20'000};
+// For another member to receive the last WAL, and for the former primary to start again.
+constexpr Milliseconds kPatienceWithSuccessors{5'000};
+constexpr int kMaxFailedPromotions = 3;
+
+// Longer than the others leave the lock to somebody who was preferred: else the same node would take it again.
+model::Instant end_of_abstention(const Situation& s) {
+  return s.seen.now + 2 * ttl(s);
+}
+
+bool may_give_way(const Situation& s) {
+  return holds_lease(s) && has_lock(s) && !paused(s) && !s.memory.bootstrap && !in_standby_cluster(s);
+}
+
+// ---- how a promotion comes to nothing ------------------------------------------------------------------------------
+
+bool is_told_to_promote(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  if (!node.is_running || node.is_primary || runs_task(s, TaskKind::kDemote)) return false;
+  return node.role == model::PostgresRole::kPromoted ||
+         (s.seen.task && s.seen.task->phase == TaskPhase::kPromoteSignalled);
+}
+bool promotion_moved(const Situation& s) {
+  const auto& known = s.memory.candidacy.promotion;
+  return is_told_to_promote(s) ? !known || known->replayed != s.seen.postgres.replayed : known.has_value();
+}
+Plan note_progress(const Situation& s) {
+  std::optional<model::PromotionProgress> progress;
+  if (is_told_to_promote(s)) {
+    progress = {.replayed = s.seen.postgres.replayed, .since = s.seen.now};
+    if (s.memory.candidacy.promotion)
+      progress->for_archive = s.memory.candidacy.promotion->for_archive;
+    else if (s.seen.task)
+      progress->for_archive = s.seen.task->request.archive.patience;
+  }
+  return {.memory = remembering(s, [&](Memory& memory) { memory.candidacy.promotion = progress; })};
+}
+
+bool is_signalled(const Situation& s) {
+  return s.memory.candidacy.promotion && may_give_way(s);
+}
+// Whether its startup process works shows only in a look at the server.
+Plan watch_promotion(const Situation& s) {
+  constexpr Milliseconds kBetweenLooks{1'000};
+  const model::Instant due = latest(s.seen.postgres.observed_at, s.memory.asked.positions) + kBetweenLooks;
+  if (s.seen.now < due) return {.wake_at = due};
+  return {.needs = {.fresh_positions = true}, .wake_at = s.seen.now + kBetweenLooks};
+}
+
+// Then the trouble follows the lead, and giving way would only pass that round.
+bool gave_way_lately(const Situation& s) {
+  return s.memory.candidacy.abstain_until > s.memory.primary.leads_since &&
+         s.seen.now < s.memory.candidacy.abstain_until + s.seen.dynamic().failover_window;
+}
+bool next_would_hang_too(const Situation& s) {
+  const auto& shared = s.seen.dynamic();
+  return shared.has_setting("postgresql.recovery_conf.recovery_end_command") ||
+         shared.has_setting("postgresql.parameters.recovery_end_command") || gave_way_lately(s);
+}
+
+// Counted from the last WAL that it replayed: whoever came next would have to replay the same.
+Milliseconds promotion_limit(const Situation& s, const model::PromotionProgress& progress) {
+  return std::max(s.seen.dynamic().primary_start_timeout, kPatienceWithReplay + progress.for_archive);
+}
+bool promotion_is_overdue(const Situation& s) {
+  const auto& progress = s.memory.candidacy.promotion;
+  if (!progress || !may_give_way(s)) return false;
+  // Only a position from after the deadline shows that nothing has moved.
+  const auto seen_at = s.seen.postgres.query_failed ? s.seen.now : s.seen.postgres.observed_at;
+  return seen_at >= progress->since + promotion_limit(s, *progress);
+}
+// Its startup process does not even read or write.
+bool promotion_stands(const Situation& s) {
+  const auto& progress = s.memory.candidacy.promotion;
+  const auto& node = s.seen.postgres;
+  if (!progress || !may_give_way(s) || node.query_failed || gave_way_lately(s)) return false;
+  if (has_trouble(node.troubles, model::TroubleKind::kReplayStands)) return true;
+  return !next_would_hang_too(s) && node.observed_at >= std::max(progress->since, node.startup_worked_at) +
+                                                            kPatienceWithReplay + progress->for_archive;
+}
+bool promotion_hangs(const Situation& s) {
+  return promotion_is_overdue(s) || promotion_stands(s);
+}
+std::string standstill(const Situation& s) {
+  const auto since = s.memory.candidacy.promotion.value_or(model::PromotionProgress()).since;
+  return fmt::format("the promotion has made no progress for {} s",
+                     std::chrono::duration_cast<std::chrono::seconds>(s.seen.now - since).count());
+}
+
+// Its script, or the files that come before the signal.
+bool prepares_promotion(const Situation& s) {
+  return s.seen.task && runs_task(s, TaskKind::kPromote) && s.seen.task->phase == TaskPhase::kPrePromote;
+}
+bool preparation_hangs(const Situation& s) {
+  return may_give_way(s) && s.seen.task && prepares_promotion(s) && !s.seen.task->cancelled && !gave_way_lately(s) &&
+         s.seen.now >= s.seen.task->started_at + kPatienceWithScript + s.seen.task->request.archive.patience;
+}
+
+bool pre_promote_refused(const Situation& s) {
+  return !paused(s) && s.memory.candidacy.pre_promote_failed && !may_write(s);
+}
+bool failed_repeatedly(const Situation& s) {
+  return !paused(s) && s.memory.candidacy.failed_promotions >= kMaxFailedPromotions && is_standby(s);
+}
+// No task is left that could still give the signal.
+bool is_given_up(const Situation& s) {
+  const bool is_quiet = !s.seen.task || (prepares_promotion(s) && s.seen.task->cancelled);
+  return may_give_way(s) && is_quiet && (pre_promote_refused(s) || failed_repeatedly(s));
+}
+
+// ---- who could stand in --------------------------------------------------------------------------------------------
+
+bool is_the_requested_candidate(const Situation& s) {
+  return cluster(s).failover && cluster(s).failover->candidate == me(s);
+}
+Successors others_who_could(const Situation& s) {
+  return successors(s, is_the_requested_candidate(s));
+}
+bool somebody_else_can(const Situation& s) {
+  return others_who_could(s).answer == Successors::Answer::kYes;
+}
+
+Names others_that_may_lead(const Situation& s) {
+  Names names;
+  for (const auto& [name, member] : cluster(s).members) {
+    if (name != me(s) && !member.api_url.empty() && !member.tags.nofailover()) names.insert(name);
+  }
+  return names;
+}
+
+// A name with a comma cannot be written to /sync.
+Names stand_ins(const Situation& s) {
+  if (!sync_active(s) || !s.seen.postgres.is_running || s.seen.postgres.query_failed) return {};
+  succession::Candidate holder = succession::own_candidate(s.seen, s.memory);
+  holder.is_standby = !s.seen.postgres.is_primary;  // also after the signal
+  const auto& takeover = as_leader(s).takeover;
+  const succession::Electorate all{.cluster = cluster(s),
+                                   .settings = s.seen.dynamic(),
+                                   .former_leader = takeover ? takeover->from : model::MemberName(),
+                                   .borne = model::bearable_of(s.seen.postgres.troubles)};
+  Names names = others_that_may_lead(s);
+  std::erase_if(names, [&](const model::MemberName& name) {
+    const model::PeerStatus* answer = answer_of(s, name, since_lately(s));
+    return answer == nullptr || !answer->reachable || name.text.find(',') != std::string::npos ||
+           !can_stand_in_for(holder, succession::candidate_of(name, *answer, cluster(s)), all);
+  });
+  return names;
+}
+
+bool seeks_successor(const Situation& s) {
+  return (promotion_hangs(s) || preparation_hangs(s) || is_given_up(s)) && !somebody_else_can(s);
+}
+Plan ask_everybody(const Situation& s) {
+  Plan plan{.wake_at = s.seen.now + kAskAgainAfter};
+  if (s.seen.now >= s.seen.peers_asked_at + kAskAgainAfter) plan.needs.poll_peers = others_that_may_lead(s);
+  return plan;
+}
+
+bool has_stand_ins(const Situation& s) {
+  return (promotion_hangs(s) || is_given_up(s)) && !somebody_else_can(s) && !stand_ins(s).empty();
+}
+// The mark of own WAL is on the disk before the signal, so it also tells of one that an earlier agent gave.
+bool could_confirm_commits(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  const bool may_leave_recovery = node.may_have_own_wal || is_told_to_promote(s);
+  return may_leave_recovery && (node.sync_names.text != kNobody || node.sync_names_pending);
+}
+bool commits_must_be_blocked(const Situation& s) {
+  return has_stand_ins(s) && could_confirm_commits(s);
+}
+Plan block_commits(const Situation& s) {
+  Plan plan{.needs = {.fresh_positions = s.seen.now >= s.memory.asked.positions + kAskAgainAfter},
+            .wake_at = s.seen.now + kAskAgainAfter};
+  if (s.memory.sync.asked == kNobody && s.seen.now < s.memory.sync.asked_at + 3 * kAskAgainAfter) return plan;
+  plan.actions = {model::SetSyncNames{kNobody}};
+  plan.memory = remembering(s, [&](Memory& memory) {
+    memory.sync.asked = kNobody;
+    memory.sync.asked_at = s.seen.now;
+  });
+  return plan;
+}
+bool stand_ins_can_be_recorded(const Situation& s) {
+  return has_stand_ins(s) && !could_confirm_commits(s) && !under_way(s, model::WriteKind::kSync) &&
+         (stand_ins(s) != cluster(s).sync.voters || cluster(s).sync.quorum > 0);
+}
+Plan record_stand_ins(const Situation& s) {
+  return {.actions = {own_record(s, stand_ins(s), 0)},
+          .notes = {fmt::format("this node has confirmed nothing, and its WAL is also on {}: they may lead",
+                                fmt::join(stand_ins(s), ", "))}};
+}
+
+// ---- giving way ----------------------------------------------------------------------------------------------------
+
+// Else the others would leave the lock to this node for a ttl.
+Plan with_request_cleared(const Situation& s, Plan plan) {
+  const auto& request = cluster(s).failover;
+  if (request && is_the_requested_candidate(s) && somebody_else_can(s))
+    plan.actions.insert(plan.actions.begin(), model::ClearFailover{request->revision});
+  return plan;
+}
+
+bool promotion_can_be_given_up(const Situation& s) {
+  return promotion_hangs(s) && somebody_else_can(s);
+}
+Plan give_up_promotion(const Situation& s) {
+  return with_request_cleared(s, stop_and_give_way(s, standstill(s)));
+}
+
+bool promotion_must_succeed(const Situation& s) {
+  const auto& progress = s.memory.candidacy.promotion;
+  return progress && promotion_is_overdue(s) && !progress->was_interrupted &&
+         (next_would_hang_too(s) || (others_who_could(s).answer == Successors::Answer::kNo && stand_ins(s).empty()));
+}
+Plan interrupt_command(const Situation& s) {
+  return {.actions = {model::InterruptRecoveryEnd{}},
+          .memory = remembering(s,
+                                [&](Memory& memory) {
+                                  if (!memory.candidacy.promotion) return;
+                                  memory.candidacy.promotion->was_interrupted = true;
+                                  memory.candidacy.promotion->since = s.seen.now;
+                                }),
+          .warnings = {standstill(s) + ", and nobody else would do better; a failover to another member ends it"}};
+}
+
+bool preparation_can_be_given_up(const Situation& s) {
+  return preparation_hangs(s) && (somebody_else_can(s) || !stand_ins(s).empty());
+}
+Plan cancel_preparation(const Situation& s) {
+  return {.actions = {model::CancelTask{}},
+          .says = "cancelling the promotion: its pre_promote script, or its disk, does not answer",
+          .keep_lease = true,
+          .memory = remembering(s, [&](Memory& memory) {
+            memory.candidacy.pre_promote_failed = true;
+            memory.candidacy.failed_at = s.seen.now;
+          })};
+}
+
+bool successor_is_awaited(const Situation& s) {
+  return is_given_up(s) && sync_active(s) && !somebody_else_can(s) && !others_that_may_lead(s).empty() &&
+         s.seen.now < s.memory.candidacy.failed_at + kPatienceWithSuccessors;
+}
+Plan await_successor(const Situation& s) {
+  return {.says = "not promoting: waiting for another member to have all WAL",
+          .keep_lease = true,
+          .wake_at = s.memory.candidacy.failed_at + kPatienceWithSuccessors};
+}
+
+Plan give_back_after_pre_promote(const Situation& s) {
+  return with_request_cleared(s, {.actions = {model::ReleaseLease{.reason = "the pre_promote script failed"}},
+                                  .says = "Promotion cancelled because the pre-promote script failed",
+                                  .memory = remembering(s, [&](Memory& memory) {
+                                    memory.candidacy.abstain_until = end_of_abstention(s);
+                                    memory.candidacy.pre_promote_failed = false;
+                                  })});
+}
+
+bool preparation_lingers(const Situation& s) {
+  return s.seen.task && is_given_up(s) && somebody_else_can(s);
+}
+
+Plan give_back_after_failures(const Situation& s) {
+  return with_request_cleared(
+      s, {.actions = {model::ReleaseLease{.reason = "the promotion failed repeatedly"},
+                      model::RecordEvent{"promotion_failed", {{"attempts", s.memory.candidacy.failed_promotions}}}},
+          .says = "released the leader lock because the promotion failed repeatedly",
+          .memory = remembering(s, [&](Memory& memory) {
+            memory.candidacy.abstain_until = end_of_abstention(s);
+            memory.candidacy.failed_promotions = 0;
+          })});
+}
+
+}  // namespace
+
+bool is_being_promoted(const Situation& s) {
+  return is_told_to_promote(s) || (runs_task(s, TaskKind::kPromote) && !s.seen.postgres.is_primary);
+}
+
+// Only a server that is gone is sure not to write (S8).
+Plan stop_and_give_way(const Situation& s, const std::string& why) {
+  return {.actions = {model::StartTask{{.kind = TaskKind::kDemote,
+                                        .name = "immediate: demote",
+                                        .demote = model::DemoteMode::kImmediate}},
+                      model::RecordEvent{"gave_way", {{"reason", why}}}},
+          .says = "giving way: " + why,
+          .keep_lease = true,
+          .memory = remembering(s, [&](Memory& memory) { memory.candidacy.abstain_until = end_of_abstention(s); })};
+}
+
+std::vector<Rule> failed_promotion_duties() {
+  return {
+      {"promotion-moved", promotion_moved, note_progress,
+       "A promotion began, replayed WAL or ended: its deadline counts from now."},
+      {"watch-promotion", is_signalled, watch_promotion, "A promotion is under way: look each second how far it is."},
+      {"seek-successor", seeks_successor, ask_everybody,
+       "The promotion was refused, has failed or hangs: ask every member how far it is."},
+      {"block-commits-for-successor", commits_must_be_blocked, block_commits,
+       "Another member has all WAL of this one, which may still leave recovery: let its commits wait for nobody (S5)."},
+      {"record-successors", stand_ins_can_be_recorded, record_stand_ins,
+       "This node has confirmed nothing and cannot: who has all its WAL joins the synchronous set, and may lead (S5)."},
+      {"promotion-overdue-alone", promotion_must_succeed, interrupt_command,
+       "The promotion is overdue and nobody else would do better: end its recovery_end_command, and wait once more."},
+  };
+}
+
+Rule overdue_promotion_verdict() {
+  return {
+      "promotion-overdue", promotion_can_be_given_up, give_up_promotion,
+      "The promotion has done nothing for 10 s, or replayed nothing for primary_start_timeout, and somebody else can "
+      "lead: stop the server, then give the lease back."};
+}
+Rule overdue_preparation_verdict() {
+  return {"pre-promote-overdue", preparation_can_be_given_up, cancel_preparation,
+          "What comes before the promote signal has taken 20 s, and somebody else could lead: it counts as refused."};
+}
+Rule lingering_preparation_verdict() {
+  return {"pre-promote-abandoned", preparation_lingers, give_back_after_pre_promote,
+          "The cancelled promotion has not ended, but will give no signal: give the lock back."};
+}
+Rule await_successor_verdict() {
+  return {
+      "await-successor", successor_is_awaited, await_successor,
+      "This node cannot be promoted, and nobody else may lead yet: keep the lock for 5 s, so that they get its WAL."};
+}
+Rule refused_promotion_verdict() {
+  return {"pre-promote-refused", pre_promote_refused, give_back_after_pre_promote,
+          "The site's pre_promote script refused: give the lock back and let others go first."};
+}
+Rule failed_promotion_verdict() {
+  return {"promotion-failed-repeatedly", failed_repeatedly, give_back_after_failures,
+          "The promotion failed three times: give the lock to somebody who can."};
+}
+
+}  // namespace matriarch::rules

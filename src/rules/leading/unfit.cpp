@@ -1,0 +1,163 @@
+#include "rules/leading/unfit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "model/fitness.hpp"
+#include "rules/election/successors.hpp"
+#include "rules/engine/facts.hpp"
+#include "rules/leading/failed_promotion.hpp"
+#include "rules/sync/large_packets.hpp"
+#include "rules/sync/unconfirmed.hpp"
+
+namespace matriarch::rules {
+namespace {
+
+using model::Fitness;
+using model::TaskKind;
+
+std::string handicaps(const Situation& s) {
+  return to_text(handicaps_of(s.seen.postgres.troubles));
+}
+
+// These wait for a checkpoint or for files, however long that takes.
+bool waits_for_the_disk(const model::TaskRequest& task) {
+  return task.kind == TaskKind::kRestart || task.kind == TaskKind::kPromote ||
+         task.demote == model::DemoteMode::kGraceful;
+}
+bool is_stalled(const Situation& s) {
+  const bool needs_the_disk = s.seen.task ? waits_for_the_disk(s.seen.task->request) : may_write(s);
+  return fitness_of(s.seen.postgres.troubles) == Fitness::kStalled && holds_lease(s) && needs_the_disk && !paused(s) &&
+         !in_standby_cluster(s);
+}
+
+// Where all disks stand still, as of one storage below all nodes, nobody could do better. The server still
+// sends what its disk has.
+bool can_give_way(const Situation& s) {
+  return is_stalled(s) && successors(s, false).answer == Successors::Answer::kYes &&
+         (sync_active(s) || somebody_can_go_on_from_here(s, model::bearable_of(s.seen.postgres.troubles)));
+}
+
+Plan ask_who_could(const Situation& s) {
+  Plan plan{.needs = {.poll_peers = successors(s, false).ask}, .wake_at = s.seen.now + loop_wait(s)};
+  // An answer that has the same trouble is no refusal, and may not be the last word.
+  if (s.seen.now >= s.seen.peers_asked_at + kAnswerLife) plan.needs.poll_peers = candidates(s, false);
+  return plan;
+}
+
+// Commits that wait for the disk are never confirmed: their sessions are dead before anybody else leads.
+Plan give_way(const Situation& s) {
+  return {.actions = {model::StartTask{{.kind = TaskKind::kDemote,
+                                        .name = "stopping a primary whose disk stands still",
+                                        .demote = model::DemoteMode::kImmediate}},
+                      model::RecordEvent{"disk_stalled", {{"reason", handicaps(s)}}}},
+          .says = fmt::format("giving way: {}", handicaps(s)),
+          .keep_lease = true};
+}
+
+// What fills one disk may fill the next, so the limit on changes of the primary holds here too.
+bool may_hand_over(const Situation& s) {
+  return holds_lease(s) && may_write(s) && !paused(s) && !in_standby_cluster(s) && !cluster(s).failover &&
+         changes_too_many(s) == 0;
+}
+bool is_unfit(const Situation& s) {
+  return fitness_of(s.seen.postgres.troubles) == Fitness::kUnfit && may_hand_over(s);
+}
+bool has_fitter_successor(const Situation& s, bool if_it_may_have) {
+  return std::ranges::any_of(s.seen.postgres.troubles, [&](const model::Trouble& trouble) {
+    if (fitness_of(trouble.kind) != Fitness::kUnfit) return false;
+    const auto answer = successors_without(s, trouble.kind).answer;
+    return if_it_may_have ? answer != Successors::Answer::kNo : answer == Successors::Answer::kYes;
+  });
+}
+bool can_hand_over(const Situation& s) {
+  return is_unfit(s) && has_fitter_successor(s, false);
+}
+Plan hand_over_cleanly(const Situation& s) {
+  return {.actions = {model::StartTask{
+                          {.kind = TaskKind::kDemote, .name = "handing over", .demote = model::DemoteMode::kGraceful}},
+                      model::RecordEvent{"gave_way", {{"reason", handicaps(s)}}}},
+          .says = fmt::format("handing over: {}", handicaps(s)),
+          .keep_lease = true};
+}
+
+// A clean stop would wait for the standbys to get its last WAL. They have what was confirmed.
+bool loses_packets(const Situation& s) {
+  return sync_active(s) && large_packets_are_lost(s) && may_hand_over(s);
+}
+bool can_leave_the_network(const Situation& s) {
+  return loses_packets(s) && successors(s, false).answer == Successors::Answer::kYes;
+}
+Plan give_way_for_packets(const Situation& s) {
+  return stop_and_give_way(s, "its large packets reach no standby: look at the MTU of this host's network");
+}
+
+// A primary hands over instead, if it can. That restarts it too.
+bool must_restart(const Situation& s) {
+  const bool has_lost_it = has_trouble(s.seen.postgres.troubles, model::TroubleKind::kSharedMemoryLost) &&
+                           s.seen.postgres.state == model::PostgresState::kRunning && !paused(s);
+  if (!has_lost_it || !may_write(s)) return has_lost_it && !holds_lease(s) && !unlocked(s);
+  return holds_lease(s) && s.seen.postgres.is_primary && !cluster(s).failover &&
+         !(is_unfit(s) && has_fitter_successor(s, true));
+}
+Plan restart_unasked(const Situation& s) {
+  const bool stays_primary = may_write(s) && !restart_would_show_unconfirmed(s);
+  return {.actions = {model::StartTask{
+                          {.kind = TaskKind::kRestart,
+                           .name = "restart",
+                           .role = stays_primary ? model::PostgresRole::kPrimary : model::PostgresRole::kReplica,
+                           .timeout = s.seen.dynamic().primary_start_timeout}},
+                      model::RecordEvent{"unresponsive", {{"reason", handicaps(s)}}}},
+          .says = "restarting: " + handicaps(s),
+          .keep_lease = holds_lease(s),
+          .memory = remembering(s, [](model::Memory& memory) { memory.starts.recovering = true; })};
+}
+
+}  // namespace
+
+Rule stalled_disk_duty() {
+  return {"disk-stalls", is_stalled, ask_who_could,
+          "Nothing was written, or the server could not use its files, for matriarch.health.storage_stall_after: ask "
+          "who could take over."};
+}
+Rule stalled_disk_verdict() {
+  return {"disk-stalls-and-successor-ready", can_give_way, give_way,
+          "The primary can write nothing, and another member can lead: kill the server, then give the lease back."};
+}
+
+Rule unfit_duty() {
+  return {"unfit", is_unfit, ask_who_could,
+          "The primary is unfit, as with a disk that is full: ask who could take over."};
+}
+Rule unfit_verdict() {
+  return {"unfit-and-successor-ready", can_hand_over, hand_over_cleanly,
+          "The primary is unfit, and a member without such trouble can lead: stop cleanly, as in a switchover."};
+}
+
+Rule lost_packets_duty() {
+  return {"large-packets-lost", loses_packets, ask_who_could,
+          "Commits wait, and only small packets reach the standbys: ask who could take over."};
+}
+Rule lost_packets_verdict() {
+  return {
+      "large-packets-lost-and-successor-ready", can_leave_the_network, give_way_for_packets,
+      "Only small packets reach the standbys, and one of them can lead: kill the server, then give the lease back."};
+}
+
+Rule lost_shared_memory_verdict() {
+  return {"shared-memory-lost", must_restart, restart_unasked,
+          "The server's files in /dev/shm were removed, so that no session begins: restart it."};
+}
+
+Rule stalled_task_duty() {
+  return {"disk-stalls-during-task", is_stalled, ask_who_could,
+          "A switchover, restart or promotion waits for a disk that writes nothing: ask who could take over."};
+}
+Rule stalled_task_verdict() {
+  return {"task-stalls-and-successor-ready", can_give_way, give_way,
+          "The task waits for a disk that writes nothing, and another member can lead: give it up, kill the server, "
+          "then give the lease back."};
+}
+
+}  // namespace matriarch::rules
