@@ -5,6 +5,7 @@
 
 #include "checks/reach.hpp"
 #include "ctl/asking/arguments.hpp"
+#include "ctl/asking/durations.hpp"
 #include "ctl/asking/interrupt.hpp"
 #include "ctl/asking/local_zone.hpp"
 #include "ctl/asking/schedule_time.hpp"
@@ -28,6 +29,8 @@ struct Handover {
   std::string action;  // "switchover", "failover"
   std::optional<std::string> leader, candidate, site, scheduled;
   bool force = false, make_synchronous = false, risks_two_primaries = false;
+  std::string old_leader = {};      // empty: nobody led
+  model::Milliseconds patience{0};  // with the promotion
   bool is_switchover() const { return action == "switchover"; }
   std::string title() const { return is_switchover() ? "Switchover" : "Failover"; }
 };
@@ -180,47 +183,69 @@ json::object failover_key(const Handover& order, const std::optional<model::Writ
   return key;
 }
 
-// Nobody answered: the store reaches the leader as well.
-int fall_back_to_store(Context& context, const std::shared_ptr<const Cluster>& cluster, const std::string& cluster_name, const Handover& order,
-                       const std::optional<model::WrittenTime>& time, const std::string& why) {
-  fmt::print(context.streams().err, "{} - WARNING - Failing over to DCS: {}\n", stamp(context.wall_now()), why);
-  fmt::print(context.out(), "{} Could not {} using Patroni api, falling back to DCS\n", stamp_with_fraction(context.wall_now()), order.action);
-  const auto written = context.wait(context.store(cluster_name).write_failover(failover_key(order, time), std::nullopt, context.store_timeout()));
-  context.out() << list_members(*cluster, cluster_name, {});
-  if (!written) throw Failure{fmt::format("the request could not be written to {} ({})", context.store_kind(), written.error().what)};
-  return 0;
-}
-
 bool contains_without_case(std::string text, std::string_view part) {
   return model::lower(std::move(text)).find(part) != std::string::npos;
 }
 
 bool has_promoted_leader(const Cluster& cluster) {
   const auto* leader = cluster.leader_member();
-  return leader && (leader->role == "primary" || leader->role == "standby_leader");
+  return leader && leader->is_running() && (leader->role == "primary" || leader->role == "standby_leader");
 }
 
-// The API answers when the leader key has changed hands, which is before the promotion. The next line of a script expects a primary.
-std::shared_ptr<const Cluster> await_promotion(Context& context, const std::string& cluster_name) {
-  constexpr model::Milliseconds kPatience{10'000}, kPause{50};
-  std::shared_ptr<const Cluster> now;
-  for (auto wait = context.waiting(kPatience, kPause); wait.again();) {
+// The API answers when the leader key has changed hands, which is before the promotion. One that fails passes the lead on, perhaps back to the old leader.
+// False: nobody serves in time. `now` is the last look.
+bool await_promotion(Context& context, const std::string& cluster_name, const Handover& order, std::shared_ptr<const Cluster>& now) {
+  bool is_up_to_date = !context.asks_member();  // a member may still show the cluster as it was before the request
+  for (auto wait = context.waiting(order.patience, model::Milliseconds{50}); wait.again();) {
     now = context.read(cluster_name);
-    if (has_promoted_leader(*now) || !now->leader_member()) break;
+    if (!context.strict() && (has_promoted_leader(*now) || !now->leader_member())) return has_promoted_leader(*now);
+    const bool is_as_before = has_promoted_leader(*now) && leader_of(*now) == order.old_leader;
+    is_up_to_date = is_up_to_date || !is_as_before;
+    if (has_promoted_leader(*now) && (!is_as_before || (is_up_to_date && !now->failover))) return true;
   }
-  return now;
+  return false;
+}
+
+// Empty: this leader is the one that was asked for.
+std::string why_not_as_asked(const model::Member& leader, const Handover& order) {
+  const std::string& name = leader.name.text;
+  if (order.candidate) return name == *order.candidate ? "" : fmt::format("{} leads, and not {}", name, *order.candidate);
+  if (name == order.old_leader) return name + " still leads";
+  return !order.site || leader.site() == *order.site ? "" : fmt::format("{} leads, which is not in site {}", name, *order.site);
+}
+
+int see_handover(Context& context, Tally& tally, const std::string& cluster_name, const Handover& order) {
+  context.out().flush();
+  std::shared_ptr<const Cluster> now;
+  const bool is_settled = await_promotion(context, cluster_name, order, now);
+  tally.details["new_leader"] = or_null(leader_of(*now));
+  context.out() << list_members(*now, cluster_name, {});
+  if (!is_settled) {
+    context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
+    return 4;
+  }
+  const std::string why = context.strict() ? why_not_as_asked(*now->leader_member(), order) : "";
+  if (!why.empty()) throw Failure{fmt::format("{} failed: {}. `events` tells why", order.title(), why)};
+  return 0;
+}
+
+// Nobody answered: the store reaches the leader as well.
+int fall_back_to_store(Context& context, Tally& tally, const std::shared_ptr<const Cluster>& cluster, const std::string& cluster_name, const Handover& order,
+                       const std::optional<model::WrittenTime>& time, const std::string& why) {
+  fmt::print(context.streams().err, "{} - WARNING - Failing over to DCS: {}\n", stamp(context.wall_now()), why);
+  fmt::print(context.out(), "{} Could not {} using Patroni api, falling back to DCS\n", stamp_with_fraction(context.wall_now()), order.action);
+  const auto written = context.wait(context.store(cluster_name).write_failover(failover_key(order, time), std::nullopt, context.store_timeout()));
+  if (!context.strict() || time) context.out() << list_members(*cluster, cluster_name, {});
+  if (!written) throw Failure{fmt::format("the request could not be written to {} ({})", context.store_kind(), written.error().what)};
+  return context.strict() && !time ? see_handover(context, tally, cluster_name, order) : 0;
 }
 
 int show_answer(Context& context, Tally& tally, const std::string& cluster_name, const Handover& order, const net::HttpResponse& answer) {
   if (answer.status == 200 || answer.status == 202) {
     fmt::print(context.out(), "{} {}\n", stamp_with_fraction(context.wall_now()), answer.body);
-    context.out().flush();
-    const auto now = answer.status == 200 ? await_promotion(context, cluster_name) : context.read(cluster_name);
-    if (answer.status == 200) tally.details["new_leader"] = or_null(leader_of(*now));
-    context.out() << list_members(*now, cluster_name, {});
-    if (answer.status == 202 || has_promoted_leader(*now)) return 0;
-    context.streams().err << "Warning: no leader reports its promotion yet; `status` says what is wrong\n";
-    return now->leader_member() != nullptr ? 0 : 4;  // a long replay is no failure
+    if (answer.status == 200) return see_handover(context, tally, cluster_name, order);
+    context.out() << list_members(*context.read(cluster_name), cluster_name, {});
+    return 0;
   }
   const bool unknown = contains_without_case(answer.body, "status unknown");
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
@@ -240,6 +265,7 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   const auto cluster = context.read(cluster_name);
   context.out() << "Current cluster topology\n" << list_members(*cluster, cluster_name, {});
   if (tally.is_dry_run()) order.force = true;  // nothing is asked
+  order.old_leader = leader_of(*cluster);
   choose_leader(context, *cluster, cluster_name, order);
   choose_candidate(context, *cluster, cluster_name, order);
   refuse_second_primary(context, *cluster, cluster_name, order);
@@ -262,13 +288,16 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   const bool may_go_on = answer.error().failure == net::NetFailure::kTimedOut && answer.error().may_have_been_processed;
   if (may_go_on) throw Failure{fmt::format("{} result unknown: {}", order.title(), answer.error().what), 4};
   tally.details["written_to_store"] = true;
-  return fall_back_to_store(context, cluster, cluster_name, order, time, answer.error().what);
+  return fall_back_to_store(context, tally, cluster, cluster_name, order, time, answer.error().what);
 }
 
 int run_handover(Context& context, Tally& tally, Arguments& arguments, Words words, Handover& order) {
   Words names;
+  std::optional<std::string> timeout;
+  arguments.option("--timeout", timeout, "How long to wait for the promotion (default 1m)", "DURATION");
   arguments.flag("--force", order.force, "Do not ask for confirmation at any point").rest(names);
   arguments.parse(std::move(words));
+  order.patience = duration_of(arguments, "--timeout", timeout, std::chrono::seconds(context.strict() ? 60 : 10));
   if (order.site && order.site->empty()) arguments.fail("--site wants a name.");
   if (order.is_switchover() && order.site && order.candidate) arguments.fail("--site does not go with --candidate.");
   const auto cluster_name = context.cluster_in(names);

@@ -286,18 +286,46 @@ TEST_F(Commands, ASwitchoverWhoseLeaderIsLostBeforeItsPromotionIsNoSuccess) {
     desk.shelf.cluster.leader.reset();
     return response(200, "Successfully switched over to \"pg-b\"");
   };
-  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 4);
+  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force", "--timeout", "0.2"}), 4);
   EXPECT_THAT(desk.err, HasSubstr("no leader reports its promotion yet"));
 }
 
-TEST_F(Commands, ASwitchoverWhosePromotionIsSlowWarnsAndSucceeds) {
+TEST_F(Commands, ASwitchoverWhosePromotionIsNotSeenInTimeIsNoSuccess) {
   desk.program = "matriarch";
   desk.answer = [&](const Call&) {
     desk.shelf.cluster.leader->name = model::MemberName("pg-b");
     return response(200, "Successfully switched over to \"pg-b\"");
   };
-  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 0);
+  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force", "--timeout", "0.2"}), 4);
   EXPECT_THAT(desk.err, HasSubstr("no leader reports its promotion yet"));
+}
+
+TEST_F(Commands, ASwitchoverWhoseCandidatePassesTheLeadOnSaysWhoLeads) {
+  desk.program = "matriarch";
+  for (const std::string last : {"pg-c", "pg-a"}) {
+    desk.shelf = {};
+    std::deque<std::string> leaders{"pg-b", "", last};
+    desk.answer = [&](const Call&) {
+      desk.shelf.on_read = [&] {
+        desk.shelf.cluster.leader.reset();
+        if (!leaders.at(0).empty()) desk.shelf.cluster.leader = model::LeaderKey{model::MemberName(leaders.at(0))};
+        desk.shelf.cluster.members.at(model::MemberName(last)).role = "primary";
+        leaders.pop_front();
+      };
+      return response(200, "Successfully switched over to \"pg-b\"");
+    };
+    EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 1);
+    EXPECT_THAT(desk.err, HasSubstr(last + " leads, and not pg-b"));
+  }
+}
+
+TEST_F(Commands, ARequestInTheStoreIsNoSuccessWhileTheOldLeaderLeads) {
+  desk.program = "matriarch";
+  desk.answer = [](const Call&) { return std::nullopt; };
+  EXPECT_EQ(desk.run({"switchover", "--force"}), 1);
+  EXPECT_THAT(desk.err, HasSubstr("pg-a still leads"));
+  desk.shelf.cluster.failover = model::FailoverKey{.leader = model::MemberName("pg-a")};
+  EXPECT_EQ(desk.run({"switchover", "--force", "--timeout", "0.2"}), 4);
 }
 
 TEST_F(Commands, SchedulesASwitchover) {
@@ -403,7 +431,7 @@ TEST_F(Commands, ALeaderThatCannotBeReachedInTimeWasToldNothing) {
 
   desk.shelf.written.clear();
   desk.failure.may_have_been_processed = true;
-  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force"}), 4);
+  EXPECT_EQ(desk.run({"switchover", "--candidate", "pg-b", "--force", "--timeout", "0.2"}), 4);
   EXPECT_THAT(desk.err, HasSubstr("Switchover result unknown"));
   EXPECT_THAT(desk.shelf.written, testing::IsEmpty());
 }

@@ -38,6 +38,10 @@ class Json : public testing::Test {
     const auto document = model::read_json(desk.out);
     return document && document->is_object() ? document->get_object() : json::object{{"not_a_document", desk.out}};
   }
+  void promote(const char* name) {
+    desk.shelf.cluster.leader = model::LeaderKey{model::MemberName(name)};
+    desk.shelf.cluster.members.at(model::MemberName(name)).role = "primary";
+  }
   void schedule_a_switchover() {
     desk.shelf.cluster.failover = model::FailoverKey{.leader = model::MemberName("pg-a"), .scheduled_at = model::WallTime{}};
     desk.shelf.cluster.failover_revision = model::Revision{5};
@@ -76,9 +80,11 @@ Line with(Line line, std::initializer_list<std::string> options) {
 TEST_F(Json, EveryChangeIsOneDocument) {
   desk.answer = [&](const Call& call) {
     if (call.body.find("standby_cluster") != std::string::npos) desk.shelf.cluster.members[model::MemberName("pg-a")].role = "standby_leader";
+    if (call.endpoint == "switchover" || call.endpoint == "failover") promote("pg-b");
     return says(200, "ok");
   };
   for (const auto& line : kChanges) {
+    desk.shelf.cluster = sample_cluster();
     const auto document = run(with(line, {"--json"}));
     EXPECT_EQ(model::text_at(document, "schema"), "matriarch.change/1") << desk.out;
     EXPECT_EQ(model::text_at(document, "generated_at"), "2030-03-04T10:52:27.509785+00:00");
@@ -158,6 +164,9 @@ TEST_F(Json, ASwitchoverNamesTheOldLeaderAndTheNewOne) {
   EXPECT_THAT(rest_of(run({"switchover", "--candidate", "pg-c", "--scheduled", "2030-05-01T03:00Z", "--force", "--json"})),
               HasSubstr(R"("old_leader": "pg-b", "new_leader": null, "candidate": "pg-c", "scheduled_at": "2030-05-01T03:00:00+00:00")"));
   desk.answer = [&](const Call&) { return std::nullopt; };
+  desk.shelf.on_read = [&] {
+    if (!desk.shelf.written.empty()) promote("pg-c");
+  };
   EXPECT_EQ(run({"switchover", "--force", "--json"}).at("written_to_store"), json::value(true));
 }
 
