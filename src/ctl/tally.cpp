@@ -79,6 +79,8 @@ void Tally::correct(const Member& member, const std::string& why) {
   result["error"] = why;
 }
 
+bool Tally::has_accepted(const Member& member) const { return model::flag_at(model::object_at(results_, member.name.text), "ok"); }
+
 int Tally::exit_code() const {
   return std::any_of(results_.begin(), results_.end(), [](const auto& result) { return !result.value().at("ok").as_bool(); }) ? 1 : 0;
 }

@@ -35,6 +35,8 @@ class Tally {
   void report(const std::string& action, const model::Member& member, const CallResult& answer);
   // Of a member that had accepted: it came to nothing.
   void correct(const model::Member& member, const std::string& why);
+  // Whether that member was asked, and its last answer was a yes.
+  bool has_accepted(const model::Member& member) const;
   // 1 when the last answer of any member was a refusal or none.
   int exit_code() const;
 

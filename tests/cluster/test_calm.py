@@ -388,10 +388,12 @@ def test_in_strict_mode_a_restarted_primary_waits_for_a_standby_that_is_not_conn
         system.wait_until(lambda: "No active replication connections" in leader.log.read_text()[before:], 20, leader.tail)
         leader.query("SET synchronous_commit = local; INSERT INTO t VALUES (1) RETURNING i")
         (herd.work / "lost").touch()
-        assert herd.ctl("restart", "calm", leader.name, "--force", timeout=40).returncode == 0
-        system.wait_until(lambda: "[own-wal-only-here]" in leader.tail(), 12, lambda: f"it waits for a standby\n{leader.tail()}")
-        assert leader.can_only_be_read()
-        system.send(postmasters, signal.SIGCONT)
+        with ThreadPoolExecutor() as operator:
+            restart = operator.submit(herd.ctl, "restart", "calm", leader.name, "--force", timeout=90)
+            system.wait_until(lambda: "[own-wal-only-here]" in leader.tail(), 52, lambda: f"it waits for a standby\n{leader.tail()}")
+            assert leader.can_only_be_read() and not restart.done()
+            system.send(postmasters, signal.SIGCONT)
+            assert restart.result().returncode == 0
         system.wait_until(lambda: leader.get("/primary")[0] == 200, 20, lambda: f"it leads again{herd.diagnosis}")
         system.wait_until(lambda: all(node.rows_so_far("SELECT i FROM t") == [(1,)] for node in standbys), 10, "the standbys have the row")
 

@@ -120,6 +120,8 @@ def test_a_file_that_a_reload_has_refused(herd):
     standby.file.write_text(standby.file.read_text() + "\ntags: {nofailover: [\n")
     standby.process.send_signal(signal.SIGHUP)
     assert named(herd, "file_refused")[0]["member"] == standby.name
+    refused = herd.ctl("reload", herd.scope, standby.name, "--force", node=herd.leader())
+    assert refused.returncode == 1 and "the old settings stay in force" in refused.stderr
     reconfigure(standby)
 
 

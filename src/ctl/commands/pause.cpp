@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 std::vector<std::string> wait_for_members(Context& context, const std::string& cluster_name, const model::Cluster& before, bool paused) {
   const auto waits = std::chrono::duration_cast<std::chrono::seconds>(model::modes_of(before).loop_wait) + 1s;
   std::vector<std::string> lagging;
-  for (auto wait = context.waiting(waits, 1s); wait.again();) {
+  for (auto wait = context.waiting(waits, context.strict() ? 100ms : 1s); wait.again();) {
     const auto now = context.read(cluster_name);
     bool all = true;
     lagging.clear();
@@ -42,8 +42,6 @@ std::string joined(const std::vector<std::string>& names) { return fmt::format("
 
 int wait_until_known(Context& context, Tally& tally, const std::string& cluster_name, const model::Cluster& before, bool paused) {
   const char* action = paused ? "pause" : "resume";
-  fmt::print(context.progress(), "'{}' request sent, waiting until it is recognized by all nodes\n", action);
-  context.progress().flush();
   const auto lagging = wait_for_members(context, cluster_name, before, paused);
   if (lagging.empty()) return 0;
   tally.details["not_yet"] = boost::json::array(lagging.begin(), lagging.end());
@@ -98,7 +96,8 @@ int set_pause(Context& context, Tally& tally, const std::string& cluster_name, c
       fmt::print(context.out(), "Failed: {} cluster management status code={}, ({})\n", paused ? "pause" : "resume", answer->status, answer->body);
       return 1;
     }
-    if (const int late = wanted.wait ? wait_until_known(context, tally, cluster_name, *cluster, paused) : 0; late != 0) return late;
+    if (wanted.wait) (context.progress() << fmt::format("'{}' request sent, waiting until it is recognized by all nodes\n", paused ? "pause" : "resume")).flush();
+    if (const int late = wanted.wait || context.strict() ? wait_until_known(context, tally, cluster_name, *cluster, paused) : 0; late != 0) return late;
     fmt::print(context.out(), "Success: cluster management is {}\n", paused ? "paused" : "resumed");
     return 0;
   }

@@ -145,6 +145,7 @@ int reinitialize_members(Context& context, Tally& tally, const std::string& clus
     if (reinitialize(context, tally, *member, options.from_leader, selection.force)) started.push_back(member);
   }
   if (options.wait) wait_for_reinit(context, tally, copies, started, options.timeout);
+  else if (context.strict() && !started.empty()) context.out() << "The copy has only begun. `status` shows how far it is; with --wait this command waits for its end.\n";
   return tally.exit_code();
 }
 

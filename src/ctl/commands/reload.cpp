@@ -39,7 +39,11 @@ int reload_members(Context& context, Tally& tally, const std::string& cluster_na
     fmt::print(context.streams().err, "If the files have a new restapi.authentication, the agents know only the old: reload the service on each host, "
                                       "with systemctl. `{} rotate-secrets` changes that password without this trouble\n", context.invocation());
   for (const auto& event : fetch_events(context, watched, seen)) {
-    if (event.kind.starts_with("reload_")) fmt::print(context.streams().err, "Warning: {}: {}\n", event.member, model::text_at(event.details, "reason"));
+    const bool is_refused = event.kind == "reload_refused";
+    if (!is_refused && event.kind != "reload_incomplete") continue;
+    const std::string reason = model::text_at(event.details, "reason");
+    fmt::print(context.streams().err, "{}: {}: {}\n", is_refused ? "Error" : "Warning", event.member, reason);
+    if (const auto* member = watched.find(model::MemberName(event.member)); member && is_refused) tally.correct(*member, reason);
   }
   return tally.exit_code();
 }

@@ -89,6 +89,24 @@ bool did_not_come_back(const CallResult& answer) {
   return answer->status == 503 && answer->body.find("conditions are not satisfied") == std::string::npos;
 }
 
+// A primary that has just started confirms no commit until its synchronous standbys have connected again.
+bool takes_writes(const model::Cluster& cluster, const checks::Answered& live) {
+  const bool needs_standby = !cluster.sync.voters.empty() || checks::dynamic_of({.cluster = cluster}).strict();
+  const auto confirms = [](const checks::Receiver& one) { return one.sync_state == "sync" || one.sync_state == "quorum"; };
+  return live.runs_as_primary() && cluster.leader_member()->is_running() && (!needs_standby || std::ranges::any_of(live.receivers, confirms));
+}
+
+void await_writes(Context& context, const std::string& cluster_name, const Member& primary) {
+  for (auto wait = context.waiting(60s, 100ms); wait.again();) {
+    const auto now = context.read(cluster_name);
+    if (!now->leader_member()) continue;
+    if (!now->is_led_by(primary.name)) throw Failure{fmt::format("{} was restarted, but {} leads now", primary.name, now->leader->name)};
+    const auto answer = context.call({.api_url = primary.api_url, .endpoint = "patroni", .timeout = kProbe});
+    if (takes_writes(*now, read_answer(object_in(answer), {}))) return;
+  }
+  throw Failure{fmt::format("{} was restarted, but takes no writes yet; `status` says why", primary.name), 4};
+}
+
 // False: what took this member down may take the next one down too.
 bool restart_one(Context& context, Tally& tally, const Member& member, const RestartOptions& options, const json::object& body, model::Milliseconds limit) {
   if (body.contains("schedule") && options.force && has_scheduled_restart(context, member)) {
@@ -173,6 +191,9 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
   tally.details["scheduled_at"] = time ? body["schedule"] : json::value(nullptr);
   say_on_interrupt("A restart that was begun goes on; watch it with `list`.\n");
   restart_in_turn(context, tally, *cluster, members, options, body);
+  const Member* leader = cluster->leader_member();
+  const bool has_restarted_primary = !time && leader && tally.has_accepted(*leader) && !model::modes_of(*cluster).standby_cluster;
+  if (has_restarted_primary && context.strict()) await_writes(context, cluster_name, *leader);
   say_on_interrupt(nullptr);
   return tally.exit_code();
 }

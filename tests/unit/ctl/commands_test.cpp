@@ -490,6 +490,31 @@ TEST_F(Commands, ARestartThatFailsIsNotRepeatedOnTheOthers) {
   EXPECT_EQ(desk.calls.size(), 4u);
 }
 
+TEST_F(Commands, ARestartOfThePrimaryReturnsWhenAStandbyConfirmsItsCommits) {
+  desk.program = "matriarch";
+  desk.shelf.cluster.sync = {.leader = model::MemberName("pg-a"), .voters = {model::MemberName("pg-b")}};
+  std::deque<std::string> receivers{"", R"({"sync_state":"async"})", R"({"sync_state":"sync"})"};
+  desk.answer = [&](const Call& call) {
+    if (call.endpoint != "patroni") return response(200, "restarted successfully");
+    const std::string now = receivers.at(0);
+    receivers.pop_front();
+    return response(200, R"({"patroni":{},"state":"running","role":"primary","xlog":{"location":9},"replication":[)" + now + "]}");
+  };
+  EXPECT_EQ(desk.run({"restart", "orders", "pg-a", "--force"}), 0) << desk.err;
+  EXPECT_THAT(receivers, IsEmpty());
+}
+
+TEST_F(Commands, APauseReturnsWhenEveryMemberKnowsOfIt) {
+  desk.program = "matriarch";
+  int looks = 0;
+  desk.shelf.on_read = [&] {
+    if (++looks < 4) return;
+    for (auto& [name, member] : desk.shelf.cluster.members) member.paused = true;
+  };
+  EXPECT_EQ(desk.run({"pause"}), 0) << desk.err;
+  EXPECT_EQ(looks, 4);
+}
+
 TEST_F(Commands, SchedulesRestarts) {
   desk.shelf.cluster.members[model::MemberName("pg-b")].data["scheduled_restart"] = object(R"({"schedule":"x"})");
   desk.answer = [](const Call& call) { return call.method == "DELETE" ? response(200, "scheduled restart deleted") : call.api_url == kB ? response(202, "Restart scheduled") : response(409, "x"); };

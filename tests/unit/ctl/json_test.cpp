@@ -81,7 +81,8 @@ TEST_F(Json, EveryChangeIsOneDocument) {
   desk.answer = [&](const Call& call) {
     if (call.body.find("standby_cluster") != std::string::npos) desk.shelf.cluster.members[model::MemberName("pg-a")].role = "standby_leader";
     if (call.endpoint == "switchover" || call.endpoint == "failover") promote("pg-b");
-    return says(200, "ok");
+    for (auto& [name, member] : desk.shelf.cluster.members) member.paused = call.endpoint == "config";
+    return says(200, call.endpoint == "patroni" ? R"({"patroni":{},"state":"running","role":"primary","xlog":{"location":9}})" : "ok");
   };
   for (const auto& line : kChanges) {
     desk.shelf.cluster = sample_cluster();
