@@ -7,6 +7,7 @@
 #include <span>
 
 #include "checks/operation.hpp"
+#include "model/fitness.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -72,6 +73,34 @@ std::string why_indispensable(const Facts& facts, const std::string& name) {
   if (const auto dynamic = dynamic_of(facts); dynamic.strict() && others == 1)
     return "synchronous_mode_strict wants a standby, and none would be left";
   return {};
+}
+
+std::string why_would_not_start(const std::string& name, const Answered& live) {
+  const auto sentence = [&](const std::string& says) {
+    return fmt::format("{} might not start again: {}", name, says);
+  };
+  for (const char* probe : {"library_missing", "tls_file_unusable", "file_refused"}) {
+    for (const model::ProbeResult& found : live.found_by(probe)) {
+      if (!found.unknown) return sentence(found.says);
+    }
+  }
+  for (const model::Trouble& trouble : live.troubles) {
+    const model::Topic topic = topic_of(trouble.kind);
+    if (trouble.kind == model::TroubleKind::kSharedMemoryLost) continue;  // a restart mends that
+    if (topic == model::Topic::kNextStart || topic == model::Topic::kDisks) return sentence(trouble.says);
+  }
+  return {};
+}
+
+std::string why_no_standby_is_fit(const std::vector<MemberFacts>& members, const MemberFacts& leader) {
+  std::string why;
+  for (const MemberFacts& member : members) {
+    if (member.name == leader.name || member.stored.tags.nofailover()) continue;
+    const auto handicaps = handicaps_of(member.live.troubles, model::bearable_of(leader.live.troubles));
+    if (fitness_of(handicaps) < model::Fitness::kUnfit) return {};
+    why = fmt::format("{} could not serve as the primary: {}", member.name, to_text(handicaps));
+  }
+  return why;
 }
 
 }  // namespace matriarch::checks

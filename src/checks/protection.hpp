@@ -17,4 +17,10 @@ std::string why_primary_must_stay(const Judgement& judgement);
 // A member or witness is indispensable if writes would stop without it, however long one waits for the others.
 std::string why_indispensable(const Facts& facts, const std::string& name);
 
+// What a member knows against the next start of its server or agent, as a sentence with its name. Empty: nothing.
+std::string why_would_not_start(const std::string& name, const Answered& live);
+
+// Why none of the standbys among `members` could serve in the leader's place. Empty: one could, or there is none.
+std::string why_no_standby_is_fit(const std::vector<MemberFacts>& members, const MemberFacts& leader);
+
 }  // namespace matriarch::checks

@@ -34,6 +34,10 @@ class Drain : HostTurn {
     if (!facts.store_answered()) throw Failure{"cannot read the cluster: " + facts.store_error};
     if (const std::string why = checks::why_indispensable(facts, name_); !why.empty())
       throw Failure{fmt::format("writes would stop without {}: {}", name_, why)};
+    if (const MemberFacts* own = facts.find(name_); own != nullptr && own->live.state == "running") {
+      if (const std::string why = checks::why_would_not_start(name_, own->live); !why.empty())
+        throw Failure{why + ". Mend that first; `status` has the next step"};
+    }
     if (tally_.is_dry_run()) return say_what_would_be(facts);
     const boost::json::object had = own_note(facts.cluster);
     const bool is_operators = !had.empty() && !had.contains("booted_at");  // only they end it
@@ -82,8 +86,10 @@ class Drain : HostTurn {
 
   std::string obstacle(const Facts& facts) const {
     const checks::Judgement judgement = checks::judge(facts, context_.invocation());
-    const std::string why = checks::why_not_whole(facts, judgement, name_);
-    return why.empty() && leads(facts) ? checks::why_primary_must_stay(judgement) : why;
+    std::string why = checks::why_not_whole(facts, judgement, name_);
+    if (!why.empty() || !leads(facts)) return why;
+    why = checks::why_no_standby_is_fit(facts.members, *facts.leader());
+    return why.empty() ? checks::why_primary_must_stay(judgement) : why;
   }
 
   void say_what_would_be(const Facts& facts) {

@@ -4,6 +4,7 @@
 #include <fmt/ostream.h>
 #include <random>
 
+#include "checks/protection.hpp"
 #include "checks/reach.hpp"
 #include "ctl/asking/arguments.hpp"
 #include "ctl/commands/commands.hpp"
@@ -164,6 +165,15 @@ void refuse_start_beside_primary(Context& context, const model::Cluster& cluster
                             cluster.sync.leader, promoted, context.invocation())};
 }
 
+void require_that_all_would_start(Context& context, const std::string& cluster_name, const std::vector<const Member*>& members) {
+  const Facts facts = gather(context, cluster_name, kProbe);
+  for (const Member* member : members) {
+    const MemberFacts* seen = facts.find(member->name.text);
+    const std::string why = seen && seen->live.state == "running" ? checks::why_would_not_start(seen->name, seen->live) : "";
+    if (!why.empty()) throw Failure{why + ". Nothing was restarted. Mend that first; to restart it all the same, name that member alone"};
+  }
+}
+
 int restart_members(Context& context, Tally& tally, const std::string& cluster_name, const Selection& selection, const RestartOptions& options) {
   const auto cluster = context.read(cluster_name);
   const auto selected = select_members(context, *cluster, cluster_name, selection);
@@ -171,6 +181,7 @@ int restart_members(Context& context, Tally& tally, const std::string& cluster_n
   const auto time = restart_time(context, options);
   const auto members = narrowed(selected, options, time.has_value());
   refuse_start_beside_primary(context, *cluster, cluster_name, members);
+  if (!time && members.size() > 1 && context.strict()) require_that_all_would_start(context, cluster_name, members);
   if (time && members.size() > 1 && context.strict()) {
     fmt::print(context.streams().err, "Warning: {} restart at the same moment, even if one does not come back; rolling-restart takes them in turn\n", names_of(members));
   }

@@ -1,4 +1,5 @@
 // A rolling restart or minor upgrade: every member once, the primary last and by a switchover.
+#include "checks/protection.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/timestamp.hpp"
@@ -84,6 +85,25 @@ Rows when_whole(void (*take)(Turn&, const Seen&)) {
   });
 }
 
+// The patience is for a trouble that was mended a moment ago: its member has to look again.
+Rows require_that_all_would_start() {
+  const auto everybody = [](const Turn& turn) {
+    Calls calls;
+    for (const auto& entry : turn.cluster().members)
+      calls[entry.first.text] = {.method = "GET", .endpoint = "matriarch/status", .timeout = 1500ms};
+    return calls;
+  };
+  return call("ask-for-troubles", "all members", everybody).then([](Turn& turn) {
+    const json::object of_a_matriarch{{"patroni", nullptr}, {"matriarch", json::object()}};
+    for (const auto& [name, report] : turn.reports.by_member) {
+      const std::string why = checks::why_would_not_start(name, checks::read_answer(of_a_matriarch, report.result));
+      if (why.empty()) continue;
+      if (turn.reports.waited < 3s) return turn.look_again(250ms);
+      throw Failed(why + ". `status` has the next step; when that is mended, run this again");
+    }
+  });
+}
+
 // The standbys that are due, then the primary.
 std::vector<const checks::MemberFacts*> due_members(const Turn& turn, const Seen& seen) {
   std::vector<const checks::MemberFacts*> due;
@@ -148,6 +168,8 @@ void choose_next(Turn& turn, const Seen& seen) {
   if (due.empty()) return tell_what_is_pending(turn, *leader_in(turn, seen)), turn.leave_phase();
   rolling.current = due.front()->name;
   rolling.hands_over = due.front() == leader_in(turn, seen) && seen.size() > 1;
+  if (const std::string why = rolling.hands_over ? checks::why_no_standby_is_fit(seen, *due.front()) : ""; !why.empty())
+    throw Failed(fmt::format("no switchover from {}: {}", rolling.current, why));
   if (done > 0)
     turn.operation.news.seconds_left =
         1 + (turn.reports.now.time_since_epoch() / 1s - turn.operation.began) * std::ssize(due) / done;
@@ -215,15 +237,16 @@ std::int64_t version_number(const std::string& text) {
 
 Table rolling_table() {
   using namespace rolling;
-  return {{{Way::kCheck, Phase::kCheck, "look at the members", when_whole(look_first)},
-           {.way = Way::kForward,
-            .phase = Phase::kRoll,
-            .says = "restart the standbys one after the other, then switch over",
-            .rows = {when_whole(choose_next), restart_member(), await_earlier_restart()},
-            .begins_anew = true}},
-          rolling::on_failure,
-          rolling::conclude,
-          rolling::command};
+  return {
+      {{Way::kCheck, Phase::kCheck, "look at the members", {require_that_all_would_start(), when_whole(look_first)}},
+       {.way = Way::kForward,
+        .phase = Phase::kRoll,
+        .says = "restart the standbys one after the other, then switch over",
+        .rows = {when_whole(choose_next), require_that_all_would_start(), restart_member(), await_earlier_restart()},
+        .begins_anew = true}},
+      rolling::on_failure,
+      rolling::conclude,
+      rolling::command};
 }
 
 }  // namespace matriarch::operations

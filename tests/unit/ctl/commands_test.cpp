@@ -515,6 +515,18 @@ TEST_F(Commands, APauseReturnsWhenEveryMemberKnowsOfIt) {
   EXPECT_EQ(looks, 4);
 }
 
+TEST_F(Commands, ARestartOfSeveralStopsNobodyIfOneWouldNotStartAgain) {
+  desk.program = "matriarch";
+  desk.answer = [](const Call& call) {
+    if (call.endpoint == "patroni") return response(200, R"({"patroni":{},"matriarch":{},"state":"running"})");
+    return response(200, call.api_url == kC ? R"({"probes":{"library_missing":[{"says":"lacks the library x"}]}})" : "{}");
+  };
+  EXPECT_EQ(desk.run({"restart", "orders", "--force"}), 1);
+  EXPECT_THAT(desk.err, HasSubstr("pg-c might not start again: lacks the library x"));
+  EXPECT_THAT(desk.calls, testing::Each(StartsWith("GET ")));
+  EXPECT_EQ(desk.run({"restart", "orders", "pg-c", "--force"}), 0);
+}
+
 TEST_F(Commands, SchedulesRestarts) {
   desk.shelf.cluster.members[model::MemberName("pg-b")].data["scheduled_restart"] = object(R"({"schedule":"x"})");
   desk.answer = [](const Call& call) { return call.method == "DELETE" ? response(200, "scheduled restart deleted") : call.api_url == kB ? response(202, "Restart scheduled") : response(409, "x"); };

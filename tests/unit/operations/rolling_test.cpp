@@ -41,5 +41,36 @@ TEST(RollingRestart, EndsOnlyWhenTheStoreSaysThatEveryMemberRuns) {
   EXPECT_FALSE(ends_with(after_last_restart("running", "starting")));
 }
 
+// Whether it gets as far as to ask for the restart of `due`, or the switchover from it.
+bool takes_down(const std::string& due, const char* more_of_standby) {
+  Reports reports = after_last_restart("running", "running");
+  reports.waited = std::chrono::seconds(5);
+  const json::object more = json::parse(more_of_standby).as_object();
+  for (const auto& field : more) reports.by_member["b"].result[field.key()] = field.value();
+  Operation operation(RollingRestart{});
+  std::get<RollingRestart>(operation.kind).started_before[due] = "";
+  operation.state = State::kRunning;
+  operation.way = Way::kForward;
+  operation.phase = Phase::kRoll;
+  for (int i = 0; i < 12 && operation.state == State::kRunning; ++i) {
+    operation = next(table_of(operation), operation, reports).operation;
+    if (!std::get<RollingRestart>(operation.kind).done.empty()) return true;
+  }
+  return false;
+}
+
+TEST(RollingRestart, StopsNoServerThatWouldNotStartAgain) {
+  EXPECT_TRUE(takes_down("b", "{}"));
+  EXPECT_TRUE(takes_down("b", R"({"probes":{"library_missing":[{"says":"is overdue","unknown":true}]}})"));
+  EXPECT_FALSE(takes_down("b", R"({"probes":{"library_missing":[{"says":"lacks the library x"}]}})"));
+  EXPECT_FALSE(takes_down("b", R"({"postgres":{"troubles":[{"kind":"setting-refused","says":"no"}]}})"));
+  EXPECT_FALSE(takes_down("b", R"({"postgres":{"troubles":[{"kind":"disk-full","says":"no"}]}})"));
+}
+
+TEST(RollingRestart, HandsOverToNoUnfitStandby) {
+  EXPECT_TRUE(takes_down("a", "{}"));
+  EXPECT_FALSE(takes_down("a", R"({"matriarch":{"troubles":[{"kind":"replay-stands","says":"no"}]}})"));
+}
+
 }  // namespace
 }  // namespace matriarch::operations
