@@ -43,7 +43,7 @@ void leave_to_operation(const model::Cluster& cluster, std::vector<Cause>& cause
   const OperationNote note = read_operation(cluster.operation.document);
   if (note.primary.empty() || !note.has_members) return;
   std::erase_if(causes, [&](const Cause& cause) {
-    return !cause.member.empty() && cause.weight != Verdict::kSplit &&
+    return !cause.member.empty() && cause.weight != Verdict::kSplit && cause.code != "member_held" &&
            (!cluster.leader || cause.member == note.kept_back || std::ranges::count(note.missing, cause.member) > 0);
   });
   for (Cause& cause : causes) {

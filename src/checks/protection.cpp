@@ -12,11 +12,13 @@
 namespace matriarch::checks {
 namespace {
 
-constexpr std::array<std::string_view, 17> kAgainstWholeness{
-    "store_unreachable",    "store_ended",         "store_takes_no_writes", "store_voter_silent", "store_member_silent",
-    "member_without_store", "failsafe_active",     "agent_stuck",           "diverged",           "timeline_differs",
-    "replay_paused",        "standby_behind",      "commits_blocked",       "commits_wait",       "paused",
-    "maintenance",          "operation_unfinished"};
+constexpr std::array<std::string_view, 18> kAgainstWholeness{
+    "store_unreachable",  "store_ended",          "store_takes_no_writes",
+    "store_voter_silent", "store_member_silent",  "member_without_store",
+    "failsafe_active",    "agent_stuck",          "diverged",
+    "timeline_differs",   "replay_paused",        "standby_behind",
+    "commits_blocked",    "commits_wait",         "paused",
+    "maintenance",        "operation_unfinished", "member_held"};
 constexpr std::array<std::string_view, 5> kAgainstFailover{"no_candidate", "no_sync_standby", "sync_overridden",
                                                            "no_takeover", "replication_login"};
 

@@ -25,6 +25,16 @@ Findings operation_failed(const Look& look) {
       position_text(note));
 }
 
+// An operation that has gone on without a member has released all others, but not that one.
+Findings held_without_operation(const Look& look) {
+  if (look.facts.held.empty() || read_operation(look.facts.cluster.operation.document).is_under_way()) return {};
+  if (look.facts.lacks_records) return {excused("", "the member that was asked does not show operations")};
+  Findings findings;
+  for (const std::string& name : look.facts.held)
+    findings.push_back({name, "is still held by an operation that has ended without it, and starts no server"});
+  return findings;
+}
+
 Find of_import(std::string OperationNote::*trouble) {
   return with_store([trouble](const Look& look) {
     const OperationNote note = read_operation(look.facts.cluster.operation.document);
@@ -102,6 +112,13 @@ std::vector<Check> operation_rows() {
        "A long operation has failed, and no command has shown that yet.",
        {"{matriarch} operation follow", "tells why"},
        with_store(operation_failed)},
+      {"member_held",
+       Verdict::kWarn,
+       "the members that a restore or upgrade holds",
+       "The operation has ended without a member, which still waits for it.",
+       {"on {member}: stop the service, move DATA_DIR and DATA_DIR.operation away, and start it",
+        "only while another member leads; it then takes a new copy"},
+       with_store(held_without_operation)},
       {"renewal_unfinished",
        Verdict::kWarn,
        "each member's authorities, and the secrets of its store",

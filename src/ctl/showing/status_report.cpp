@@ -207,7 +207,7 @@ std::string member_rows(const Facts& facts, const Judgement& judgement) {
     if (stray == facts.strays.end()) rows.push_back({member.name, "-", "lost", "?", lost_note(member, facts.at)});
     else rows.push_back({member.name, stray->live.runs_as_primary() ? "primary" : "-", "lost", "?", "answers, outside of this store: PostgreSQL is " + stray->live.state});
   }
-  for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", "by " + operation_of(facts).kind});
+  for (const auto& name : facts.held) rows.push_back({name, "-", "held", "-", operation_of(facts).kind.empty() ? "by an operation that has ended" : "by " + operation_of(facts).kind});
   std::sort(rows.begin() + 1, rows.end());
   for (auto& row : rows) {
     for (auto& cell : row) cell = model::on_one_line(cell);

@@ -258,6 +258,13 @@ TEST(Judgement, NamesTheVersionThatUpgradeMinorDemands) {
   EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("the primary's major version")));
 }
 
+TEST(Judgement, NamesAMemberThatIsHeldWithoutAnOperation) {
+  auto facts = healthy();
+  facts.held = {"pg-d"};
+  EXPECT_EQ(verdict(facts), "WARN member_held");
+  EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-d: stop the service")));
+}
+
 TEST(Judgement, ProposesNoMoreRestartsAfterAFailedOne) {
   for (const char* state : {"start failed", "starting", "stopped"}) {
     auto facts = healthy();
