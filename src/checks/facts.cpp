@@ -3,14 +3,26 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "model/neighbours.hpp"
+#include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 
 namespace matriarch::checks {
 namespace {
 
 namespace json = boost::json;
+
+// PostgreSQL's manual, "Hot Standby", "Administrator's Overview".
+bool lowers_a_limit(std::string_view name, const json::value& change) {
+  constexpr std::array<std::string_view, 5> kLimits{"max_connections", "max_prepared_transactions",
+                                                    "max_locks_per_transaction", "max_wal_senders",
+                                                    "max_worker_processes"};
+  const auto before = model::parse_integer(model::text_at(change, "old_value"));
+  const auto after = model::parse_integer(model::text_at(change, "new_value"));
+  return std::ranges::count(kLimits, name) > 0 && before && after && *after < *before;
+}
 
 void read_agent(const json::object& own, Answered& answer) {
   static_cast<model::Rehearsal&>(answer) = model::decode<model::Rehearsal>(own);
@@ -36,8 +48,10 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   if (answer.is_connecting) answer.replication_state.clear();
   answer.version = model::text_at(model::object_at(patroni, "patroni"), "version");
   answer.receivers = model::field_at<std::vector<Receiver>>(patroni, "replication");
-  for (const auto& reason : model::object_at(patroni, "pending_restart_reason"))
+  for (const auto& reason : model::object_at(patroni, "pending_restart_reason")) {
     answer.settings_that_wait.emplace_back(reason.key());
+    if (lowers_a_limit(reason.key(), reason.value())) answer.waits_for_lower_limit = true;
+  }
   read_agent(answer.own, answer);
   return answer;
 }

@@ -38,6 +38,7 @@ struct Answered : model::MemberState, model::Rehearsal {
   std::vector<model::CertificateStatus> certificates;
   std::vector<Receiver> receivers;
   std::vector<std::string> settings_that_wait;  // for a restart
+  bool waits_for_lower_limit = false;  // one of them is lowered, and no standby may have less of it than its primary
   boost::json::object document, own;
   model::Lsn position() const { return std::max(received, replayed); }  // of a standby
   bool streams() const { return replication_state == "streaming"; }

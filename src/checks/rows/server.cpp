@@ -3,9 +3,11 @@
 
 #include <algorithm>
 
+#include "checks/protection.hpp"
 #include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
 #include "model/lease_times.hpp"
+#include "model/shell_word.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -86,10 +88,16 @@ std::string waits_for_restart(const Look&, const MemberFacts& member) {
 std::optional<Steps> steps_to_restart(const Look& look, const MemberFacts&) {
   const auto might_not_start = [&](const MemberFacts& member) {
     return (member.live.there && member.live.state != "running") || has_disk_trouble(member) ||
-           !refuses_a_setting(look, member).empty();
+           !why_would_not_start(member.name, member.live).empty();
   };
   if (std::ranges::any_of(look.facts.members, might_not_start)) return Steps{};
   if (look.facts.members.size() == 1 || look.dynamic.standby_cluster) return Steps{{"{matriarch} restart {cluster}"}};
+  // In a rolling restart every member starts as a standby, and so keeps the primary's higher limit.
+  if (const MemberFacts* leader = look.facts.leader(); leader != nullptr && leader->live.waits_for_lower_limit) {
+    return Steps{{"{matriarch} restart {cluster} " + model::shell_word(leader->name),
+                  "a lowered limit needs the primary first, which interrupts service"},
+                 {"{matriarch} restart {cluster} --role replica --pending"}};
+  }
   return std::nullopt;
 }
 

@@ -265,6 +265,19 @@ TEST(Judgement, NamesAMemberThatIsHeldWithoutAnOperation) {
   EXPECT_THAT(judge(facts, "matriarch").next(), testing::ElementsAre(HasSubstr("on pg-d: stop the service")));
 }
 
+TEST(Judgement, AdvisesToRestartThePrimaryFirstForALoweredLimit) {
+  const auto steps_for = [](const char* new_value) {
+    auto facts = healthy();
+    for (auto& one : facts.members) one.live.pending_restart = true;
+    auto& live = member(facts, "pg-a").live;
+    live.document["pending_restart_reason"] = {{"max_connections", {{"old_value", "100"}, {"new_value", new_value}}}};
+    live.waits_for_lower_limit = checks::read_answer(live.document, {}).waits_for_lower_limit;
+    return judge(facts, "matriarch").next();
+  };
+  EXPECT_THAT(steps_for("200"), testing::ElementsAre("matriarch rolling-restart orders"));
+  EXPECT_THAT(steps_for("50"), testing::ElementsAre(HasSubstr("matriarch restart orders pg-a "), "matriarch restart orders --role replica --pending"));
+}
+
 TEST(Judgement, ProposesNoMoreRestartsAfterAFailedOne) {
   for (const char* state : {"start failed", "starting", "stopped"}) {
     auto facts = healthy();
