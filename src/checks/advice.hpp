@@ -8,25 +8,23 @@
 
 namespace matriarch::checks {
 
-struct Advice {
-  enum class Kind {
-    kCommand,  // for a shell, as root
-    kSql,      // for that member's server, as a superuser; a statement at a time
-    kProse,    // it takes a person: to look, to decide, to edit, or to fill in a word
-  };
-  std::string host;  // a member or a router's host; empty: any node, or the action says where
-  std::string action;
-  std::string remark;
-  Kind kind = Kind::kProse;
+// A step in which everything is filled in.
+using Advice = Step;
 
-  // "on HOST: ACTION        (REMARK)"
-  std::string text() const;
-  bool operator==(const Advice&) const = default;
+// How the operator calls the program.
+struct Program {
+  Program(const char* words) : Program(std::string(words)) {}
+  Program(const std::string& words) : Program(words, words) {}
+  Program(std::string from_here, std::string from_member)
+      : here(std::move(from_here)), on_member(std::move(from_member)) {}
+
+  std::string here;
+  // Without `-d URL`: it finds the node's file there, and some commands are refused with the address of an API.
+  std::string on_member;
 };
 
-// `program` is how the operator calls it. In a command the names are quoted where a shell needs that.
-// The action of `step` may have the whole form of text(): members tell their own steps that way.
-Advice advice_from(const Step& step, std::string_view program, std::string_view cluster, std::string_view member,
+// In a command the names are quoted where a shell needs that.
+Advice advice_from(const Step& step, const Program& program, std::string_view cluster, std::string_view member,
                    std::string_view unit = {});
 
 }  // namespace matriarch::checks

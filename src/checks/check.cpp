@@ -41,6 +41,7 @@ OfMember as_findings(Trouble trouble) {
 Finding finding_of_probe(const Look& look, const MemberFacts& member, const model::ProbeResult& told) {
   Finding finding{.member = member.name, .text = told.says};
   if (!told.next.empty()) finding.next = Steps{{.action = told.next}};
+  if (told.step) finding.next = Steps{*told.step};
   if (told.unknown) finding.kind = Finding::Kind::kUnknown;
   if (told.excused) finding.kind = Finding::Kind::kExcused;
   if (!told.if_serving.empty()) {

@@ -26,11 +26,7 @@ struct Look {
   bool has_candidate() const { return std::ranges::any_of(candidates, &Candidate::eligible); }
 };
 
-// For the operator. {matriarch}, {cluster} and {member} are filled in.
-struct Step {
-  std::string action;  // a command where there is one
-  std::string remark = {};
-};
+using Step = model::NextStep;
 using Steps = std::vector<Step>;
 
 struct Finding {

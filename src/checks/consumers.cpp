@@ -37,7 +37,7 @@ std::string options_that_keep(const LiveSlot& slot, const Facts& facts) {
 std::string options_that_keep_all(const std::vector<LiveSlot>& slots, const Facts& facts) {
   std::string options = "-s postgresql.use_slots=true";
   for (const auto& slot : slots) options += " " + options_that_keep(slot, facts);
-  return options + "        (name your physical slots too: use_slots drops the others)";
+  return options;
 }
 
 bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::DynamicSettings& dynamic) {
@@ -83,7 +83,9 @@ std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {
              "the logical slot {} (database {}) is lost if {} takes over{}: its consumer would miss changes", slot.name,
              slot.database, fmt::join(without, " or "),
              dynamic.use_slots && !slot.failover && !dynamic.keep_logical_slots ? ", or once it is idle" : ""),
-         .remedy = fmt::format("edit-config {} {}", model::shell_word(facts.cluster_name), options),
+         .remedy = model::NextStep::command(
+             "{matriarch} edit-config {cluster} " + options,
+             dynamic.use_slots ? "" : "name your physical slots too: use_slots drops the others"),
          .restarts_standbys = !slot.failover});
   }
   return unkept;

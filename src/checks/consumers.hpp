@@ -11,7 +11,7 @@ namespace matriarch::checks {
 // A logical slot in use on the primary that the next one would not have.
 struct UnkeptSlot {
   std::string name, says;
-  std::string remedy;  // the command that keeps it, without the program
+  model::NextStep remedy;  // the command that keeps it
   bool restarts_standbys = true;
 };
 

@@ -23,11 +23,11 @@ std::string table_of(Depth depth) {
       "| --- | --- | --- | --- | --- | --- |\n";
   for (const Check& check : all_checks()) {
     if (check.depth != depth) continue;
-    std::string next =
-        check.next.action.starts_with("{matriarch}") ? fmt::format("`{}`", check.next.action) : check.next.action;
-    if (!check.next.remark.empty()) next += fmt::format(" ({})", check.next.remark);
+    Step next = check.next.without_remark();
+    if (next.kind != Step::Kind::kProse) next.action = fmt::format("`{}`", next.action);
+    if (!check.next.remark.empty()) next.action += fmt::format(" ({})", check.next.remark);
     text += fmt::format("| `{}` | {} | {} | {} | {} | {} |\n", check.name, to_text(check.severity), check.looks_at,
-                        check.says, with_link(advice_from({next}, "matriarch", "CLUSTER", "MEMBER").text()),
+                        check.says, with_link(advice_from(next, "matriarch", "CLUSTER", "MEMBER").text()),
                         fmt::join(promises_resting_on(check), ", "));
   }
   return text;

@@ -23,7 +23,7 @@ std::string unit_of(const model::Cluster& cluster, const std::string& member) {
   return unit.ends_with(kEnding) && !unit.starts_with('-') ? unit.substr(0, unit.size() - kEnding.size()) : "";
 }
 
-Cause cause_of(const Check& check, const Finding& finding, std::string_view program, const Facts& facts) {
+Cause cause_of(const Check& check, const Finding& finding, const Program& program, const Facts& facts) {
   Cause cause{.weight = check.severity,
               .code = std::string(check.name),
               .member = finding.member,
@@ -151,11 +151,11 @@ const Statement& Judgement::promise(std::string_view name) const {
   return *std::ranges::find(promises, name, [](const Statement& one) { return one.promise->name; });
 }
 
-Judgement judge(const Facts& facts, std::string_view program, Depth depth) {
+Judgement judge(const Facts& facts, const Program& program, Depth depth) {
   return judge_by(facts, program, [depth](const Check& check) { return check.depth <= depth; });
 }
 
-Judgement judge_by(const Facts& facts, std::string_view program, const std::function<bool(const Check&)>& applies) {
+Judgement judge_by(const Facts& facts, const Program& program, const std::function<bool(const Check&)>& applies) {
   const model::DynamicSettings dynamic = dynamic_of(facts);
   Judgement judgement{.candidates = candidates_of(facts)};
   const Look look{.facts = facts, .dynamic = dynamic, .candidates = judgement.candidates};

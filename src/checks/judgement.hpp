@@ -53,9 +53,8 @@ struct Judgement {
   const Statement& promise(std::string_view name) const;
 };
 
-// `program` is how the operator calls it.
-Judgement judge(const Facts& facts, std::string_view program, Depth depth = Depth::kStatus);
+Judgement judge(const Facts& facts, const Program& program, Depth depth = Depth::kStatus);
 // The same with only those rows for which `applies` holds.
-Judgement judge_by(const Facts& facts, std::string_view program, const std::function<bool(const Check&)>& applies);
+Judgement judge_by(const Facts& facts, const Program& program, const std::function<bool(const Check&)>& applies);
 
 }  // namespace matriarch::checks

@@ -33,8 +33,9 @@ Steps decisions_about_missing(const OperationNote& note) {
   const bool goes_on = name != note.primary || note.goes_back;
   const std::string without =
       fmt::format("{{matriarch}} {} --without {}", goes_on ? note.command : note.way_back, model::shell_word(name));
-  steps.push_back({goes_on || !note.way_back.empty() ? without : "see /usr/share/doc/matriarch/operations.md",
-                   "if that member is lost for good"});
+  steps.push_back(goes_on || !note.way_back.empty() ? Step::command(without)
+                                                    : Step{"see /usr/share/doc/matriarch/operations.md"});
+  steps.back().remark = "if that member is lost for good";
   return steps;
 }
 
@@ -104,17 +105,18 @@ Steps decisions_in(const OperationNote& note, model::WallTime now) {
   if (note.state == OperationState::kRunning && !note.lacks_driver(now)) {
     if (!note.missing.empty()) return decisions_about_missing(note);
     Steps offers;
-    for (const auto& [command, effect] : note.offers) offers.push_back({"{matriarch} " + command, effect});
+    for (const auto& [command, effect] : note.offers) offers.push_back(Step::command("{matriarch} " + command, effect));
     // The way onward comes before that back.
     std::ranges::reverse(offers);
     if (!offers.empty()) return offers;
-    return {{note.stopped.empty() ? "{matriarch} operation follow" : "{matriarch} why", "it goes on by itself"}};
+    return {Step::command(note.stopped.empty() ? "{matriarch} operation follow" : "{matriarch} why",
+                          "it goes on by itself")};
   }
-  Steps steps{{"{matriarch} " + note.command, "goes on with it"}};
-  if (!note.way_back.empty()) steps.push_back({"{matriarch} " + note.way_back, "takes it back"});
+  Steps steps{Step::command("{matriarch} " + note.command, "goes on with it")};
+  if (!note.way_back.empty()) steps.push_back(Step::command("{matriarch} " + note.way_back, "takes it back"));
   for (const std::string& name : note.missing)
-    steps.push_back({fmt::format("{{matriarch}} {} --without {}", note.command, model::shell_word(name)),
-                     "if that member has lost its data"});
+    steps.push_back(Step::command(fmt::format("{{matriarch}} {} --without {}", note.command, model::shell_word(name)),
+                                  "if that member has lost its data"));
   return steps;
 }
 

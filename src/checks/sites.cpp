@@ -8,7 +8,7 @@ namespace matriarch::checks {
 namespace {
 
 SiteLoss loss_of_site(const Facts& facts, const std::string& site, const Outlook& outlook) {
-  const auto loss = [&](const std::string& says, std::string remedy = {}) {
+  const auto loss = [&](const std::string& says, model::NextStep remedy = {}) {
     return SiteLoss{site, fmt::format("without site {} {}", site, says), std::move(remedy)};
   };
   const std::string commits =
@@ -16,23 +16,25 @@ SiteLoss loss_of_site(const Facts& facts, const std::string& site, const Outlook
   const auto policy = dynamic_of(facts).synchronous_cross_site;
   const bool is_asked_for =
       outlook.is_synchronous && (policy == model::CrossSite::kPreferRemote || policy == model::CrossSite::kRemoteOnly);
-  const std::string copy_elsewhere =
-      is_asked_for ? "let a standby of another site stream that is tagged neither nofailover nor nosync"
-                   : fmt::format("{{matriarch}} edit-config {}-s synchronous_cross_site=prefer_remote",
-                                 outlook.is_synchronous ? "" : "-s synchronous_mode=true ");
+  const model::NextStep copy_elsewhere =
+      is_asked_for
+          ? model::NextStep{"let a standby of another site stream that is tagged neither nofailover nor nosync"}
+          : model::NextStep::command(fmt::format("{{matriarch}} edit-config {}-s synchronous_cross_site=prefer_remote",
+                                                 outlook.is_synchronous ? "" : "-s synchronous_mode=true "));
   const auto next = std::ranges::find(outlook.members, true, &Expectation::leads);
   if (!outlook.store_has_majority)
-    return loss("the store has no majority and nobody leads; " + commits, "add a member or witness in another site");
+    return loss("the store has no majority and nobody leads; " + commits, {"add a member or witness in another site"});
   if (next == outlook.members.end())
     return loss("nobody takes over by itself; " + commits,
-                outlook.may_lack_commits ? copy_elsewhere : "let a standby of another site be one that may lead");
+                outlook.may_lack_commits ? copy_elsewhere
+                                         : model::NextStep{"let a standby of another site be one that may lead"});
   if (outlook.commits_wait)
     return loss(next->name + " leads, but no standby could confirm its commits",
-                "add a standby in another site, or choose a prefer_ value of synchronous_cross_site");
+                {"add a standby in another site, or choose a prefer_ value of synchronous_cross_site"});
   const bool knows_voters = facts.store_members && facts.store_members->answered;
   return loss(fmt::format("{} {}{}; {}", next->name, outlook.lost_leader.empty() ? "goes on" : "takes over",
                           knows_voters ? "" : " if the store keeps its majority", commits),
-              outlook.may_lack_commits ? copy_elsewhere : "");
+              outlook.may_lack_commits ? copy_elsewhere : model::NextStep());
 }
 
 }  // namespace

@@ -2,12 +2,13 @@
 #pragma once
 
 #include "checks/facts.hpp"
+#include "model/next_step.hpp"
 
 namespace matriarch::checks {
 
 struct SiteLoss {
   std::string site, says;
-  std::string remedy;  // empty: writes go on, with every confirmed commit
+  model::NextStep remedy;  // no action: writes go on, with every confirmed commit
 };
 // Empty with fewer than two sites, and while nobody leads.
 std::vector<SiteLoss> losses_of_sites(const Facts& facts);

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/advice.hpp"
 #include "ctl/reaching/api_view.hpp"
 #include "ctl/failure.hpp"
 #include "model/json_fields.hpp"
@@ -49,12 +50,14 @@ Context::Context(std::string program, const World& world, Streams streams, Globa
 
 Context::~Context() = default;
 
-std::string Context::invocation() const {
-  std::string text = program_;
-  if (options_.config_file) text += " -c " + model::shell_word(*options_.config_file);
+std::string Context::invocation() const { return program_in_advice().here; }
+
+checks::Program Context::program_in_advice() const {
+  const std::string with_file = program_ + (options_.config_file ? " -c " + model::shell_word(*options_.config_file) : "");
+  std::string text = with_file;
   if (options_.dcs_url && options_.dcs_url->find('@') == std::string::npos) text += " -d " + model::shell_word(*options_.dcs_url);
   if (options_.insecure) text += " -k";
-  return text;
+  return {text, options_.dcs_url ? with_file : text};
 }
 
 void Context::begin(const Command& command) {

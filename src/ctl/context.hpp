@@ -18,6 +18,10 @@
 #include "net/blocking.hpp"
 #include "system/wait.hpp"
 
+namespace matriarch::checks {
+struct Program;
+}
+
 namespace matriarch::ctl {
 
 class Context {
@@ -44,6 +48,8 @@ class Context {
   bool is_dry_run() const { return is_dry_run_; }
   // How a command that is suggested begins, so that it finds the same cluster: "matriarch -c /etc/matriarch.yml".
   std::string invocation() const;
+  // The same for advice, which may be for another host.
+  checks::Program program_in_advice() const;
   // A refusal by a member makes the exit code 1.
   bool strict() const { return strict_; }
   Streams& streams() { return streams_; }

@@ -7,19 +7,21 @@
 #include <vector>
 
 #include "model/json_codec.hpp"
+#include "model/next_step.hpp"
 
 namespace matriarch::model {
 
 struct ProbeResult {
   static constexpr bool kOmitsDefaults = true;
   std::string says;       // follows the member's name
-  std::string next = {};  // empty: the step of the check
+  std::string next = {};  // the text of `step`. Version 0.4.0 sends and reads this alone
   bool unknown = false;
-  bool excused = false;         // an unknown that leaves the verdict alone
-  std::string if_serving = {};  // it counts only while this other member serves
-  bool unreached = false;       // no server has answered the login
+  bool excused = false;               // an unknown that leaves the verdict alone
+  std::string if_serving = {};        // it counts only while this other member serves
+  bool unreached = false;             // no server has answered the login
+  std::optional<NextStep> step = {};  // without this and `next`: the step of the check
 };
-BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving, unreached))
+BOOST_DESCRIBE_STRUCT(ProbeResult, (), (says, next, unknown, excused, if_serving, unreached, step))
 
 // What fills up over days, for the dashboard.
 struct ServerLoad {

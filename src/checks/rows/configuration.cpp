@@ -9,7 +9,7 @@
 namespace matriarch::checks {
 namespace {
 
-const Step kEditConfig{"{matriarch} edit-config {cluster}"};
+const Step kEditConfig = Step::incomplete("{matriarch} edit-config {cluster}");
 constexpr const char* kOnceInstalled = "once that version is installed everywhere";
 
 // Nodes that have seen the document before this one keep it in force; a new node has the defaults.
@@ -65,9 +65,10 @@ Findings versions_differ(const Look& look) {
   for (const MemberFacts& member : look.facts.members) versions.insert(member.live.server_version);
   versions.erase(0);
   const std::int64_t oldest = *versions.begin(), newest = *versions.rbegin();
-  const Step step = oldest / 10000 == newest / 10000
-                        ? Step{"{matriarch} upgrade-minor {cluster} --to " + version_text(newest), kOnceInstalled}
-                        : Step{"give all members the primary's major version", "see postgresql.bin_dir in their files"};
+  const Step step =
+      oldest / 10000 == newest / 10000
+          ? Step::command("{matriarch} upgrade-minor {cluster} --to " + version_text(newest), kOnceInstalled)
+          : Step{"give all members the primary's major version", "see postgresql.bin_dir in their files"};
   return {{.text = "members run different versions of PostgreSQL: " + which, .next = Steps{step}}};
 }
 
@@ -94,11 +95,8 @@ std::vector<Check> configuration_rows() {
        "A value cannot be read, and its default is used.", kEditConfig, with_store(configuration_doubtful)},
       {"command_ignored", Verdict::kWarn, "commands in the dynamic configuration",
        "A command is ignored because of matriarch.lock_commands.", kEditConfig, with_store(commands_ignored)},
-      {"mixed_versions",
-       Verdict::kWarn,
-       "each server's version",
-       "Members run different versions of PostgreSQL.",
-       {"{matriarch} upgrade-minor {cluster} --to VERSION", kOnceInstalled},
+      {"mixed_versions", Verdict::kWarn, "each server's version", "Members run different versions of PostgreSQL.",
+       Step::incomplete("{matriarch} upgrade-minor {cluster} --to VERSION", kOnceInstalled),
        among_members(versions_differ)},
       {"mixed_agents",
        Verdict::kWarn,

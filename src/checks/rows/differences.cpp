@@ -46,8 +46,9 @@ std::optional<Finding> difference_in(const std::string& name, const std::vector<
     is_local = is_local || setting.local;
     if (!setting.altered) continue;
     altered_on.push_back(member->name);
-    resets.push_back({fmt::format("on {}: ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", member->name, name),
-                      "to keep the value, first set it for all with edit-config"});
+    resets.push_back(Step::sql(fmt::format("ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", name),
+                               "to keep the value, first set it for all with edit-config")
+                         .on(member->name));
   }
   const std::string which = who_has_what(values);
   if (which.empty() || (is_local && altered_on.empty())) return std::nullopt;
@@ -117,7 +118,8 @@ Findings virtual_ip_not_everywhere(const Look& look) {
     findings.push_back(
         {.member = member->name,
          .text = "has no virtual IP to set as the leader, and other members have one",
-         .next = Steps{{"on {member}: {matriarch} route vip ADDRESS", "/usr/share/doc/matriarch/routing.md"}}});
+         .next = Steps{
+             Step::incomplete("{matriarch} route vip ADDRESS", "/usr/share/doc/matriarch/routing.md").on_member()}});
   }
   return findings.size() < members.size() ? findings : Findings{};
 }
@@ -135,12 +137,11 @@ Find by_probe_and(std::string name, Findings (*compare)(const Look&)) {
 
 std::vector<Check> difference_rows() {
   return {
-      {"virtual_ip",
-       Verdict::kRisk,
-       "each host's addresses, with matriarch.vip",
+      {"virtual_ip", Verdict::kRisk, "each host's addresses, with matriarch.vip",
        "The virtual IP is not with the leader alone, or would not follow it.",
-       {"on {member}: restart the service",
-        "a reload does not set the address; `matriarch reload` says what a restart would lack"},
+       Step{"restart the service",
+            "a reload does not set the address; `matriarch reload` says what a restart would lack"}
+           .on_member(),
        by_probe_and("virtual_ip", virtual_ip_not_everywhere)},
       {"collation_version",
        Verdict::kRisk,
@@ -154,11 +155,10 @@ std::vector<Check> difference_rows() {
        "Members refuse each other's requests, and those of commands.",
        {"give all nodes' files the same restapi.authentication", "then on each, reload its service with systemctl"},
        among_members(api_logins_differ)},
-      {"settings_differ",
-       Verdict::kWarn,
-       "the configuration files of members that may lead",
+      {"settings_differ", Verdict::kWarn, "the configuration files of members that may lead",
        "A failover would change a setting.",
-       {"{matriarch} edit-config {cluster}", "set it there for all, take it out of the nodes' own files, and reload"},
+       Step::incomplete("{matriarch} edit-config {cluster}",
+                        "set it there for all, take it out of the nodes' own files, and reload"),
        by_probe_and("settings_differ", settings_differ)},
       {"libraries_differ",
        Verdict::kWarn,

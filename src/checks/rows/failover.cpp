@@ -33,7 +33,8 @@ Findings no_candidate(const Look& look) {
   const Facts& facts = look.facts;
   if (look.has_candidate()) return {};
   if (std::ranges::any_of(look.candidates, &Candidate::leads_after_wait)) {
-    const Steps next{{"{matriarch} doctor {cluster}", "if it lasts: the standby may not reach the primary's API"}};
+    const Steps next{
+        Step::command("{matriarch} doctor {cluster}", "if it lasts: the standby may not reach the primary's API")};
     return {
         {.text = "nobody could take over without a wait of up to 15 s", .next = facts.cluster.leader ? next : Steps{}}};
   }
@@ -120,8 +121,9 @@ Findings failover_is_paused(const Look& look) {
   if (!model::modes_of(look.facts.cluster).paused) return {};
   Finding finding{.text = "automatic failover is off (paused" + to_text(look.dynamic.pause_note) + ")"};
   if (const std::string stray = primary_without_key(look.facts); !stray.empty())
-    finding.next = Steps{{"{matriarch} resume {cluster}",
-                          fmt::format("once you have copied what was written on {}: a rewind deletes that", stray)}};
+    finding.next =
+        Steps{Step::command("{matriarch} resume {cluster}",
+                            fmt::format("once you have copied what was written on {}: a rewind deletes that", stray))};
   if (look.facts.leader() == nullptr || !look.facts.leader()->live.there) finding.next = Steps{};
   return {finding};
 }
@@ -157,11 +159,9 @@ std::vector<Check> failover_rows() {
        {"look at the disk of the synchronous standby, and at its network to the primary",
         "another standby takes its place by itself, if one streams"},
        with_store(commits_wait)},
-      {"sync_overridden",
-       Verdict::kRisk,
-       "synchronous_standby_names",
+      {"sync_overridden", Verdict::kRisk, "synchronous_standby_names",
        "ALTER SYSTEM has switched synchronous replication off.",
-       {"on {member}: ALTER SYSTEM RESET synchronous_standby_names; SELECT pg_reload_conf()"},
+       Step::sql("ALTER SYSTEM RESET synchronous_standby_names; SELECT pg_reload_conf()").on_member(),
        of_each_agent(overrides_sync_names)},
       {"no_candidate",
        Verdict::kRisk,
@@ -169,24 +169,13 @@ std::vector<Check> failover_rows() {
        "Nobody could take over.",
        {"mend what blocks the standbys, or add one"},
        with_store(no_candidate)},
-      {"paused",
-       Verdict::kWarn,
-       "the dynamic configuration",
-       "Automatic failover is off.",
-       {"{matriarch} resume {cluster}", "when the maintenance is over"},
-       with_store(failover_is_paused)},
-      {"maintenance",
-       Verdict::kWarn,
-       "the dynamic configuration",
-       "A member is in maintenance.",
-       {"{matriarch} maintenance {member} off", "when the work is done"},
+      {"paused", Verdict::kWarn, "the dynamic configuration", "Automatic failover is off.",
+       Step::command("{matriarch} resume {cluster}", "when the maintenance is over"), with_store(failover_is_paused)},
+      {"maintenance", Verdict::kWarn, "the dynamic configuration", "A member is in maintenance.",
+       Step::command("{matriarch} maintenance {member} off", "when the work is done"),
        with_store(members_in_maintenance)},
-      {"never_synchronous",
-       Verdict::kWarn,
-       "each member's name",
-       "A member's name keeps it from being synchronous.",
-       {"on {member}: give it another name"},
-       of_each_member(never_synchronous)},
+      {"never_synchronous", Verdict::kWarn, "each member's name", "A member's name keeps it from being synchronous.",
+       Step{"give it another name"}.on_member(), of_each_member(never_synchronous)},
       {"no_sync_standby",
        Verdict::kWarn,
        "the synchronous standbys",
@@ -199,20 +188,13 @@ std::vector<Check> failover_rows() {
        "Take-over is on, but a failover would wait for the lease.",
        {"mend the condition above", "/usr/share/doc/matriarch/takeover.md"},
        with_store(no_takeover)},
-      {"takeover_off",
-       Verdict::kWarn,
-       "whether a take-over would help",
+      {"takeover_off", Verdict::kWarn, "whether a take-over would help",
        "A failover waits for a long lease, and need not.",
-       {"{matriarch} edit-config {cluster} -s matriarch.failover.takeover=true",
-        "read /usr/share/doc/matriarch/takeover.md first; false ends this advice"},
-       with_store(takeover_would_help),
-       Depth::kDoctor},
-      {"switchover_due",
-       Verdict::kWarn,
-       "the scheduled switchover",
-       "A switchover is due within an hour.",
-       {"{matriarch} flush {cluster} switchover", "only if it is not wanted"},
-       with_store(switchover_due)},
+       Step::command("{matriarch} edit-config {cluster} -s matriarch.failover.takeover=true",
+                     "read /usr/share/doc/matriarch/takeover.md first; false ends this advice"),
+       with_store(takeover_would_help), Depth::kDoctor},
+      {"switchover_due", Verdict::kWarn, "the scheduled switchover", "A switchover is due within an hour.",
+       Step::command("{matriarch} flush {cluster} switchover", "only if it is not wanted"), with_store(switchover_due)},
   };
 }
 

@@ -19,7 +19,7 @@ std::vector<model::Harm> harms_of_kind(const Look& look, std::string_view check)
 }
 
 Step step_to_clear(const model::Harm& harm, std::string remark) {
-  return {"{matriarch} clear " + model::shell_word(harm.key()), std::move(remark)};
+  return Step::command("{matriarch} clear " + model::shell_word(harm.key()), std::move(remark));
 }
 
 constexpr const char* kHowToSynchronise = "/usr/share/doc/matriarch/change-capture.md, \"Synchronise a consumer anew\"";
@@ -87,7 +87,8 @@ Findings hba_overwritten(const Look& look) {
          .text =
              fmt::format("had rules in pg_hba.conf that were added by hand, and overwritten at {}; the old file is {}",
                          harm.at, harm.copy),
-         .next = Steps{{"{matriarch} hba add RULE", "for each that is still needed"}, step_to_clear(harm, "")}});
+         .next = Steps{Step::incomplete("{matriarch} hba add RULE", "for each that is still needed"),
+                       step_to_clear(harm, "")}});
   }
   return findings;
 }
@@ -105,17 +106,13 @@ std::vector<Check> harm_rows() {
        "A slot was invalidated, or the new primary had no copy of it.",
        {"stop its consumer, drop the slot, and synchronise the consumer anew"},
        slots_lost},
-      {model::kSlotDropped,
-       Verdict::kWarn,
-       "the store's record of harm",
+      {model::kSlotDropped, Verdict::kWarn, "the store's record of harm",
        "A logical slot that was not permanent is gone.",
-       {"{matriarch} clear slot_dropped:SLOT", "after its consumer is set up anew"},
+       Step::incomplete("{matriarch} clear slot_dropped:SLOT", "after its consumer is set up anew"),
        with_store(slots_dropped)},
-      {model::kHbaOverwritten,
-       Verdict::kWarn,
-       "the store's record of harm",
+      {model::kHbaOverwritten, Verdict::kWarn, "the store's record of harm",
        "Rules that were added to pg_hba.conf by hand are gone.",
-       {"{matriarch} clear hba_overwritten:{member}", "after `hba add` of those that are needed"},
+       Step::command("{matriarch} clear hba_overwritten:{member}", "after `hba add` of those that are needed"),
        with_store(hba_overwritten)},
   };
 }

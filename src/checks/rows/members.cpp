@@ -8,7 +8,7 @@
 namespace matriarch::checks {
 namespace {
 
-const Step kStartLostMember{"on {member}: systemctl start {unit}", "or however its service is started"};
+const Step kStartLostMember = Step::command("systemctl start {unit}", "or however its service is started").on_member();
 
 std::string after_the_next_loss(const Look& look) {
   const Facts& facts = look.facts;
@@ -27,12 +27,13 @@ std::string after_the_next_loss(const Look& look) {
 
 Steps steps_for_lost_member(const Facts& facts) {
   const bool is_pod = facts.store_kind == "kubernetes";
-  Steps steps{is_pod ? Step{"kubectl describe pod {member}"} : kStartLostMember};
+  Steps steps{is_pod ? Step::command("kubectl describe pod {member}") : kStartLostMember};
   // Without a leader nobody is advised to remove it: its data may be the newest.
   if (facts.cluster.leader)
-    steps.push_back({"{matriarch} member remove {member}",
-                     "only if it is gone for good, or was scaled down; /usr/share/doc/matriarch/members.md says how to "
-                     "replace it"});
+    steps.push_back(Step::command(
+        "{matriarch} member remove {member}",
+        "only if it is gone for good, or was scaled down; /usr/share/doc/matriarch/members.md says how to "
+        "replace it"));
   return steps;
 }
 
@@ -50,15 +51,17 @@ Finding member_is_lost(const Look& look, const LostMember& member) {
                                       last_seen_text(member), after_the_next_loss(look))};
   if (is_unknown_to_store(look.facts, member.name)) {
     finding.next =
-        Steps{{"on {member}: with its service stopped, move embedded.data_dir away; only then start it",
-               "this store does not know it, as after a recovery: started as it is, it may make a second primary"},
-              {"{matriarch} store add ADDRESS",
-               "its embedded.advertise, if it does not join by itself: its peers may all be gone"},
+        Steps{Step{"with its service stopped, move embedded.data_dir away; only then start it",
+                   "this store does not know it, as after a recovery: started as it is, it may make a second primary"}
+                  .on_member(),
+              Step::incomplete("{matriarch} store add ADDRESS",
+                               "its embedded.advertise, if it does not join by itself: its peers may all be gone"),
               {"if {member} is gone for good instead: {matriarch} invite, and on a new host its line with --replace",
                "once there is a primary; /usr/share/doc/matriarch/members.md"}};
   } else {
-    finding.next = runs ? Steps{{"on {member}: {matriarch} status", "it tells what keeps it from the store"}}
-                        : steps_for_lost_member(look.facts);
+    finding.next = runs
+                       ? Steps{Step::command("{matriarch} status", "it tells what keeps it from the store").on_member()}
+                       : steps_for_lost_member(look.facts);
   }
   return finding;
 }

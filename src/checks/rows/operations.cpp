@@ -86,11 +86,12 @@ Findings damaged_pages(const Look& look, const BackupLedger&) {
   for (const auto& [name, member] : look.facts.cluster.members) {
     const std::string label = damage_found_on(look.facts.cluster, name.text);
     if (label.empty()) continue;
-    findings.push_back({.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
-                        .next = Steps{{"{matriarch} reinit {cluster} " + model::shell_word(name.text) + " --wait",
-                                       "if another member has sound data; switch over first if it leads"},
-                                      {"{matriarch} backup now --type full --member " + model::shell_word(name.text),
-                                       "reads every page again"}}});
+    findings.push_back(
+        {.text = fmt::format("the backup {} has found damaged pages on {}", label, name.text),
+         .next = Steps{Step::command("{matriarch} reinit {cluster} " + model::shell_word(name.text) + " --wait",
+                                     "if another member has sound data; switch over first if it leads"),
+                       Step::command("{matriarch} backup now --type full --member " + model::shell_word(name.text),
+                                     "reads every page again")}});
   }
   return findings;
 }
@@ -98,32 +99,23 @@ Findings damaged_pages(const Look& look, const BackupLedger&) {
 }  // namespace
 
 std::vector<Check> operation_rows() {
-  const Step back_up{"{matriarch} backup now"};
+  const Step back_up = Step::command("{matriarch} backup now");
   return {
-      {"operation_unfinished",
-       Verdict::kWarn,
-       "the store's record of long operations",
+      {"operation_unfinished", Verdict::kWarn, "the store's record of long operations",
        "A restore, upgrade, import, rolling restart, rotation or move of the store has not ended.",
-       {"{matriarch} operation"},
-       with_store(operation_unfinished)},
-      {"operation_failed",
-       Verdict::kWarn,
-       "the store's record of long operations",
+       Step::command("{matriarch} operation"), with_store(operation_unfinished)},
+      {"operation_failed", Verdict::kWarn, "the store's record of long operations",
        "A long operation has failed, and no command has shown that yet.",
-       {"{matriarch} operation follow", "tells why"},
-       with_store(operation_failed)},
-      {"member_held",
-       Verdict::kWarn,
-       "the members that a restore or upgrade holds",
+       Step::command("{matriarch} operation follow", "tells why"), with_store(operation_failed)},
+      {"member_held", Verdict::kWarn, "the members that a restore or upgrade holds",
        "The operation has ended without a member, which still waits for it.",
-       {"on {member}: stop the service, move DATA_DIR and DATA_DIR.operation away, and start it",
-        "only while another member leads; it then takes a new copy"},
+       Step{"stop the service, move DATA_DIR and DATA_DIR.operation away, and start it",
+            "only while another member leads; it then takes a new copy"}
+           .on_member(),
        with_store(held_without_operation)},
-      {"renewal_unfinished",
-       Verdict::kWarn,
-       "each member's authorities, and the secrets of its store",
+      {"renewal_unfinished", Verdict::kWarn, "each member's authorities, and the secrets of its store",
        "What a removed host knows still counts.",
-       {"{matriarch} rotate-secrets --finish", "it lists who still needs the new one"},
+       Step::command("{matriarch} rotate-secrets --finish", "it lists who still needs the new one"),
        by_probe("renewal_unfinished")},
       {"import_diverged",
        Verdict::kRisk,
@@ -145,32 +137,21 @@ std::vector<Check> operation_rows() {
        of_import(&OperationNote::stalled)},
       {"archive_gap", Verdict::kRisk, "the archive's files since the last backup", "The present cannot be restored.",
        back_up, of_backups(archive_gap)},
-      {"damaged_pages",
-       Verdict::kRisk,
-       "the checksums of the pages that a backup has read",
+      {"damaged_pages", Verdict::kRisk, "the checksums of the pages that a backup has read",
        "A member's data is damaged.",
-       {"{matriarch} backup now --type full --member MEMBER", "after mending that"},
+       Step::incomplete("{matriarch} backup now --type full --member MEMBER", "after mending that"),
        of_backups(damaged_pages)},
-      {"foreign_timeline",
-       Verdict::kWarn,
-       "the timelines in the repository",
-       "A recovery may follow the wrong one.",
-       {"{matriarch} switchover", "once that server is stopped: the cluster's own timeline is then the newest again"},
+      {"foreign_timeline", Verdict::kWarn, "the timelines in the repository", "A recovery may follow the wrong one.",
+       Step::command("{matriarch} switchover",
+                     "once that server is stopped: the cluster's own timeline is then the newest again"),
        of_backups(foreign_timeline)},
-      {"repository_trouble",
-       Verdict::kWarn,
-       "the primary's last look at the backups",
+      {"repository_trouble", Verdict::kWarn, "the primary's last look at the backups",
        "The repository cannot be read, or a member is not set up for it.",
-       {"{matriarch} backup list", "after mending that"},
-       of_backups(repository_trouble)},
+       Step::command("{matriarch} backup list", "after mending that"), of_backups(repository_trouble)},
       {"backup_overdue", Verdict::kWarn, "the last backup", "It has failed, or is twice as old as it should be.",
        back_up, of_backups(backup_overdue)},
-      {"backup_unverified",
-       Verdict::kWarn,
-       "the last trial restore",
-       "It has failed, or is overdue.",
-       {"{matriarch} backup verify"},
-       of_backups(backup_unverified)},
+      {"backup_unverified", Verdict::kWarn, "the last trial restore", "It has failed, or is overdue.",
+       Step::command("{matriarch} backup verify"), of_backups(backup_unverified)},
   };
 }
 

@@ -26,24 +26,25 @@ Findings two_primaries(const Look& look) {
     if (std::ranges::any_of(look.facts.strays, leads_elsewhere)) findings.back().next = Steps{choose_one_half()};
   }
   for (const std::string& name : look.facts.held_primaries) {
-    findings.push_back({.text = name + " is held, but runs as a primary: what it commits will not be in the cluster",
-                        .next = Steps{{fmt::format("on {}: stop that server with pg_ctl", name),
-                                       "the operation keeps its data aside"}}});
+    findings.push_back(
+        {.text = name + " is held, but runs as a primary: what it commits will not be in the cluster",
+         .next = Steps{Step{"stop that server with pg_ctl", "the operation keeps its data aside"}.on(name)}});
   }
   return findings;
 }
 
-const Step kWhyNoLeader{"{matriarch} why-no-leader {cluster}"};
+const Step kWhyNoLeader = Step::command("{matriarch} why-no-leader {cluster}");
 
 Steps steps_without_primary(const Look& look) {
   const Facts& facts = look.facts;
   if (const std::string promoted = primary_without_key(facts);
       !facts.cluster.leader && !promoted.empty() && sign_of_another_primary(facts, promoted).empty()) {
-    return {
-        {"{matriarch} failover {cluster} --candidate " + model::shell_word(promoted),
-         "if it was promoted on purpose: its writes are kept; may lose confirmed commits that only other members have"},
-        {fmt::format("on {}: stop PostgreSQL with pg_ctl, then resume", promoted),
-         "if not: first copy what was written there, which may be deleted"}};
+    return {Step::command("{matriarch} failover {cluster} --candidate " + model::shell_word(promoted),
+                          "if it was promoted on purpose: its writes are kept; may lose confirmed commits that only "
+                          "other members have"),
+            Step{"stop PostgreSQL with pg_ctl, then resume",
+                 "if not: first copy what was written there, which may be deleted"}
+                .on(promoted)};
   }
   if (const std::string rival = sign_of_another_primary(facts, {}); !facts.cluster.leader && !rival.empty()) {
     return {{"do not fail over: " + rival, "start or connect its agent, or else stop that PostgreSQL"}, kWhyNoLeader};
@@ -56,8 +57,8 @@ Steps steps_without_primary(const Look& look) {
         {fmt::format("start the agent of {} again: in maintenance mode its PostgreSQL may still run and take writes",
                      who)}};
     if (look.dynamic.takeover && facts.cluster.sync.offer != 0)
-      steps.insert(steps.begin(),
-                   Step{"{matriarch} resume {cluster}", "the standbys then fence and replace a silent primary"});
+      steps.insert(steps.begin(), Step::command("{matriarch} resume {cluster}",
+                                                "the standbys then fence and replace a silent primary"));
     return steps;
   }
   if (auto steps = steps_if_all_data_is_lost(look)) return std::move(*steps);
@@ -81,7 +82,7 @@ Steps steps_without_primary(const Look& look) {
                        : "may lose confirmed commits that only other members have; how many is not known";
   Steps steps{kWhyNoLeader};
   if (std::string caution = caution_before_failover(facts); !caution.empty()) steps.push_back({std::move(caution)});
-  steps.push_back({"{matriarch} failover {cluster} --candidate " + model::shell_word(best->name), loss});
+  steps.push_back(Step::command("{matriarch} failover {cluster} --candidate " + model::shell_word(best->name), loss));
   return steps;
 }
 Findings outage(const Look& look, std::string text) {
@@ -175,17 +176,12 @@ std::vector<Check> primary_rows() {
        leader_unreachable},
       {"leader_not_running", Verdict::kDown, "the leader's server", "The leader's PostgreSQL does not serve.",
        kWhyNoLeader, with_store(leader_not_running)},
-      {"leader_in_recovery",
-       Verdict::kDown,
-       "the leader's server",
-       "The leader is not promoted yet.",
-       {"{matriarch} why {member}", "it is being promoted; this tells what it waits for"},
+      {"leader_in_recovery", Verdict::kDown, "the leader's server", "The leader is not promoted yet.",
+       Step::command("{matriarch} why {member}", "it is being promoted; this tells what it waits for"),
        with_store(leader_in_recovery)},
-      {"primary_port_closed",
-       Verdict::kRisk,
-       "the standbys' connections to the primary",
+      {"primary_port_closed", Verdict::kRisk, "the standbys' connections to the primary",
        "None gets through to the primary's port.",
-       {"on {member}: open PostgreSQL's port in the firewall, and look at postgresql.listen and connect_address"},
+       Step{"open PostgreSQL's port in the firewall, and look at postgresql.listen and connect_address"}.on_member(),
        with_store(primary_port_closed)},
   };
 }

@@ -29,8 +29,8 @@ std::string does_not_stream(const Look& look, const MemberFacts& member) {
 }
 std::optional<Steps> steps_to_stream(const Look&, const MemberFacts& member) {
   if (!member.live.has(model::TroubleKind::kUpstreamRejects)) return steps_for_a_new_copy(member);
-  return Steps{{"{matriarch} edit-config {cluster}",
-                "or the nodes' files and reload: postgresql.pg_hba needs a line for replication"}};
+  return Steps{Step::incomplete("{matriarch} edit-config {cluster}",
+                                "or the nodes' files and reload: postgresql.pg_hba needs a line for replication")};
 }
 
 // Only a member that needs the operator is named. While a rewind or a copy is still due, it mends itself.
@@ -120,7 +120,7 @@ std::string lacks_commit_library(const Look& look, const MemberFacts& member) {
 Findings slots_not_kept(const Look& look) {
   Findings findings;
   for (const UnkeptSlot& slot : find_unkept_slots(look.facts)) {
-    Steps next{{"{matriarch} " + slot.remedy}};
+    Steps next{slot.remedy};
     if (slot.restarts_standbys) next.push_back({"expect each standby to restart once, for its copy of the slot"});
     findings.push_back({.text = slot.says, .next = std::move(next)});
   }
@@ -137,7 +137,7 @@ Findings slots_not_made(const Look& look) {
   return findings;
 }
 
-const Step kAskWhy{"{matriarch} why {member}"};
+const Step kAskWhy = Step::command("{matriarch} why {member}");
 
 }  // namespace
 
@@ -149,11 +149,10 @@ std::vector<Check> replication_rows() {
        "This site does not stream from the first one.",
        {"mend the reason above at the first site, or standby_cluster with {matriarch} edit-config {cluster}"},
        with_store(of_each_member(site_is_cut_off))},
-      {"diverged",
-       Verdict::kWarn,
-       "each standby's comparison with the leader",
+      {"diverged", Verdict::kWarn, "each standby's comparison with the leader",
        "A former primary went another way, and cannot follow.",
-       {"{matriarch} reinit {cluster} {member}", "it deletes that data: first save what only this member has"},
+       Step::command("{matriarch} reinit {cluster} {member}",
+                     "it deletes that data: first save what only this member has"),
        of_each_agent(has_diverged)},
       {"not_streaming", Verdict::kWarn, "each standby's stream", "A standby that ought to stream does not.", kAskWhy,
        with_steps(of_each_member(does_not_stream), steps_to_stream)},
@@ -161,24 +160,15 @@ std::vector<Check> replication_rows() {
        "A standby cannot tell whether it has diverged.", kAskWhy, of_each_agent(is_not_compared)},
       {"timeline_differs", Verdict::kWarn, "each standby's timeline", "A standby is not on the leader's timeline.",
        kAskWhy, of_each_member(is_on_other_timeline)},
-      {"replay_paused",
-       Verdict::kWarn,
-       "each standby's replay",
-       "Replay is paused.",
-       {"on {member}: SELECT pg_wal_replay_resume()"},
-       of_each_member(has_paused_replay)},
-      {"standby_behind",
-       Verdict::kWarn,
-       "each standby's position",
-       "A standby is 128 MB behind, and not by its delay.",
-       {"on {member}: look for long queries, and at its disk, network and restore_command"},
+      {"replay_paused", Verdict::kWarn, "each standby's replay", "Replay is paused.",
+       Step::sql("SELECT pg_wal_replay_resume()").on_member(), of_each_member(has_paused_replay)},
+      {"standby_behind", Verdict::kWarn, "each standby's position", "A standby is 128 MB behind, and not by its delay.",
+       Step{"look for long queries, and at its disk, network and restore_command"}.on_member(),
        of_each_member(is_far_behind)},
-      {"lacks_slots",
-       Verdict::kWarn,
-       "each standby's logical slots",
+      {"lacks_slots", Verdict::kWarn, "each standby's logical slots",
        "A standby has no lasting copy of a permanent or failover slot.",
-       {"{matriarch} events {cluster}",
-        "the slots are copied by themselves; slot_copy_failed tells what keeps that up"},
+       Step::command("{matriarch} events {cluster}",
+                     "the slots are copied by themselves; slot_copy_failed tells what keeps that up"),
        with_steps(of_each_member(lacks_logical_slots), steps_to_finish_copy)},
       {"slot_not_made",
        Verdict::kWarn,
@@ -187,12 +177,9 @@ std::vector<Check> replication_rows() {
        {"on the primary: look for \"Failed to create logical replication slot\" in the log",
         "/usr/share/doc/matriarch/change-capture.md"},
        with_store(slots_not_made)},
-      {"slot_not_kept",
-       Verdict::kWarn,
-       "the primary's logical slots",
+      {"slot_not_kept", Verdict::kWarn, "the primary's logical slots",
        "The next primary would lack a slot that is in use.",
-       {"{matriarch} edit-config {cluster}", "name it under slots"},
-       with_store(slots_not_kept)},
+       Step::incomplete("{matriarch} edit-config {cluster}", "name it under slots"), with_store(slots_not_kept)},
       {"commits_unprotected",
        Verdict::kWarn,
        "the library in each server",

@@ -15,8 +15,9 @@ Findings routers_outdated(const Look& look) {
     findings.push_back(
         {.text = fmt::format("{} was set up by an earlier version, and does not apply pg_hba to its clients",
                              router.title()),
-         .next = Steps{{fmt::format("on {}: {{matriarch}} route {}", router.host_name(), router.route_words()),
-                        "upgrade the package there first; this restarts the router"}}});
+         .next = Steps{Step::command("{matriarch} route " + router.route_words(),
+                                     "upgrade the package there first; this restarts the router")
+                           .on(router.host_name())}});
   }
   return findings;
 }
@@ -35,25 +36,21 @@ std::vector<Check> router_rows() {
        "A PgBouncer holds its clients.",
        {"in its console: RESUME", "unless a switchover or a restart is under way"},
        by_probe("router_paused")},
-      {"router_trusted",
-       Verdict::kRisk,
+      {"router_trusted", Verdict::kRisk,
        "each member's pg_hba, for the addresses of the routers, and PgBouncer's auth_type",
        "A router's clients get in without a secret.",
-       {"{matriarch} hba list", "remove that line, or add one with a password before it"},
+       Step::command("{matriarch} hba list", "remove that line, or add one with a password before it"),
        by_probe("router_trusted")},
-      {"router_shut_out",
-       Verdict::kRisk,
+      {"router_shut_out", Verdict::kRisk,
        "each member's pg_hba, for PgBouncer's own login and for addresses that no router can know",
        "A PgBouncer is kept from reading the users, or a router keeps out more clients than pg_hba means.",
-       {"{matriarch} hba add LINE", "for +matriarch_pgbouncer"},
-       by_probe("router_shut_out")},
-      {"router_bypasses_hba",
-       Verdict::kRisk,
-       "each member's pg_hba, for clients that a router cannot tell apart",
+       Step::incomplete("{matriarch} hba add LINE", "for +matriarch_pgbouncer"), by_probe("router_shut_out")},
+      {"router_bypasses_hba", Verdict::kRisk, "each member's pg_hba, for clients that a router cannot tell apart",
        "A router lets in somebody whom pg_hba keeps out.",
-       {"{matriarch} hba list",
-        "give the router's address no more than its clients have, take PgBouncer, which sees users, or repeat `route "
-        "haproxy` with --risk-bypassing-hba"},
+       Step::command("{matriarch} hba list",
+                     "give the router's address no more than its clients have, take PgBouncer, which sees users, or "
+                     "repeat `route "
+                     "haproxy` with --risk-bypassing-hba"),
        by_probe("router_bypasses_hba")},
       {"pool_unguarded",
        Verdict::kRisk,

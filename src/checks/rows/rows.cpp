@@ -37,8 +37,8 @@ const std::vector<Check>& all_checks() {
 }
 
 Step mend_the_setting() {
-  return {"{matriarch} edit-config {cluster}",
-          "or the node's file and reload: mend the reason above before any restart"};
+  return Step::incomplete("{matriarch} edit-config {cluster}",
+                          "or the node's file and reload: mend the reason above before any restart");
 }
 
 Step choose_one_half() {
@@ -48,12 +48,13 @@ Step choose_one_half() {
 
 std::optional<Steps> steps_for_a_new_copy(const MemberFacts& member) {
   if (member.live.has(model::TroubleKind::kForked) && !member.live.needs_copy && !member.live.lacks_wal)
-    return Steps{{"{matriarch} reinit {cluster} {member}",
-                  "if no rewind mends it within a minute; it deletes that data: first save what only this member has"}};
+    return Steps{Step::command(
+        "{matriarch} reinit {cluster} {member}",
+        "if no rewind mends it within a minute; it deletes that data: first save what only this member has")};
   if (!member.live.lacks_wal && !member.live.needs_copy) return std::nullopt;
-  return Steps{{"{matriarch} reinit {cluster} {member}",
-                member.live.lacks_wal ? "its leader has removed the WAL that it needs"
-                                      : "its data went another way, and pg_rewind cannot repair it"}};
+  return Steps{Step::command("{matriarch} reinit {cluster} {member}",
+                             member.live.lacks_wal ? "its leader has removed the WAL that it needs"
+                                                   : "its data went another way, and pg_rewind cannot repair it")};
 }
 
 std::optional<Steps> steps_if_all_data_is_lost(const Look& look) {
@@ -64,9 +65,9 @@ std::optional<Steps> steps_if_all_data_is_lost(const Look& look) {
   if (look.dynamic.backup.stanza.empty() || !facts.lost.empty() || !facts.held.empty() || facts.members.empty() ||
       !std::ranges::all_of(facts.members, has_none))
     return std::nullopt;
-  return Steps{
-      {"no member can use its data directory: look at its disk, owner and rights"},
-      {"{matriarch} restore --to TIME", "if the data is gone, once no server runs; `backup list` tells the last time"}};
+  return Steps{{"no member can use its data directory: look at its disk, owner and rights"},
+               Step::incomplete("{matriarch} restore --to TIME",
+                                "if the data is gone, once no server runs; `backup list` tells the last time")};
 }
 
 }  // namespace matriarch::checks

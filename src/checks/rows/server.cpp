@@ -52,15 +52,15 @@ std::optional<Steps> steps_to_start(const Look& look, const MemberFacts& member)
   const Step mend{"mend the reason above", "{member} tries again by itself"};
   if (live.has(TroubleKind::kRewindFailed))
     return Steps{mend,
-                 {"{matriarch} reinit {cluster} {member}",
-                  "if that cannot be mended; it deletes that data: first save what only this member has"}};
+                 Step::command("{matriarch} reinit {cluster} {member}",
+                               "if that cannot be mended; it deletes that data: first save what only this member has")};
   if (live.has(TroubleKind::kCopyFailed) || live.has(TroubleKind::kCopyStalls) || live.has(TroubleKind::kRewindStalls))
     return Steps{mend};
   if (live.has(TroubleKind::kStopWaits))
-    return Steps{{"on {member}: see whether archive_command hangs", "it comes back by itself afterwards"}};
+    return Steps{Step{"see whether archive_command hangs", "it comes back by itself afterwards"}.on_member()};
   if (complaint_in(live).empty() && !live.state.ends_with("start failed")) return std::nullopt;
-  return Steps{
-      {"{matriarch} restart {cluster} {member}", "once the reason above is mended; a setting, with edit-config"}};
+  return Steps{Step::command("{matriarch} restart {cluster} {member}",
+                             "once the reason above is mended; a setting, with edit-config")};
 }
 
 std::string takes_no_connections(const Look&, const MemberFacts& member) {
@@ -91,17 +91,18 @@ std::optional<Steps> steps_to_restart(const Look& look, const MemberFacts&) {
            !why_would_not_start(member.name, member.live).empty();
   };
   if (std::ranges::any_of(look.facts.members, might_not_start)) return Steps{};
-  if (look.facts.members.size() == 1 || look.dynamic.standby_cluster) return Steps{{"{matriarch} restart {cluster}"}};
+  if (look.facts.members.size() == 1 || look.dynamic.standby_cluster)
+    return Steps{Step::command("{matriarch} restart {cluster}")};
   // In a rolling restart every member starts as a standby, and so keeps the primary's higher limit.
   if (const MemberFacts* leader = look.facts.leader(); leader != nullptr && leader->live.waits_for_lower_limit) {
-    return Steps{{"{matriarch} restart {cluster} " + model::shell_word(leader->name),
-                  "a lowered limit needs the primary first, which interrupts service"},
-                 {"{matriarch} restart {cluster} --role replica --pending"}};
+    return Steps{Step::command("{matriarch} restart {cluster} " + model::shell_word(leader->name),
+                               "a lowered limit needs the primary first, which interrupts service"),
+                 Step::command("{matriarch} restart {cluster} --role replica --pending")};
   }
   return std::nullopt;
 }
 
-const Step kMakeRoom{"on {member}: make room on that disk, or mend it", "never remove files from pg_wal"};
+const Step kMakeRoom = Step{"make room on that disk, or mend it", "never remove files from pg_wal"}.on_member();
 
 std::string disk_in_trouble(const Look&, const MemberFacts& member) {
   return has_disk_trouble(member) ? "has trouble with its disk: " + member.live.words_on(Topic::kDisks) : "";
@@ -112,19 +113,21 @@ std::optional<Steps> steps_for_disk(const Look& look, const MemberFacts& member)
   };
   if (auto steps = steps_if_all_data_is_lost(look)) return steps;
   if (member.live.has(TroubleKind::kFilesUnusable))
-    return Steps{{"on {member}: bring that file back, with its owner and rights"},
-                 {"{matriarch} reinit {cluster} {member}", "if the data is gone, once another member leads"}};
+    return Steps{
+        Step{"bring that file back, with its owner and rights"}.on_member(),
+        Step::command("{matriarch} reinit {cluster} {member}", "if the data is gone, once another member leads")};
   if (member.live.has(TroubleKind::kSharedMemoryLost)) {
-    return Steps{{"on {member}: set RemoveIPC=no in /etc/systemd/logind.conf, and let nothing clear /dev/shm",
-                  "the server is restarted by itself"}};
+    return Steps{Step{"set RemoveIPC=no in /etc/systemd/logind.conf, and let nothing clear /dev/shm",
+                      "the server is restarted by itself"}
+                     .on_member()};
   }
   if (member.live.has(TroubleKind::kTablespaceMissing)) {
-    return Steps{{"on {member}: mount that disk, or give the directory back to its owner"},
-                 {"{matriarch} reinit {cluster} {member}",
-                  "if its files are gone or the finding stays; only while a member with all files leads"}};
+    return Steps{Step{"mount that disk, or give the directory back to its owner"}.on_member(),
+                 Step::command("{matriarch} reinit {cluster} {member}",
+                               "if its files are gone or the finding stays; only while a member with all files leads")};
   }
   if (!member.live.runs_as_primary() || std::ranges::none_of(look.facts.members, is_sound_standby)) return std::nullopt;
-  return Steps{kMakeRoom, {"{matriarch} switchover {cluster}", "if that takes longer"}};
+  return Steps{kMakeRoom, Step::command("{matriarch} switchover {cluster}", "if that takes longer")};
 }
 
 template <Topic kTopic>
@@ -183,7 +186,7 @@ Findings certificates_ended(const Look& look) {
   }
   return findings;
 }
-const Step kRenew{"on {member}: {matriarch} tls renew", "or replace a file of your own, and reload"};
+const Step kRenew = Step::command("{matriarch} tls renew", "or replace a file of your own, and reload").on_member();
 
 }  // namespace
 
@@ -194,84 +197,49 @@ std::vector<Check> server_rows() {
       {"disk_trouble", Verdict::kRisk, "a write to each disk, and the server's own files",
        "A disk is full or writes nothing, or the server cannot use its files.", kMakeRoom,
        with_steps(of_each_agent(disk_in_trouble), steps_for_disk)},
-      {"replay_stands",
-       Verdict::kRisk,
-       "each standby's startup process",
+      {"replay_stands", Verdict::kRisk, "each standby's startup process",
        "A standby receives WAL, and has replayed none for 10 s.",
-       {"on {member}: see what PostgreSQL's startup process waits for", "mostly a disk; then restart that member"},
+       Step{"see what PostgreSQL's startup process waits for", "mostly a disk; then restart that member"}.on_member(),
        of_each_agent(is_unfit_by<Topic::kReplay>)},
-      {"database_closed",
-       Verdict::kRisk,
-       "a login to each database",
-       "A host lacks the locale of a database.",
-       {"on {member}: install that locale", "then restart that member"},
+      {"database_closed", Verdict::kRisk, "a login to each database", "A host lacks the locale of a database.",
+       Step{"install that locale", "then restart that member"}.on_member(),
        of_each_agent(is_unfit_by<Topic::kDatabases>)},
-      {"cannot_fork",
-       Verdict::kRisk,
-       "a new connection to the primary",
-       "The postmaster can start no process.",
-       {"on {member}: free memory, or raise the limit on processes", "TasksMax of the service, or pids.max"},
+      {"cannot_fork", Verdict::kRisk, "a new connection to the primary", "The postmaster can start no process.",
+       Step{"free memory, or raise the limit on processes", "TasksMax of the service, or pids.max"}.on_member(),
        of_each_agent(is_unfit_by<Topic::kProcesses>)},
-      {"no_connections",
-       Verdict::kRisk,
-       "a new connection to the primary",
-       "The postmaster hangs.",
-       {"on {member}: see why the postmaster hangs", "it is replaced after matriarch.health.unresponsive_after"},
+      {"no_connections", Verdict::kRisk, "a new connection to the primary", "The postmaster hangs.",
+       Step{"see why the postmaster hangs", "it is replaced after matriarch.health.unresponsive_after"}.on_member(),
        of_each_agent(takes_no_connections)},
-      {"connections_used_up",
-       Verdict::kRisk,
-       "each server's sessions",
-       "All connections of a server are taken.",
-       {"on {member}: end idle sessions, or raise max_connections",
-        "applications that log in as a superuser also take the reserved connections"},
+      {"connections_used_up", Verdict::kRisk, "each server's sessions", "All connections of a server are taken.",
+       Step{"end idle sessions, or raise max_connections",
+            "applications that log in as a superuser also take the reserved connections"}
+           .on_member(),
        of_each_agent(is_full_of_sessions)},
-      {"agent_stuck",
-       Verdict::kRisk,
-       "each agent's last decision",
-       "An agent hangs.",
-       {"on {member}: kill the process 'matriarch agent'", "it starts again, and PostgreSQL keeps running"},
+      {"agent_stuck", Verdict::kRisk, "each agent's last decision", "An agent hangs.",
+       Step{"kill the process 'matriarch agent'", "it starts again, and PostgreSQL keeps running"}.on_member(),
        of_each_agent(agent_is_stuck)},
       {"certificate_ended", Verdict::kRisk, "the certificates of API and store", "A certificate has ended.", kRenew,
        certificates_ended},
-      {"standby_unfit",
-       Verdict::kWarn,
-       "all that a standby knows against itself",
-       "A standby could not serve as the primary.",
-       {"{matriarch} why {member}"},
+      {"standby_unfit", Verdict::kWarn, "all that a standby knows against itself",
+       "A standby could not serve as the primary.", Step::command("{matriarch} why {member}"),
        of_each_agent(standby_is_unfit)},
-      {"member_unreachable",
-       Verdict::kWarn,
-       "each standby's API",
-       "A standby does not answer.",
-       {"on {member}: systemctl status {unit}"},
-       among_members(members_unreachable)},
-      {"member_not_running",
-       Verdict::kWarn,
-       "each standby's server",
-       "A standby's PostgreSQL does not serve.",
-       {"{matriarch} why {member}"},
-       with_steps(of_each_member(standby_not_running), steps_to_start)},
-      {"watchdog_unusable",
-       Verdict::kWarn,
-       "a required watchdog",
-       "A member cannot open its watchdog.",
-       {"on {member}: give the service its watchdog device", "/usr/share/doc/matriarch/watchdog.md"},
+      {"member_unreachable", Verdict::kWarn, "each standby's API", "A standby does not answer.",
+       Step::command("systemctl status {unit}").on_member(), among_members(members_unreachable)},
+      {"member_not_running", Verdict::kWarn, "each standby's server", "A standby's PostgreSQL does not serve.",
+       Step::command("{matriarch} why {member}"), with_steps(of_each_member(standby_not_running), steps_to_start)},
+      {"watchdog_unusable", Verdict::kWarn, "a required watchdog", "A member cannot open its watchdog.",
+       Step{"give the service its watchdog device", "/usr/share/doc/matriarch/watchdog.md"}.on_member(),
        of_each_member(lacks_watchdog)},
       {"disk_nearly_full", Verdict::kWarn, "room and inodes of data, WAL and tablespaces", "A disk is 90 % full.",
        kMakeRoom, of_each_agent(disk_nearly_full)},
-      {"archive_trouble",
-       Verdict::kWarn,
-       "the WAL that is kept for the archive",
+      {"archive_trouble", Verdict::kWarn, "the WAL that is kept for the archive",
        "The archive lacks WAL, or does not answer.",
-       {"on {member}: mend archive_command, or the archive", "/usr/share/doc/matriarch/archive.md"},
+       Step{"mend archive_command, or the archive", "/usr/share/doc/matriarch/archive.md"}.on_member(),
        of_each_agent(owes_the_archive)},
       {"certificate_ends", Verdict::kWarn, "the certificates of API and store", "A certificate ends soon.", kRenew,
        of_each_agent(certificates_due<false>)},
-      {"pending_restart",
-       Verdict::kWarn,
-       "each server's settings",
-       "Changed settings wait for a restart.",
-       {"{matriarch} rolling-restart {cluster}"},
+      {"pending_restart", Verdict::kWarn, "each server's settings", "Changed settings wait for a restart.",
+       Step::command("{matriarch} rolling-restart {cluster}"),
        with_steps(of_each_member(waits_for_restart), steps_to_restart)},
   };
 }

@@ -33,7 +33,7 @@ Findings synchronous_in_other_site(const Look& look) {
   if (look.dynamic.synchronous_cross_site != model::CrossSite::kAny &&
       look.dynamic.synchronous_mode == model::SynchronousMode::kOff)
     return {{.text = "synchronous_cross_site has no effect: synchronous_mode is off",
-             .next = Steps{{"{matriarch} edit-config -s synchronous_mode=true"}}}};
+             .next = Steps{Step::command("{matriarch} edit-config -s synchronous_mode=true")}}};
   const MemberFacts* primary = look.facts.leader();
   Findings findings;
   for (const MemberFacts& member : look.facts.members) {
@@ -48,7 +48,7 @@ Findings synchronous_in_other_site(const Look& look) {
 Findings site_loss_hurts(const Look& look) {
   Findings findings;
   for (const SiteLoss& loss : losses_of_sites(look.facts)) {
-    if (!loss.remedy.empty()) findings.push_back({.text = loss.says, .next = Steps{{loss.remedy}}});
+    if (!loss.remedy.action.empty()) findings.push_back({.text = loss.says, .next = Steps{loss.remedy}});
   }
   return findings;
 }
@@ -75,13 +75,8 @@ std::vector<Check> site_rows() {
        "A synchronous standby is not where synchronous_cross_site wants it.",
        {"let a standby of the wanted site stream"},
        with_store(synchronous_in_other_site)},
-      {"site_loss",
-       Verdict::kWarn,
-       "the loss of each site",
-       "It would stop the cluster, or lose confirmed commits.",
-       {"{matriarch} what-if site=NAME=down"},
-       with_store(site_loss_hurts),
-       Depth::kDoctor},
+      {"site_loss", Verdict::kWarn, "the loss of each site", "It would stop the cluster, or lose confirmed commits.",
+       Step::incomplete("{matriarch} what-if site=NAME=down"), with_store(site_loss_hurts), Depth::kDoctor},
   };
 }
 

@@ -8,7 +8,7 @@
 namespace matriarch::checks {
 namespace {
 
-const Step kStoreStatus{"{matriarch} store status"};
+const Step kStoreStatus = Step::command("{matriarch} store status");
 
 Findings store_unreachable(const Look& look) {
   const Facts& facts = look.facts;
@@ -79,7 +79,7 @@ Findings voter_is_silent(const Look&, const StoreMembers& members) {
     const std::string name = silent.substr(0, silent.rfind(" ("));
     findings.push_back({.text = fmt::format("the store has {} of its {} votes: {} does not answer",
                                             members.voters - members.silent_voters.size(), members.voters, silent),
-                        .next = Steps{{fmt::format("on {}: systemctl status {{unit}}", name)}, kStoreStatus},
+                        .next = Steps{Step::command("systemctl status {unit}").on(name), kStoreStatus},
                         .about = {name}});
   }
   // A node that is cut off from a working store takes everybody for silent, so its view does not count.
@@ -138,12 +138,8 @@ std::vector<Check> store_rows() {
   return {
       {"two_clusters", Verdict::kRisk, "who calls the embedded store",
        "The cluster has split in two, by a recovery of its store.", choose_one_half(), of_embedded_store(two_clusters)},
-      {"store_ended",
-       Verdict::kRisk,
-       "why each member's embedded store has ended",
-       "A member's store cannot run.",
-       {"on {member}: mend the reason above", "the store starts again by itself"},
-       among_members(store_has_ended)},
+      {"store_ended", Verdict::kRisk, "why each member's embedded store has ended", "A member's store cannot run.",
+       Step{"mend the reason above", "the store starts again by itself"}.on_member(), among_members(store_has_ended)},
       {"store_unreachable",
        Verdict::kRisk,
        "a read of the store",
@@ -159,11 +155,8 @@ std::vector<Check> store_rows() {
        with_store(of_each_agent(cannot_write_to_store))},
       {"store_voter_silent", Verdict::kRisk, "the embedded store's voting members", "One does not answer.",
        kStoreStatus, of_embedded_store(voter_is_silent)},
-      {"member_without_store",
-       Verdict::kRisk,
-       "each member's connection to the store",
-       "A member does not reach the store.",
-       {"on {member}: mend its way to the store", "its log has the error"},
+      {"member_without_store", Verdict::kRisk, "each member's connection to the store",
+       "A member does not reach the store.", Step{"mend its way to the store", "its log has the error"}.on_member(),
        with_store(of_each_agent(cut_off_from_store))},
       {"failsafe_active",
        Verdict::kRisk,
@@ -171,19 +164,15 @@ std::vector<Check> store_rows() {
        "The primary goes on without the store.",
        {"bring the store back", "until then nobody can take over"},
        of_each_member(in_failsafe)},
-      {"store_few_voters",
-       Verdict::kWarn,
-       "the embedded store's voting members",
-       "There is no third.",
-       {"{matriarch} invite",
-        "and on a third host what it prints, for a witness with --witness; with files of your own, start it with "
-        "embedded.peers"},
+      {"store_few_voters", Verdict::kWarn, "the embedded store's voting members", "There is no third.",
+       Step::command(
+           "{matriarch} invite",
+           "and on a third host what it prints, for a witness with --witness; with files of your own, start it with "
+           "embedded.peers"),
        of_embedded_store(too_few_voters)},
-      {"store_disk_nearly_full",
-       Verdict::kWarn,
-       "free space for each consensus directory",
+      {"store_disk_nearly_full", Verdict::kWarn, "free space for each consensus directory",
        "The disk of a member's or witness's store is 90 % full.",
-       {"on {member}: make room on that disk", "when it is full, the store ends there"},
+       Step{"make room on that disk", "when it is full, the store ends there"}.on_member(),
        of_embedded_store(store_disk_fills)},
       {"store_disk_slow",
        Verdict::kWarn,
@@ -191,13 +180,9 @@ std::vector<Check> store_rows() {
        "A write to the store's disk takes half a second or more.",
        {"put embedded.data_dir on another disk than the data"},
        of_embedded_store(store_disk_is_slow)},
-      {"store_etcd_api_2",
-       Verdict::kWarn,
-       "the kind of store",
-       "The keys are in version 2 of etcd's API.",
-       {"{matriarch} store move --to embedded", "or --to etcd3; once every member runs Matriarch"},
-       with_store(uses_etcd_api_2),
-       Depth::kDoctor},
+      {"store_etcd_api_2", Verdict::kWarn, "the kind of store", "The keys are in version 2 of etcd's API.",
+       Step::command("{matriarch} store move --to embedded", "or --to etcd3; once every member runs Matriarch"),
+       with_store(uses_etcd_api_2), Depth::kDoctor},
       {"store_member_silent", Verdict::kWarn, "the embedded store's other members",
        "A member of the store without a vote does not answer.", kStoreStatus,
        of_embedded_store(store_member_is_silent)},

@@ -54,7 +54,7 @@ Judgement examine_members(Context& context, Facts& facts) {
     asked[i]->error = told ? "" : why_not_examined(answers[i]);
     if (told) asked[i]->measured = *told;
   }
-  return judge(facts, context.invocation(), checks::Depth::kDoctor);
+  return judge(facts, context.program_in_advice(), checks::Depth::kDoctor);
 }
 
 // For a node that has not started yet. It replaces the members in `facts` by this host alone, and leaves out the checks
@@ -68,7 +68,7 @@ Judgement examine_this_host(Context& context, Facts& facts, const std::string& f
   facts.members = {own};
   const bool has_own_store = context.settings().uses_embedded_store();
   if (has_own_store) facts.store_error.clear();
-  return checks::judge_by(facts, context.invocation(), [&](const checks::Check& check) {
+  return checks::judge_by(facts, context.program_in_advice(), [&](const checks::Check& check) {
     if (check.name == "store_unreachable") return !has_own_store;
     return check.depth == checks::Depth::kDoctor && check.name != "clocks_differ" &&
            check.name != "one_failure_domain" && check.name != "takeover_off" && check.name != "site_loss" &&
@@ -104,7 +104,7 @@ boost::json::object doctor_json(const Context& context, const Facts& facts, cons
     members.push_back({{"name", member.name}, {"measured", member.examination.measured}});
   auto& sites = document["sites"].emplace_array();
   for (const auto& loss : checks::losses_of_sites(facts))
-    sites.push_back({{"site", loss.site}, {"survived", loss.remedy.empty()}, {"says", loss.says}});
+    sites.push_back({{"site", loss.site}, {"survived", loss.remedy.action.empty()}, {"says", loss.says}});
   auto& offers = document["offers"].emplace_array();
   for (const auto& offer : checks::offers_for(facts, context.invocation()))
     offers.push_back({{"name", offer.name}, {"gives", offer.gives}, {"command", offer.command}});
@@ -141,7 +141,7 @@ int run_doctor(Context& context, Words words) {
   }
   std::string report = verdict_text(facts, judgement);
   for (const auto& loss : checks::losses_of_sites(facts)) {
-    if (loss.remedy.empty()) report += fmt::format("  site     {}\n", loss.says);
+    if (loss.remedy.action.empty()) report += fmt::format("  site     {}\n", loss.says);
   }
   if (const std::string borne = silence_borne_by(facts); !borne.empty())
     report += fmt::format("  limits   tolerates {} (/usr/share/doc/matriarch/takeover.md)\n", borne);

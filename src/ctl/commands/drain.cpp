@@ -85,7 +85,7 @@ class Drain : HostTurn {
   }
 
   std::string obstacle(const Facts& facts) const {
-    const checks::Judgement judgement = checks::judge(facts, context_.invocation());
+    const checks::Judgement judgement = checks::judge(facts, context_.program_in_advice());
     std::string why = checks::why_not_whole(facts, judgement, name_);
     if (!why.empty() || !leads(facts)) return why;
     why = checks::why_no_standby_is_fit(facts.members, *facts.leader());

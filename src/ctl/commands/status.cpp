@@ -75,7 +75,7 @@ int run_status(Context& context, Words words) {
     for (const auto& name : names) {
       const auto facts = gather(context, name, timeout);
       if (facts.store_answered()) context.check_known(name, facts.cluster);
-      const auto judgement = judge(facts, context.invocation());
+      const auto judgement = judge(facts, context.program_in_advice());
       worst = std::max(worst, exit_code(judgement.verdict));
       if (quiet) continue;
       const auto events = shown > 0 ? latest_events(context, facts, shown) : std::vector<MemberEvent>();

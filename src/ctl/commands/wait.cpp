@@ -77,7 +77,7 @@ void wait_for(Context& context, const Arguments& arguments, const std::string& c
   std::optional<std::chrono::steady_clock::time_point> since;
   for (auto wait = context.waiting(patience.timeout, 250ms); wait.again();) {
     const auto facts = gather(context, cluster_name, kProbe);
-    const auto judgement = judge(facts, context.invocation());
+    const auto judgement = judge(facts, context.program_in_advice());
     seen = what_is_seen(facts, judgement);
     missing.clear();
     looked.clear();

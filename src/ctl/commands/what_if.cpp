@@ -103,7 +103,7 @@ int run_what_if(Context& context, Words words) {
   if (!facts.store_answered()) throw Failure{fmt::format("{} does not answer: {}", facts.store_kind, facts.store_error), 3};
   const auto down = members_meant(facts, named);
   const Outlook outlook = without_members(facts, down);
-  const checks::Judgement judgement = judge(facts, context.invocation());
+  const checks::Judgement judgement = judge(facts, context.program_in_advice());
   const checks::Statement& commits = judgement.promise("commits");
   const std::string writes = writes_text(facts, outlook), lost = loss_text(outlook, commits);
   if (context.answers_in_json()) {

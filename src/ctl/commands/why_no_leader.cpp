@@ -63,7 +63,7 @@ int run_why_no_leader(Context& context, Words words) {
   arguments.rest(names).parse(std::move(words));
   const auto cluster_name = context.cluster_in(names);
   const auto facts = gather(context, cluster_name, kProbe);
-  const auto judgement = judge(facts, context.invocation());
+  const auto judgement = judge(facts, context.program_in_advice());
   if (context.answers_in_json()) {
     context.print_json(status_json(facts, judgement));
     return exit_code(judgement.verdict);

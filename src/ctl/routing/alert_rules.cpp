@@ -132,7 +132,7 @@ std::string alert_name(std::string_view check) {
 std::string rule_of_check(const checks::Check& check, const std::string& label, const std::string& subject) {
   const std::string name = alert_name(check.name);
   const std::string then = "`matriarch status` has the particulars. Next: " +
-                           checks::advice_from({check.next.action}, "matriarch", subject, "MEMBER").text();
+                           checks::advice_from(check.next.without_remark(), "matriarch", subject, "MEMBER").text();
   const bool is_warning = check.severity == checks::Verdict::kWarn;
   const std::string_view lasts = is_warning ? "10m" : check.severity == checks::Verdict::kRisk ? "3m" : "1m";
   return rule_text({name, is_warning ? "warning" : "critical", lasts, "", check.says, then},

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ostream.h>
 
+#include "checks/advice.hpp"
 #include "checks/consumers.hpp"
 #include "model/json_fields.hpp"
 #include "model/member_view.hpp"
@@ -79,8 +80,8 @@ boost::json::array warn_of_unkept_slots(Context& context, const Facts& facts) {
   std::ostream& to = context.strict() ? context.progress() : context.streams().err;  // patronictl's output stays
   boost::json::array names;
   for (const auto& slot : find_unkept_slots(facts)) {
-    to << fmt::format("Warning: {}. To keep it (each standby restarts once), first run:\n  {} {}\n", slot.says,
-                      context.invocation(), slot.remedy);
+    to << fmt::format("Warning: {}. To keep it (each standby restarts once), first run:\n  {}\n", slot.says,
+                      checks::advice_from(slot.remedy, context.invocation(), facts.cluster_name, "").text());
     names.emplace_back(slot.name);
   }
   return names;

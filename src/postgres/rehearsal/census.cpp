@@ -75,9 +75,11 @@ void judge_subscription(const CensusRow& row, bool has_library, const CensusInpu
     probed.fail(
         "subscription_unprotected",
         fmt::format("has the {}, which confirms rows that no standby has: after a failover they never come", called),
-        fmt::format("on {{member}}: ALTER SUBSCRIPTION {} SET (synchronous_commit = on)        (in the database "
-                    "{}; with matriarch.protect_commits and a restart it is not needed)",
-                    row.name, row.database));
+        model::NextStep::sql(
+            fmt::format("ALTER SUBSCRIPTION {} SET (synchronous_commit = on)", row.name),
+            fmt::format("in the database {}; with matriarch.protect_commits and a restart it is not needed",
+                        row.database))
+            .on_member());
   }
   if (row.state == "runs") return;
   const bool has_failed = row.state == "failed";
@@ -93,11 +95,9 @@ ProbeFinding slot_that_holds_vacuum(const CensusRow& row) {
   ProbeFinding finding{
       .says = fmt::format("cannot vacuum its catalogs: the slot {} is {} transactions behind", row.name, row.value)};
   if (row.state == "false") {
-    finding.next = fmt::format(
-        "on {{member}}: SELECT pg_drop_replication_slot('{}')        (only if its consumer is gone for good; else "
-        "start "
-        "that)",
-        row.name);
+    finding.next = model::NextStep::sql(fmt::format("SELECT pg_drop_replication_slot('{}')", row.name),
+                                        "only if its consumer is gone for good; else start that")
+                       .on_member();
   }
   return finding;
 }

@@ -79,10 +79,10 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
         {.says = fmt::format("has version {} of the {}, but the database {} was sorted by {}: indexes may miss rows",
                              row[3].value_or("none"), is_default ? "default collation" : "collation " + name, database,
                              row[2].value_or("")),
-         .next =
+         .next = {
              fmt::format("give all members the same C library and ICU; if it stays, REINDEX in {}, then ALTER {} {} "
                          "REFRESH {}VERSION",
-                         database, is_default ? "DATABASE" : "COLLATION", name, is_default ? "COLLATION " : "")});
+                         database, is_default ? "DATABASE" : "COLLATION", name, is_default ? "COLLATION " : "")}});
   }
   needs.missing_tables = judge_table_copies(database, before.copies, needs.copies, std::chrono::steady_clock::now());
   return needs;
@@ -94,7 +94,8 @@ void note_vain_visit(const Site& site, const std::string& database, const QueryE
   const bool lacks_locale = error.sqlstate == "22023" || error.what.find("setlocale") != std::string::npos;
   const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
   const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
-  if (lacks_locale) needs.collations = {{.says = says, .next = "on {member}: install that locale, and restart"}};
+  if (lacks_locale)
+    needs.collations = {{.says = says, .next = model::NextStep{"install that locale, and restart"}.on_member()}};
   if (lacks_locale) needs.closed_by = causes_in(error.what);
   if (is_kept_out) needs.refused_under = site.board.now().access_stamp;
   const bool is_excused = lacks_locale || is_kept_out || was_dropped || error.sqlstate == kTooManyConnections;

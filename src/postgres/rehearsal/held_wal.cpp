@@ -7,8 +7,8 @@
 namespace matriarch::postgres {
 namespace {
 
-std::string step_to_drop(const SlotRow& slot, std::string_view remark) {
-  return fmt::format("on {{member}}: SELECT pg_drop_replication_slot('{}')        ({})", slot.name, remark);
+model::NextStep step_to_drop(const SlotRow& slot, const std::string& remark) {
+  return model::NextStep::sql(fmt::format("SELECT pg_drop_replication_slot('{}')", slot.name), remark).on_member();
 }
 
 // Whether a copy keeps up with the leader's slot. If that one holds much WAL, the leader reports it.
@@ -55,7 +55,8 @@ ProbeFindings slots_holding_wal(const Status& status, std::uint64_t usual_wal, c
         {.says = fmt::format("keeps {} MB of WAL for the slot {}, {}{}", held >> 20U, slot.name,
                              slot.active ? "whose consumer is behind" : "which nobody reads",
                              is_at_limit ? "; the next checkpoint gives it up (max_slot_wal_keep_size)" : end_of_it),
-         .next = slot.active ? "" : step_to_drop(slot, "only if its consumer is gone for good; else start that")});
+         .next = slot.active ? model::NextStep()
+                             : step_to_drop(slot, "only if its consumer is gone for good; else start that")});
   }
   return findings;
 }

@@ -93,13 +93,16 @@ void note_libraries(const Rows& rows, Probed& probed) {
   probed.inventory.extensions = std::move(versions);
 }
 
+model::NextStep step_to_reset(std::string_view setting) {
+  return model::NextStep::sql(fmt::format("ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", setting)).on_member();
+}
+
 // ALTER SYSTEM writes an empty list as "", which is one library without a name.
 void note_nameless_libraries(const FileSettings& files, Probed& probed) {
   for (const auto& [name, setting] : files) {
     if (!name.ends_with("_preload_libraries") || trim(setting.value) != R"("")") continue;
-    probed.fail(
-        "library_missing", fmt::format(R"(would fail to load the library "", which {} names)", name),
-        setting.is_altered ? fmt::format("on {{member}}: ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", name) : "");
+    probed.fail("library_missing", fmt::format(R"(would fail to load the library "", which {} names)", name),
+                setting.is_altered ? step_to_reset(name) : model::NextStep());
   }
 }
 
@@ -158,11 +161,10 @@ ProbeFindings judge_read_only(const Rows& databases, const FileSettings& files) 
   if (row[1] || row[2]) {
     const std::string by = row[1] ? "ALTER DATABASE " + row[0].value_or("") : "ALTER ROLE ALL";
     return {{.says = fmt::format("{}, by {}", says, by),
-             .next = fmt::format("on {{member}}: BEGIN READ WRITE; {} RESET {}; COMMIT", by, name)}};
+             .next = model::NextStep::sql(fmt::format("BEGIN READ WRITE; {} RESET {}; COMMIT", by, name)).on_member()}};
   }
   if (!in_files.is_altered) return {{.says = says}};
-  return {{.says = says + ", by ALTER SYSTEM",
-           .next = fmt::format("on {{member}}: ALTER SYSTEM RESET {}; SELECT pg_reload_conf()", name)}};
+  return {{.says = says + ", by ALTER SYSTEM", .next = step_to_reset(name)}};
 }
 
 // The key is the "Mock authentication nonce": initdb draws it, every copy has it, and no client can read it.

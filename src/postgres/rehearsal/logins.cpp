@@ -22,29 +22,28 @@ bool is_refused_by_pg_hba(const QueryError& error) {
   return error.sqlstate == kNotAuthorized && error.what.find("pg_hba.conf") != std::string::npos;
 }
 
-std::string step_to_mend(const FailedLogin& login) {
+model::NextStep step_to_mend(const FailedLogin& login) {
   const QueryError& error = login.error;
   if (is_refused_by_pg_hba(error)) {
-    return fmt::format(
-        "{{matriarch}} edit-config {{cluster}}        (or the nodes' files and reload: postgresql.pg_hba needs a line "
-        "for {})",
-        login.user);
+    return model::NextStep::incomplete(
+        "{matriarch} edit-config {cluster}",
+        fmt::format("or the nodes' files and reload: postgresql.pg_hba needs a line for {}", login.user));
   }
   if (error.what.find("no password supplied") != std::string::npos) {
-    return fmt::format(
-        "give {} a password in the database and in postgresql.authentication.{} of each node, then reload", login.user,
-        login.section);
+    return {
+        fmt::format("give {} a password in the database and in postgresql.authentication.{} of each node, then reload",
+                    login.user, login.section)};
   }
   if (error.sqlstate == kWrongPassword) {
-    return fmt::format(
-        "give {} the same password in the database and in postgresql.authentication.{} of each node, then reload       "
-        " "
-        "(it may also have expired, or the role may be gone)",
-        login.user, login.section);
+    return {
+        fmt::format(
+            "give {} the same password in the database and in postgresql.authentication.{} of each node, then reload",
+            login.user, login.section),
+        "it may also have expired, or the role may be gone"};
   }
   if (error.sqlstate.empty())
-    return fmt::format("see to the address, firewall and certificates of {}, and to postgresql.authentication.{}",
-                       login.where, login.section);
+    return {fmt::format("see to the address, firewall and certificates of {}, and to postgresql.authentication.{}",
+                        login.where, login.section)};
   return {};
 }
 
@@ -158,7 +157,8 @@ asio::awaitable<Probed> rehearse_logins(Site& site, LoginTarget target, bool is_
     note_failed_login({rewinder, where, "rewind", read.error(), is_retry}, target, probed);
   } else if (read->at(0).at(0) != "on") {
     probed.fail("rewind_login", fmt::format("could not be rewound from {}: full_page_writes is off there", where),
-                "{matriarch} edit-config {cluster} -p full_page_writes=on        (or switch use_pg_rewind off)");
+                model::NextStep::command("{matriarch} edit-config {cluster} -p full_page_writes=on",
+                                         "or switch use_pg_rewind off"));
   }
   co_return probed;
 }

@@ -59,13 +59,13 @@ void judge_pool(const model::ConsoleRow& config, const model::Router& router, Pr
   if (is_listed && router.follows_hba() && model::pools_sessions(config) == router.pools_transactions()) {
     probed.fail("pool_unguarded",
                 fmt::format("is behind {}, which was set up as a {} pool, and is none", title, to_text(router.pool)),
-                "take pool_mode out of its site.ini, and reload its service");
+                {"take pool_mode out of its site.ini, and reload its service"});
   } else if (model::shares_sessions(config)) {
-    probed.fail(
-        "pool_unguarded", fmt::format("is behind {}, where a client's settings and statements pass to the next", title),
-        is_listed
-            ? ""
-            : "in its file: pool_mode = session        (or see \"A transaction pool of your own\" in the manual)");
+    probed.fail("pool_unguarded",
+                fmt::format("is behind {}, where a client's settings and statements pass to the next", title),
+                is_listed ? model::NextStep()
+                          : model::NextStep{"in its file: pool_mode = session",
+                                            "or see \"A transaction pool of your own\" in the manual"});
   }
   if (!model::pools_sessions(config) && model::number_of(config, "max_prepared_statements") == 0)
     probed.fail("prepared_statements",
@@ -78,7 +78,7 @@ void judge_own_pool(const std::vector<model::Pool>& pools, const model::Router& 
   const auto own = std::ranges::find(pools, router.role(), &model::Pool::user);
   if (own != pools.end() && own->waits_for_login() && own->longest_wait_s >= 3) {
     probed.fail("router_astray", fmt::format("is the primary, but logins through {} fail", router.title()),
-                "on the router's host, once more: {matriarch} route " + router.route_words());
+                {"on the router's host, once more: {matriarch} route " + router.route_words()});
   } else if (own == pools.end() || own->clients == 0 || own->servers == 0) {
     probed.excuse("router_astray", "sees no login through " + router.title());
   }
@@ -88,7 +88,7 @@ void judge_own_pool(const std::vector<model::Pool>& pools, const model::Router& 
 void judge_entrance(const model::ConsoleTable& databases, const model::ConsoleRow& config,
                     const std::vector<model::Pool>& pools, const model::Router& router, Probed& probed) {
   const auto refuses = [&](const std::string& why, const std::string& next) {
-    probed.fail("router_astray", fmt::format("gets no new clients from {}: {}", router.title(), why), next);
+    probed.fail("router_astray", fmt::format("gets no new clients from {}: {}", router.title(), why), {next});
   };
   std::int64_t clients = 1;  // the follower's console
   for (const model::Pool& pool : pools) clients += pool.clients;
@@ -107,11 +107,11 @@ void judge_settings_of_site(const model::ConsoleTable& databases, const model::C
   const std::string method = cell_of(config, "auth_type");
   if (method == "trust" || method == "any") {
     probed.fail("router_trusted", fmt::format("is behind {}, which asks nobody for a password", router.title()),
-                "take auth_type out of its site.ini, and reload its service");
+                {"take auth_type out of its site.ini, and reload its service"});
   } else if (router.follows_hba()) {
     if (method != "hba" || !cell_of(config, "auth_hba_file").ends_with(router.way() + "/hba"))
       probed.fail("router_bypasses_hba", fmt::format("is behind {}, which does not follow pg_hba", router.title()),
-                  "take auth_type and auth_hba_file out of its site.ini, and reload its service");
+                  {"take auth_type and auth_hba_file out of its site.ini, and reload its service"});
   } else if (method == "hba") {
     probed.excuse("router_trusted", "does not read the auth_hba_file of " + router.title());
   }
@@ -124,7 +124,7 @@ void judge_settings_of_site(const model::ConsoleTable& databases, const model::C
     probed.fail(
         "router_astray",
         fmt::format("is the primary, but the database {} of {} leads elsewhere", name_of(database), router.title()),
-        "take [databases] out of its site.ini, and reload its service");
+        {"take [databases] out of its site.ini, and reload its service"});
   }
 }
 
@@ -227,7 +227,7 @@ asio::awaitable<RouterLook> look_at_pooler(std::shared_ptr<const model::Settings
     next = "in its console: RESUME " + cell_of(database, "name");  // a RESUME without the name does not end that
   }
   if (!paused.empty())
-    look.probed.fail("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused), next);
+    look.probed.fail("router_paused", fmt::format("gets no clients from {}: {} is paused", title, paused), {next});
   if (paused.empty() && !router.is_first_edition()) judge_own_pool(pools, router, look.probed);
   co_return look;
 }

@@ -60,17 +60,18 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
                              router.title(), line.rule.text, access.danger()),
          .kind = line.is_certain ? Kind::kFailed : Kind::kExcused});
   }
-  const std::string again = fmt::format("on {}: {{matriarch}} route {}", router.host_name(), router.route_words());
+  const auto again = model::NextStep::command("{matriarch} route " + router.route_words()).on(router.host_name());
   if (const auto bypasses = access.bypasses(server.rules); !bypasses.empty()) {
     probed.fail("router_bypasses_hba",
                 fmt::format("keeps out whom {} lets in: {}", router.title(), model::first_few(bypasses)),
-                router.follows_hba() ? "" : again);
+                router.follows_hba() ? model::NextStep() : again);
   }
   for (const std::string& line : access.widened_lines(server.rules)) {
     probed.fail("router_shut_out",
                 fmt::format("has '{}'. {} cannot know those addresses, and applies it to all other hosts",
                             model::without_secrets(line), router.title()),
-                again + " --clients NETWORK        (or write that line with addresses)");
+                model::NextStep::incomplete(again.action + " --clients NETWORK", "or write that line with addresses")
+                    .on(again.host));
   }
   if (router.pools_transactions() && !server.guards_pools && !router.may_be_unguarded) {
     probed.fail("pool_unguarded",
@@ -80,7 +81,7 @@ void judge_access(const ServerAccess& server, const model::Router& router, const
   if (login.kind != model::HbaVerdict::kRefused || router.is_first_edition()) return;
   probed.fail("router_shut_out",
               fmt::format("keeps {} from reading the users: {}", router.title(), model::without_secrets(login.why)),
-              fmt::format("{{matriarch}} hba add --first '{}'", access.line_for_own_login()));
+              model::NextStep::command(fmt::format("{{matriarch}} hba add --first '{}'", access.line_for_own_login())));
 }
 
 // The routers that can be asked. A PgBouncer that only matriarch.pgbouncer lists has no name.
@@ -90,7 +91,7 @@ std::vector<model::Router> routers_to_ask(const model::Settings& settings, Probe
     if (router.is_pooler() && std::ranges::count(settings.pgbouncer.hosts, router.address) == 0) {
       probed.fail("router_astray",
                   fmt::format("lacks {} in matriarch.pgbouncer, and can neither ask nor pause it", router.name),
-                  "on the router's host, once more: {matriarch} route " + router.route_words());
+                  {"on the router's host, once more: {matriarch} route " + router.route_words()});
     } else if (router.kind != model::RouterKind::kDirect) {
       routers.push_back(std::move(router));
     }

@@ -102,8 +102,10 @@ SpotCheck read_spot_check(const Row& row, const Site& site, const model::Cluster
 
 ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
   if (::if_nametoindex(vip.interface.c_str()) == 0) {
-    return {{.says = fmt::format("has no interface {} for the virtual IP {}", vip.interface, vip.address),
-             .next = "on {member}: bring the interface back, or mend matriarch.vip and restart the service"}};
+    return {
+        {.says = fmt::format("has no interface {} for the virtual IP {}", vip.interface, vip.address),
+         .next =
+             model::NextStep{"bring the interface back, or mend matriarch.vip and restart the service"}.on_member()}};
   }
   // The guardian sets it for seconds. What lasts longer was set by somebody else.
   const std::chrono::seconds life(leads ? 0 : 60);
@@ -115,8 +117,10 @@ ProbeFindings virtual_ip_trouble(const model::VipSettings& vip, bool leads) {
         {.says = "could not list its addresses: " + is_here.error().message(), .kind = ProbeFinding::Kind::kUnknown}};
   if (*is_here == leads) return {};
   if (leads) return {{.says = fmt::format("leads, but the virtual IP {} is not on {}", vip.address, vip.interface)}};
-  return {{.says = fmt::format("does not lead, but has the virtual IP {}", vip.address),
-           .next = fmt::format("on {{member}}: ip address del {} dev {}", vip.address, vip.interface)}};
+  return {
+      {.says = fmt::format("does not lead, but has the virtual IP {}", vip.address),
+       .next =
+           model::NextStep::command(fmt::format("ip address del {} dev {}", vip.address, vip.interface)).on_member()}};
 }
 
 // As PostgreSQL judges a key (be-secure-common.c, check_ssl_key_file_permissions).
@@ -200,7 +204,7 @@ asio::awaitable<ProbeFindings> look_for_newer_program(Site& site) {
   ProbeFinding finding{.says = "runs a PostgreSQL whose program has been replaced since its start"};
   if (installed > site.version() && installed / 10000 == site.version() / 10000) {
     finding.says = fmt::format("runs PostgreSQL {}, and {} is installed", text_of(site.version()), text_of(installed));
-    finding.next = "{matriarch} upgrade-minor {cluster} --to " + text_of(installed);
+    finding.next = model::NextStep::command("{matriarch} upgrade-minor {cluster} --to " + text_of(installed));
   }
   co_return ProbeFindings(1, finding);
 }

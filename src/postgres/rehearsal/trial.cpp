@@ -38,8 +38,9 @@ void RehearsalReport::add(const Trial& trial, std::span<const char* const> check
     for (const auto& [check, findings] : result->findings) {
       auto& told = all_.probes[check];
       for (const auto& [says, next, kind, if_serving, unreached] : findings) {
-        told.push_back({says, next, kind != ProbeFinding::Kind::kFailed, kind == ProbeFinding::Kind::kExcused,
+        told.push_back({says, next.text(), kind != ProbeFinding::Kind::kFailed, kind == ProbeFinding::Kind::kExcused,
                         if_serving, unreached});
+        if (!next.action.empty()) told.back().step = next;
       }
     }
     model::codec::Reader().read_members(model::encode(result->inventory), all_.inventory);  // the parts that it has

@@ -19,8 +19,8 @@ struct ProbeFinding {
     kUnknown,
     kExcused,  // unknown, for a reason that another check names, or that is no fault
   };
-  std::string says;       // follows this member's name
-  std::string next = {};  // empty: that of the check
+  std::string says;           // follows this member's name
+  model::NextStep next = {};  // no action: that of the check
   Kind kind = Kind::kFailed;
   std::string if_serving = {};  // it counts only while this other member serves
   bool unreached = false;       // no server has answered the login
@@ -32,7 +32,7 @@ struct Probed {
   model::Inventory inventory = {};
   bool wants_retry = false;  // something was in the way that may pass
 
-  void fail(const std::string& check, std::string says, std::string next = {}) {
+  void fail(const std::string& check, std::string says, model::NextStep next = {}) {
     findings[check].push_back({.says = std::move(says), .next = std::move(next)});
   }
   void excuse(const std::string& check, std::string says) {

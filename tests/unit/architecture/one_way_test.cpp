@@ -47,6 +47,8 @@ const std::vector<Way> kWays{
      R"(run({"systemctl", "daemon-reload"}))", ".*", "host/.*"},
     {"ReadingControlData", R"("pg_controldata"\s*[,}])", R"(run({bin_dir / "pg_controldata", data});)",
      "postgres/.*|operations/.*", "postgres/site|operations/steps/node"},
+    {"NamingTheHostOfAStep", R"("on \{+(member)?\}+: )", R"(Steps{{"on {member}: make room"}})",
+     "checks/.*|postgres/.*", ""},
     {"TakingABaseBackup", R"("--pgdata=" \+ .*"(--wal-method|-X))", R"({"--pgdata=" + into, "-X", "stream"})", ".*",
      "postgres/formats/tool_options"},
 };

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "checks/rows/rows.hpp"
+#include "model/json_text.hpp"
 
 namespace matriarch::checks {
 namespace {
@@ -12,48 +13,63 @@ Advice for_pg_a(const Step& step) {
 }
 
 TEST(Advice, HasItsHostAndItsCommandAsFields) {
-  const Advice advice = for_pg_a({"on {member}: systemctl start matriarch@{cluster}", "or however it is started"});
-  EXPECT_EQ(advice,
-            (Advice{"pg-a", "systemctl start matriarch@orders", "or however it is started", Advice::Kind::kCommand}));
+  const Advice advice = for_pg_a(Step::command("systemctl start {unit}", "or however it is started").on_member());
+  EXPECT_EQ(advice, Step::command("systemctl start matriarch@orders", "or however it is started").on("pg-a"));
   EXPECT_EQ(advice.text(), "on pg-a: systemctl start matriarch@orders        (or however it is started)");
 }
 
-TEST(Advice, OfAMemberComesAsOneLine) {
-  EXPECT_EQ(
-      for_pg_a({"on {member}: SELECT pg_drop_replication_slot('feed')        (only if its consumer is gone)"}),
-      (Advice{"pg-a", "SELECT pg_drop_replication_slot('feed')", "only if its consumer is gone", Advice::Kind::kSql}));
+// What `status` advises for a member that has sent this result of a probe.
+Advice advice_for(const std::string& result) {
+  Facts facts;
+  facts.members.push_back({.name = "pg-a",
+                           .live = read_answer(model::read_json_object(R"({"patroni":{},"matriarch":{}})"),
+                                               model::read_json_object(R"({"probes":{"x":[)" + result + "]}}"))});
+  return for_pg_a(by_probe("x")({facts, dynamic_of(facts), {}}).at(0).next.value().at(0));
 }
 
-TEST(Advice, IsNoCommandWhileAPersonMustFillInOrFindOrEdit) {
-  for (const char* action :
-       {"{matriarch} store add ADDRESS", "{matriarch} what-if site=NAME=down", "{matriarch} clear slot_dropped:SLOT",
-        "on {member}: ALTER SUBSCRIPTION NAME SET (synchronous_commit = on)", "{matriarch} edit-config {cluster}",
-        "on the router's host, once more: {matriarch} route pgbouncer",
-        "start it again, or: {matriarch} member remove"})
-    EXPECT_EQ(for_pg_a({action}).kind, Advice::Kind::kProse) << action;
-  EXPECT_EQ(for_pg_a({"on the router's host: systemctl status 'matriarch-*'"}).host, "");
+TEST(Advice, OfAMemberComesAsFields) {
+  const Step step = Step::sql("SELECT pg_drop_replication_slot('feed')", "only if its consumer is gone").on_member();
+  const model::ProbeResult result{.says = "keeps WAL", .next = step.text(), .step = step};
+  EXPECT_EQ(advice_for(model::write_json(model::encode(result))), step.on("pg-a"));
+}
+
+TEST(Advice, OfAnEarlierVersionIsProseThatNobodyTakesApart) {
+  EXPECT_EQ(advice_for(R"x({"says":"keeps WAL","next":"on {member}: SELECT 1        (or not)"})x"),
+            Advice{"on pg-a: SELECT 1        (or not)"});
 }
 
 TEST(Advice, KeepsNamesOneWordOfItsCommand) {
-  const Advice advice =
-      advice_from({"on {member}: {matriarch} reinit {cluster} {member}"}, "matriarch", "a shop", "it's; ls");
+  const Advice advice = advice_from(Step::command("{matriarch} reinit {cluster} {member}").on_member(), "matriarch",
+                                    "a shop", "it's; ls");
   EXPECT_EQ(advice.host, "it's; ls");
   EXPECT_EQ(advice.action, R"(matriarch reinit 'a shop' 'it'\''s; ls')");
 }
 
 TEST(Advice, OnAMemberNamesNoAddress) {
-  constexpr std::string_view kProgram = "matriarch -d https://pg-b:8008 -k";
-  EXPECT_EQ(advice_from({"on {member}: {matriarch} tls renew"}, kProgram, "orders", "pg-a").action,
+  const Program program("matriarch -d https://pg-b:8008 -k", "matriarch");
+  EXPECT_EQ(advice_from(Step::command("{matriarch} tls renew").on_member(), program, "orders", "pg-a").action,
             "matriarch tls renew");
-  EXPECT_EQ(advice_from({"on app: {matriarch} route haproxy"}, kProgram, "orders", "pg-a").action,
+  EXPECT_EQ(advice_from(Step::command("{matriarch} route haproxy").on("app"), program, "orders", "pg-a").action,
             "matriarch -d https://pg-b:8008 -k route haproxy");
 }
 
-TEST(Advice, NoCommandOfTheTableHasAWordLeftInCapitals) {
+TEST(Advice, IsNoCommandWhileAPersonMustFillInOrEdit) {
   for (const Check& check : all_checks()) {
     const Advice advice = for_pg_a(check.next);
+    if (advice.kind == Advice::Kind::kSql) {
+      EXPECT_THAT(advice.action, testing::Not(testing::HasSubstr(" NAME "))) << check.name;
+    }
     if (advice.kind != Advice::Kind::kCommand) continue;
-    EXPECT_THAT(advice.action, testing::Not(testing::ContainsRegex("[A-Z]{2}"))) << check.name;
+    EXPECT_THAT(advice.action, testing::Not(testing::ContainsRegex("[A-Z]{2}|edit-config orders$"))) << check.name;
+  }
+}
+
+TEST(Advice, NoProseOfTheTableHidesAHostOrACommand) {
+  for (const Check& check : all_checks()) {
+    if (check.next.kind != Step::Kind::kProse) continue;
+    EXPECT_THAT(for_pg_a(check.next).action,
+                testing::Not(testing::ContainsRegex("^(on pg-a:|matriarch|systemctl|SELECT|ALTER) ")))
+        << check.name;
   }
 }
 

@@ -25,9 +25,9 @@ TEST(UnkeptSlots, AreThoseThatNobodyCopies) {
     facts.cluster.config->document = object(configuration);
     member(facts, "pg-a").live.logical_slots = std::vector{slot};
     const auto unkept = find_unkept_slots(facts);
-    return unkept.empty() ? "" : unkept.front().remedy;
+    return unkept.empty() ? "" : checks::advice_from(unkept.front().remedy, "matriarch", "orders", "").action;
   };
-  EXPECT_EQ(remedy("{}"), R"(edit-config orders -s 'slots.feed={type: logical, database: "shop", plugin: "pgoutput"}')");
+  EXPECT_EQ(remedy("{}"), R"(matriarch edit-config orders -s 'slots.feed={type: logical, database: "shop", plugin: "pgoutput"}')");
   EXPECT_EQ(remedy(R"({"slots":{"feed":{"database":"shop","plugin":"pgoutput"}}})"), "");
   EXPECT_NE(remedy(R"({"slots":{"feed":{"database":"other","plugin":"pgoutput"}}})"), "");
   EXPECT_EQ(remedy(R"({"ignore_slots":[{"plugin":"pgoutput"}]})"), "");
