@@ -6,6 +6,7 @@
 #include <array>
 
 #include "model/neighbours.hpp"
+#include "model/patroni_words.hpp"
 #include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 
@@ -44,7 +45,7 @@ Answered read_answer(const json::object& patroni, const json::object& own) {
   answer.is_matriarch = patroni.contains("matriarch");
   if (answer.is_matriarch) answer.own = own;  // Patroni's answer to an unknown path is the first document again
   static_cast<model::MemberState&>(answer) = model::read_member_state(patroni, answer.own);
-  if (answer.state == "not streaming") answer.state = "running";  // `replication_state` tells the rest
+  if (model::runs_without_streaming(answer.state)) answer.state = "running";  // `replication_state` tells the rest
   if (answer.is_connecting) answer.replication_state.clear();
   answer.version = model::text_at(model::object_at(patroni, "patroni"), "version");
   answer.receivers = model::field_at<std::vector<Receiver>>(patroni, "replication");
@@ -125,7 +126,7 @@ std::optional<model::Census> census_of(const MemberFacts* member) {
 }
 
 std::string state_of(const MemberFacts& member) {
-  return (member.live.state.ends_with(" failed") ? "PostgreSQL's " : "PostgreSQL is ") + member.live.state;
+  return (model::is_failure(member.live.state) ? "PostgreSQL's " : "PostgreSQL is ") + member.live.state;
 }
 
 std::string complaint_of(const MemberFacts& member) {

@@ -7,6 +7,7 @@
 #include "checks/reach.hpp"
 #include "checks/rows/rows.hpp"
 #include "model/lease_times.hpp"
+#include "model/patroni_words.hpp"
 #include "model/shell_word.hpp"
 
 namespace matriarch::checks {
@@ -58,7 +59,7 @@ std::optional<Steps> steps_to_start(const Look& look, const MemberFacts& member)
     return Steps{mend};
   if (live.has(TroubleKind::kStopWaits))
     return Steps{Step{"see whether archive_command hangs", "it comes back by itself afterwards"}.on_member()};
-  if (complaint_in(live).empty() && !live.state.ends_with("start failed")) return std::nullopt;
+  if (complaint_in(live).empty() && !model::is_failed_start(live.state)) return std::nullopt;
   return Steps{Step::command("{matriarch} restart {cluster} {member}",
                              "once the reason above is mended; a setting, with edit-config")};
 }

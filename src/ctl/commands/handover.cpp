@@ -16,8 +16,8 @@
 #include "ctl/showing/output.hpp"
 #include "ctl/tally.hpp"
 #include "model/json_text.hpp"
-#include "model/letter_case.hpp"
 #include "model/member_view.hpp"
+#include "model/patroni_words.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -167,7 +167,7 @@ std::optional<CallResult> send(Tally& tally, const Cluster& cluster, const Hando
   const model::Member to = target ? *target : model::Member{.name = name};
   auto answer = tally.send(to, call);
   // An API from before switchover had an endpoint of its own.
-  if (answer && *answer && (*answer)->status == 501 && order.is_switchover() && (*answer)->body.find("Server does not support this operation") != std::string::npos) {
+  if (answer && *answer && (*answer)->status == 501 && order.is_switchover() && model::refusal_in((*answer)->body) == model::ApiRefusal::kNoSuchEndpoint) {
     call.endpoint = "failover";
     answer = tally.send(to, call);
   }
@@ -181,10 +181,6 @@ json::object failover_key(const Handover& order, const std::optional<model::Writ
   else if (order.site) key["site"] = *order.site;
   if (time) key["scheduled_at"] = model::format_timestamp(time->at, *time->offset);
   return key;
-}
-
-bool contains_without_case(std::string text, std::string_view part) {
-  return model::lower(std::move(text)).find(part) != std::string::npos;
 }
 
 bool has_promoted_leader(const Cluster& cluster) {
@@ -247,9 +243,10 @@ int show_answer(Context& context, Tally& tally, const std::string& cluster_name,
     context.out() << list_members(*context.read(cluster_name), cluster_name, {});
     return 0;
   }
-  const bool unknown = contains_without_case(answer.body, "status unknown");
+  const model::ApiRefusal refusal = model::refusal_in(answer.body);
+  const bool unknown = refusal == model::ApiRefusal::kOutcomeUnknown;
   fmt::print(context.out(), "{} {}, details: {}, {}\n", order.title(), unknown ? "result unknown" : "failed", answer.status, answer.body);
-  if (order.make_synchronous && answer.body.ends_with("match with sync_standby")) {
+  if (order.make_synchronous && refusal == model::ApiRefusal::kNotSynchronous) {
     context.out() << "The leader runs Patroni or an earlier Matriarch, which cannot do that: choose a synchronous standby, or raise synchronous_node_count first\n";
   }
   return unknown ? 4 : 1;

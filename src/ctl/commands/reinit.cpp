@@ -15,6 +15,7 @@
 #include "ctl/tally.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/patroni_words.hpp"
 
 namespace matriarch::ctl {
 namespace {
@@ -36,8 +37,8 @@ Rebuild look_at(Context& context, const Member& member) {
   if (said.empty()) return seen;
   seen.answered = true;
   seen.state = model::text_at(said, "state");
-  seen.over = seen.state != "creating replica";
-  seen.failed = seen.state.ends_with("failed") || seen.state == "crashed";
+  seen.over = !model::is_being_copied(seen.state);
+  seen.failed = model::is_failure(seen.state) || seen.state == "crashed";
   if (!said.contains("matriarch")) return seen;
   const auto own = context.call({.api_url = member.api_url, .endpoint = "matriarch/status"});
   if (const json::object task = model::object_at(object_in(own), "task"); !task.empty()) {
@@ -126,7 +127,8 @@ bool reinitialize(Context& context, Tally& tally, const Member& member, bool fro
       return true;
     }
     tally.report("reinitialize", member, answer);
-    const bool busy = answer && answer->body.ends_with(" already in progress");
+    const model::ApiRefusal refusal = answer ? model::refusal_in(answer->body) : model::ApiRefusal::kOther;
+    const bool busy = refusal == model::ApiRefusal::kBusy || refusal == model::ApiRefusal::kRestarting;
     if (!busy || force || !context.prompt().confirm("Do you want to cancel it and reinitialize anyway?")) return false;
     force = true;
   }

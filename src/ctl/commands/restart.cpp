@@ -18,6 +18,7 @@
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
 #include "model/member_view.hpp"
+#include "model/patroni_words.hpp"
 #include "model/quantity.hpp"
 
 namespace matriarch::ctl {
@@ -87,7 +88,7 @@ model::Milliseconds patience(const RestartOptions& options, const model::Cluster
 // One that is down now, or was asked and says nothing, rather than one that did not want to or was never reached.
 bool did_not_come_back(const CallResult& answer) {
   if (!answer) return answer.error().may_have_been_processed;
-  return answer->status == 503 && answer->body.find("conditions are not satisfied") == std::string::npos;
+  return answer->status == 503 && model::refusal_in(answer->body) != model::ApiRefusal::kConditionsNotMet;
 }
 
 // A primary that has just started confirms no commit until its synchronous standbys have connected again.
@@ -142,7 +143,7 @@ void restart_in_turn(Context& context, Tally& tally, const model::Cluster& clust
 // A member that is down shows no pending restart, though it may be that very setting which keeps it down.
 void check_that_none_has_failed(const std::vector<const Member*>& members) {
   for (const Member* member : members) {
-    if (!model::text_at(member->data, "state").ends_with("start failed")) continue;
+    if (!model::is_failed_start(model::text_at(member->data, "state"))) continue;
     throw Failure{fmt::format("{0} does not start, and the others may not either. `why {0}` tells the cause; to go on all the same, name the members", member->name)};
   }
 }

@@ -23,6 +23,7 @@
 #include "model/host_port.hpp"
 #include "model/json_fields.hpp"
 #include "model/member_view.hpp"
+#include "model/patroni_words.hpp"
 #include "model/visible_text.hpp"
 #include "settings/local.hpp"
 #include "settings/values.hpp"
@@ -210,7 +211,7 @@ void NewNode::follow(const IsDone& is_done) {
     if (const auto status = object_in(answer); !status.empty()) {
       silence.renew();
       latest = news(url);
-      const bool copies = model::text_at(status, "state") == "creating replica" && !latest.progress.empty();
+      const bool copies = model::is_being_copied(model::text_at(status, "state")) && !latest.progress.empty();
       step = describe_step(status) + (copies ? ": " + latest.progress : "");
       if (steps.insert(step).second) {
         progress.renew();

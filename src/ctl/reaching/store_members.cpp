@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "model/patroni_words.hpp"
+
 namespace matriarch::ctl {
 
 std::string store_advice(const std::optional<StoreMembers>& members, std::string_view program) {
@@ -25,7 +27,7 @@ std::string said_plainly(const model::Settings& settings, std::string what, cons
   const auto has = [&](std::string_view part) { return what.find(part) != std::string::npos; };
   if (has("Connection refused")) return "the store of this node is not running: see systemctl status 'matriarch*'";
   const bool range_timed_out = has("/kv/range") && has("timed out");
-  if (!has("etcdserver: no leader") && !range_timed_out && !has("DCS is not accessible")) return without_request(std::move(what));
+  if (!has("etcdserver: no leader") && !range_timed_out && model::refusal_in(what) != model::ApiRefusal::kNoStore) return without_request(std::move(what));
   return "this node reaches no majority of it: see matriarch store status";
 }
 

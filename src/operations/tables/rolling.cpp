@@ -2,6 +2,7 @@
 #include "checks/protection.hpp"
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
+#include "model/patroni_words.hpp"
 #include "model/timestamp.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
@@ -188,7 +189,7 @@ Rows restart_member() {
   return call("restart", "one member", request).as_change().then([](Turn& turn) {
     RollingRestart& rolling = rolling_of(turn);
     const Report& report = turn.reports.by_member.at(rolling.current);
-    if (report.status == 503 && report.text.starts_with("restart already in progress")) return;
+    if (report.status == 503 && model::refusal_in(report.text) == model::ApiRefusal::kRestarting) return;
     if (report.status != 200)
       throw Failed(fmt::format("the {} failed on {}: {}. `status` tells why; when it is mended, run this again",
                                rolling.hands_over ? "switchover" : "restart", rolling.current, answer_text(report)));
