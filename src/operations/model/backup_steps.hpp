@@ -55,8 +55,9 @@ struct ListedBackup {
   std::uint32_t timeline = 0;
   bool usable = false;
   std::string flaw, gap;
+  bool has_damaged_pages = false;  // and nothing of it is missing
 };
-BOOST_DESCRIBE_STRUCT(ListedBackup, (), (label, type, ended, bytes, timeline, usable, flaw, gap))
+BOOST_DESCRIBE_STRUCT(ListedBackup, (), (label, type, ended, bytes, timeline, usable, flaw, gap, has_damaged_pages))
 
 // A span of time, any moment of which can be restored.
 struct Stretch {

@@ -98,7 +98,7 @@ Texts summary_of(const Survey& survey) {
   for (const ListedBackup& backup : survey.backups) {
     // A differential one builds on the newest full one, whatever its timeline.
     if (backup.type == "full") summary["last_full_at"] = backup.usable ? backup.ended : "";
-    if (backup.usable || backup.flaw.starts_with("it has damaged")) summary["newest_at"] = backup.ended;
+    if (backup.usable || backup.has_damaged_pages) summary["newest_at"] = backup.ended;
     summary["flaw"] =
         backup.flaw.empty() ? "" : fmt::format("the newest backup, {}, does not count: {}", backup.label, backup.flaw);
     if (!backup.usable) continue;

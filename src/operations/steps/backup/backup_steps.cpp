@@ -138,7 +138,8 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
   for (const Backup& one : contents.backups) {
     const bool is_usable = is_on_the_way(line, one) && one.flaw().empty();
     backups.push_back({one.label, one.type, model::format_timestamp(one.ended), one.bytes, one.timeline.value,
-                       is_usable, one.flaw(), is_usable ? gap_after(contents, line, one, archived) : ""});
+                       is_usable, one.flaw(), is_usable ? gap_after(contents, line, one, archived) : "",
+                       one.has_damaged_pages && one.lacks.empty()});
   }
   for (const model::Timeline timeline : contents.timelines()) {
     if (timeline > line.timeline) foreign.push_back(timeline.value);

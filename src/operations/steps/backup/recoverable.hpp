@@ -6,8 +6,14 @@
 #include <set>
 
 #include "model/cluster.hpp"
+#include "operations/model/vocabulary.hpp"
 
 namespace matriarch::operations {
+
+// The backup's own files are missing or wrong. It is no failure of room, network or archive.
+struct DamagedBackup : Failed {
+  using Failed::Failed;
+};
 
 struct Backup {
   std::string label, type;

@@ -107,26 +107,19 @@ KeptData remove_beside(const Node& node, const Aim& aim) {
 // Files are also missing while the repository is not mounted, or when the backup expires. So a backup is blamed only if
 // it fails twice, and is listed before and after the second time.
 void fetch_for_trial(Recovery& recovery, const fs::path& data, const fs::path& tablespaces) {
-  const auto fetch = [&] { recovery.fetch(data, tablespaces); };
   const std::string& label = recovery.plan().backup.label;
   const auto require_listed = [&] {
     if (std::ranges::count(recovery.tool().stanza().backups, label, &Backup::label) == 0)
       throw Failed("the repository has no backup " + label + " any more: is it mounted, or has that one expired?");
   };
-  std::string failure = failure_of(fetch);
-  if (tells_of_bad_file(failure)) {
-    require_listed();
-    failure = failure_of(fetch);
-    require_listed();
+  for (int attempt = 1;; ++attempt) {
+    try {
+      return recovery.fetch(data, tablespaces);
+    } catch (const DamagedBackup&) {
+      require_listed();
+      if (attempt == 2) throw;
+    }
   }
-  if (!failure.empty()) throw Failed(failure);
-}
-
-// Whether the backup's own files are missing or wrong, and the failure is not one of room, network or archive.
-bool blames_the_backup(const std::string& failure) {
-  const auto has = [&](const char* words) { return mentions(failure, words); };
-  if (!failure.starts_with(kUnreadable)) return failure.starts_with("pgbackrest") && tells_of_bad_file(failure);
-  return has("invalid page") || has("could not read block") || has("could not open file");
 }
 
 Reached verify(const Node& node, const Aim& aim) {
@@ -143,18 +136,24 @@ Reached verify(const Node& node, const Aim& aim) {
   Recovery recovery(node, aim);
   const Backup backup = recovery.plan().backup;
   recovery.require_free_tablespaces(true);
+  bool is_damaged = false;
   const std::string failure = failure_of([&] {
     // Nobody watches it, and the member's own server writes to the same disk.
     recovery.room_for_others = std::min<std::uint64_t>(fs::space(scratch.parent_path()).capacity / 10, 8ULL << 30U);
     require_room(scratch.parent_path(), recovery.plan().backup.bytes + recovery.room_for_others);
     mark_as_ours(scratch, recovery.plan());
-    fetch_for_trial(recovery, server.data, scratch / "tablespaces");
-    reached = recover_beside(recovery, server);
-    read_every_row(server);
+    try {
+      fetch_for_trial(recovery, server.data, scratch / "tablespaces");
+      reached = recover_beside(recovery, server);
+      read_every_row(server);
+    } catch (const DamagedBackup&) {
+      is_damaged = true;
+      throw;
+    }
   });
   clear();
   if (failure.empty()) return reached;
-  if (!blames_the_backup(failure)) throw Failed(failure);
+  if (!is_damaged) throw Failed(failure);
   const std::string unnoted = failure_of([&] { recovery.tool().note_failed_trial(backup); });
   throw Failed(fmt::format(
       "the backup {} is damaged{}: take a full one.\n{}", backup.label,

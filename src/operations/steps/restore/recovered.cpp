@@ -1,5 +1,6 @@
 #include "operations/steps/restore/recovered.hpp"
 
+#include "operations/steps/backup/recoverable.hpp"
 #include "postgres/logins/users.hpp"
 
 namespace matriarch::operations {
@@ -137,8 +138,11 @@ void read_every_row(const PrivateServer& server) {
                                                        "'m') AND relispopulated AND relpersistence <> 't'")) {
       const std::string failure = failure_of(
           [&] { session.ask(fmt::format("SELECT count(ROW(t.*)::text) FROM ONLY {} t", table), kLongestStep); });
-      if (!failure.empty())
-        throw Failed(fmt::format("{}{} of {} cannot be read: {}", kUnreadable, table, database, failure));
+      if (failure.empty()) continue;
+      const std::string says = fmt::format("the table {} of {} cannot be read: {}", table, database, failure);
+      const auto has = [&](const char* words) { return mentions(failure, words); };
+      if (has("invalid page") || has("could not read block") || has("could not open file")) throw DamagedBackup(says);
+      throw Failed(says);
     }
   }
 }

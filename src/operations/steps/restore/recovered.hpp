@@ -17,9 +17,8 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
 
 // Throws if this host lacks the locale of a database.
 void require_locales(const PrivateServer& server);
-// Reading every row also checks the pages' checksums. The text of a failure begins with kUnreadable. Only for a copy
+// Reading every row also checks the pages' checksums. Throws DamagedBackup for a bad page or file. Only for a copy
 // that is removed afterwards: its prepared transactions are rolled back.
-inline constexpr std::string_view kUnreadable = "the table ";
 void read_every_row(const PrivateServer& server);
 
 }  // namespace matriarch::operations

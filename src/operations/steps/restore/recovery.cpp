@@ -209,9 +209,9 @@ void Recovery::fetch_by(const std::function<void()>& work) {
   const std::string failure = failure_of(work), &spare = plan().spare_backup;
   if (failure.empty()) return;
   if (!tells_of_bad_file(failure)) throw Failed(failure);
-  throw Failed(fmt::format("{}\nA file of the backup {} is missing or damaged. {}", failure, plan().backup.label,
-                           spare.empty() ? "No older full backup leads to that target"
-                                         : "To recover from the next sound one: --backup " + spare));
+  throw DamagedBackup(fmt::format("{}\nA file of the backup {} is missing or damaged. {}", failure, plan().backup.label,
+                                  spare.empty() ? "No older full backup leads to that target"
+                                                : "To recover from the next sound one: --backup " + spare));
 }
 
 void Recovery::fetch(const fs::path& data, const fs::path& tablespaces) {
