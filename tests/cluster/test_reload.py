@@ -15,6 +15,7 @@ import requests
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from herd import system
 from herd.authority import Authority, publish
+from herd.by_hand import psql
 from herd.cluster import Herd
 from herd.etcd import in_base64
 from herd.node import PASSWORDS
@@ -106,6 +107,16 @@ def test_what_cannot_come_into_force_is_said_at_the_reload(node):
         assert words in said
     assert "reloaded only in part" in node.herd.ctl("status").stdout
     assert node.is_leader() and agent in node.agent()
+
+
+def test_the_server_does_not_get_the_language_of_the_service(build):
+    with Herd(build, size=1, scope="language", fsync="off") as herd:
+        [node] = herd.nodes
+        node.prefix += ["env", "LANGUAGE=es_ES:es", "OF_THE_SITE=kept"]
+        herd.start(120)
+        variables = psql(node, "CREATE TABLE variables (line text)", "COPY variables FROM PROGRAM 'env | grep -e ^LANGUAGE= -e ^OF_THE_SITE='",
+                         "SELECT array_agg(line) FROM variables")
+        assert variables == ["OF_THE_SITE=kept"]
 
 
 # ---- the agent itself ----

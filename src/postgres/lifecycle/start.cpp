@@ -41,6 +41,8 @@ std::vector<std::string> postmaster_environment(const Found& found, const std::s
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view text(*entry);
     if (starts_with_any(text, {"NOTIFY_SOCKET=", "PATRONI_", "KUBERNETES_", "MATRIARCH_"})) continue;
+    // gettext would prefer it to lc_messages, and causes are read from the server's log.
+    if (text.starts_with("LANGUAGE=")) continue;
     // The WAL receiver would prefer it to its password file.
     if (text.starts_with("PGPASSWORD=") && !replication_password.empty() && text != "PGPASSWORD=" + replication_password) continue;
     environment.emplace_back(text.starts_with(kArenaMax) ? text.substr(3) : text);
