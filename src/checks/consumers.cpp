@@ -46,13 +46,13 @@ bool would_lose(const MemberFacts& standby, const LiveSlot& slot, const model::D
   const auto& copies = standby.live.logical_slots;
   const auto is_its_copy = [&](const LiveSlot& copy) { return copy.name == slot.name && copy.is_lasting; };
   return standby.live.has_positions && copies && std::ranges::none_of(*copies, is_its_copy) &&
-         !says_it_lacks(standby, slot.name);
+         !says_it_lacks(standby.stored, slot.name);
 }
 
 }  // namespace
 
-bool says_it_lacks(const MemberFacts& standby, const std::string& slot) {
-  return (", " + standby.stored.notes.lacks_slots + ",").find(" " + slot + ",") != std::string::npos;
+bool says_it_lacks(const model::Member& standby, const std::string& slot) {
+  return (", " + standby.notes.lacks_slots + ",").find(" " + slot + ",") != std::string::npos;
 }
 
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts) {

@@ -8,6 +8,10 @@
 
 namespace matriarch::checks {
 
+// The promise "consumers" while it is kept, without its subject.
+inline constexpr const char* kWhatConsumersGet =
+    "get only what the synchronous standbys have: they miss nothing, and may get changes twice";
+
 // A logical slot in use on the primary that the next one would not have.
 struct UnkeptSlot {
   std::string name, says;
@@ -16,7 +20,7 @@ struct UnkeptSlot {
 };
 
 // Whether the standby's key in the store says that it is to get a copy of this slot, and has none yet.
-bool says_it_lacks(const MemberFacts& standby, const std::string& slot);
+bool says_it_lacks(const model::Member& standby, const std::string& slot);
 
 // A standby that says it lacks its copy of a failover slot does not count here: the check `lacks_slots` names that.
 std::vector<UnkeptSlot> find_unkept_slots(const Facts& facts);

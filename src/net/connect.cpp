@@ -10,6 +10,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "net/error_words.hpp"
 #include "net/failure.hpp"
 #include "net/renewed_tls.hpp"
 
@@ -162,7 +163,7 @@ asio::awaitable<NetResult<void>> Connector::connect_one(Stream::Socket& socket, 
   share_timer_.cancel();
   attempt->socket = nullptr;
   if (attempt->gave_up)
-    co_return tl::unexpected(NetError{.failure = NetFailure::kTimedOut, .what = doing + ": timed out"});
+    co_return tl::unexpected(NetError{.failure = NetFailure::kTimedOut, .what = doing + ": " + kTimedOutText});
   if (code == asio::error::timed_out) co_return tl::unexpected(net_error(NetFailure::kTimedOut, doing, code));
   if (code == asio::error::host_unreachable) co_return tl::unexpected(net_error(NetFailure::kUnreachable, doing, code));
   if (code) co_return tl::unexpected(net_error(NetFailure::kRefused, doing, code));

@@ -11,6 +11,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 
+#include "net/error_words.hpp"
 #include "net/failure.hpp"
 #include "net/renewed_tls.hpp"
 
@@ -132,7 +133,7 @@ asio::awaitable<NetResult<HttpResponse>> Exchange::await(std::shared_ptr<Exchang
     } else if (!interrupted && exchange->timer_.expiry() <= steady_clock::now()) {
       const auto more = exchange->more_patience();
       if (more > std::chrono::milliseconds(0)) exchange->timer_.expires_after(more);
-      else exchange->abort(NetFailure::kTimedOut, "timed out");
+      else exchange->abort(NetFailure::kTimedOut, kTimedOutText);
     }  // else the result is there, or the stream's next piece has moved the deadline
   }
   co_return std::move(*exchange->result_);
@@ -146,7 +147,7 @@ void Exchange::abort(NetFailure failure, std::string what) {
   if (finished()) return;
   finish(tl::unexpected(
       NetError{.failure = failure,
-               .what = request_.method + " " + request_.target + " at " + to_string(client_->endpoint) + ": " + what,
+               .what = request_.method + " " + request_.target + kBeforeServer + to_string(client_->endpoint) + ": " + what,
                .may_have_been_processed = sent_}));
   connector_.abort();
   if (stream_ != nullptr) stream_->close();

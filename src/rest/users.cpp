@@ -18,7 +18,7 @@ namespace {
 using model::ApiRole;
 
 constexpr std::size_t kMostLoginsWaiting = 16, kMostLoginsOfAHost = 4;
-constexpr std::string_view kNeedsRole = "this needs the role ";
+constexpr const char* kNeededRoleHeader = "X-Matriarch-Needs-Role";  // the dashboard then asks for another login
 constexpr std::array kOperatorRoutes{Route::kPostRestart,      Route::kDeleteRestart, Route::kPostSwitchover,
                                      Route::kDeleteSwitchover, Route::kPostFailover,  Route::kReinitialize,
                                      Route::kReload,           Route::kCommand};
@@ -77,11 +77,14 @@ std::optional<Answer> refuse_role(ApiRole role, Route route, const net::HttpRequ
                                   const model::Cluster* cluster) {
   const ApiRole needed = role_for(route, request, cluster);
   if (role >= needed) return std::nullopt;
-  return text(403, std::string(kNeedsRole) + (needed == ApiRole::kAdmin ? "admin" : "operator or admin"));
+  const bool needs_admin = needed == ApiRole::kAdmin;
+  Answer refusal = text(403, needs_admin ? "this needs the role admin" : "this needs the role operator or admin");
+  refusal.headers.push_back({kNeededRoleHeader, needs_admin ? "admin" : "operator"});
+  return refusal;
 }
 
 bool is_refusal_of_role(const Answer& answer) {
-  return answer.status == 403 && answer.body.starts_with(kNeedsRole);
+  return net::find_header(answer.headers, kNeededRoleHeader).has_value();
 }
 
 }  // namespace matriarch::rest

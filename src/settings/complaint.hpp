@@ -21,7 +21,7 @@ struct Complaint {
   std::string wrong;  // "is not an integer"
   std::string right;  // "expected a number of seconds, at least 20"; may be empty
   std::string where;  // "pg1.yml:12", "PATRONI_NAME", "dynamic configuration"; empty when not known
-  enum class About { kValue, kUnknownKey, kMissingStore } about = About::kValue;
+  enum class About { kValue, kChoiceOfWords, kUnknownKey, kMissingStore, kNothingGiven } about = About::kValue;
   bool operator==(const Complaint&) const = default;
 };
 using Complaints = std::vector<Complaint>;

@@ -177,7 +177,7 @@ void read_fields(const json::object& document, model::Settings& settings, Compla
     if (mistake.severity == Severity::kWarning || mistake.path == "postgresql") continue;  // text for a boolean is nothing unusual here
     mistake.severity = Severity::kWarning;
     if (const Key* key = find_key(keys, mistake.path); key && key->field) {
-      if ((mistake.path.starts_with("matriarch.") && !mistake.right.empty()) || mistake.right.starts_with("expected one of")) mistake.wrong += " (" + mistake.right + ")";
+      if ((mistake.path.starts_with("matriarch.") && !mistake.right.empty()) || mistake.about == Complaint::About::kChoiceOfWords) mistake.wrong += " (" + mistake.right + ")";
       mistake.right = fmt::format("{} is used", key->field.shown(settings));
     }
     fallbacks.push_back(std::move(mistake));

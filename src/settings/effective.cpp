@@ -70,7 +70,7 @@ class Maker {
 
   Effective make() {
     if (local_.empty()) {
-      complain({.wrong = "Config is empty."});
+      complain({.wrong = "Config is empty.", .about = Complaint::About::kNothingGiven});
       return std::move(result_);
     }
     choose_dynamic();

@@ -94,7 +94,7 @@ class Loader {
       }
       load_without_files();
     }
-    if (result_.usable() && result_.raw.empty()) result_.complaints.push_back(problem("", "Config is empty."));
+    if (result_.usable() && result_.raw.empty()) result_.complaints.push_back({.wrong = "Config is empty.", .about = Complaint::About::kNothingGiven});
     if (!result_.usable()) result_.raw.clear();
     warn_of_sample_values();
     return std::move(result_);
@@ -161,6 +161,7 @@ class Loader {
     model::merge_patch(result_.raw, environment.tree, model::NestedNulls::kKeep);
     for (auto& [path, variable] : environment.origins) result_.origins[path] = fmt::format("environment variable {}", variable);
     result_.complaints.insert(result_.complaints.end(), environment.complaints.begin(), environment.complaints.end());
+    result_.variables = std::move(environment.origins);
     result_.consumed = std::move(environment.consumed);
   }
 

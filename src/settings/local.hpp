@@ -28,6 +28,7 @@ struct Loaded {
   // While next_store names a second store: the tree with that store, or with the former one, in place of the one in use.
   boost::json::object other = {};
   bool has_moved = false;             // `raw` has the next store
+  Origins variables = {};             // those of the origins that are environment variables, by their bare names
   bool usable() const { return !has_errors(complaints); }
 };
 

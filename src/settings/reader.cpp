@@ -204,6 +204,7 @@ std::string Reader::word(std::string_view key, std::string_view fallback, const 
   const std::string found = lower_case(model::comparison_text(*value));
   if (std::find(words.begin(), words.end(), found) != words.end()) return found;
   wrong(key, "is not known", fmt::format("expected one of {}", fmt::join(words, ", ")));
+  complaints_->back().about = Complaint::About::kChoiceOfWords;
   return std::string(fallback);
 }
 

@@ -108,7 +108,7 @@ std::optional<TextMistake> find_mistake(std::string_view text) {
     if ((c < 0x20 && c != '\n' && c != '\r' && c != '\t') || c == 0x7F)
       return TextMistake{line, fmt::format("has a control character (0x{:02x})", c)};
     at = model::after_utf8(text, at);
-    if (at == 0) return TextMistake{line, "is not UTF-8"};
+    if (at == 0) return TextMistake{line, "is not UTF-8", "save the file as UTF-8"};
   }
   return std::nullopt;
 }

@@ -12,6 +12,7 @@ namespace matriarch::settings {
 struct TextMistake {
   int line = 0;
   std::string text;
+  std::string remedy = {};
 };
 
 // The first control character, or the first bytes that are no UTF-8. For a text that is used as it is, without

@@ -278,7 +278,7 @@ std::optional<std::string> why_not_text(std::string_view text) {
 tl::expected<YamlDocument, Complaint> parse_yaml(std::string_view bytes, std::string_view name) {
   if (bytes.size() > kMostText) return complaint(name, 0, fmt::format("is longer than {} bytes", kMostText));
   const auto text = read_saved_text(bytes);
-  if (!text) return complaint(name, text.error().line, text.error().text, text.error().text == "is not UTF-8" ? "save the file as UTF-8" : "");
+  if (!text) return complaint(name, text.error().line, text.error().text, text.error().remedy);
   try {
     std::istringstream stream{*text};
     YAML::Parser parser(stream);

@@ -58,7 +58,7 @@ Result<void> rewrite_one(const std::string& path, const std::string& content) {
 
 std::string home_of(const settings::LocalSource& source, const settings::Loaded& loaded, const std::string& key) {
   const auto origin = loaded.origins.find(key);
-  if (origin != loaded.origins.end() && origin->second.starts_with("environment variable ")) return origin->second;
+  if (origin != loaded.origins.end() && loaded.variables.contains(key)) return origin->second;
   if (!loaded.from_files) return "environment variable PATRONI_CONFIGURATION";
   std::error_code error;
   const auto path = std::filesystem::absolute(source.path, error);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 
 #include "model/backoff.hpp"
 #include "store/adapter.hpp"
@@ -17,11 +18,16 @@ inline Milliseconds time_for_attempt(Milliseconds left) {
 
 class FailedAttempts {
  public:
+  // Returns how long the attempt that begins now may take.
+  Milliseconds begin(Milliseconds left) {
+    ends_at_ = std::chrono::steady_clock::now() + time_for_attempt(left);
+    return time_for_attempt(left);
+  }
   // Returns the pause before the next attempt.
   Milliseconds add(StoreError error) {
     may_be_done_ = may_be_done_ || error.failure == StoreFailure::kUnknown;
     // The last attempts are short. That one of them timed out must not hide a better reason from before.
-    if (error.what.ends_with("timed out") && !last_.what.empty()) error.what = last_.what;
+    if (std::chrono::steady_clock::now() >= ends_at_ && !last_.what.empty()) error.what = last_.what;
     last_ = std::move(error);
     return backoff_.after_failure();
   }
@@ -31,6 +37,7 @@ class FailedAttempts {
 
  private:
   model::Backoff backoff_{Milliseconds(10), Milliseconds(500)};
+  std::chrono::steady_clock::time_point ends_at_ = std::chrono::steady_clock::time_point::max();
   StoreError last_;
   bool may_be_done_ = false;
 };

@@ -95,7 +95,7 @@ std::string lacks_logical_slots(const Look& look, const MemberFacts& member) {
 
 std::optional<Steps> steps_to_finish_copy(const Look& look, const MemberFacts& member) {
   for (const Consumer& consumer : consumers_of(look.facts)) {
-    if (!consumer.slot.failover || !says_it_lacks(member, consumer.slot.name)) continue;
+    if (!consumer.slot.failover || !says_it_lacks(member.stored, consumer.slot.name)) continue;
     return Steps{{fmt::format("let the consumer of {} read up to now", consumer.slot.name),
                   "only then does PostgreSQL finish its copy; the standby's log names any other obstacle"}};
   }

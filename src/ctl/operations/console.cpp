@@ -14,7 +14,7 @@ using operations::State;
 constexpr std::chrono::seconds kPatienceWithMember{15};
 
 void say_what_interrupt_means(const Operation& operation) {
-  say_on_interrupt(operation.lease.driver.starts_with("a command") && operations::needs_command(operation)
+  say_on_interrupt(operations::needs_command(operation)
                        ? "The operation stands still. `status` names the command that goes on with it.\n"
                        : "The operation goes on. `operation follow` shows it again, and `operation stop` stops it.\n");
 }

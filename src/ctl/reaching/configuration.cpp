@@ -96,9 +96,7 @@ std::string all_errors(const settings::Complaints& complaints) {
   std::string text;
   for (const auto& complaint : complaints) {
     if (complaint.severity != settings::Severity::kError) continue;
-    std::string line = settings::to_text(complaint);
-    if (line.starts_with("error: ")) line.erase(0, 7);
-    text += (text.empty() ? "" : "\n") + line;
+    text += (text.empty() ? "" : "\n") + settings::to_sentence(complaint);
   }
   return text;
 }
@@ -136,7 +134,7 @@ Configuration load_configuration(const GlobalOptions& options, const settings::E
   const std::string& file = source.path;
   auto loaded = settings::load(source);
   if (!patroni_name && dcs_url && is_api(*dcs_url)) return by_api(std::move(loaded.raw), *dcs_url);
-  const bool is_nothing = !loaded.usable() && file.empty() && loaded.complaints.back().wrong == "Config is empty.";
+  const bool is_nothing = !loaded.usable() && file.empty() && loaded.complaints.back().about == settings::Complaint::About::kNothingGiven;
   if (is_nothing && dcs_url) loaded = {};  // the URL says all that is needed
   if (is_nothing && !dcs_url && !patroni_name && host::existing_nodes().size() < 2) {
     if (auto found = by_card()) return std::move(*found);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "model/patroni_words.hpp"
+#include "net/error_words.hpp"
 
 namespace matriarch::ctl {
 
@@ -15,8 +16,8 @@ std::string store_advice(const std::optional<StoreMembers>& members, std::string
 
 std::string without_request(std::string what) {
   for (const char* method : {"GET /", "POST /", "PUT /", "PATCH /", "DELETE /"}) {
-    const auto begin = what.find(method), end = what.find(" at ", begin);
-    if (end != std::string::npos) what.erase(begin, end + 4 - begin);
+    const auto begin = what.find(method), end = what.find(net::kBeforeServer, begin);
+    if (end != std::string::npos) what.erase(begin, end + std::string_view(net::kBeforeServer).size() - begin);
   }
   return what;
 }
@@ -26,7 +27,7 @@ std::string said_plainly(const model::Settings& settings, std::string what, cons
   if (!why_ended.empty()) return why_ended;
   const auto has = [&](std::string_view part) { return what.find(part) != std::string::npos; };
   if (has("Connection refused")) return "the store of this node is not running: see systemctl status 'matriarch*'";
-  const bool range_timed_out = has("/kv/range") && has("timed out");
+  const bool range_timed_out = has("/kv/range") && has(net::kTimedOutText);
   if (!has("etcdserver: no leader") && !range_timed_out && model::refusal_in(what) != model::ApiRefusal::kNoStore) return without_request(std::move(what));
   return "this node reaches no majority of it: see matriarch store status";
 }

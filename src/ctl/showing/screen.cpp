@@ -64,9 +64,10 @@ std::string wrapped(const std::string& text, std::size_t width, std::size_t inde
   if (width == 0) return text;
   std::istringstream lines(text);
   std::string result;
-  bool is_command = false;  // the lines below "next" are not broken, so that they can be copied
+  bool is_command = false;
   for (std::string line; std::getline(lines, line);) {
-    if (!line.starts_with(std::string(indent, ' '))) is_command = line.starts_with("  next ");
+    if (!line.starts_with(std::string(indent, ' ')))
+      is_command = line.starts_with(std::string("  ") + kLabelOfSteps + " ");
     result += (is_command ? line : wrapped_line(line, width, indent)) + "\n";
   }
   return result;

@@ -18,6 +18,9 @@ struct Screen {
 };
 Screen screen_of(const Streams& streams, const std::map<std::string, std::string>& environment);
 
+// The lines under this label are not broken, so that they can be copied.
+inline constexpr const char* kLabelOfSteps = "next";
+
 // Breaks lines between words; what follows stands below the text of the line, `indent` columns from the left.
 std::string wrapped(const std::string& text, std::size_t width, std::size_t indent);
 

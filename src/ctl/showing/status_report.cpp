@@ -10,6 +10,7 @@
 #include "checks/takeover_time.hpp"
 #include "checks/words.hpp"
 #include "ctl/showing/output.hpp"
+#include "ctl/showing/screen.hpp"
 #include "ctl/showing/text_width.hpp"
 #include "ctl/showing/ways_in.hpp"
 #include "model/harms.hpp"
@@ -310,7 +311,7 @@ std::string verdict_text(const Facts& facts, const Judgement& judgement, bool te
   text += labelled("because", because);
   std::vector<std::string> next;
   for (std::size_t i = 0; i < judgement.steps.size(); ++i) next.push_back(fmt::format("{}. {}", i + 1, judgement.steps[i].text()));
-  return text + labelled("next", next) + labelled("unknown", unknown_lines(judgement));
+  return text + labelled(kLabelOfSteps, next) + labelled("unknown", unknown_lines(judgement));
 }
 
 std::vector<std::string> consumer_lines(const Facts& facts) {
@@ -411,8 +412,8 @@ json::object status_json(const Facts& facts, const Judgement& judgement) {
   document["changed"] = or_null(change_line(facts));
   document["takeover"] = or_null(facts.store_answered() ? checks::takeover_time(facts, dynamic_of(facts)) : "");
   document["guarantee"] = judgement.promise("commits").text;
-  const std::string to_consumers = checks::consumers_of(facts).empty() ? "" : judgement.promise("consumers").text;
-  document["consumer_guarantee"] = or_null(to_consumers.starts_with("consumers ") ? to_consumers.substr(to_consumers.find(' ') + 1) : to_consumers);
+  const checks::Statement& to_consumers = judgement.promise("consumers");
+  document["consumer_guarantee"] = or_null(checks::consumers_of(facts).empty() ? "" : to_consumers.is_kept() ? checks::kWhatConsumersGet : to_consumers.text);
   document["consumers"] = consumers_json(facts);
   document["ways_in"] = ways_in_json(facts);
   document["store"] = {{"kind", facts.store_kind}, {"ok", facts.store_answered()}, {"latency_ms", facts.store_milliseconds}, {"error", or_null(facts.store_error)}};

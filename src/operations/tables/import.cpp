@@ -7,6 +7,7 @@
 // the first is there a way that undoes the import.
 #include "operations/tables/import.hpp"
 
+#include "checks/consumers.hpp"
 #include "checks/words.hpp"
 #include "operations/tables/kinds.hpp"
 #include "operations/tables/members.hpp"
@@ -145,11 +146,10 @@ Rows change_list_of_poolers(Step<ImportOrder> step) {
 bool are_slots_kept(const Turn& turn) {
   const auto& published = turn.cluster().status.slots;
   for (std::size_t i = 0; i < turn.as<Import>().databases.size(); ++i) {
-    if (!published.contains(import_slot(i))) return false;
+    const auto lacks_it = [&](const auto& one) { return checks::says_it_lacks(one.second, import_slot(i)); };
+    if (!published.contains(import_slot(i)) || std::ranges::any_of(turn.cluster().members, lacks_it)) return false;
   }
-  return std::ranges::none_of(turn.cluster().members, [](const auto& one) {
-    return one.second.notes.copies_slots || mentions(one.second.notes.lacks_slots, "matriarch_import_");
-  });
+  return std::ranges::none_of(turn.cluster().members, [](const auto& one) { return one.second.notes.copies_slots; });
 }
 
 bool has_way_back(const Turn& turn) {

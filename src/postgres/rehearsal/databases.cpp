@@ -55,7 +55,7 @@ UNION ALL SELECT 'database', quote_ident(datname), datcollversion, pg_database_c
 // Rows of kind, subscription, first table, and the number of tables; the kind tells whether a worker copies one.
 constexpr const char* kTablesToCopy = R"(
 UNION ALL SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_get_subscription(s.oid) w WHERE w.relid IS NOT NULL)
-    THEN 'copying' ELSE 'to copy' END, quote_ident(subname), min(srrelid::regclass::text), count(*)::text
+    THEN 'copying' ELSE 'to-copy' END, quote_ident(subname), min(srrelid::regclass::text), count(*)::text
   FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid
   WHERE subenabled AND srsubstate NOT IN ('r', 's') AND NOT pg_is_in_recovery() GROUP BY s.oid, subname)";
 // The C library has one version for all its locales.
@@ -71,7 +71,7 @@ DatabaseNeeds read_needs(const std::string& database, const Rows& rows, const Da
     if (kind == "library") needs.libraries.insert(name);
     if (kind == "extension") needs.extensions.insert(name);
     if (kind == "unrecorded" && row[3]) needs.unrecorded_collations[name] = row[3].value_or("");
-    const bool is_copy = kind == "copying" || kind == "to copy";
+    const bool is_copy = kind == "copying" || kind == "to-copy";
     if (is_copy) needs.copies[name] = {row[2].value_or(""), row[3].value_or(""), kind == "copying"};
     if (is_copy || !row[2] || row[2] == row[3]) continue;
     const bool is_default = kind == "database";

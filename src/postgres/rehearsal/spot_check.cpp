@@ -87,7 +87,8 @@ SpotCheck read_spot_check(const Row& row, const Site& site, const model::Cluster
       .since_last_success = std::chrono::seconds(number(SpotColumn::kSinceSuccess)),
       .is_failing = text(SpotColumn::kArchiverFails) == "t",
       .has_command = text(SpotColumn::kHasCommand) == "t"};
-  const bool is_named_already = site.board.now().archive.trouble.starts_with("cannot archive");
+  const model::PostgresNode& node = site.board.now();
+  const bool is_named_already = node.is_primary && queue.is_failing && !node.archive.trouble.empty();
   if (!is_named_already) probed.findings["archive_behind"] = judge_archiver(queue);
   const Status status = site.observed.status.value_or(Status{});
   const auto* published = cluster.is_led_by(site.settings->name) ? nullptr : &cluster.status;

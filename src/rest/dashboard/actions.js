@@ -77,7 +77,7 @@ async function step(action, form, isDryRun) {
     else said.replaceChildren(wrong ? `Not done: ${wrong}` : "Done.");
     return !wrong;
   } catch (error) {
-    if (error instanceof Refused && (error.status === 401 || error.message.includes("needs the role"))) askLogin(form, true);
+    if (error instanceof Refused && (error.status === 401 || error.needsRole)) askLogin(form, true);
     said.replaceChildren(error instanceof Refused && error.status === 401 ? "Please log in." : `Not done: ${error.message}`);
     return false;
   } finally {

@@ -2,16 +2,17 @@
 let login = null;
 
 export class Refused extends Error {
-  constructor(status, text) {
+  constructor(status, text, needsRole = false) {
     super(text || `the node answered ${status}`);
     this.status = status;
+    this.needsRole = needsRole;
   }
 }
 
 async function call(path, options, seconds) {
   const response = await fetch(path, {credentials: "omit", cache: "no-store", signal: AbortSignal.timeout(seconds * 1000), ...options});
   const text = await response.text();
-  if (!response.ok) throw new Refused(response.status, text.startsWith("<") ? "" : text);
+  if (!response.ok) throw new Refused(response.status, text.startsWith("<") ? "" : text, response.headers.has("X-Matriarch-Needs-Role"));
   return JSON.parse(text);
 }
 

@@ -169,7 +169,7 @@ AsyncResult<Answer> Client::call(Call call, Deadline deadline) {
   const auto self = shared_from_this();
   for (FailedAttempts attempts;;) {
     auto copy = call;
-    auto answer = co_await ask(std::move(copy), time_for_attempt(time_left(deadline)));
+    auto answer = co_await ask(std::move(copy), attempts.begin(time_left(deadline)));
     if (answer) {
       answer->was_repeated = attempts.may_be_done();
       co_return std::move(*answer);

@@ -49,6 +49,25 @@ const std::vector<Way> kWays{
      "postgres/.*|operations/.*", "postgres/site|operations/steps/node"},
     {"NamingTheHostOfAStep", R"("on \{+(member)?\}+: )", R"(Steps{{"on {member}: make room"}})",
      "checks/.*|postgres/.*", ""},
+    // Decide on types and codes. The names of states, as pg_controldata and Patroni print them, are codes with a blank.
+    {"SearchingASentence",
+     R"re((\b(starts_with|ends_with|r?find|contains|has|says)\(|\bmentions\([^",]*, |[=!]= ))re"
+     R"re("(?!(shut down|shut down in recovery|shutting down|in production|in (archive|crash) recovery|creating replica)"))re"
+     R"re([^"]*([A-Za-z]{2}:? | [A-Za-z])[^"]*")re",
+     R"(complaint.starts_with("the rewind failed"))", ".*",
+     // The readers of foreign messages. Of Patroni and OpenSSL:
+     "model/(patroni|openssl)_words|net/(assertion|renewed_tls)|consensus/raft/link|"
+     // of PostgreSQL, its tools and its processes' titles:
+     "postgres/formats/.*|postgres/process/(server_log|backends)|postgres/repair/(clone|rewind|transfer)|"
+     "postgres/rehearsal/logins|node/examination/start_trial|guardian/marks|system/command|"
+     "operations/steps/(server/server_steps|upgrade/(upgrade_check|pg_upgrade)|import/definitions|restore/"
+     "recover(y|ed))|"
+     "operations/steps/backup/archived_(wal|line)|operations/model/operation|"
+     // of pgBackRest, PgBouncer, the stores, systemd and the kernel:
+     "operations/steps/(node|backup/pgbackrest(_output)?)|poolers/pgbouncers|"
+     "store/(etcd/(failure|client)|consul/(wire|service))|ctl/reaching/store_members|host/systemd|system/cgroup|"
+     // of what an operator must type, and of the documented values of `status --json`:
+     "ctl/commands/remove|rest/commands"},
     {"TakingABaseBackup", R"("--pgdata=" \+ .*"(--wal-method|-X))", R"({"--pgdata=" + into, "-X", "stream"})", ".*",
      "postgres/formats/tool_options"},
 };
