@@ -217,6 +217,7 @@ def test_a_witness_that_came_before_is_waited_for(cluster, app, writer):
     assert witness.read(AUTHORITY) == cluster.hosts[0].read(AUTHORITY)
     await_causes(cluster.settle(), set())
     keeps_writing(writer)
+    witness.type("matriarch leave --force")  # or it would hold up the next renewal
 
 
 def test_no_confirmed_row_is_lost(cluster, writer, record_property):

@@ -8,11 +8,17 @@ from troubles import DATA, FILE, NOT_AT_A_SITE, SERVICE, trouble
 NOT_AT_A_SITE.update({
     "mixed_versions": "the hosts have one version of PostgreSQL; tests/unit/ctl",
     "not_compared": "lasts only between a promotion and the first login there; tests/unit/ctl",
+    "database_closed": "the hosts share their locales; tests/unit/model, and the simulator",
+    "cannot_fork": "the primary hands over before `status` is asked; the simulator",
+    "transaction_ids_old": "the age stays in the catalog: tests/cluster/test_unfit.py",
+    "transaction_ids_used_up": "the same",
+    "commit_fails": "it follows from a cause that has its own check",
+    "repeated_crashes": "it lasts ten minutes: tests/cluster/test_unfit.py",
 })
 
 
 def write_configuration(scene, **values):
-    scene.write_key("config", json.dumps(json.loads(scene.primary.type("curl -sk https://127.0.0.1:8008/config")) | values))
+    scene.write_key("config", json.dumps(yaml.safe_load(scene.primary.type("matriarch show-config")) | values))
 
 
 @trouble("configuration_refused")
@@ -110,6 +116,16 @@ def filled_disk(host, free_mb):
     yield
     host.type("rm /mnt/filler && matriarch wait --for verdict=ok")
     host.type(f"systemctl stop {SERVICE} && rm {wal} && mv /mnt/pg_wal {wal} && umount /mnt && systemctl start {SERVICE}")
+
+
+@trouble("replay_stands", "standby_unfit")
+def stopped_replay(scene):
+    startup = "$(pgrep -f '^postgres.*: startup')"
+    scene.standby.type(f"kill -STOP {startup}")
+    scene.primary.serve("writing", "psql -c 'SELECT txid_current()'", "postgres", again_after_s=1)
+    yield
+    scene.primary.type("systemctl -q disable --now writing")
+    scene.standby.type(f"kill -CONT {startup}")
 
 
 @trouble("disk_nearly_full")
