@@ -484,6 +484,8 @@ asio::awaitable<Reply> Node::transfer_leadership(std::uint64_t raft_id, Moment d
 
 void Node::suspect(std::uint64_t raft_id) {
   if (!impl_->calls || impl_->replica->status().leader_id != raft_id) return;
+  // If that fails, leadership still follows the lease later.
+  if (raft_id == id()) return impl_->replica->transfer(0, [](const auto&) {});
   for (const auto& member : impl_->replica->members()) {
     if (member.id == id() || member.id == raft_id) continue;
     // Who does not hear of it misses the leader by itself, later.

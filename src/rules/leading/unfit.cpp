@@ -84,13 +84,15 @@ Plan hand_over_cleanly(const Situation& s) {
 
 // A clean stop would wait for the standbys to get its last WAL. They have what was confirmed.
 bool loses_packets(const Situation& s) {
-  return sync_active(s) && large_packets_are_lost(s) && may_hand_over(s);
+  return large_packets_are_lost(s) && may_hand_over(s);
 }
 bool can_leave_the_network(const Situation& s) {
   return loses_packets(s) && successors(s, false).answer == Successors::Answer::kYes;
 }
 Plan give_way_for_packets(const Situation& s) {
-  return stop_and_give_way(s, "its large packets reach no standby: look at the MTU of this host's network");
+  Plan plan = stop_and_give_way(s, "its large packets reach no standby: look at the MTU of this host's network");
+  plan.actions.emplace_back(model::SuspectHost{me(s)});  // a store that leads here could not answer the successor
+  return plan;
 }
 
 // A primary hands over instead, if it can. That restarts it too.
@@ -137,7 +139,7 @@ Rule unfit_verdict() {
 
 Rule lost_packets_duty() {
   return {"large-packets-lost", loses_packets, ask_who_could,
-          "Commits wait, and only small packets reach the standbys: ask who could take over."};
+          "Only small packets reach the standbys: ask who could take over."};
 }
 Rule lost_packets_verdict() {
   return {

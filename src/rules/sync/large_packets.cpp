@@ -9,55 +9,73 @@
 namespace matriarch::rules {
 namespace {
 
+using model::Milliseconds;
+
+constexpr Milliseconds kBetweenProbes{10'000}, kBetweenLostProbes{3'000}, kLongestDoubt{6'000};
+constexpr int kLossesThatCount = 2;
+
 const model::WalSender* sender_to(const Situation& s, const model::MemberName& name) {
   return model::senders_named(name, s.seen.postgres, cluster(s), s.seen.dynamic()).own;
 }
 
 Names receivers_of_probes(const Situation& s) {
   Names names;
+  if (!holds_lease(s) || !s.seen.postgres.is_primary || !sync_active(s)) return names;
   for (const auto& [name, member] : cluster(s).members) {
     if (name != me(s) && !member.api_url.empty() && sender_to(s, name) != nullptr) names.insert(name);
   }
+  return names.size() > 1 ? names : Names();
+}
+
+model::FullSizeProbe last_probe(const Situation& s, const model::MemberName& name) {
+  const auto found = s.seen.full_size_probes.find(name);
+  return found == s.seen.full_size_probes.end() ? model::FullSizeProbe() : found->second;
+}
+
+bool holds_of_all(const Situation& s, const auto& holds) {
+  const Names names = receivers_of_probes(s);
+  return !names.empty() && std::ranges::all_of(names, holds);
+}
+
+Names receivers_due(const Situation& s) {
+  Names names = receivers_of_probes(s);
+  std::erase_if(names, [&](const model::MemberName& name) {
+    const model::FullSizeProbe last = last_probe(s, name);
+    if (last.sent_at < s.seen.postgres.commits_hang_since) return false;
+    if (last.lost > 0) return last.lost >= kLossesThatCount && s.seen.now < last.sent_at + kBetweenLostProbes;
+    const model::Moment& leads_since = s.memory.primary.leads_since;
+    return !leads_since || s.seen.now < latest(last.sent_at, leads_since) + kBetweenProbes;
+  });
   return names;
 }
-
-// Of the present hang.
-const model::FullSizeProbe* probe_of(const Situation& s, const model::MemberName& name) {
-  const auto found = s.seen.full_size_probes.find(name);
-  const bool counts =
-      found != s.seen.full_size_probes.end() && found->second.sent_at >= s.seen.postgres.commits_hang_since;
-  return counts ? &found->second : nullptr;
+bool probes_are_due(const Situation& s) {
+  return !receivers_due(s).empty();
 }
-
-bool is_lost_at_least(const Situation& s, int times) {
-  const Names names = receivers_of_probes(s);
-  return s.seen.postgres.commits_hang_since != model::Instant{} && names.size() > 1 &&
-         std::ranges::all_of(names, [&](const model::MemberName& name) {
-           if (sender_to(s, name)->flush >= s.seen.postgres.lsn) return false;
-           const auto* probe = probe_of(s, name);
-           return probe == nullptr ? times == 0 : probe->lost >= std::max(times, 1);
-         });
-}
-
 Plan send_probes(const Situation& s) {
-  return {.needs = {.full_size_probes = receivers_of_probes(s)}};
+  return {.needs = {.full_size_probes = receivers_due(s)}};
 }
 
 }  // namespace
 
 bool large_packets_may_be_lost(const Situation& s) {
-  constexpr model::Milliseconds kLongestDoubt{6'000};
-  return holds_lease(s) && s.seen.postgres.is_primary && is_lost_at_least(s, 0) &&
-         s.seen.now < s.seen.postgres.commits_hang_since + kLongestDoubt;
+  const model::Instant hang = s.seen.postgres.commits_hang_since;
+  return hang != model::Instant{} && s.seen.now < hang + kLongestDoubt &&
+         holds_of_all(s, [&](const model::MemberName& name) {
+           const model::FullSizeProbe last = last_probe(s, name);
+           return sender_to(s, name)->flush < s.seen.postgres.lsn && (last.sent_at < hang || last.lost > 0);
+         });
 }
 
 bool large_packets_are_lost(const Situation& s) {
-  return is_lost_at_least(s, 2);
+  return holds_of_all(s, [&](const model::MemberName& name) {
+    const model::FullSizeProbe last = last_probe(s, name);
+    return last.lost >= kLossesThatCount && s.seen.now < last.sent_at + kLongestDoubt;
+  });
 }
 
 Rule large_packets_duty() {
-  return {"probe-large-packets", large_packets_may_be_lost, send_probes,
-          "Commits wait, and no standby is known to get large packets from here: send each one."};
+  return {"probe-large-packets", probes_are_due, send_probes,
+          "Send each standby a packet of full size: every 10 s, and at once when commits wait or one was lost."};
 }
 
 }  // namespace matriarch::rules
