@@ -57,6 +57,9 @@ DerivedParameters wal_parameters(const HostSize& host, const ServerShape& server
   const auto [wanted, reason] = std::min<std::pair<std::uint64_t, std::string>>(
       {{std::max<std::uint64_t>(host.memory >> 20U, 1024), "as much as the memory, but at least 1GB"},
        {disk / 10, fmt::format("a tenth of the {} of the disk", amount_of(disk))},
+       // A standby removes WAL only at the primary's checkpoints, whatever its own setting is.
+       {server.smallest_wal_disk > 0 ? server.smallest_wal_disk / 10 : UINT64_MAX,
+        fmt::format("a tenth of the {} of another member's disk", amount_of(server.smallest_wal_disk))},
        {unused / 4, fmt::format("a quarter of the {} that were free on the disk", amount_of(unused))}});
   // PostgreSQL does not start with room for fewer than two files, each of which has at most 1 GB.
   const std::uint64_t file = std::min<std::uint64_t>(host.wal_file >> 20U, 1024);

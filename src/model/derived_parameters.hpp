@@ -24,6 +24,7 @@ struct HostSize {
 struct ServerShape {
   std::int64_t max_connections = 100, max_worker_processes = 8;
   bool has_lz4 = false;
+  std::uint64_t smallest_wal_disk = 0;  // of another member, in MB; 0: none is known
 };
 
 struct DerivedParameter {

@@ -136,6 +136,10 @@ struct ManualWork {
 // How long a new connection to the local server may take before it counts as unanswered.
 inline constexpr Milliseconds kConnectionPatience{2'000};
 
+struct IdAges {
+  std::int64_t transactions = 0, multixacts = 0;  // of the oldest database
+};
+
 // Everything known of the local instance at one moment. Kept by the postgres room; never read from disk by rules.
 struct PostgresNode {
   DataDirectory data_directory = DataDirectory::kEmpty;
@@ -193,6 +197,9 @@ struct PostgresNode {
   std::string access_stamp;              // changes when logins here may fare differently: the other members rehearse theirs again
   std::string health_warning;            // of matriarch.health.command
   int disk_used = 0;                     // percent, of the fullest file system with data, WAL or tables
+  std::int64_t wal_disk = 0;             // its size in MB, if parameters are derived from it
+  std::optional<IdAges> id_ages;         // as of the last rehearsal
+  std::int64_t crashes = 0;              // of the server or one of its processes, since the agent began
   std::string postmaster_start_time;     // "2026-07-01 10:00:00.123456+00:00", empty if not running
   std::map<std::string, std::pair<std::string, std::string>> pending_restart;  // GUC -> old, new value
   std::optional<Upstream> upstream;      // what the recovery settings say

@@ -77,6 +77,7 @@ struct Configuration {
   std::string upstream_takes;                       // of the replication user's two passwords, as last tried (`next_password`)
   bool tries_passwords = false;
   std::optional<model::HostSize> host;              // as measured for this run of the server, by `sizing`
+  std::uint64_t smallest_wal_disk = 0;              // as last derived from, by `sizing`
   std::string buffers_trouble;                      // why this run is without the derived shared_buffers
 
   void note_standby() {
@@ -118,6 +119,7 @@ struct Observed {
   std::set<std::string> confirmed_while_waiting;    // process and positions of each synchronous sender that was behind while commits waited
   ReturningConsumers consumers;
   Standstill standstill;
+  pid_t checkpointer = 0;                           // by `crashes`
 
   void forget_processes() {
     status.reset();
@@ -127,6 +129,7 @@ struct Observed {
     confirmed_while_waiting.clear();
     consumers = {};
     standstill = {};
+    checkpointer = 0;
   }
 };
 
@@ -225,6 +228,7 @@ struct Site : std::enable_shared_from_this<Site> {
   LogOfServer server_log;
   std::uint64_t fences = 0;                         // a start that finds this changed kills what it started
   std::optional<model::Instant> lacks_files_since;  // those that the server cannot do without: by `disk`
+  std::vector<model::Instant> crashed_at;           // the last ones: by `crashes`
   bool closed = false;                              // the Instance is gone: background coroutines end
 
   const model::PostgresSettings& postgresql() const { return settings->postgresql; }

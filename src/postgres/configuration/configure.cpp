@@ -320,15 +320,17 @@ void run_callback(Site& site, const std::string& event) {
   site.callbacks.scripts.run(event, std::move(*argv), {.undisturbed = undisturbed, .limit = site.settings->callback_timeout});
 }
 
-asio::awaitable<void> reserve_member_names(Site& site) {
+asio::awaitable<void> configure_for_members(Site& site) {
   const std::string before = site.configuration.reserved_names;
   const std::string wanted = names_to_reserve(site);
   // A pause leaves the files alone, but no member may be kept from confirming commits.
   const bool keeps_member_out = site.board.now().is_primary && releases_a_name(before, wanted);
-  if (wanted == before || (site.settings->dynamic.pause && !keeps_member_out)) co_return;
+  const std::uint64_t disk_before = site.configuration.smallest_wal_disk;
+  if ((wanted == before && smallest_wal_disk(site) == disk_before) || (site.settings->dynamic.pause && !keeps_member_out)) co_return;
   const auto done = co_await rewrite_and_reload(site);
   if (done) co_return;
   site.configuration.reserved_names = before;  // so that it is tried again
+  site.configuration.smallest_wal_disk = disk_before;
   site.warn(fmt::format("{}: {}", kMembersSetting, done.error().what));
 }
 

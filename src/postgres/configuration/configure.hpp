@@ -31,8 +31,8 @@ asio::awaitable<Outcome> reload_configuration(std::shared_ptr<Site> site, bool f
 // Runs the callback of an event with the present role; in the order of their calls.
 void run_callback(Site& site, const std::string& event);
 
-// Tells the library of matriarch.protect_commits who the members are, if that has changed.
-asio::awaitable<void> reserve_member_names(Site& site);
+// Tells the library of matriarch.protect_commits who the members are, and derives parameters from their disks, if either has changed.
+asio::awaitable<void> configure_for_members(Site& site);
 
 // The reload also ends a standby's wait for its next attempt to stream.
 asio::awaitable<Outcome> rewrite_and_reload(Site& site);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "model/quantity.hpp"
@@ -53,6 +54,23 @@ asio::awaitable<bool> has_lz4(Site& site) {
 
 }  // namespace
 
+// A member that is away for a while still counts.
+std::uint64_t smallest_wal_disk(const Site& site) {
+  if (!site.cluster || !site.settings->dynamic.derive_parameters || !site.configuration.host)
+    return site.configuration.smallest_wal_disk;
+  const auto is_away = [&](const auto& entry) {
+    return !entry.second.is_removed() && !site.cluster->members.contains(entry.first);
+  };
+  std::uint64_t smallest =
+      std::ranges::any_of(site.cluster->roster.entries, is_away) ? site.configuration.smallest_wal_disk : 0;
+  for (const auto& [name, member] : site.cluster->members) {
+    const auto size = static_cast<std::uint64_t>(std::max<std::int64_t>(member.notes.wal_disk, 0));
+    const bool is_smaller = size > 0 && size < site.configuration.host->wal_disk >> 20U;
+    if (is_smaller && name != site.settings->name && (smallest == 0 || size < smallest)) smallest = size;
+  }
+  return smallest;
+}
+
 asio::awaitable<model::DerivedParameters> derive_parameters(Site& site,
                                                             const std::map<std::string, std::string>& configured) {
   if (!site.settings->dynamic.derive_parameters) co_return model::DerivedParameters();
@@ -63,6 +81,8 @@ asio::awaitable<model::DerivedParameters> derive_parameters(Site& site,
       co_return model::DerivedParameters();
     }
     site.configuration.host = *measured;
+    site.board.change(
+        [&](model::PostgresNode& node) { node.wal_disk = static_cast<std::int64_t>(measured->wal_disk >> 20U); });
   }
   model::HostSize host = *site.configuration.host;
   if (const auto given = static_cast<std::uint64_t>(site.settings->memory); given > 0 && given <= host.memory) {
@@ -70,6 +90,7 @@ asio::awaitable<model::DerivedParameters> derive_parameters(Site& site,
     host.memory_source = "of matriarch.memory";
   }
   model::ServerShape server;
+  server.smallest_wal_disk = site.configuration.smallest_wal_disk = smallest_wal_disk(site);
   server.has_lz4 = co_await has_lz4(site);
   for (const auto& [name, value] : configured) {
     if (name == "max_connections") server.max_connections = model::parse_integer(value).value_or(0);

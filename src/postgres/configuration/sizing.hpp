@@ -9,6 +9,9 @@
 
 namespace matriarch::postgres {
 
+// In MB, of the members whose disk is smaller than this one's; 0: there is none.
+std::uint64_t smallest_wal_disk(const Site& site);
+
 // None where that setting is off, or the host cannot be measured. `configured` are the other parameters.
 asio::awaitable<model::DerivedParameters> derive_parameters(Site& site,
                                                             const std::map<std::string, std::string>& configured);

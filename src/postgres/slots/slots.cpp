@@ -233,7 +233,7 @@ asio::awaitable<Outcome> sync_slots(std::shared_ptr<Site> site, std::shared_ptr<
   co_await change_physical(*site, plan);
   co_await change_logical(site, plan, wanted.slots);
   co_await follow_feedback_rule(site, needs_feedback);
-  co_await reserve_member_names(*site);
+  co_await configure_for_members(*site);
   co_await hasten_synchronised_copies(*site, *view);
   // Not before the primary is told to keep what their decoding needs.
   site->board.change([&](model::PostgresNode& n) { n.slots_to_copy = plan.copy_logical; });

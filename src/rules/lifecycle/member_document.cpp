@@ -90,7 +90,8 @@ model::MemberNotes own_notes(const Situation& s) {
       .own_wal = is_standby(s) && node.may_have_own_wal && sync_requested(s),
       .lacks_slots = fmt::format("{}", fmt::join(lacking, ", ")),
       .unit = s.seen.settings->unit,
-      .fitness = fitness_of(node.troubles)};
+      .fitness = fitness_of(node.troubles),
+      .wal_disk = node.wal_disk};
   // Also while it stops or is down: a standby would take silence to mean that there are none, and miss their loss.
   if (node.is_primary || node.role == model::PostgresRole::kPrimary) note_slots_of_primary(s, notes);
   return notes;

@@ -39,6 +39,11 @@ TEST(DerivedParameters, TheWalFitsASmallDisk) {
   EXPECT_FALSE(values.contains("wal_compression"));
 }
 
+TEST(DerivedParameters, TheWalFitsTheSmallestDiskOfAnyMember) {
+  const HostSize large{.memory = 64 * kGigabyte, .wal_disk = 500 * kGigabyte, .wal_disk_free = 500 * kGigabyte};
+  EXPECT_EQ(values_for(large, {.smallest_wal_disk = 5 << 10}).at("max_wal_size"), "512MB");
+}
+
 TEST(DerivedParameters, TheWalFitsADiskThatIsNearlyFull) {
   EXPECT_EQ(values_for({.memory = 64 * kGigabyte, .wal_disk = 100 * kGigabyte, .wal_disk_free = 8 * kGigabyte})
                 .at("max_wal_size"),
