@@ -71,6 +71,7 @@ std::vector<Consequence> make_consequences() {
       {"leader_without_member", away},
       {"leader_unreachable", {}, {"store_unreachable"}},
       {"leader_not_running", {"disk_trouble", "library_missing"}},
+      {"commit_fails", {"transaction_ids_used_up", "disk_trouble"}},
       {"store_unreachable", {}, {"store_ended"}},
       {"store_voter_silent", away + CheckNames{"leader_unreachable"}},
       {"store_member_silent", away + CheckNames{"leader_unreachable"}},

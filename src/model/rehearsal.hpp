@@ -79,9 +79,11 @@ struct Inventory {
   std::optional<Versions> collations = {}, libraries = {}, extensions = {};
   std::optional<std::vector<boost::json::object>> ways_in = {};  // the routers' ports, as `matriarch route` lists them
   std::optional<ProxyHba> proxy_hba = {};
+  std::optional<bool> commit_seen = {};  // postgres/rehearsal/commits.hpp
 };
 BOOST_DESCRIBE_STRUCT(Inventory, (),
-                      (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in, proxy_hba))
+                      (virtual_ip, census, settings, build, collations, libraries, extensions, ways_in, proxy_hba,
+                       commit_seen))
 
 struct Rehearsal {
   std::map<std::string, std::vector<ProbeResult>> probes = {};  // by the name of the check. Empty: all is well

@@ -119,6 +119,14 @@ void add_cluster(const Reading& reading, const NodeStatus& status, Page& page) {
   page.add("patroni_failover_priority", "gauge", "Failover priority of this node.", reading.settings->tags.failover_priority());
 }
 
+void add_health(const model::PostgresNode& node, Page& page) {
+  page.add("matriarch_fitness", "gauge", "Whether this member can serve: 0 fit, 1 impaired, 2 unfit, 3 stalled.", static_cast<int>(fitness_of(node.troubles)));
+  page.add("matriarch_postgres_crashes_total", "counter", "Crashes of Postgres or one of its processes since the agent began.", node.crashes);
+  if (!node.id_ages) return;
+  page.add("matriarch_transaction_id_age", "gauge", "Age of the oldest transaction id. Writes stop at about 2.1 billion.", node.id_ages->transactions);
+  page.add("matriarch_multixact_id_age", "gauge", "Age of the oldest multixact id. Row locks fail at about 2.1 billion.", node.id_ages->multixacts);
+}
+
 void add_consumers(const model::PostgresNode& node, const NodeStatus& status, Page& page) {
   page.add("matriarch_commits_protected", "gauge", "Value is 1 if Postgres runs with the library of matriarch.protect_commits.", status.has_positions && node.protects_commits);
   if (!status.has_positions || !status.is_primary) return;
@@ -197,6 +205,7 @@ std::string metrics_text(const Reading& reading, const NodeStatus& status, const
   add_postgres(reading, status, page);
   add_cluster(reading, status, page);
   add_own(reading, status, counters, page);
+  add_health(*reading.postgres, page);
   add_consumers(*reading.postgres, status, page);
   return page.take();
 }

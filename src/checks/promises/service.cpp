@@ -69,6 +69,12 @@ std::string nobody_is_waited_for(const Look& look) {
                                                              : "";
 }
 
+// Patroni and 0.4.0 do not tell.
+std::string no_commit_is_seen(const Look& look) {
+  const MemberFacts* leader = look.facts.leader();
+  return leader != nullptr && leader->live.inventory.commit_seen == false ? "no commit has been confirmed lately" : "";
+}
+
 // ---- failover ------------------------------------------------------------------------------------------------------
 
 std::optional<std::string> has_one_member(const Look& look) {
@@ -122,28 +128,31 @@ std::string where_ways_in_lead(const Look& look) {
 }  // namespace
 
 Promise writes_promise() {
-  return {.name = "writes",
-          .label = "writes",
-          .title = "Writes work",
-          .asked_by = "Every cluster asks for it, except a standby cluster.",
-          .declined = takes_no_writes,
-          .conditions = {{"Exactly one member leads, and runs as a primary.",
-                          {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running",
-                           "leader_in_recovery"},
-                          Whose::kPrimary},
-                         {"It can use its files, and is not read-only.",
-                          {"disk_trouble", "database_closed", "primary_read_only"}},
-                         {"It takes new connections.",
-                          {"no_connections", "cannot_fork", "connections_used_up", "primary_port_closed"}},
-                         {"Commits return.", {"commits_blocked", "commits_wait"}},
-                         {"It answers, and its agent has logged in anew within the last minute.",
-                          {"leader_unreachable", "agent_login", "agent_stuck"},
-                          Whose::kPrimary,
-                          true}},
-          .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
-                       {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for}},
-          .sentence = where_writes_work,
-          .otherwise = what_clients_meet};
+  return {
+      .name = "writes",
+      .label = "writes",
+      .title = "Writes work",
+      .asked_by = "Every cluster asks for it, except a standby cluster.",
+      .declined = takes_no_writes,
+      .conditions =
+          {{"Exactly one member leads, and runs as a primary.",
+            {"two_primaries", "no_leader_key", "leader_without_member", "leader_not_running", "leader_in_recovery"},
+            Whose::kPrimary},
+           {"It can use its files, and is not read-only.", {"disk_trouble", "database_closed", "primary_read_only"}},
+           {"It takes new connections.",
+            {"no_connections", "cannot_fork", "connections_used_up", "primary_port_closed"}},
+           {"Commits return.", {"commits_blocked", "commits_wait", "commit_fails", "transaction_ids_used_up"}},
+           {"It answers, and its agent has logged in anew within the last minute.",
+            {"leader_unreachable", "agent_login", "agent_stuck"},
+            Whose::kPrimary,
+            true}},
+      .evidence = {{"Its server answers.", "the primary's position in the WAL", primary_is_not_seen},
+                   {"In strict mode, a standby is synchronous.", "the store's key `sync`", nobody_is_waited_for},
+                   {"A commit has reached the synchronous standbys, since the last change of members or settings and "
+                    "within the last hour.",
+                    "the applications' commits, or else a probe", no_commit_is_seen}},
+      .sentence = where_writes_work,
+      .otherwise = what_clients_meet};
 }
 
 Promise failover_promise() {

@@ -11,6 +11,7 @@ namespace matriarch::checks {
 const std::vector<Check>& all_checks();
 
 std::vector<Check> primary_rows();
+std::vector<Check> write_rows();
 std::vector<Check> member_rows();
 std::vector<Check> store_rows();
 std::vector<Check> configuration_rows();

@@ -45,6 +45,7 @@ constexpr EventRow kEventRows[] = {
     {"agent_stopping", "info", "ends its agent: {reason}", ShownIn::kEventsOnly},
     {"process_ended", "error", "started its {process} again, which had ended: {reason}"},
     {"postgres_died", "error", "found that PostgreSQL had ended unexpectedly"},
+    {"process_crashed", "error", "found that a process of PostgreSQL had crashed, which ends all sessions"},
     {"postgres_said", "error", "found in PostgreSQL's log: {reason}"},
     {"start_failed", "error", "could not start PostgreSQL: {reason}"},
     {"small_buffers", "warning", "runs PostgreSQL with shared_buffers=128MB. With the derived value, {reason}"},

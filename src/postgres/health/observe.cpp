@@ -15,6 +15,7 @@
 #include "postgres/formats/member_names.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/complaint.hpp"
+#include "postgres/health/crashes.hpp"
 #include "postgres/health/troubles.hpp"
 #include "postgres/lifecycle/blockers.hpp"
 #include "postgres/process/server_process.hpp"
@@ -174,6 +175,7 @@ asio::awaitable<Outcome> query_status(std::shared_ptr<Site> site, Deadline deadl
   watch_replay(*site);
   if (!status->in_recovery && !site->board.now().may_have_own_wal) asio::co_spawn(site->executor, note_running_primary(site), asio::detached);
   co_await learn_whether_names_are_in_force(site, std::move(names_before), deadline);
+  co_await look_for_crash(*site, deadline);
   if (was_in_recovery && !status->in_recovery) site->board.tell("left recovery");
   if (status->in_recovery) co_await learn_upstream(*site, *status, deadline);
   if (site->board.now().replay_hold == model::ReplayHold::kSessions) co_await learn_replay_blockers(*site, deadline);

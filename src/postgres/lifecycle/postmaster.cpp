@@ -17,6 +17,7 @@
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/health/complaint.hpp"
+#include "postgres/health/crashes.hpp"
 #include "postgres/health/disk.hpp"
 #include "postgres/health/health_command.hpp"
 #include "postgres/health/observe.hpp"
@@ -77,6 +78,7 @@ void on_end(Site& site) {
   if (!site.postmaster.end_expected) {
     kill_orphans(site);
     site.warn(fmt::format("the postmaster (pid {}) has ended: {}", process.pid, how.value_or("its exit status is not known")));
+    if (!was_starting) note_crash(site);
     if (!was_starting) asio::co_spawn(site.executor, learn_why_it_ended(site.shared_from_this()), asio::detached);
   }
   site.board.change([&](model::PostgresNode& node) {

@@ -7,11 +7,14 @@
 #include <boost/asio/detached.hpp>
 
 #include "postgres/formats/login_error.hpp"
+#include "postgres/health/crashes.hpp"
 #include "postgres/rehearsal/census.hpp"
+#include "postgres/rehearsal/commits.hpp"
 #include "postgres/rehearsal/inventory.hpp"
 #include "postgres/rehearsal/logins.hpp"
 #include "postgres/rehearsal/routers.hpp"
 #include "postgres/rehearsal/spot_check.hpp"
+#include "postgres/rehearsal/transaction_ids.hpp"
 #include "postgres/rehearsal/trial.hpp"
 
 namespace matriarch::postgres {
@@ -31,7 +34,8 @@ struct Trials {
   bool is_primary = false;
   Deadline in_role_since = steady_now();
   SpotCheck seen;  // the last that was answered
-  Trial spot_check, census, inventory, routers;
+  Trial spot_check, census, ids, commits, inventory, routers;
+  CommitWatch commit_watch;
   std::map<model::MemberName, std::shared_ptr<Trial>> logins;
   std::shared_ptr<InventoryMemory> memory = std::make_shared<InventoryMemory>();
 
@@ -145,6 +149,7 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     probed.findings["script_missing"] = std::move(of_scripts);
     ProbeFindings of_program = co_await look_for_newer_program(*site_);
     probed.findings["old_program"] = std::move(of_program);
+    if (std::string says = repeated_crashes(*site_); !says.empty()) probed.fail("repeated_crashes", std::move(says));
     probed.inventory.virtual_ip = site_->settings->vip.address;
     trials.spot_check.end(std::move(probed), steady_now());
     if (seen) publish(seen->access_stamp);
@@ -152,6 +157,16 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     std::optional<Probed> counted;
     if (seen) counted = co_await take_census(*site_, *cluster, in_role_for);
     trials.census.end(std::move(counted), steady_now());
+    if (seen) co_await look_at_writes(trials, *cluster);
+  }
+
+  asio::awaitable<void> look_at_writes(Trials& trials, const model::Cluster& cluster) {
+    trials.ids.begin({}, steady_now());
+    Probed of_ids = co_await look_at_transaction_ids(*site_);
+    trials.ids.end(std::move(of_ids), steady_now());
+    trials.commits.begin({}, steady_now());
+    Probed of_commits = co_await trials.commit_watch.look(*site_, cluster, board_.lease().holds(boot_now()));
+    trials.commits.end(std::move(of_commits), steady_now());
   }
 
   void publish(const std::string& access_stamp) {
@@ -197,6 +212,8 @@ class Rehearsal::Schedule : public std::enable_shared_from_this<Schedule> {
     RehearsalReport report(steady_now());
     report.add(trials_->spot_check, kSpotChecks);
     report.add(trials_->census, kChecksOfCensus);
+    report.add(trials_->ids, kChecksOfIds);
+    report.add(trials_->commits, kChecksOfCommits);
     report.add(trials_->inventory, kChecksOfInventory);
     report.mention(kChecksOfRouters);
     if (looks_at_routers()) report.add(trials_->routers, kChecksOfRouters);

@@ -19,8 +19,9 @@ struct TlsInUse {
 
 inline constexpr const char* kRehearsalApplication = "Matriarch rehearsal";
 inline constexpr std::array kSpotChecks{
-    "archive_behind", "slot_holds_wal", "slot_lost",         "health_command",         "script_missing", "virtual_ip",
-    "old_program",    "file_refused",   "tls_file_unusable", "certificate_not_loaded", "hba_edited"};
+    "archive_behind", "slot_holds_wal",  "slot_lost",    "health_command",    "script_missing",
+    "virtual_ip",     "old_program",     "file_refused", "tls_file_unusable", "certificate_not_loaded",
+    "hba_edited",     "repeated_crashes"};
 
 struct SpotCheck {
   Probed probed;

@@ -1,0 +1,31 @@
+// What ends all writes though the primary runs, and no failover mends. Each row shows the findings of the probe that
+// has its name.
+#include "checks/rows/rows.hpp"
+
+namespace matriarch::checks {
+
+std::vector<Check> write_rows() {
+  const Step vacuum{"end what holds vacuum back, and run VACUUM in that database"};
+  std::vector<Check> rows{
+      {"transaction_ids_used_up", Verdict::kDown, "the age of transaction and multixact ids",
+       "PostgreSQL refuses every write against wraparound.", vacuum},
+      {"commit_fails",
+       Verdict::kRisk,
+       "a commit after each change, and hourly, unless the applications have made one",
+       "The primary cannot commit.",
+       {"mend the reason above"}},
+      {"transaction_ids_old", Verdict::kWarn, "the age of transaction and multixact ids",
+       "They are older than 500 million, and twice the age at which autovacuum freezes them; or than 1.6 billion.",
+       vacuum},
+      {"repeated_crashes",
+       Verdict::kWarn,
+       "each server's processes",
+       "A server has crashed three times in ten minutes.",
+       {"on {member}: look for \"terminated by signal\" in PostgreSQL's log",
+        "signal 9 mostly means that memory ran out"}},
+  };
+  for (Check& row : rows) row.find = by_probe(std::string(row.name));
+  return rows;
+}
+
+}  // namespace matriarch::checks

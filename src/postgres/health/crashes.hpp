@@ -1,0 +1,18 @@
+// When one of its processes crashes, a postmaster ends all sessions and begins anew, often within a second. That leaves
+// no trace but its log, and new processes.
+#pragma once
+
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+// After a status query: a server that has another checkpointer than before has crashed.
+asio::awaitable<void> look_for_crash(Site& site, Deadline deadline);
+
+// Counts one in node().crashes.
+void note_crash(Site& site);
+
+// For people. Empty: there were fewer than three in the last ten minutes.
+std::string repeated_crashes(const Site& site);
+
+}  // namespace matriarch::postgres

@@ -1,0 +1,32 @@
+// The evidence for "writes possible": a commit that was made since the last change of role, members or settings, at
+// most an hour ago, and that the synchronous standbys have. The applications' own count. Only without one is a probe
+// committed, since WAL costs an idle server a checkpoint and a file in its archive.
+#pragma once
+
+#include <array>
+#include <optional>
+
+#include "postgres/rehearsal/trial.hpp"
+#include "postgres/site.hpp"
+
+namespace matriarch::postgres {
+
+inline constexpr std::array kChecksOfCommits{"commit_fails"};
+
+class CommitWatch {
+ public:
+  // Gives Inventory::commit_seen. `leads`: it holds the lease, and no other member may write.
+  asio::awaitable<Probed> look(Site& site, const model::Cluster& cluster, bool leads);
+
+ private:
+  asio::awaitable<QueryResult<void>> find_commit(Site& site);
+  asio::awaitable<void> await_confirmation(Site& site);
+  bool has_seen_one_within(std::chrono::seconds time) const;
+
+  std::string occasion_;
+  std::uint64_t next_id_ = 0;          // at the last look; 0: there was none on this occasion
+  std::optional<model::Lsn> awaited_;  // the commit lies below
+  std::optional<Deadline> seen_at_;
+};
+
+}  // namespace matriarch::postgres

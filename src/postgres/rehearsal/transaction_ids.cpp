@@ -1,0 +1,94 @@
+#include "postgres/rehearsal/transaction_ids.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "postgres/formats/login_error.hpp"
+#include "postgres/formats/text.hpp"
+
+namespace matriarch::postgres {
+namespace {
+
+// A row for transactions and one for multixacts: the oldest database, its age, and where autovacuum sets in.
+constexpr const char* kAges = R"(SET LOCAL lock_timeout = 50;
+(SELECT quote_ident(datname), age(datfrozenxid), current_setting('autovacuum_freeze_max_age')
+  FROM pg_database ORDER BY 2 DESC LIMIT 1)
+UNION ALL (SELECT quote_ident(datname), mxid_age(datminmxid), current_setting('autovacuum_multixact_freeze_max_age')
+  FROM pg_database ORDER BY 2 DESC LIMIT 1))";
+
+// Of all that hold back vacuum, the oldest: its age, what it is, and the statement that ends it. The text of a query is
+// the users' data, and anybody may read a finding.
+constexpr const char* kOldestHolder = R"(SET LOCAL lock_timeout = 50;
+SELECT GREATEST(age(backend_xid), age(backend_xmin)), format('the session with pid %s', pid),
+    format('SELECT pg_terminate_backend(%s)', pid)
+  FROM pg_stat_get_activity(NULL) WHERE backend_type <> 'autovacuum worker' AND pid <> pg_backend_pid()
+UNION ALL SELECT age(transaction), format('the prepared transaction %L', gid), format('ROLLBACK PREPARED %L', gid)
+  FROM pg_prepared_xact()
+UNION ALL SELECT GREATEST(age(xmin), age(catalog_xmin)), format('the slot %s', slot_name),
+    format('SELECT pg_drop_replication_slot(%L)', slot_name) FROM pg_get_replication_slots()
+ORDER BY 1 DESC NULLS LAST LIMIT 1)";
+
+struct IdAge {
+  std::string database;
+  std::int64_t age = 0, vacuumed_from = 0;
+  // Autovacuum has had time for it. From 1.6 billion on PostgreSQL itself counts it as an emergency.
+  bool is_old() const { return age >= std::clamp<std::int64_t>(2 * vacuumed_from, 500'000'000, 1'600'000'000); }
+};
+
+IdAge age_in(const Row& row) {
+  const auto number = [&](std::size_t column) {
+    return to_number<std::int64_t>(row.at(column).value_or("")).value_or(0);
+  };
+  return {.database = row.at(0).value_or(""), .age = number(1), .vacuumed_from = number(2)};
+}
+
+// Where new ids are refused (varsup.c and multixact.c).
+std::int64_t greatest_age(int version, bool of_multixacts) {
+  const std::int64_t margin = version >= 140000 ? 3'000'000 : of_multixacts ? 100 : 1'000'000;
+  return std::numeric_limits<std::int32_t>::max() - margin;
+}
+
+// `holder`: a row of kOldestHolder; empty: none.
+void judge_age(const IdAge& ids, bool of_multixacts, const Row& holder, int version, Probed& probed) {
+  if (!ids.is_old()) return;
+  const std::int64_t left = greatest_age(version, of_multixacts) - ids.age;
+  const char* what = of_multixacts ? "multixact ids" : "transaction ids";
+  const std::string says = left <= 0 ? fmt::format("has used up its {}, and refuses writes against wraparound", what)
+                                     : fmt::format("has {} million {} left before it refuses writes against wraparound",
+                                                   left / 1'000'000, what);
+  const std::int64_t held_for = holder.empty() ? 0 : to_number<std::int64_t>(holder.at(0).value_or("")).value_or(0);
+  const bool is_held = held_for > ids.age / 2;
+  const std::string vacuum = fmt::format("run VACUUM in the database {}", ids.database);
+  probed.fail(
+      left <= 0 ? "transaction_ids_used_up" : "transaction_ids_old",
+      fmt::format("{}: {}", says,
+                  is_held ? holder.at(1).value_or("") + " holds vacuum back"
+                          : fmt::format("the database {} has a table that vacuum has not frozen", ids.database)),
+      is_held ? fmt::format("on {{member}}: {}        (if it is not needed any more; then {})",
+                            holder.at(2).value_or(""), vacuum)
+              : fmt::format("on {{member}}: {}        (its errors name the table; a temporary table needs the "
+                            "end of its session)",
+                            vacuum));
+}
+
+}  // namespace
+
+asio::awaitable<Probed> look_at_transaction_ids(Site& site) {
+  Probed probed;
+  const auto ages = co_await site.session.query(kAges, site.tool_deadline());
+  if (!ages) {
+    probed.could_not_ask(kChecksOfIds, causes_in(ages.error().what));
+    co_return probed;
+  }
+  const IdAge transactions = age_in(ages->at(0)), multixacts = age_in(ages->at(1));
+  site.board.change([&](model::PostgresNode& node) { node.id_ages = {transactions.age, multixacts.age}; });
+  if (!site.board.now().is_primary || (!transactions.is_old() && !multixacts.is_old())) co_return probed;
+  const auto holders = co_await site.session.query(kOldestHolder, site.tool_deadline());
+  judge_age(transactions, false, holders && !holders->empty() ? holders->front() : Row(), site.version(), probed);
+  judge_age(multixacts, true, Row(), site.version(), probed);
+  co_return probed;
+}
+
+}  // namespace matriarch::postgres
