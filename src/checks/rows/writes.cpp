@@ -17,12 +17,10 @@ std::vector<Check> write_rows() {
       {"transaction_ids_old", Verdict::kWarn, "the age of transaction and multixact ids",
        "They are older than 500 million, and twice the age at which autovacuum freezes them; or than 1.6 billion.",
        vacuum},
-      {"repeated_crashes",
-       Verdict::kWarn,
-       "each server's processes",
+      {"repeated_crashes", Verdict::kWarn, "each server's processes",
        "A server has crashed three times in ten minutes.",
-       {"on {member}: look for \"terminated by signal\" in PostgreSQL's log",
-        "signal 9 mostly means that memory ran out"}},
+       Step{"look for \"terminated by signal\" in PostgreSQL's log", "signal 9 mostly means that memory ran out"}
+           .on_member()},
   };
   for (Check& row : rows) row.find = by_probe(std::string(row.name));
   return rows;

@@ -61,16 +61,15 @@ void judge_age(const IdAge& ids, bool of_multixacts, const Row& holder, int vers
   const std::int64_t held_for = holder.empty() ? 0 : to_number<std::int64_t>(holder.at(0).value_or("")).value_or(0);
   const bool is_held = held_for > ids.age / 2;
   const std::string vacuum = fmt::format("run VACUUM in the database {}", ids.database);
-  probed.fail(
-      left <= 0 ? "transaction_ids_used_up" : "transaction_ids_old",
-      fmt::format("{}: {}", says,
-                  is_held ? holder.at(1).value_or("") + " holds vacuum back"
-                          : fmt::format("the database {} has a table that vacuum has not frozen", ids.database)),
-      is_held ? fmt::format("on {{member}}: {}        (if it is not needed any more; then {})",
-                            holder.at(2).value_or(""), vacuum)
-              : fmt::format("on {{member}}: {}        (its errors name the table; a temporary table needs the "
-                            "end of its session)",
-                            vacuum));
+  const std::string cause = is_held
+                                ? holder.at(1).value_or("") + " holds vacuum back"
+                                : fmt::format("the database {} has a table that vacuum has not frozen", ids.database);
+  // Which work may be given up is for a person to decide.
+  const model::NextStep step =
+      is_held ? model::NextStep{holder.at(2).value_or(""), "if it is not needed any more; then " + vacuum}
+              : model::NextStep{vacuum, "its errors name the table; a temporary table needs the end of its session"};
+  probed.fail(left <= 0 ? "transaction_ids_used_up" : "transaction_ids_old", fmt::format("{}: {}", says, cause),
+              step.on_member());
 }
 
 }  // namespace
