@@ -183,12 +183,13 @@ int run_invite(Context& context, Words words) {
   Arguments arguments(context, "", "Print the command that lets one more node into the cluster, once, within an hour");
   arguments.parse(std::move(words));
   const Invited invited = context.is_dry_run() ? Invited() : ask_for_token(context);
+  // First, and as a comment: whoever pastes all that it prints may still add options.
+  fmt::print(context.streams().err, "# {}\n", strings_to_print_again(context, "the new one"));
+  context.streams().err.flush();
   if (context.is_dry_run())
     fmt::print(context.out(), "{} would be asked for a token\n", inviting_member(context).name);
   else
     fmt::print(context.out(), "{}\n", invited.command());
-  context.out().flush();
-  fmt::print(context.streams().err, "Note: {}\n", strings_to_print_again(context, "the new one"));
   auto document = context.begin_document("invitation", context.cluster_name(std::nullopt));
   document.insert(
       {{"join", or_null(invited.command())}, {"address", or_null(invited.address)}, {"token", or_null(invited.token)}});
