@@ -208,9 +208,11 @@ def test_a_collation_counts_when_it_is_in_use(herd):
 
 
 def test_a_database_whose_locale_the_host_lacks(herd):
-    psql(herd.leader(), "CREATE DATABASE abroad", "UPDATE pg_database SET datcollate = 'xx_XX.UTF-8' WHERE datname = 'abroad'")
-    system.wait_until(lambda: len(named(herd, "collation_version")) == len(herd.nodes), 20, "each member is named")
-    for cause in named(herd, "collation_version"):
+    primary = herd.leader()
+    psql(primary, "CREATE DATABASE abroad", "UPDATE pg_database SET datcollate = 'xx_XX.UTF-8' WHERE datname = 'abroad'")
+    system.wait_until(lambda: len(named(herd, "database_closed")) == len(herd.nodes), 20, "each member is named")
+    assert herd.leader() is primary
+    for cause in named(herd, "database_closed"):
         assert "the database abroad" in cause["text"] and "install that locale" in cause["next"][0]
     psql(herd.leader(), "DROP DATABASE abroad")
 

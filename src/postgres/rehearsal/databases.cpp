@@ -94,9 +94,8 @@ void note_vain_visit(const Site& site, const std::string& database, const QueryE
   const bool lacks_locale = error.sqlstate == "22023" || error.what.find("setlocale") != std::string::npos;
   const bool is_kept_out = error.sqlstate.starts_with("28"), was_dropped = error.sqlstate == "3D000";
   const std::string says = fmt::format("cannot look into the database {}: {}", database, causes_in(error.what));
-  if (lacks_locale)
-    needs.collations = {{.says = says, .next = model::NextStep{"install that locale, and restart"}.on_member()}};
   if (lacks_locale) needs.closed_by = causes_in(error.what);
+  if (lacks_locale) needs.times_closed = std::min(needs.times_closed + 1, 2);
   if (is_kept_out) needs.refused_under = site.board.now().access_stamp;
   const bool is_excused = lacks_locale || is_kept_out || was_dropped || error.sqlstate == kTooManyConnections;
   needs.not_seen = {.says = says, .kind = is_excused ? ProbeFinding::Kind::kExcused : ProbeFinding::Kind::kUnknown};
@@ -143,8 +142,10 @@ Databases with_what_is_known(const Rows& names, const Databases& known) {
   return databases;
 }
 
-model::Troubles closed_databases(const Databases& databases) {
-  const auto closed = std::ranges::find_if(databases, [](const auto& one) { return !one.second.closed_by.empty(); });
+// A primary tells it after a second look. So the standbys have had theirs, and it hands over to none that is alike.
+model::Troubles closed_databases(const Databases& databases, bool is_primary) {
+  const auto closed =
+      std::ranges::find_if(databases, [&](const auto& one) { return one.second.times_closed > (is_primary ? 1 : 0); });
   if (closed == databases.end()) return {};
   return {{model::TroubleKind::kDatabaseClosed,
            fmt::format("the database {} cannot be opened: {}", closed->first, closed->second.closed_by)}};
@@ -178,7 +179,7 @@ asio::awaitable<QueryResult<void>> visit_databases(Site& site, Connection& conne
       note_vain_visit(site, name, rows.error(), needs);
     needs.visited_at = std::chrono::steady_clock::now();
   }
-  note_troubles(site, model::Topic::kDatabases, closed_databases(databases));
+  note_troubles(site, model::Topic::kDatabases, closed_databases(databases, site.board.now().is_primary));
   co_return QueryResult<void>();
 }
 

@@ -27,6 +27,7 @@ struct DatabaseNeeds {
   CopiesBySubscription copies;
   std::optional<ProbeFinding> not_seen;
   std::string closed_by;  // why no session can enter it on this host
+  int times_closed = 0;   // up to 2
   Deadline visited_at{};
   std::string refused_under;  // the access stamp, if the agent may not enter
 };
