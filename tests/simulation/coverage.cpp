@@ -30,6 +30,7 @@ constexpr Silence kExpected[] = {
     {"launch-stuck", "no disk hangs as long as primary_start_timeout"},
     {"stop-overdue", "no stop hangs for five minutes"},
     {"repair-overdue", "no rewind takes five minutes"},
+    {"sync-names-taken-back", "a simulated postgresql.conf can always be written"},
     {"copy-without-leader", "no simulated site has a backup"},
     {"run-fence-command", "no simulated site has a fence_command"},
     {"manual-work", "no simulated operator restores a backup or runs pg_upgrade"},

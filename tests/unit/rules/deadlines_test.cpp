@@ -42,6 +42,27 @@ TEST(Deadlines, OneWhoseStartupProcessDoesNothingGivesWayAfterTenSeconds) {
       << "it has given way before: the trouble follows the lead";
 }
 
+TEST(Deadlines, AWinnerThatMayStillLeaveRecoveryRecordsNobodyUntilItCouldConfirmNothing) {
+  Scene scene = a_promotion_that_stands_for(20s);
+  scene.settings.dynamic.synchronous_mode = SynchronousMode::kOn;
+  scene.cluster.sync = {.leader = scene.settings.name, .revision = {60}};
+  auto& server = scene.seen.postgres;
+  for (const char* name : {"n2", "n3"}) {
+    auto answer = a_standby_at(scene, Lsn{server.lsn.value - (name == std::string("n2") ? 8 : 0)});
+    answer.timeline = server.received_timeline = server.replica_timeline = {1};
+    scene.answers(name, answer);
+  }
+  ASSERT_TRUE(has<SetSyncNames>(decided(scene)));
+  EXPECT_FALSE(has<WriteSync>(decided(scene)));
+  server.sync_names = parse_sync_names(actions_of<SetSyncNames>(decided(scene)).front().text);
+  server.sync_names_pending = true;
+  EXPECT_FALSE(has<WriteSync>(decided(scene)));
+  server.sync_names_pending = false;
+  const auto written = actions_of<WriteSync>(decided(scene));
+  ASSERT_EQ(written.size(), 1U);
+  EXPECT_THAT(written.front().voters, ::testing::ElementsAre(MemberName("n3"))) << "n2 lacks eight bytes";
+}
+
 TEST(Deadlines, APromotionThatReplaysGoesOn) {
   Scene scene = a_promotion_that_stands_for(60s);
   scene.seen.postgres.replayed.value += 1;

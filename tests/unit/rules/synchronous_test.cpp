@@ -275,6 +275,18 @@ TEST(Priority, AStandbyThatAnswersIsJudgedByItsProgress) {
   }
 }
 
+TEST(Priority, NamesThatCouldNotBeWrittenKeepNoStandbyOutForEver) {
+  auto scene = a_synchronous_leader({}, "n2");
+  disconnect(scene, "n3");
+  scene.memory.sync.asked = "";
+  scene.memory.sync.asked_at = scene.seen.now - 5s;
+  const auto decision = decided(scene);
+  EXPECT_THAT(decision.actions, Contains(Action(SetSyncNames{"n2"})));
+  EXPECT_FALSE(has<WriteSync>(decision));
+  scene.memory = decision.memory;
+  EXPECT_TRUE(has<WriteSync>(decided(scene)));
+}
+
 TEST(Priority, WaitsForAWriteThatIsUnderWay) {
   auto scene = a_synchronous_leader({"n2"}, "n2");
   disconnect(scene, "n2");
