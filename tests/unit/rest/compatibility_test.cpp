@@ -112,6 +112,7 @@ Situation a_busy_primary() {
   primary.as_primary().with_lease().paused();
   primary.node().wal_senders = {{.application_name = model::MemberName("pg-b"), .usename = "repl"}};
   primary.node().pending_restart["max_connections"] = {"100", "200"};
+  primary.node().id_ages = model::IdAges{.transactions = 7};
   primary.settings.tags.custom = object(R"({"zone":"a"})");
   primary.settings.watchdog.mode = model::WatchdogMode::kRequired;
   primary.snapshot.seen.watchdog_healthy = false;
