@@ -83,7 +83,6 @@ No promise about data covers:
 - replication into the cluster by an extension such as pglogical.
 
 A consumer may get changes twice after a change of primary. Whether your applications' own logins work is not checked.
-A standby whose replay hangs is noticed only once much WAL waits for it. Until then it counts as ready, and a failover to it would wait.
 
 ## Harm that has happened
 
