@@ -1,4 +1,5 @@
 """A member that runs and cannot serve gives way, and `status` promises writes only after a commit. Judged by an application's rows."""
+import contextlib
 import json
 import os
 import re
@@ -94,8 +95,9 @@ def test_servers_whose_shared_memory_was_removed_serve_again(herd, application):
     before = standby.postmaster()
     for node in old, standby:
         for pid in node.find("postgres"):
-            for file in re.findall(r"/dev/shm/PostgreSQL\.\d+", Path(f"/proc/{pid}/maps").read_text()):
-                Path(file).unlink(missing_ok=True)
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # sessions come and go
+                for file in re.findall(r"/dev/shm/PostgreSQL\.\d+", Path(f"/proc/{pid}/maps").read_text()):
+                    Path(file).unlink(missing_ok=True)
     herd.wait_leader(GOAL_S, other_than=old)
     serves_again(herd, application)
     system.wait_until(lambda: standby.postmaster() not in (before, None), GOAL_S, "the standby is restarted")
