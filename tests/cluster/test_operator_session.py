@@ -329,7 +329,7 @@ class Intended(NamedTuple):
 
 NO_GROUPS = "there is no Citus yet, so no --group (docs/compatibility.md)"
 CLICK = "an interrupted question ends its own line first, as in newer versions of click, the library of Patroni's tool"
-OUR_COMMANDS = """backup checks clear commands config create doctor drain events generate hash-password hba invite join leave maintenance member migrate
+OUR_COMMANDS = """backup checks clear commands config create doctor drain events generate hash-password hba import invite join leave maintenance member migrate
 operation report restore rolling-restart rotate-password rotate-secrets route rules status store tls upgrade-major upgrade-minor wait what-if why why-no-leader""".split()
 NO_TRACEBACK = "one line that says what is wrong; the exit code is Patroni's"
 
@@ -339,7 +339,7 @@ INTENDED = (
     Intended(("apply a list", "apply a missing file"), "stderr: Traceback: .*", "stderr: Error: .*", NO_TRACEBACK),
     Intended(("help",), "", "\n".join(OUR_COMMANDS), "commands of our own (docs/reference/commands.md)"),
     Intended(("help of history", "help of query", "help of show-config", "help of topology", "help of version"), "--group", "--json", NO_GROUPS + "; --json is ours"),
-    Intended(("help of dsn",), "--group", "--all\n--for\n--json\n--via", NO_GROUPS + "; the others are ours"),
+    Intended(("help of dsn",), "--group", "--all\n--ca-file\n--database\n--for\n--json\n--pool\n--query-limit\n--user\n--via", NO_GROUPS + "; the others are ours"),
     Intended(("help of list",), "--group", "--json\n--site", NO_GROUPS + "; --json and --site are ours"),
     Intended(("help of switchover",), "--group", "--dry-run\n--json\n--site\n--timeout", NO_GROUPS + "; the others are ours"),
     Intended(("help of failover",), "--group", "--dry-run\n--json\n--risk-two-primaries\n--site\n--timeout", NO_GROUPS + "; the others are ours"),
