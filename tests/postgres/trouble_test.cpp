@@ -6,10 +6,12 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <filesystem>
+#include <thread>
 #include <fmt/format.h>
 
 #include "postgres/herd.hpp"
 #include "postgres/lifecycle/postmaster.hpp"
+#include "postgres/process/backends.hpp"
 #include "postgres/small_disk.hpp"
 #include "system/proc.hpp"
 
@@ -58,6 +60,24 @@ TEST_F(Trouble, ACrashedBackendMakesTheServerStartAnew) {
   });
   EXPECT_EQ(first.postmaster(), postmaster);
   EXPECT_TRUE(first.node().is_primary);
+}
+
+// On a busy host the postmaster takes the stop's signal before it hears that the redo has begun, which is over by then.
+TEST_F(Trouble, AStopThatMeetsTheEndOfARestartAfterACrashEnds) {
+  Member first(loop, directory.path(), "node-1", [](model::Settings& s) { s.postgresql.parameters["restart_after_crash"] = "on"; });
+  first.become_first();
+  ASSERT_TRUE(loop.run(first.instance().refresh(1s)));
+  for (int file = 0; file < 30'000; ++file) write_file(fmt::format("{}/base/1/delays-the-redo-{}", first.data(), file), "");
+  const pid_t postmaster = first.postmaster(), former = backends_of(postmaster).checkpointer.process.pid;
+  ::kill(former, SIGKILL);
+  for (pid_t now = 0; now == 0 || now == former;) now = backends_of(postmaster).checkpointer.process.pid;
+  ::kill(postmaster, SIGSTOP);
+  loop.until([&] { return read_text(directory.path() + "/node-1.log").find("checkpoint complete") != std::string::npos; });
+  const std::jthread releases([&] {
+    while (!system::has_pending_signal(postmaster, SIGINT)) std::this_thread::sleep_for(5ms);
+    ::kill(postmaster, SIGCONT);
+  });
+  EXPECT_TRUE(loop.run(first.instance().stop({.mode = ports::StopMode::kFast}), 15s));
 }
 
 // What waited for a standby would be shown after a restart of its own.

@@ -110,15 +110,26 @@ asio::awaitable<void> keep_cleanup_short(std::shared_ptr<Site> site, std::shared
   }
 }
 
-// A server that starts again after a crash, and is told to stop before its redo has begun, never ends: the postmaster forgets its
-// checkpointer (seen with 15 and 18). Such a server has nothing to write, so nothing is lost by the harder signal.
+// A checkpointer that is newer than the last that was seen at work, and has neither a client to wait for nor anything to write.
+bool is_forgotten(const Site& site, const Backends& before, const Backends& now) {
+  const Backend& checkpointer = now.checkpointer;
+  const bool is_of_restart = site.observed.checkpointer != 0 && checkpointer.process.pid != site.observed.checkpointer;
+  return is_of_restart && now.sessions.empty() && now.senders.empty() && checkpointer.process.state == 'S' &&
+         checkpointer.process.pid == before.checkpointer.process.pid && checkpointer.progress == before.checkpointer.progress;
+}
+
+// A server that starts again after a crash, and is told to stop before its postmaster has heard that the redo has begun, never ends: the
+// postmaster forgets its checkpointer (seen with 15 and 18). Such a server has served nobody, so nothing is lost by the harder signal.
 asio::awaitable<void> end_crash_recovery(std::shared_ptr<Site> site, ProcessId process) {
-  for (;;) {
+  for (Backends before;;) {
     co_await sleep_for(model::Milliseconds(1000));
     if (site->closed || !site->postmaster.is(process)) co_return;
     const auto said = co_await run_controldata(*site);  // not for the board: the stop may have read a later state by then
     const auto control = said ? parse_control_data(said->output) : std::nullopt;
-    if (!control || control->cluster_state != "in crash recovery" || !site->postmaster.is(process)) continue;
+    const Backends now = backends_of(process.pid);
+    const bool has_recovered = control && control->cluster_state == "in production" && is_forgotten(*site, before, now);
+    before = now;
+    if (!control || (control->cluster_state != "in crash recovery" && !has_recovered) || !site->postmaster.is(process)) continue;
     site->warn("PostgreSQL has crashed, and does not end its recovery: stopping it at once");
     (void)signal_postmaster(*site, SIGQUIT);  // that it has ended is seen by the stop
     co_return;
