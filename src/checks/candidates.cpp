@@ -37,6 +37,8 @@ Gate closed_gate(const Facts& facts, const model::DynamicSettings& dynamic, cons
             "had more WAL before: it was brought back from an older copy, or its WAL is still being replayed; "
             "confirmed commits may be missing"};
   }
+  if (rule == "data-has-diverged") return {"data", false, "has diverged, and lacks all that was committed since"};
+  if (rule == "tablespace-missing") return gate_of_fitness(handicaps_of(member.live.troubles));
   if (expected.awaits_absent && !facts.cluster.leader)
     return {"complete", false,
             "was restarted: it waits up to 15 s for the members that are away, then leads by itself"};

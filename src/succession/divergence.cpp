@@ -20,14 +20,16 @@ bool has_diverged(const model::Comparison& comparison, const model::PostgresNode
 
 bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server,
                  const model::Cluster& cluster) {
-  if (!server.may_have_own_wal || server.is_primary) return false;
-  if (comparison.state == model::RewindState::kNeeded) return true;
+  if (server.is_primary) return false;
   const model::Timeline own = server.replica_timeline, last = std::max(cluster.timeline(), cluster.claimed_timeline);
+  const auto lines = cluster.history.value_or(model::HistoryKey()).lines;
+  const auto end = std::ranges::find(lines, own, &model::HistoryLine::timeline);
+  if (end != lines.end() && end->lsn.known() && server.replayed > end->lsn) return true;
+  if (!server.may_have_own_wal) return false;
+  if (comparison.state == model::RewindState::kNeeded) return true;
   if (!own.known() || !last.known() || own >= last) return last.known() && own > last;
   // The beginning of the history may have been cut off.
-  const auto lines = cluster.history.value_or(model::HistoryKey()).lines;
-  return !lines.empty() && own > lines.front().timeline &&
-         std::ranges::count(lines, own, &model::HistoryLine::timeline) == 0;
+  return !lines.empty() && own > lines.front().timeline && end == lines.end();
 }
 
 }  // namespace matriarch::succession

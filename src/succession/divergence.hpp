@@ -14,8 +14,8 @@ bool can_be_rewound(const model::PostgresSettings& settings, const model::Postgr
 bool has_diverged(const model::Comparison& comparison, const model::PostgresNode& server,
                   const model::Cluster& cluster);
 
-// It has written as a primary what the last leader did not have. So its position does not say how much it has of that
-// leader's WAL. Without a leader to compare with, a timeline tells that no leader has had.
+// It has written or replayed what the last leader did not have. So its position does not say how much it has of that
+// leader's WAL. Without a leader to compare with, the store's history tells.
 bool has_strayed(const model::Comparison& comparison, const model::PostgresNode& server, const model::Cluster& cluster);
 
 }  // namespace matriarch::succession

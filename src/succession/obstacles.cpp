@@ -23,13 +23,22 @@ bool lags(const Candidate& candidate, const Electorate& all) {
   return !all.is_in_set(candidate.name) && model::bytes_behind(candidate.at.lsn, all.cluster.status.optime) > allowed;
 }
 
+// A member of the synchronous set has the confirmed commits, whatever else it has.
+bool has_diverged(const Candidate& member, const Electorate& all) {
+  return member.has_strayed && !all.is_in_set(member.name);
+}
+
+bool lacks_tablespace(const Candidate& member) {
+  return has_trouble(member.handicaps, model::TroubleKind::kTablespaceMissing);
+}
+
 // The first that could win, and of which `is_better` holds.
 const Candidate* rival(const Electorate& all, const auto& is_better) {
   return all.first([&](const Candidate& other) {
     const bool is_cut_off = other.saw_store_at && all.now - *other.saw_store_at > all.ttl;
     if (is_cut_off && !all.is_synchronous() && all.has_waived(kWithoutStore)) return false;
     return may_be_promoted(other) && !is_outside_failsafe(other, all) && !all.is_outside_set(other.name) &&
-           is_better(other);
+           !has_diverged(other, all) && !lacks_tablespace(other) && is_better(other);
   });
 }
 
@@ -51,22 +60,10 @@ bool votes_decide(const Candidate& candidate, const Electorate& all) {
   return all.counts_votes() && all.has_waived(kBetterCandidate) && has_votes(candidate, all);
 }
 
-// A member with writes of its own yields to one that has followed the primary. In a synchronous mode the votes see to
-// that. It does not yield for ever, because Patroni and earlier versions go by its position alone, and wait for it.
-Obstacle strayed(const Candidate& candidate, const Electorate& all) {
-  if (!candidate.has_strayed || all.is_synchronous() || all.has_waived(kWithoutOwnWal)) return {};
-  const auto* sound = rival(all, [&](const Candidate& other) { return !other.has_strayed && !refusal(other, all); });
-  if (sound == nullptr) return {};
-  return fmt::format("this node has WAL of its own, and {} has followed the primary", sound->name);
-}
-
 // What only the former leader has was never confirmed.
 Obstacle peer_ahead(const Candidate& candidate, const Electorate& all) {
-  if (Obstacle yields = strayed(candidate, all)) return yields;
-  const auto* ahead = rival(all, [&](const Candidate& other) {
-    const bool only_seems_so = other.has_strayed && !candidate.has_strayed && !all.is_synchronous();
-    return !all.led_last(other.name) && !only_seems_so && is_ahead(other, candidate, all);
-  });
+  const auto* ahead =
+      rival(all, [&](const Candidate& other) { return !all.led_last(other.name) && is_ahead(other, candidate, all); });
   if (ahead == nullptr || votes_decide(candidate, all)) return {};
   return fmt::format("Wal position of {} is ahead of my wal position", ahead->name);
 }
@@ -110,7 +107,8 @@ Obstacle not_furthest(const Candidate& candidate, const Electorate& all) {
   const auto* further = all.first([&](const Candidate& other) {
     const bool stands = all.is_in_set(other.name) ||
                         (other.would_lead_as_furthest && all.purpose == Purpose::kAutomatic && !lags(other, all));
-    return stands && may_be_promoted(other) && !is_outside_failsafe(other, all) && is_further(other, candidate, all);
+    return stands && !has_diverged(other, all) && may_be_promoted(other) && !is_outside_failsafe(other, all) &&
+           is_further(other, candidate, all);
   });
   if (further == nullptr) return {};
   return fmt::format("{} has more WAL, and too few servers are complete to show that it was never confirmed",
@@ -137,6 +135,12 @@ Obstacle obstacle(Reason reason, const Candidate& candidate, const Electorate& a
     case Reason::kWentBack:
       return when(all.is_in_set(candidate.name) && candidate.has == Completeness::kRolledBack && !is_forced,
                   "the data here is older than what this node had confirmed");
+    case Reason::kDiverged:
+      return when(has_diverged(candidate, all) && !is_forced,
+                  "this node has diverged, and lacks all that was committed since");
+    case Reason::kLacksTablespace:
+      return when(lacks_tablespace(candidate) && !is_forced,
+                  "a tablespace here is missing, or lacks confirmed commits");
     case Reason::kLagging:  // after a request the published position may be the old leader's last checkpoint
       return when(all.purpose == Purpose::kAutomatic && lags(candidate, all),
                   "My wal position exceeds maximum replication lag");
@@ -176,7 +180,7 @@ Obstacle refusal(const Candidate& member, const Electorate& all) {
     const bool is_of_disks = troubles_of(handicaps, model::Topic::kDisks) == handicaps;
     return it((is_of_disks ? "has trouble with its disk: " : "is unfit: ") + to_text(handicaps));
   }
-  if (member.has_strayed && !all.is_in_set(member.name)) return it("has diverged by writes of its own");
+  if (has_diverged(member, all)) return it("has diverged by writes of its own");
   if (has(Reason::kOutsideFailsafe)) return it("is not in the failsafe topology");
   if (has(Reason::kWentBack) || has(Reason::kLagging)) return it("exceeds maximum replication lag");
   if (!has(Reason::kTimelineUnknown) && !has(Reason::kTimelineBehind)) return {};

@@ -12,6 +12,8 @@ enum class Reason {
   kOutsideFailsafe,
   kOutsideSyncSet,
   kWentBack,
+  kDiverged,
+  kLacksTablespace,
   kLagging,
   kTimelineUnknown,
   kTimelineBehind,

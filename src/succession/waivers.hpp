@@ -23,9 +23,6 @@ inline constexpr Waiver kSilentStandby{1'000, 0, "an answer of a standby, withou
 inline constexpr Waiver kWithoutStore{0, 1,
                                       "a better standby that does not reach the store, without a synchronous mode",
                                       "commits that only this standby has"};
-inline constexpr Waiver kWithoutOwnWal{
-    0, 1, "another standby, if this one has diverged by writes of its own, without a synchronous mode",
-    "all commits since it diverged"};
 inline constexpr Waiver kBetterCandidate{0, 1, "a standby with more WAL or a higher priority, in quorum mode",
                                          "no confirmed commit"};
 inline constexpr Waiver kSameSite{0, 1, "a standby with the same WAL in the former primary's site", "nothing"};
@@ -47,12 +44,8 @@ inline constexpr Waiver kOwnWalInStrictMode{15'000, 0, "the same in strict mode"
 inline constexpr Waiver kCut{0, 1, "the end of a standby's stream, in a failover after a take-over",
                              "nothing, once the fenced primary's lease has stopped it"};
 
-inline constexpr std::array kWaivers{kSilentMember,       kSilentStandby,
-                                     kWithoutStore,       kWithoutOwnWal,
-                                     kBetterCandidate,    kSameSite,
-                                     kEveryMember,        kFurthest,
-                                     kRequestedCandidate, kWithSlots,
-                                     kFitterStandby,      kOwnWalInQuorum,
-                                     kOwnWalInStrictMode, kCut};
+inline constexpr std::array kWaivers{
+    kSilentMember,       kSilentStandby, kWithoutStore,  kBetterCandidate, kSameSite,           kEveryMember, kFurthest,
+    kRequestedCandidate, kWithSlots,     kFitterStandby, kOwnWalInQuorum,  kOwnWalInStrictMode, kCut};
 
 }  // namespace matriarch::succession

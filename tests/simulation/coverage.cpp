@@ -31,6 +31,7 @@ constexpr Silence kExpected[] = {
     {"stop-overdue", "no stop hangs for five minutes"},
     {"repair-overdue", "no rewind takes five minutes"},
     {"sync-names-taken-back", "a simulated postgresql.conf can always be written"},
+    {"tablespace-missing", "no simulated site has a tablespace"},
     {"copy-without-leader", "no simulated site has a backup"},
     {"run-fence-command", "no simulated site has a fence_command"},
     {"manual-work", "no simulated operator restores a backup or runs pg_upgrade"},

@@ -49,11 +49,15 @@ bool replaced_primary_in_pause(const Situation& s) {
   const bool led_last = last && last->leader && last->leader->name == me(s) && s.seen.postgres.timeline >= cluster(s).timeline() && !is_deposed(s);
   const bool was_renamed = !s.seen.former_name.empty() && cluster(s).sync.leader == s.seen.former_name;
   const bool is_asked_for = cluster(s).failover && cluster(s).failover->candidate == me(s);
-  return primary_in_pause(s) && sync_active(s) && cluster(s).sync.leader != me(s) && !was_renamed && !led_last && !is_asked_for;
+  const bool is_behind = cluster(s).initialize && s.seen.postgres.timeline.known() && s.seen.postgres.timeline < cluster(s).timeline();
+  const bool was_replaced = sync_active(s) ? cluster(s).sync.leader != me(s) && !was_renamed && !led_last : is_behind;
+  return primary_in_pause(s) && was_replaced && !is_asked_for;
 }
 Plan leave_lock_free(const Situation& s) {
-  return {.says = fmt::format("continue to run as primary without lock: /sync names {} as the leader, commits confirmed there may be missing here; "
-                              "ask for a failover to this node to lead all the same", cluster(s).sync.leader)};
+  const std::string since = sync_active(s) ? fmt::format("/sync names {} as the leader", cluster(s).sync.leader)
+                                           : fmt::format("another primary has begun timeline {}", cluster(s).timeline());
+  return {.says = fmt::format("continue to run as primary without lock: {}, commits confirmed there may be missing here; "
+                              "ask for a failover to this node to lead all the same", since)};
 }
 
 bool requested_in_pause(const Situation& s) {
@@ -238,7 +242,7 @@ Table leaderless_table() {
               {"won-but-not-seen", view_predates_lease, read_the_store_again, "We obtained the lock, but this view is older than that."},
               {"asked-already", asked_for_the_lock_already, await_newer_view, "We asked for the lock on this very view: read the store again before asking again."},
               {"replaced-primary-in-pause", replaced_primary_in_pause, leave_lock_free,
-               "In pause an old primary was started by hand, and another node leads the synchronous set: it does not take the lock (S11')."},
+               "In pause an old primary was started by hand, and another node has led since: it does not take the lock (S11')."},
               {"primary-in-pause", primary_in_pause, take_lock_as_primary, "In pause a running primary of this cluster takes the free lock."},
               {"wishes-without-leader", standby_is_asked_for, hand_over, "An operator asked for a restart of this standby, or for a copy of a leader that is missing.", "wishes"},
               {"old-primary-still-runs", old_primary_still_runs, leave_one_primary,

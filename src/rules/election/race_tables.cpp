@@ -76,6 +76,14 @@ Plan stand_back_as_replaced(const Situation& s) {
 }
 
 template <Reason reason>
+Plan leave_it_to_operator(const Situation& s) {
+  Plan plan = stand_back(s, "not leading because " + *contest(s).obstacle(reason));
+  plan.warnings.push_back(fmt::format("{}. A failover to {} makes it lead all the same, and loses those commits", *contest(s).obstacle(reason), me(s)));
+  plan.needs.fresh_positions = s.seen.now >= s.seen.postgres.observed_at + kAskAgainAfter;
+  return plan;
+}
+
+template <Reason reason>
 Plan measure_again_for(const Situation& s) {
   Plan plan = stand_back_for<reason>(s);
   plan.needs.fresh_positions = true;
@@ -268,6 +276,10 @@ Table race_table() {
               {"server-does-not-answer", server_is_mute, stand_back_mute, "PostgreSQL does not answer queries: others are healthier.", "following"},
               {"data-went-back", went_back, stand_back_as_replaced,
                "This member of the synchronous set has less than it had: older data was put in its place, or its WAL is still being replayed (S10).", "following"},
+              {"data-has-diverged", has<Reason::kDiverged>, leave_it_to_operator<Reason::kDiverged>,
+               "This node has WAL that the last leader had not, so it lacks all that leader's commits: only a failover that names it makes it lead (S10).", "following"},
+              {"tablespace-missing", has<Reason::kLacksTablespace>, leave_it_to_operator<Reason::kLacksTablespace>,
+               "A tablespace with tables is missing here, was away, or is an older copy: only a failover that names this node makes it lead (S10).", "following"},
               {"lagging", has<Reason::kLagging>, measure_again_for<Reason::kLagging>, "More WAL is missing here than maximum_lag_on_failover allows (S10).", "following"},
               {"timeline-unknown", has<Reason::kTimelineUnknown>, measure_again_for<Reason::kTimelineUnknown>, "check_timeline is on and our timeline is not known (S11).", "following"},
               {"timeline-behind", has<Reason::kTimelineBehind>, stand_back_for<Reason::kTimelineBehind>, "check_timeline is on and our timeline is behind the cluster's (S11).", "following"},

@@ -30,6 +30,31 @@ TEST(Race, AnswersFromBeforeTheLeaderWasGoneDoNotCount) {
   EXPECT_THAT(decided(scene), FiredRule("ask-members"));
 }
 
+// Its agent has started anew, so only the store's history tells.
+TEST(Race, AStandbyBeyondTheEndOfItsTimelineNeverLeadsByItself) {
+  auto scene = a_leaderless_cluster();
+  const auto [timeline, replayed] = std::pair(scene.seen.postgres.replica_timeline, scene.seen.postgres.replayed);
+  scene.memory.role = model::Electing{scene.seen.now - 1h};
+  scene.cluster().history = model::HistoryKey{.lines = {{.timeline = timeline, .lsn = replayed}}};
+  EXPECT_THAT(decided(scene), FiredRule("take-lock")) << "it is merely behind";
+  scene.cluster().history->lines.front().lsn.value -= 8;
+  EXPECT_THAT(decided(scene), FiredRule("data-has-diverged"));
+  scene.cluster().failover = model::FailoverKey{.candidate = scene.seen.me()};
+  EXPECT_THAT(decided(scene), FiredRule("candidate-takes-lock"));
+}
+
+TEST(Race, AStandbyThatLacksATablespaceNeitherLeadsNorHoldsUpAnother) {
+  const model::Troubles lacks{{model::TroubleKind::kTablespaceMissing, "it is an older copy"}};
+  auto scene = a_leaderless_cluster();
+  auto ahead = a_standby_at(scene, Lsn{0x5000001});
+  ahead.troubles = lacks;
+  scene.answers("n3", ahead);
+  EXPECT_THAT(decided(scene), FiredRule("take-lock"));
+  scene.memory.role = model::Electing{scene.seen.now - 1h};
+  scene.seen.postgres.troubles = lacks;
+  EXPECT_THAT(decided(scene), FiredRule("tablespace-missing"));
+}
+
 TEST(Race, AStandbyAheadIsFollowed) {
   auto scene = a_leaderless_cluster();
   scene.answers("n3", a_standby_at(scene, Lsn{0x5000001}));
