@@ -9,6 +9,8 @@
 
 #include "postgres/archive/archive_gate.hpp"
 #include "postgres/configuration/configure.hpp"
+#include "postgres/files/server_files.hpp"
+#include "postgres/files/site_files.hpp"
 #include "postgres/formats/local_address.hpp"
 #include "postgres/formats/server_parameters.hpp"
 #include "postgres/health/disk.hpp"
@@ -109,10 +111,9 @@ asio::awaitable<Outcome> restart_server(Shared site, std::optional<model::Millis
 asio::awaitable<Outcome> discard(Shared site, std::string why) {
   if (site->is_running()) co_return failure("PostgreSQL is running: its data is not removed");
   site->warn(fmt::format("removing the data directory {}: {}", site->data_directory(), why));
-  co_await shelter_own_files(*site);
   auto remove = [path = site->data_directory()]() -> FileResult {
     auto removed = remove_data(path);
-    if (!removed) removed = rename_data(path, ".failed");
+    if (!removed) removed = shelter_site_files(path, false).and_then([&] { return rename_data(path, ".failed"); });
     return removed ? unmark_rewinding(path) : removed;
   };
   const auto removed = co_await on_file_thread(site->files, std::move(remove));

@@ -325,7 +325,7 @@ def test_only_postgresqls_own_directory_leaves_a_tablespace(build):
         assert copy.exists()
         alone.do("restore", "--rollback")
         alone.all_have(1000)
-        assert sorted(place.iterdir()) == [own, copy.parent] and copy.exists()
+        assert sorted(place.glob("PG_*")) == [own, copy.parent] and copy.exists()
 
 
 def test_another_cluster_is_kept_out_of_the_repository(cluster, build):

@@ -39,7 +39,7 @@ def test_the_old_data_makes_room_where_two_copies_do_not_fit(build):
         run("fallocate", "-l", shutil.disk_usage(place).free - (25 << 20), neighbour)
         copy_anew(herd, leader, standby)
         assert "removing the old data first" in standby.log.read_text()
-        assert neighbour.exists() and not standby.data.with_name("data.clone").exists()
+        assert neighbour.exists() and not (standby.data / ".clone").exists()
         standby.kill_everything()
 
 
@@ -54,9 +54,9 @@ def test_a_disk_that_is_mounted_at_pg_wal_stays_and_gets_the_new_wal(build):
         try:
             standby.start()
             herd.wait_healthy(60)
-            (wal / "of_the_old_copy").touch()
+            (old := wal / "00000009.history").touch()
             copy_anew(herd, leader, standby)
-            assert wal.is_mount() and not (wal / "of_the_old_copy").exists()
+            assert wal.is_mount() and not old.exists()
             assert list(place.glob("00000001*")) and not list(place.glob(".*")) + list(standby.data.glob(".*"))
         finally:
             standby.kill_everything()

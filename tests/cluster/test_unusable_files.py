@@ -114,7 +114,8 @@ def test_a_member_without_its_tablespace_is_named_and_costs_no_other_its_copy(bu
         os.kill(psql(old, "SELECT pid FROM pg_stat_replication"), signal.SIGSTOP)
         psql(old, "SET synchronous_commit = local", "CREATE TABLE diverged ()")
         old.kill_everything()
-        system.wait_until(lambda: pair.leader() is standby and standby.postmaster_is_primary(), 90, "the only standby leads")
+        system.wait_until(lambda: "not leading because a tablespace" in standby.log.read_text(), 90, "the only standby stands back")
+        assert pair.ctl("failover", "--force", "--candidate", standby.name, node=standby).returncode == 0
         psql(standby, "CREATE TABLE later ()")
         old.start()
         system.wait_until(lambda: "would be deleted here" in old.log.read_text(), 60, old.log.read_text)

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "postgres/files/server_files.hpp"
 #include "postgres/files/side_directory.hpp"
 #include "postgres/herd.hpp"
 #include "system/proc.hpp"
@@ -248,7 +249,7 @@ TEST_F(Repair, OldDataStaysAndIsNamedAfterAKillDuringAReplicaMethod) {
   Member first(loop, directory.path(), "node-1");
   first.become_first();
   first.stop();
-  ASSERT_TRUE(put_aside(first.data()));
+  ASSERT_TRUE(vacate(first.data()).value().is_aside);
   std::filesystem::create_directories(first.data() + "/base");
   const std::string aside = first.data() + ".matriarch-old";
   EXPECT_THAT(settle_interrupted_work(first.data()).value_or(""), HasSubstr(aside + " holds the data from before"));

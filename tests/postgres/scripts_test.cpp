@@ -209,9 +209,9 @@ TEST_F(Scripts, ACancelledCloneLeavesNothing) {
   first.become_first();
   Member second(loop, directory.path(), "node-2", [](model::Settings& s) { s.postgresql.basebackup = {"--max-rate=1M"}; });
   ASSERT_TRUE(loop.run(second.instance().attach()));
-  EXPECT_TRUE(cancel_when(loop, second.instance().clone({first.as_source()}, {}), [&] { return !read_text(second.data() + ".clone/PG_VERSION").empty(); }));
+  EXPECT_TRUE(cancel_when(loop, second.instance().clone({first.as_source()}, {}), [&] { return !read_text(second.data() + "/.clone/PG_VERSION").empty(); }));
   struct stat info {};
-  EXPECT_NE(::stat((second.data() + ".clone").c_str(), &info), 0);
+  EXPECT_NE(::stat((second.data() + "/.clone").c_str(), &info), 0);
   EXPECT_NE(::stat(second.data().c_str(), &info), 0);
   EXPECT_EQ(second.node().state, model::PostgresState::kStopped);
   loop.until([&] { return first.sql("SELECT count(*) FROM pg_stat_replication") == "0"; });

@@ -232,12 +232,11 @@ TEST_F(Trouble, TablespacesAreReplacedWithTheData) {
   second.stop();
   const auto cloned = loop.run(second.instance().clone({first.as_source()}, {}));
   ASSERT_TRUE(cloned) << why(cloned);
-  EXPECT_TRUE(second.journal.has("it has tablespaces or WAL elsewhere"));
   second.follow(first);
   EXPECT_EQ(second.sql("SELECT a FROM t"), "1");
   second.stop();
   ASSERT_TRUE(loop.run(second.instance().discard_data("test")));
-  EXPECT_NE(::access((place + "-2").c_str(), F_OK), 0);
+  EXPECT_TRUE(std::filesystem::is_empty(place + "-2"));
 }
 
 // What an agent that was killed in the middle of a copy in place leaves behind is no data.

@@ -60,6 +60,7 @@ constexpr EventRow kEventRows[] = {
     {"copied", "info", "has a new copy of the data[ from {from}]"},
     {"copy_failed", "error", "could not copy the data[ from {from}]: {reason}"},
     {"rewound", "info", "was rewound from {from}"},
+    {"wal_kept", "info", "kept the WAL that the rewind discarded, from {from} on, in {directory}: {files} files"},
     {"rewind_failed", "error", "could not rewind[ from {from}]: {reason}"},
     {"receives_nothing", "warning", "receives no WAL: {reason}"},
     {"slot_copy_failed", "warning", "could not copy logical slots: {reason}"},

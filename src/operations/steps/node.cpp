@@ -91,12 +91,6 @@ json::value read_json_file(const fs::path& file, std::size_t longest) {
 }
 
 // Unlike fs::weakly_canonical, this follows a link also while its target is moved aside.
-fs::path real_path(const fs::path& path) {
-  fs::path real = fs::weakly_canonical(path);
-  if (!real.has_filename()) real = real.parent_path();
-  return fs::is_symlink(real) ? real_path(real.parent_path() / fs::read_symlink(real)) : real;
-}
-
 fs::path work_directory(const model::Settings& settings) {
   return real_path(settings.postgresql.data_dir) += ".operation";
 }
@@ -112,10 +106,6 @@ bool was_promoted_by_hand(const model::Settings& settings) {
   const postgres::DirectoryLook look = postgres::look_at(data);
   return look.major_version != 0 && !look.has_recovery_signal && !look.has_backup_label &&
          system::exists(data + postgres::kControlFile) && system::exists(work_directory(settings) / kHeldAsStandby);
-}
-
-std::string major_version_in(const fs::path& data) {
-  return std::string(postgres::trim(system::read_file(data / "PG_VERSION", 64).value_or("")));
 }
 
 fs::path Node::bin_dir() const {

@@ -14,6 +14,7 @@
 #include "operations/model/step.hpp"
 #include "operations/steps/session.hpp"
 #include "postgres/files/config_files.hpp"
+#include "postgres/files/server_files.hpp"
 #include "postgres/formats/control_data.hpp"
 #include "settings/local.hpp"
 #include "system/error.hpp"
@@ -24,6 +25,8 @@ namespace matriarch::operations {
 
 namespace fs = std::filesystem;
 using model::text_at;
+using postgres::major_version_in;
+using postgres::real_path;
 using namespace std::chrono_literals;
 
 template <typename T, typename Error>
@@ -76,7 +79,6 @@ class Scratch {
 };
 
 json::value read_json_file(const fs::path& file, std::size_t longest = 1U << 20U);
-fs::path real_path(const fs::path& path);
 // Beside the data directory, on its file system.
 fs::path work_directory(const model::Settings& settings);
 bool is_held(const model::Settings& settings);
@@ -84,8 +86,6 @@ bool is_held(const model::Settings& settings);
 inline constexpr const char* kHeldAsStandby = "held-as-standby";
 // Whether somebody has promoted that data while the member was held.
 bool was_promoted_by_hand(const model::Settings& settings);
-// Of the data in that directory; empty: there is none.
-std::string major_version_in(const fs::path& data);
 
 struct Node {
   model::Settings settings;

@@ -4,8 +4,6 @@
 #include <algorithm>
 
 #include "model/json_fields.hpp"
-#include "postgres/formats/history_file.hpp"
-#include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
 #include "system/mounts.hpp"
 
@@ -40,11 +38,10 @@ void discard(const fs::path& work, const fs::path& directory, const fs::path& pl
   fs::rename(directory, place / kDiscarded);
 }
 
-std::vector<fs::path> directories_in_tablespaces(const fs::path& data, const std::string& version,
-                                                 const fs::path& spared) {
+std::vector<fs::path> directories_in_tablespaces(const fs::path& data, const std::string& version) {
   std::vector<fs::path> all;
   for (const auto& [link, place] : links_of(data)) {
-    if (link == "pg_wal" || (!spared.empty() && fs::exists(spared / link))) continue;
+    if (link == "pg_wal") continue;
     std::ranges::copy(directories_of_version(place, version), std::back_inserter(all));
   }
   return all;
@@ -146,7 +143,7 @@ class Aside {
     const fs::path work = file_.parent_path();
     fs::remove(data_ / "global/pg_control");
     // A restore that was ended may not have got as far as PG_VERSION.
-    for (const fs::path& directory : directories_in_tablespaces(data_, text_at(note_, "version"), {}))
+    for (const fs::path& directory : directories_in_tablespaces(data_, text_at(note_, "version")))
       discard(work, directory, directory.parent_path());
     remove_tablespaces(data_);
     discard(work, data_ / "base", work);
@@ -195,23 +192,7 @@ void move_whole_directories_back(const Node& node, const std::string& suffix) {
   fs::remove(node.work() / "places");
 }
 
-// Read at once, because what a directory iterator yields is unspecified once the directory changes.
-std::vector<fs::path> entries_of(const fs::path& directory) {
-  if (!fs::exists(directory)) return {};
-  return {fs::directory_iterator(directory), fs::directory_iterator()};
-}
-
 }  // namespace
-
-std::map<std::string, fs::path> links_of(const fs::path& data) {
-  std::map<std::string, fs::path> links;
-  if (fs::is_symlink(data / "pg_wal")) links["pg_wal"] = real_path(data / "pg_wal");
-  if (!fs::exists(data / "pg_tblspc")) return links;
-  for (const auto& entry : fs::directory_iterator(data / "pg_tblspc")) {
-    if (entry.is_symlink()) links[entry.path().lexically_relative(data)] = real_path(entry.path());
-  }
-  return links;
-}
 
 void require_room(const fs::path& place, std::uint64_t bytes) {
   constexpr std::uint64_t kForWal = 256U << 20U;
@@ -263,39 +244,8 @@ void remove_discarded(const Node& node) {
   if (fs::is_empty(node.work())) fs::remove(node.work());
 }
 
-std::vector<fs::path> directories_of_version(const fs::path& tablespace, const std::string& version) {
-  if (!fs::exists(tablespace)) return {};
-  std::vector<fs::path> found(fs::directory_iterator(tablespace), {});
-  std::erase_if(found, [&](const fs::path& entry) { return !is_tablespace_of(version, entry.filename().native()); });
-  return found;
-}
-
-void remove_tablespaces(const fs::path& data, const fs::path& spared) {
-  for (const fs::path& directory : directories_in_tablespaces(data, major_version_in(data), spared))
-    remove_ours(directory);
-}
-
-bool is_wal_entry(std::string_view name) {
-  constexpr std::size_t kLengthOfName = 24;  // ".partial" and ".00000028.backup" may follow
-  return postgres::is_wal_file(name.substr(0, kLengthOfName)) || postgres::timeline_of_history_file(name) ||
-         name == "archive_status" || name == "summaries" || name == "RECOVERYXLOG" || name == "RECOVERYHISTORY";
-}
-
-bool is_anchored(const fs::path& entry) {
-  return (entry.filename() == "pg_wal" || entry.filename() == "pg_stat_tmp") &&
-         (fs::is_symlink(entry) || !mounts_below(entry).empty());
-}
-
 void require_no_mount_in_state(const fs::path& data) {
   if (const std::string obstacle = postgres::mount_in_the_way(data); !obstacle.empty()) throw Failed(obstacle);
-}
-
-void remove_ours(const fs::path& path) {
-  if (path.empty()) return;
-  if (const auto mounts = mounts_below(path); !mounts.empty())
-    throw Failed(fmt::format("{} is not removed, because something is mounted at {}: unmount it", path.string(),
-                             mounts.front().string()));
-  fs::remove_all(path);
 }
 
 void move_entries(const fs::path& from, const fs::path& to, const std::function<bool(const fs::path&)>& is_meant) {
@@ -315,20 +265,6 @@ void move_server_state(const fs::path& from, const fs::path& to) {
   move_entries(from, to, [&](const fs::path& entry) {
     return is_server_state(entry.filename().native()) && !is_anchored(entry) && !is_anchored(to / entry.filename());
   });
-}
-
-void remove_wal(const fs::path& wal_directory) {
-  for (const fs::path& entry : entries_of(wal_directory)) {
-    if (is_wal_entry(entry.filename().native())) remove_ours(entry);
-  }
-}
-
-void remove_server_state(const fs::path& data) {
-  fs::remove(data / "global/pg_control");  // first: what is left after a kill cannot be started
-  if (is_anchored(data / "pg_wal")) remove_wal(data / "pg_wal");
-  for (const fs::path& entry : entries_of(data)) {
-    if (is_server_state(entry.filename().native()) && !is_anchored(entry)) remove_ours(entry);
-  }
 }
 
 }  // namespace matriarch::operations

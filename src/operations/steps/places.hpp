@@ -6,35 +6,30 @@
 #pragma once
 
 #include "operations/steps/node.hpp"
-#include "postgres/files/server_state.hpp"
+#include "postgres/files/server_files.hpp"
 
 namespace matriarch::operations {
 
+using postgres::directories_of_version;
+using postgres::entries_of;
+using postgres::is_anchored;
 using postgres::is_server_state;
 using postgres::is_tablespace_of;
+using postgres::is_wal_entry;
+using postgres::links_of;
 using postgres::mounts_below;
-
-// Whether an entry of pg_wal is PostgreSQL's own.
-bool is_wal_entry(std::string_view name);
-// A pg_wal or pg_stat_tmp that is a link or a mount point. It stays where it is, and only its content can change.
-bool is_anchored(const fs::path& entry);
+using postgres::remove_ours;
+using postgres::remove_server_state;
+using postgres::remove_tablespaces;
+using postgres::remove_wal;
 
 // Throws, with the remedy, if a mount is in the way of move_server_state().
 void require_no_mount_in_state(const fs::path& data);
-// Removes it with all below it. REQUIRES: we have made it, or know it by name. If something is mounted there, it throws
-// before it removes anything.
-void remove_ours(const fs::path& path);
 
 // Renames the entries that `is_meant`. Throws rather than replace one. Can be repeated after a kill.
 void move_entries(const fs::path& from, const fs::path& to, const std::function<bool(const fs::path&)>& is_meant);
 // Moves all of the server's state, but for what is anchored in either directory.
 void move_server_state(const fs::path& from, const fs::path& to);
-// Removes the server's state; of an anchored pg_wal only the content. Tablespaces stay.
-void remove_server_state(const fs::path& data);
-void remove_wal(const fs::path& wal_directory);
-
-// The links of a data directory, as "pg_wal" and "pg_tblspc/16384", and where they lead.
-std::map<std::string, fs::path> links_of(const fs::path& data);
 
 // Each of these throws Failed, with the remedy.
 // The server's state can be moved out of this data directory, to one beside it.
@@ -51,10 +46,5 @@ std::vector<fs::path> places_aside(const Node& node, const std::string& suffix);
 void move_back(const Node& node, const std::string& suffix);
 // To delete a large database takes minutes, so that waits until the old data serves.
 void remove_discarded(const Node& node);
-
-// What servers of that major version have made there.
-std::vector<fs::path> directories_of_version(const fs::path& tablespace, const std::string& version);
-// Removes this server's directory in each tablespace that `data` links to, unless `spared` has the same link.
-void remove_tablespaces(const fs::path& data, const fs::path& spared = {});
 
 }  // namespace matriarch::operations

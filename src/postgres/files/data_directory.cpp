@@ -11,9 +11,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "postgres/files/server_state.hpp"
 #include "postgres/formats/history_file.hpp"
-#include "postgres/formats/text.hpp"
 #include "postgres/formats/version.hpp"
 #include "system/fd.hpp"
 #include "system/file.hpp"
@@ -24,8 +22,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kOwnWalFile = "/matriarch.own_wal";
-// The control file takes this name when a removal begins, and goes last: a rename works on a full disk, too.
-constexpr const char* kRemovalFile = "/matriarch.removing";
 
 tl::unexpected<std::string> failed(std::string_view what, const std::string& path, const std::error_code& error) {
   return tl::unexpected(fmt::format("could not {} {}: {}", what, path, error.message()));
@@ -45,47 +41,6 @@ FileResult create_empty(const std::string& path, mode_t mode) {
 std::string without_trailing_slashes(std::string path) {
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   return path;
-}
-
-// The links inside a data directory that lead to data outside of it.
-std::vector<fs::path> links_of(const std::string& data_directory) {
-  std::vector<fs::path> links;
-  std::error_code error;
-  const fs::path wal = fs::path(data_directory) / "pg_wal";
-  if (fs::is_symlink(wal, error)) links.push_back(wal);
-  for (fs::directory_iterator entry(fs::path(data_directory) / "pg_tblspc", error), end; !error && entry != end;
-       entry.increment(error)) {
-    const auto oid = to_number<std::uint32_t>(entry->path().filename().string());
-    if (oid && *oid != 0 && entry->is_symlink(error)) links.push_back(entry->path());
-  }
-  return links;
-}
-
-FileResult remove_content(const std::string& directory) {
-  std::error_code error;
-  for (fs::directory_iterator entry(directory, error), end; !error && entry != end; entry.increment(error)) {
-    if (entry->path() == directory + kRemovalFile) continue;
-    // Another disk stays as it is, unless it is there for the WAL.
-    if (!mounts_below(entry->path()).empty()) {
-      if (auto emptied = entry->path().filename() == "pg_wal" ? remove_content(entry->path()) : FileResult(); !emptied)
-        return emptied;
-      continue;
-    }
-    if (entry->path().filename() == "lost+found" && ::access(entry->path().c_str(), R_OK) != 0) continue;
-    if (auto removed = system::remove_tree(entry->path().string()); !removed)
-      return tl::unexpected(removed.error().message());
-  }
-  if (error) return failed("read", directory, error);
-  return remove_file(directory + kRemovalFile);
-}
-
-FileResult move_aside(const std::string& path, const std::string& suffix) {
-  const std::string target = path + suffix;
-  if (auto removed = system::remove_tree(target); !removed) return tl::unexpected(removed.error().message());
-  std::error_code error;
-  fs::rename(path, target, error);
-  if (error) return failed("rename", path, error);
-  return {};
 }
 
 }  // namespace
@@ -122,60 +77,6 @@ mode_t file_mode_in(const std::string& data_directory) {
   struct stat info {};
   const bool group_reads = ::stat(data_directory.c_str(), &info) == 0 && (info.st_mode & 0750) == 0750;
   return group_reads ? 0640 : 0600;
-}
-
-bool is_mount_point(const std::string& path) {
-  struct stat self {
-  }, parent{};
-  if (::stat(path.c_str(), &self) != 0 || ::stat((path + "/..").c_str(), &parent) != 0) return false;
-  return self.st_dev != parent.st_dev;
-}
-
-bool has_tablespaces_or_linked_wal(const std::string& data_directory) {
-  return !links_of(data_directory).empty();
-}
-
-FileResult remove_data(const std::string& data_directory) {
-  const std::string path = without_trailing_slashes(data_directory);
-  std::error_code error;
-  if (fs::is_symlink(path, error)) return remove_file(path);
-  if (!fs::exists(path, error)) return {};
-  if (auto obstacle = mount_in_the_way(fs::weakly_canonical(path, error)); !obstacle.empty())
-    return tl::unexpected(std::move(obstacle));
-  // What has no control file, or cannot lose it, is removed all the same; only the end of an interrupted removal is
-  // then the operator's.
-  (void)system::rename_durably(path + kControlFile, path + kRemovalFile);
-  for (const auto& link : links_of(path)) {
-    const auto target = fs::canonical(link, error);
-    // A tablespace that cannot be removed must not keep the rest: pg_basebackup will name it.
-    if (!error) (void)system::remove_tree(target.string());
-  }
-  if (auto removed = fs::is_directory(path, error) ? remove_content(path) : FileResult(); !removed) return removed;
-  if (is_mount_point(path) || !mounts_below(path).empty() ||
-      ::access(fs::path(path).parent_path().c_str(), W_OK | X_OK) != 0)
-    return {};
-  if (auto removed = system::remove_tree(path); !removed) return tl::unexpected(removed.error().message());
-  return {};
-}
-
-bool is_half_removed(const std::string& data_directory) {
-  std::error_code error;
-  return system::exists(data_directory + kRemovalFile) && !fs::exists(data_directory + kControlFile, error) && !error;
-}
-
-FileResult rename_data(const std::string& data_directory, const std::string& suffix) {
-  const std::string path = without_trailing_slashes(data_directory);
-  std::error_code error;
-  if (!fs::is_directory(path, error)) return {};
-  for (const auto& link : links_of(path)) {
-    const auto target = fs::canonical(link, error);
-    if (error) continue;  // a dangling link has nothing to move
-    if (auto moved = move_aside(target.string(), suffix); !moved) return moved;
-    fs::remove(link, error);
-    fs::create_directory_symlink(target.string() + suffix, link, error);
-    if (error) return failed("re-point", link.string(), error);
-  }
-  return move_aside(path, suffix);
 }
 
 namespace {

@@ -34,17 +34,8 @@ DirectoryLook look_at(const std::string& data_directory);
 // Modes follow those of the data directory: group access there is group access for the files.
 mode_t file_mode_in(const std::string& data_directory);
 
-// With the targets of its links: WAL and tablespaces. A link to the data directory is removed, not its target; of a
-// mount point only the content goes. What does not exist is no error.
-FileResult remove_data(const std::string& data_directory);
 // Its data has been given up for a new copy. Without a control file, the directory then counts as empty, whatever it has.
 inline constexpr const char* kCopyOwed = ".copy-owed";
-// remove_data() began here and did not end, and nobody has put other data in its place.
-bool is_half_removed(const std::string& data_directory);
-// DATA, its WAL and its tablespaces become DATA.failed and so on; what stood there under that name is removed first.
-FileResult rename_data(const std::string& data_directory, const std::string& suffix);
-bool has_tablespaces_or_linked_wal(const std::string& data_directory);
-bool is_mount_point(const std::string& path);
 
 // A rewind that began and did not end leaves blocks of two histories behind, and no file inside tells: pg_rewind removes what
 // its source lacks. The directory is marked from before pg_rewind runs until it has succeeded (or changed nothing): by an

@@ -1,31 +1,22 @@
-// A place beside the data directory where its replacement grows, and the exchange of the two. Blocking.
+// A place beside the data directory where the old data waits while a replica method of the site runs. Blocking.
 #pragma once
+
+#include <set>
 
 #include "postgres/files/data_directory.hpp"
 
 namespace matriarch::postgres {
 
-struct CopyPlan {
-  std::string target;     // where the copy is made
-  bool beside = false;    // target is not the data directory: swap_in() follows
-  std::string why_in_place;
-  std::string wal_directory;  // where pg_wal lay before, on a disk of its own perhaps: it belongs there again. Empty: inside
+// The method knows only the one place, and may want it empty.
+struct Vacated {
+  bool is_aside = false;       // otherwise the old data is gone
+  std::set<std::string> left;  // the names of what could not be taken out of the way
 };
-// Prepares an empty directory. In place, which means that the old data goes first, when the data directory is a mount
-// point, its parent cannot be written, or its tablespaces and WAL lie elsewhere (the copy wants the same places). The copy then
-// grows in a hidden directory inside: while it is unfinished, whatever ends us, there is no data here that somebody must judge.
-model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_directory);
-
-// The copy becomes the data directory, atomically where the file system can; then the old data is removed. In place its content
-// moves up, the control file last.
-FileResult swap_in(const CopyPlan& plan, const std::string& data_directory);
-// Nothing of an unfinished copy is left.
-FileResult discard_copy(const CopyPlan& plan);
-
-// Old data under another name while a method that knows only the one place fills it; back on failure. Refused when tablespaces
-// or WAL lie elsewhere: the method fills the same places, and removing either directory would remove what the other uses.
-FileResult put_aside(const std::string& data_directory);
-FileResult put_back(const std::string& data_directory);
+// The old data goes first where it cannot be renamed, and when tablespaces or WAL lie elsewhere: the method fills the
+// same places. REQUIRES: shelter_site_files() was called.
+model::Result<Vacated, std::string> vacate(const std::string& data_directory);
+// After the method has failed: removes what it has made, and brings the old data back.
+FileResult put_back(const std::string& data_directory, const Vacated& vacated);
 FileResult discard_aside(const std::string& data_directory);
 
 // Ends a removal or replacement that a kill cut short. Only while nothing else works in the directory. Says what it did or left; empty: nothing.

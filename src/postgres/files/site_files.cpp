@@ -4,7 +4,8 @@
 
 #include <fstream>
 
-#include "postgres/files/server_state.hpp"
+#include "postgres/files/kept_files.hpp"
+#include "postgres/files/server_files.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -59,55 +60,78 @@ void leave_copy(const fs::path& original, const fs::path& copy) {
   }
 }
 
-// Adds to the member's own entry what only the source has, since the source's configuration may name it. Within a
-// directory, a file that may be an extension's data is replaced by the source's.
-void take_from_source(const fs::path& of_source, const fs::path& own) {
-  std::error_code stays_the_sources;
-  if (!fs::exists(fs::symlink_status(own, stays_the_sources))) return fs::rename(of_source, own, stays_the_sources);
-  if (!fs::is_directory(fs::symlink_status(own, stays_the_sources)) || fs::is_symlink(of_source, stays_the_sources))
-    return;
-  for (const fs::path& entry : entries_in(of_source)) {
-    if (may_be_data_of_extension(own / entry.filename()))
-      fs::rename(entry, own / entry.filename(), stays_the_sources);
-    else
-      take_from_source(entry, own / entry.filename());
-  }
+constexpr std::array kConfiguration{"postgresql.conf", "postgresql.base.conf", "postgresql.auto.conf", "recovery.conf"};
+constexpr std::array kAccessRules{"pg_hba.conf", "pg_ident.conf", "pg_hosts.conf"};
+constexpr std::array kOfExtensions{"cstore_fdw", "orioledb_data", "orioledb_undo", "pg_tde"};
+constexpr std::array kNotes{"patroni.dynamic.json", ".pg_wal", ".recovered", ".restoring", ".restoring-links"};
+constexpr std::array kOfNobody{"lost+found", ".clone", ".matriarch-work", kCopyOwed, kKeptFiles};
+
+bool is_among(const auto& names, std::string_view name) {
+  return std::ranges::count(names, name) > 0;
+}
+
+std::string_view original_of(std::string_view name) {
+  return name.ends_with(".backup") ? name.substr(0, name.rfind('.')) : name;
 }
 
 }  // namespace
 
 bool is_file_of_site(std::string_view name) {
-  constexpr std::array kConfiguration{"postgresql.conf", "postgresql.base.conf", "postgresql.auto.conf", "pg_hba.conf",
-                                      "pg_ident.conf",   "pg_hosts.conf",        "recovery.conf"};
-  constexpr std::array kOfOthers{"patroni.dynamic.json", "lost+found",    ".clone",           ".pg_wal",
-                                 ".recovered",           ".restoring",    ".restoring-links", "cstore_fdw",
-                                 "orioledb_data",        "orioledb_undo", "pg_tde",           kCopyOwed};
-  const std::string_view original = name.ends_with(".backup") ? name.substr(0, name.rfind('.')) : name;
-  return !is_server_state(name) && std::ranges::count(kConfiguration, original) == 0 &&
-         std::ranges::count(kOfOthers, name) == 0 && !name.starts_with("pgsql_tmp") && !name.starts_with(".s.PGSQL.");
+  return !is_replaced_with_data(name) && !is_among(kAccessRules, name) && !is_among(kOfNobody, name);
 }
 
-FileResult shelter_site_files(const std::string& data_directory) {
+bool is_replaced_by_rewind(std::string_view name) {
+  return is_server_state(name) || is_among(kOfExtensions, name) ||
+         (name.starts_with("pgsql_tmp") && !name.starts_with("pgsql_tmp.matriarch."));
+}
+
+bool is_replaced_with_data(std::string_view name) {
+  return is_replaced_by_rewind(name) || is_among(kNotes, name) || is_among(kConfiguration, original_of(name)) ||
+         (name != original_of(name) && is_among(kAccessRules, original_of(name))) ||
+         (name.starts_with("pgsql_tmp") && name != kKeptFiles) || name.starts_with(".s.PGSQL.");
+}
+
+bool is_configuration_of_server(std::string_view name) {
+  return is_among(kConfiguration, name);
+}
+
+void take_from_source(const fs::path& of_source, const fs::path& own, const fs::path& data) {
+  std::error_code stays_the_sources;
+  if (!fs::exists(fs::symlink_status(own, stays_the_sources))) return fs::rename(of_source, own, stays_the_sources);
+  if (!fs::is_directory(fs::symlink_status(own, stays_the_sources)) || fs::is_symlink(of_source, stays_the_sources) ||
+      has_data_below(own) || !mounts_below(own).empty())
+    return;
+  for (const fs::path& entry : entries_in(of_source)) {
+    const fs::path there = own / entry.filename();
+    // One that cannot be kept stays where it is.
+    if (may_be_data_of_extension(there)) (void)attempt([&] { keep_replaced_file(data, there); });
+    take_from_source(entry, there, data);
+  }
+}
+
+FileResult shelter_site_files(const std::string& data_directory, bool leaves_copies) {
   const fs::path data = look_at(data_directory).real_path, shelter = data.string() + kShelter;
   std::vector<std::string> left;
   std::string why;
   for (const fs::path& entry : entries_in(data)) {
     const fs::path there = shelter / entry.filename();
     std::error_code unknown;
-    if (!is_file_of_site(entry.filename().native()) || !mounts_below(entry).empty() || has_data_below(entry) ||
+    const std::string name = entry.filename();
+    const bool stays_with_member = is_file_of_site(name) || is_among(kAccessRules, name) || name == kKeptFiles;
+    if (!stays_with_member || !mounts_below(entry).empty() || has_data_below(entry) ||
         fs::exists(fs::symlink_status(there, unknown)))
       continue;
     const auto moved =
         system::make_private_directory(shelter).and_then([&] { return system::rename_durably(entry, there); });
     if (moved) {
-      leave_copy(there, entry);
-    } else {
+      if (leaves_copies) leave_copy(there, entry);
+    } else if (is_file_of_site(name)) {
       left.push_back(entry.filename());
       why = moved.error().message();
     }
   }
   if (left.empty()) return {};
-  return tl::unexpected(fmt::format("the member's own {} in {} cannot be kept from being replaced: {}",
+  return tl::unexpected(fmt::format("the member's own {} in {} stay in the way of the replica method: {}",
                                     fmt::join(left, ", "), data.string(), why));
 }
 
@@ -116,9 +140,11 @@ FileResult bring_site_files_back(const std::string& data_directory) {
   if (!system::exists(shelter) || !system::exists(data_directory + kControlFile)) return {};
   std::string why;
   for (const fs::path& own : entries_in(shelter)) {
+    if (own.filename() != kKeptFiles) take_from_source(data / own.filename(), own, shelter);
+  }
+  for (const fs::path& own : entries_in(shelter)) {
     const fs::path place = data / own.filename();
     if (has_data_below(place) || !mounts_below(place).empty()) continue;
-    take_from_source(place, own);
     const auto moved = system::remove_tree(place).and_then([&] { return system::rename_durably(own, place); });
     if (!moved) why = moved.error().message();
   }

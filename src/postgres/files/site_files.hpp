@@ -1,6 +1,7 @@
 // A member's own files in its data directory: keys, scripts, logs, notes. Blocking.
 #pragma once
 
+#include <filesystem>
 #include <string_view>
 
 #include "postgres/files/data_directory.hpp"
@@ -11,12 +12,24 @@ namespace matriarch::postgres {
 // extension's data and the agent's notes are not.
 bool is_file_of_site(std::string_view name);
 
-// A rewind and a new copy bring the source's files, and remove all others. Meanwhile the member's own wait in the
-// directory of this name beside the data, so they keep their owner and mode.
+// The server's state and what must fit it, as an extension's data.
+bool is_replaced_by_rewind(std::string_view name);
+// The same, and the agent's notes of that data.
+bool is_replaced_with_data(std::string_view name);
+// postgresql.conf and its like. A copy brings the source's, for the member's own may be why it does not start.
+bool is_configuration_of_server(std::string_view name);
+
+// Adds to the member's `own` entry what only the source has, since the source's configuration may name it. Within a
+// directory, a file that may be an extension's data gives way to the source's, and is kept. Throws.
+void take_from_source(const std::filesystem::path& of_source, const std::filesystem::path& own,
+                      const std::filesystem::path& data);
+
+// A replica method of the site may want the data directory empty, or remove what its backup lacks. Meanwhile the
+// member's own files wait in the directory of this name beside the data, so they keep their owner and mode.
 inline constexpr const char* kShelter = ".matriarch-files";
-// Moves them there. Small ones leave a copy behind, for the tools' logins and includes. The error names those that
-// could not be moved.
-FileResult shelter_site_files(const std::string& data_directory);
+// Moves them there. With `leaves_copies`, small ones leave a copy behind, for the method's logins and includes. The
+// error names those that could not be moved.
+FileResult shelter_site_files(const std::string& data_directory, bool leaves_copies);
 // Moves them back, over the source's files of the same names. Nothing happens while there is no data: the directory
 // must look empty then.
 FileResult bring_site_files_back(const std::string& data_directory);

@@ -1,5 +1,6 @@
 #include "postgres/files/tablespaces.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include <thread>
 
 #include "postgres/files/server_state.hpp"
+#include "system/fd.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -38,10 +40,61 @@ TablespaceRecord read_tablespace_record(const std::string& data_directory) {
   return record;
 }
 
+constexpr const char* kStamp = "pgsql_tmp.matriarch.stamp.";
+
+// Beside the server's own directory, in which DROP TABLESPACE bears no stranger. Another cluster may share the place.
+std::string stamp_in_tablespace(const std::string& data_directory, const std::string& link) {
+  return fmt::format("{0}/pg_tblspc/{1}/{2}{1}", data_directory, link, kStamp);
+}
+
+std::string stamp_in_data(const std::string& data_directory, const std::string& link) {
+  return fmt::format("{}/{}{}", data_directory, kStamp, link);
+}
+
+// 0: there is none.
+std::uint64_t read_stamp(const std::string& path) {
+  std::uint64_t stamp = 0;
+  std::ifstream(path) >> stamp;
+  return stamp;
+}
+
+// In place, which works on a full disk, too.
+bool write_stamp(const std::string& path, std::uint64_t stamp) {
+  const std::string text = fmt::format("{:20}\n", stamp);
+  const bool is_new = read_stamp(path) == 0;
+  const system::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640));
+  return file && ::pwrite(file.get(), text.data(), text.size(), 0) == std::ssize(text) &&
+         ::fdatasync(file.get()) == 0 && (!is_new || system::sync_path(std::filesystem::path(path).parent_path()));
+}
+
+// The tablespace comes first, so that it is never behind by a crash. If a write fails, both stay true.
+void advance_stamps(const std::string& data_directory, const std::string& link) {
+  std::error_code is_gone;
+  if (!std::filesystem::is_symlink(data_directory + "/pg_tblspc/" + link, is_gone)) return;  // it lies with the data
+  const std::string there = stamp_in_tablespace(data_directory, link), here = stamp_in_data(data_directory, link);
+  const std::uint64_t next = std::max(read_stamp(there), read_stamp(here)) + 1;
+  if (write_stamp(there, next)) write_stamp(here, next);
+}
+
+// One that stays in a tablespace is passed by the next.
+void remove_stamps(const std::string& data_directory, const std::string& link, const std::filesystem::path& location) {
+  std::error_code stays;
+  std::filesystem::remove(stamp_in_data(data_directory, link), stays);
+  if (location.is_absolute()) std::filesystem::remove(location / (kStamp + link), stays);
+}
+
+// `may_have_moved`: somebody may have copied the server's directory alone to another place.
+bool has_gone_back(const std::string& data_directory, const std::string& link, bool may_have_moved) {
+  const std::uint64_t expected = read_stamp(stamp_in_data(data_directory, link));
+  const std::uint64_t found = read_stamp(stamp_in_tablespace(data_directory, link));
+  return found < expected && (found != 0 || !may_have_moved);
+}
+
 model::Trouble trouble_of(const std::string& data_directory, const std::string& link, const std::string& state) {
   return {model::TroubleKind::kTablespaceMissing,
-          fmt::format("the tablespace {}/pg_tblspc/{} {}", data_directory, link,
-                      state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing, and may lack files")};
+          fmt::format(
+              "the tablespace {}/pg_tblspc/{} {}", data_directory, link,
+              state == "tables" ? "is missing, or closed to PostgreSQL" : "was missing or older, and may lack files")};
 }
 
 // Behind a tablespace that hangs, commits to other tables may go on. So it has twice the time of the other disks, and
@@ -80,6 +133,7 @@ struct TablespaceWatch::Shared {
   struct Known {
     ino_t inode = 0;  // while it was there
     int misses = 0;   // in a row; one may be DROP TABLESPACE at work
+    std::filesystem::path location = {};
   };
   std::map<std::string, Known> known;
 
@@ -92,18 +146,26 @@ struct TablespaceWatch::Shared {
     for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
       NotedTablespace& noted = record[link] = before.contains(link) ? before.at(link) : NotedTablespace{"tables"};
       std::string& state = noted.state;
-      if (seen.inode != 0) noted.inode = seen.inode;
       const Known was = earlier[link];
+      const bool is_older = seen.inode != 0 && before.contains(link) && state != "empty" &&
+                            has_gone_back(data_directory, link, was.inode == 0 && seen.inode != noted.inode);
+      if (seen.inode != 0) noted.inode = seen.inode;
       const bool is_another = is_standby && was.inode != 0 && seen.inode != 0 && seen.inode != was.inode;
-      if (is_another && state == "tables") state = "incomplete";
+      if ((is_another || is_older) && state == "tables") state = "incomplete";
       if (seen.inode != 0 && state != "incomplete") state = seen.has_tables ? "tables" : "empty";
+      if (seen.inode != 0 && state == "tables") advance_stamps(data_directory, link);
       known[link] = seen.inode != 0 ? Known{seen.inode, 0} : Known{was.inode, std::min(was.misses + 1, 2)};
+      std::error_code is_no_link;
+      known[link].location = std::filesystem::read_symlink(data_directory + "/pg_tblspc/" + link, is_no_link);
       text += fmt::format("{} {} {}\n", link, state, noted.inode);
       // Temporary files may fill one for a moment, and on any member.
       if (seen.has_tables && are_on_two_devices(data_directory, seen.directory))
         last.add(look_at_file_system(seen.directory, Holds::kTablespace));
       if (state == "empty" || (state == "tables" && known[link].misses < 2)) continue;
       last.troubles.push_back(trouble_of(data_directory, link, state));
+    }
+    for (const auto& [link, was] : earlier) {
+      if (!record.contains(link)) remove_stamps(data_directory, link, was.location);
     }
     if (record == before) return last;
     const auto written = system::write_atomically(tablespace_record_in(data_directory), text);
@@ -141,14 +203,25 @@ std::string missing_tablespace(const std::string& data_directory) {
   for (const auto& [link, seen] : look_at_tablespaces(data_directory)) {
     // A directory with another inode counts if it has tables: the tablespace was moved.
     const bool is_there = seen.inode != 0 && (seen.has_tables || seen.inode == record[link].inode);
-    if (is_there || record[link].state != "tables") continue;
+    const std::string& state = record[link].state;
+    const bool is_older = is_there && (state == "tables" || state == "incomplete") &&
+                          has_gone_back(data_directory, link, seen.inode != record[link].inode);
+    if (!is_older && (is_there || state != "tables")) continue;
     return fmt::format(
-        "the tablespace {}/pg_tblspc/{} is missing, or closed to PostgreSQL: mount its disk. If that is lost, reinit "
-        "this "
-        "member; or, to start without those tables, remove {}",
-        data_directory, link, tablespace_record_in(data_directory));
+        "the tablespace {}/pg_tblspc/{} {}: mount its disk. If that is lost, reinit this member; or, to start {}, "
+        "remove {}",
+        data_directory, link, is_older ? "is an older copy" : "is missing, or closed to PostgreSQL",
+        is_older ? "with those tables as they were" : "without those tables", tablespace_record_in(data_directory));
   }
   return {};
+}
+
+void forget_tablespaces(const std::string& data_directory) {
+  std::error_code is_gone;
+  std::filesystem::remove(tablespace_record_in(data_directory), is_gone);
+  for (std::filesystem::directory_iterator link(data_directory + "/pg_tblspc", is_gone); link != end(link);
+       link.increment(is_gone))
+    remove_stamps(data_directory, link->path().filename(), std::filesystem::absolute(link->path()));
 }
 
 TablespaceWatch::TablespaceWatch() : shared_(std::make_shared<Shared>()) {}

@@ -1,6 +1,7 @@
 // Whether the tablespaces of a data directory are there. A server runs on without one, as when its disk is not mounted,
 // and its replay makes the directory anew, without the files. So what each held is kept in a file of the data
-// directory, which no copy takes along.
+// directory, which no copy takes along. A number that grows with each look is written to both, and shows a disk that
+// has come back from a snapshot.
 #pragma once
 
 #include <sys/types.h>
@@ -24,6 +25,9 @@ std::map<std::string, SeenTablespace> look_at_tablespaces(const std::string& dat
 
 // Why no WAL may be replayed there now. Empty: it may.
 std::string missing_tablespace(const std::string& data_directory);
+
+// Their content has been replaced, or is about to be.
+void forget_tablespaces(const std::string& data_directory);
 
 // Watches them during one run of a server. It looks on a thread of its own: a mount that hangs must not hide what is
 // wrong with the other disks.

@@ -26,6 +26,21 @@ std::optional<model::Lsn> switch_point(const std::vector<model::HistoryLine>& hi
   return line->lsn;
 }
 
+std::optional<model::HistoryLine> fork_of(model::Timeline own, std::vector<model::HistoryLine> own_history, model::Timeline other,
+                                          std::vector<model::HistoryLine> other_history) {
+  constexpr model::Lsn kNoEnd{UINT64_MAX};
+  own_history.push_back({.timeline = own, .lsn = kNoEnd});
+  other_history.push_back({.timeline = other, .lsn = kNoEnd});
+  std::optional<model::HistoryLine> fork;
+  for (std::size_t at = 0; at < std::min(own_history.size(), other_history.size()); ++at) {
+    const model::HistoryLine &ours = own_history[at], &theirs = other_history[at];
+    if (ours.timeline != theirs.timeline) break;
+    if (std::min(ours.lsn, theirs.lsn) != kNoEnd) fork = ours.lsn < theirs.lsn ? ours : theirs;
+    if (ours.lsn != theirs.lsn) break;
+  }
+  return fork;
+}
+
 Divergence compare_with_leader(const LocalPosition& local, model::Timeline leader_timeline,
                                const std::vector<model::HistoryLine>* history) {
   if (local.timeline > leader_timeline) return Divergence::kDiverged;

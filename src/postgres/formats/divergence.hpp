@@ -33,6 +33,9 @@ enum class Divergence {
 // `history` is of the leader's timeline, in file order; null when it was not fetched.
 // Where the leader's history left `timeline`; nothing: it never was on it, or still is.
 std::optional<model::Lsn> switch_point(const std::vector<model::HistoryLine>& history, model::Timeline timeline);
+// The last timeline that two histories share, and where the first of them left it; nothing: neither has.
+std::optional<model::HistoryLine> fork_of(model::Timeline own, std::vector<model::HistoryLine> own_history, model::Timeline other,
+                                          std::vector<model::HistoryLine> other_history);
 Divergence compare_with_leader(const LocalPosition& local, model::Timeline leader_timeline, const std::vector<model::HistoryLine>* history);
 
 }  // namespace matriarch::postgres

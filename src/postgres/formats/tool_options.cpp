@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <array>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 
 #include "postgres/formats/text.hpp"
 
 namespace matriarch::postgres {
 namespace {
+
+constexpr std::string_view kMappingOption = "--tablespace-mapping=";
 
 std::string_view name_of(std::string_view option) {
   while (option.starts_with('-')) option.remove_prefix(1);
@@ -42,9 +45,25 @@ std::vector<std::string> basebackup_command(const std::string& program, const Ba
   if (!is_given("checkpoint") && !is_given("c")) words.emplace_back("--checkpoint=fast");
   // Nobody reads the manifest, and the source writes it under its temp_file_limit, which only a superuser can lift.
   if (copy.knows_manifest && !is_given("manifest-checksums") && !is_given("manifest-force-encode")) words.emplace_back("--no-manifest");
+  // The first mapping of a location counts.
+  const auto escaped = [](const std::string& path) { return boost::replace_all_copy(path, "=", "\\="); };
+  for (const auto& [from, to] : copy.tablespaces) words.push_back(fmt::format("{}{}={}", kMappingOption, escaped(from), escaped(to)));
   if (!copy.wal_directory.empty() && !is_given("waldir")) words.push_back("--waldir=" + copy.wal_directory);
   words.insert(words.end(), copy.options.begin(), copy.options.end());
   return words;
+}
+
+std::optional<std::pair<std::string, std::string>> parse_tablespace_mapping(std::string_view option) {
+  if (!option.starts_with(kMappingOption)) return std::nullopt;
+  const auto path = [](std::string_view text) {
+    while (text.size() > 1 && text.ends_with('/')) text.remove_suffix(1);
+    return boost::replace_all_copy(std::string(text), "\\=", "=");
+  };
+  option.remove_prefix(kMappingOption.size());
+  for (std::size_t at = 1; at < option.size(); ++at) {
+    if (option[at] == '=' && option[at - 1] != '\\') return std::pair(path(option.substr(0, at)), path(option.substr(at + 1)));
+  }
+  return std::nullopt;
 }
 
 std::optional<CopyProgress> parse_copy_progress(std::string_view line) {

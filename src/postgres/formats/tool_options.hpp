@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,10 +22,14 @@ std::vector<std::string> command_with_parameters(std::vector<std::string> words,
 struct BaseBackup {
   std::string source, target;
   std::string wal_directory = {};  // empty: inside the target
+  std::map<std::string, std::string> tablespaces = {};  // where they go, by their location at the source
   bool knows_manifest = true;      // since version 13
   std::vector<std::string> options = {};  // further ones, which win over ours
 };
 std::vector<std::string> basebackup_command(const std::string& program, const BaseBackup& copy);
+
+// Of "--tablespace-mapping=OLD=NEW"; nothing for another option.
+std::optional<std::pair<std::string, std::string>> parse_tablespace_mapping(std::string_view option);
 
 // pg_basebackup's progress report: "  23416/23416 kB (100%), 1/1 tablespace".
 struct CopyProgress {

@@ -6,7 +6,10 @@
 #include <fmt/format.h>
 
 #include "postgres/configuration/configure.hpp"
+#include "postgres/files/server_files.hpp"
 #include "postgres/files/side_directory.hpp"
+#include "postgres/files/site_files.hpp"
+#include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/own_timelines.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/tool_options.hpp"
@@ -37,7 +40,25 @@ asio::awaitable<Outcome> may_replace_data(Site& site, const ports::Source& sourc
   co_return Outcome();
 }
 
+std::string stays_for(const ports::Source& source, const std::string& why) {
+  return fmt::format("the data here stays, because of {}: {}", source.name, why);
+}
+
 // ---- pg_basebackup -------------------------------------------------------------------------------------------------
+
+constexpr std::string_view kWalOption = "--waldir=";
+
+// The site's options name the places, in which the copy gets directories of its own.
+CopyWishes wishes_for_copy(const Site& site, const Tablespaces& of_source) {
+  CopyWishes wishes{.version = std::to_string(site.program_facts.version / 10000)};
+  for (const auto& [link, location] : of_source) wishes.locations[location] = location;
+  for (const std::string& option : site.postgresql().basebackup) {
+    if (option.starts_with(kWalOption)) wishes.wal_directory = option.substr(kWalOption.size());
+    const auto mapping = parse_tablespace_mapping(option);
+    if (mapping && (of_source.empty() || wishes.locations.contains(mapping->first))) wishes.locations[mapping->first] = mapping->second;
+  }
+  return wishes;
+}
 
 // The server may compress what it sends from version 15 on; the files have to be plain.
 std::vector<std::string> user_options(Site& site) {
@@ -45,7 +66,7 @@ std::vector<std::string> user_options(Site& site) {
   std::erase_if(options, [&](const std::string& option) {
     const bool is_bad = option.starts_with("--compress") && (site.version() < 150000 || !option.starts_with("--compress=server"));
     if (is_bad) site.log(ports::Level::kError, fmt::format("{} for pg_basebackup is not allowed", option));
-    return is_bad;
+    return is_bad || option.starts_with(kWalOption);
   });
   return options;
 }
@@ -67,7 +88,7 @@ std::function<void(std::string_view)> reporter(Progress progress) {
 asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source, CopyPlan plan, Conninfo conninfo, Progress progress) {
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return failure(handed.error());
-  BaseBackup copy{.source = handed->text, .target = plan.target, .wal_directory = plan.wal_directory,
+  BaseBackup copy{.source = handed->text, .target = plan.target, .wal_directory = plan.wal_directory, .tablespaces = plan.moved_tablespaces,
                   .knows_manifest = site.program_facts.version >= 130000, .options = user_options(site)};
   copy.options.emplace_back("--verbose");
   Command request{.argv = basebackup_command(site.program("pg_basebackup"), copy), .environment = handed->environment, .on_error_line = reporter(std::move(progress))};
@@ -78,47 +99,52 @@ asio::awaitable<Outcome> run_basebackup(Site& site, const ports::Source& source,
   co_return Outcome();
 }
 
-asio::awaitable<Outcome> discard(Site& site, CopyPlan plan, std::vector<std::string> tablespaces) {
-  auto remove = [plan = std::move(plan), tablespaces = std::move(tablespaces)] {
-    FileResult discarded = discard_copy(plan);
-    for (const auto& directory : tablespaces) {
-      if (const auto gone = system::remove_tree(directory); !gone) discarded = tl::unexpected(gone.error().message());
-    }
-    return discarded;
-  };
+asio::awaitable<Outcome> discard(Site& site, CopyPlan plan) {
+  auto remove = [plan = std::move(plan)] { return discard_copy(plan); };
   co_return outcome_of(co_await on_file_thread(site.files, std::move(remove)));
 }
 
-// One attempt: copy beside the old data, then exchange. A cancelled copy is removed by the next attempt, or at the end.
-asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conninfo conninfo, Progress progress) {
-  auto prepare = [path = site.data_directory()] { return prepare_copy(path); };
+// The old data stays until the copy is complete, unless it `is_in_the_way` or a disk is too small for both.
+asio::awaitable<Outcome> make_room(Site& site, bool is_in_the_way) {
+  if (site.directory.state != model::DataDirectory::kPresent) co_return Outcome();
+  auto look = [path = site.data_directory()] { return has_room_for_second_copy(path); };
+  const bool has_room = co_await on_file_thread(site.files, std::move(look));
+  if (has_room && !is_in_the_way) co_return Outcome();
+  site.warn("there is no room for the copy beside the old data: removing the old data first");
+  auto remove = [path = site.data_directory()] { return remove_data(path); };
+  co_return outcome_of(co_await on_file_thread(site.files, std::move(remove)));
+}
+
+// One attempt. A cancelled copy is removed by the next attempt, or at the end.
+asio::awaitable<Outcome> copy_once(Site& site, const ports::Source& source, Conninfo conninfo, Progress progress, bool old_data_is_in_the_way) {
+  const auto allowed = co_await may_replace_data(site, source);
+  if (!allowed) co_return allowed;
+  const auto tablespaces = co_await compare_tablespaces(site, source);
+  if (!tablespaces) co_return impossible(stays_for(source, tablespaces.error()));
+  auto prepare = [path = site.data_directory(), wishes = wishes_for_copy(site, *tablespaces)] { return prepare_copy(path, wishes); };
   const auto plan = co_await on_file_thread(site.files, std::move(prepare));
   if (!plan) co_return failure(plan.error());
-  if (!plan->beside && site.directory.state == model::DataDirectory::kPresent) {
-    site.warn(fmt::format("the old data of {} was removed before the copy, because {}", site.data_directory(), plan->why_in_place));
-  }
   bool cancelled = false;
   Outcome copied;
-  std::vector<std::string> tablespaces;
   try {
-    tablespaces = co_await tablespaces_to_be_made(site, source);
-    copied = co_await run_basebackup(site, source, *plan, std::move(conninfo), std::move(progress));
+    copied = co_await make_room(site, old_data_is_in_the_way);
+    if (copied) copied = co_await run_basebackup(site, source, *plan, std::move(conninfo), std::move(progress));
   } catch (const boost::system::system_error&) {
     cancelled = true;
   }
   if (cancelled) {
     co_await asio::this_coro::throw_if_cancelled(false);
-    (void)co_await discard(site, *plan, tablespaces);  // what cannot be removed now is removed before the next attempt
+    (void)co_await discard(site, *plan);  // what cannot be removed now is removed before the next attempt
     co_await asio::this_coro::throw_if_cancelled(true);
     throw boost::system::system_error(asio::error::operation_aborted);
   }
   if (!copied) {
-    const auto removed = co_await discard(site, *plan, tablespaces);
+    const auto removed = co_await discard(site, *plan);
     if (!removed) site.warn(removed.error().what);
     co_return copied;
   }
-  auto swap = [plan = *plan, path = site.data_directory()] { return swap_in(plan, path); };
-  co_return outcome_of(co_await on_file_thread(site.files, std::move(swap)));
+  auto finish = [plan = *plan, path = site.data_directory()] { return finish_copy(plan, path); };
+  co_return outcome_of(co_await on_file_thread(site.files, std::move(finish)));
 }
 
 // pg_basebackup passes on what its server says, too, and libpq writes that as "ERROR:  text" in every language.
@@ -130,26 +156,20 @@ bool found_no_room_here(std::string_view error) {
 asio::awaitable<Outcome> clone_by_basebackup(Site& site, const ports::Source& source, Progress progress) {
   const auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   if (!conninfo) co_return failure(fmt::format("the connection URL of {} cannot be read: {}", source.name, source.conn_url));
-  auto outcome = co_await may_replace_data(site, source);
-  if (outcome) outcome = co_await copy_once(site, source, *conninfo, progress);
+  const auto outcome = co_await copy_once(site, source, *conninfo, progress, false);
   if (outcome || outcome.error().impossible) co_return outcome;
   if (outcome.error().what.ends_with(kStalled)) co_return outcome;  // the next method or source comes first
   site.warn(fmt::format("copy from {} failed, trying once more: {}", source.name, outcome.error().what));
   co_await look_at_directory(site);
   const bool is_in_the_way = found_no_room_here(outcome.error().what) && site.directory.state == model::DataDirectory::kPresent;
   if (!is_in_the_way) co_await sleep_for(kBetweenAttempts);
-  outcome = co_await may_replace_data(site, source);
-  if (!outcome) co_return outcome;
-  if (is_in_the_way) {
-    site.warn("there is no room for the copy beside the old data: removing the old data first");
-    auto remove = [path = site.data_directory()] { return remove_data(path); };
-    const auto removed = co_await on_file_thread(site.files, std::move(remove));
-    if (!removed) co_return failure(removed.error());
-  }
-  co_return co_await copy_once(site, source, *conninfo, progress);
+  co_return co_await copy_once(site, source, *conninfo, progress, is_in_the_way);
 }
 
 // ---- the user's methods --------------------------------------------------------------------------------------------
+
+// It keeps the site's files by itself.
+bool is_our_backup(const model::ReplicaMethod& method) { return method.command.ends_with("matriarch standby-from-backup"); }
 
 std::vector<std::string> method_arguments(const Site& site, const model::ReplicaMethod& method, const std::string& dsn) {
   auto words = split_shell_words(method.command.empty() ? method.name : method.command).value_or(std::vector<std::string>{});
@@ -192,17 +212,22 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
     const auto allowed = co_await may_replace_data(site, source);
     if (!allowed && allowed.error().impossible) co_return allowed;  // silence is no obstacle: the method may need no source
   }
+  if (!source.conn_url.empty() && site.directory.state == model::DataDirectory::kPresent) {
+    const auto compared = co_await compare_tablespaces(site, source);
+    if (!compared) co_return impossible(stays_for(source, compared.error()));
+  }
   auto conninfo = source_conninfo(*site.settings, source, site.postgresql().replication);
   const std::string data = site.directory.real_path;
-  const bool has_data = site.directory.state == model::DataDirectory::kPresent && !method.keep_data;
-  bool is_aside = false;
-  if (has_data) {
-    auto put = [data] { return put_aside(data); };
-    is_aside = (co_await on_file_thread(site.files, std::move(put))).has_value();
-    auto remove = [data] { return remove_data(data); };
-    const auto removed = co_await on_file_thread(site.files, std::move(remove));
-    if (!removed) co_return failure(removed.error());
+  const bool keeps = method.keep_data;
+  if (!is_our_backup(method)) {
+    auto shelter = [data, keeps] { return shelter_site_files(data, keeps); };
+    const auto sheltered = co_await on_file_thread(site.files, std::move(shelter));
+    if (!sheltered && keeps) co_return impossible(sheltered.error() + ". It might delete them: move them out of the data directory");
+    if (!sheltered) site.warn(sheltered.error());
   }
+  auto make_way = [data, keeps]() -> model::Result<Vacated, std::string> { return keeps ? Vacated() : vacate(data); };
+  const auto vacated = co_await on_file_thread(site.files, std::move(make_way));
+  if (!vacated) co_return failure(vacated.error());
   bool cancelled = false;
   Outcome outcome;
   try {
@@ -212,12 +237,10 @@ asio::awaitable<Outcome> clone_by_method(Site& site, const model::ReplicaMethod&
   }
   co_await asio::this_coro::throw_if_cancelled(false);
   const bool failed = cancelled || !outcome;
-  const bool keeps = method.keep_data;
-  auto settle = [data, is_aside, failed, keeps]() -> FileResult {
-    if (failed && is_aside) return put_back(data);
-    if (failed) return keeps ? FileResult() : remove_data(data);
-    if (!is_aside) return {};
-    return discard_aside(data);
+  auto settle = [data, vacated = *vacated, failed, keeps]() -> FileResult {
+    if (failed && !keeps) return put_back(data, vacated);
+    if (!failed) forget_tablespaces(data);
+    return vacated.is_aside ? discard_aside(data) : FileResult();
   };
   const auto settled = co_await on_file_thread(site.files, std::move(settle));
   if (!settled) site.warn(settled.error());
@@ -232,7 +255,6 @@ std::vector<model::ReplicaMethod> methods_for(const Site& site, const ports::Sou
   if (source.basebackup_only) return {model::ReplicaMethod{.name = "basebackup"}};
   auto methods = source.remote ? model::methods_for_remote(*site.settings) : site.postgresql().create_replica_methods;
   // The site's own backups do not lead to what the other site writes.
-  const auto is_our_backup = [](const model::ReplicaMethod& method) { return method.command.ends_with("matriarch standby-from-backup"); };
   if (follows_without_archive(site.settings->dynamic)) std::erase_if(methods, is_our_backup);
   if (methods.empty()) methods.push_back({.name = "basebackup"});
   if (source.conn_url.empty()) std::erase_if(methods, [](const model::ReplicaMethod& method) { return !method.no_leader || method.name == "basebackup"; });
@@ -245,6 +267,7 @@ asio::awaitable<Outcome> clone_from(std::shared_ptr<Site> site, const ports::Sou
     co_await look_at_directory(*site);
     if (method.name == "basebackup") outcome = co_await clone_by_basebackup(*site, source, progress);
     else outcome = co_await clone_by_method(*site, method, source);
+    co_await bring_own_files_back(*site);
     if (outcome) co_return outcome;
     site->log(ports::Level::kError, fmt::format("Error creating replica using method {}: {}", method.name, outcome.error().what));
   }
@@ -254,7 +277,9 @@ asio::awaitable<Outcome> clone_from(std::shared_ptr<Site> site, const ports::Sou
 // A copy is a copy of the source's files: what this node needs of its own comes back, what would promote it goes.
 asio::awaitable<Outcome> take_over_copy(Site& site) {
   auto arrange = [paths = site.paths()]() -> FileResult {
-    if (auto removed = system::remove_tree(paths.data_directory + "/promote"); !removed) return tl::unexpected(removed.error().message());
+    for (const char* name : {"promote", kCopyOwed}) {
+      if (auto removed = system::remove_tree(paths.data_directory + "/" + name); !removed) return tl::unexpected(removed.error().message());
+    }
     // What a backup tool asks for is no restore of the operator's: the start makes a standby of it.
     if (auto removed = remove_signal_files(paths.data_directory); !removed) return removed;
     if (auto unmarked = unmark_rewinding(paths.data_directory); !unmarked) return unmarked;
@@ -292,9 +317,7 @@ asio::awaitable<Outcome> clone_data(std::shared_ptr<Site> site, std::vector<port
   });
   Outcome outcome = impossible("there is nothing to clone from");
   for (const auto& source : sources) {
-    co_await shelter_own_files(*site);
     outcome = co_await clone_from(site, source, progress);
-    co_await bring_own_files_back(*site);
     if (outcome) outcome = co_await take_over_copy(*site);
     if (outcome) co_await keep_wal_for_others(*site, source);
     if (outcome) break;

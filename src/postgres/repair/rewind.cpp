@@ -10,8 +10,10 @@
 
 #include "postgres/archive/archive_gate.hpp"
 #include "postgres/archive/wal_archive.hpp"
-#include "postgres/files/tablespaces.hpp"
+#include "postgres/files/kept_files.hpp"
+#include "postgres/files/server_files.hpp"
 #include "postgres/formats/archive_command.hpp"
+#include "postgres/formats/divergence.hpp"
 #include "postgres/formats/tool_options.hpp"
 #include "postgres/health/disk.hpp"
 #include "postgres/lifecycle/lock_files.hpp"
@@ -43,25 +45,21 @@ bool hides_its_timeline(const Site& site) {
   return site.major_version() < 160000 && control && !control->was_primary() && control->min_recovery_timeline > control->checkpoint_timeline;
 }
 
-// pg_rewind can run restore_command itself, from the version on that lets us tell it where the configuration is.
+// pg_rewind can run restore_command itself.
 std::vector<std::string> restore_options(const Site& site, const std::string& restore_command) {
-  const ConfigPaths paths = site.paths();
-  const bool is_elsewhere = paths.config_directory != paths.data_directory;
-  if (restore_command.empty() || site.major_version() < 130000 || (is_elsewhere && site.major_version() < 150000)) return {};
+  if (restore_command.empty() || site.major_version() < 130000) return {};
   if (restore_command.find('\n') != std::string::npos) return {};  // it would read the first line alone
-  std::vector<std::string> options{"--restore-target-wal"};
-  if (is_elsewhere) options.push_back("--config-file=" + paths.conf());
-  return options;
+  return {"--restore-target-wal"};
 }
 
 // Told of by pg_rewind's own output. Shared: who is cancelled wants to know it too.
 using HasBegun = std::shared_ptr<bool>;
 
-asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo,
+asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site, const ports::Source& source, Conninfo conninfo, std::string target,
                                                                      const std::vector<std::string>& restore, HasBegun has_begun) {
   const auto handed = co_await hand_to_tool(site, std::move(conninfo));
   if (!handed) co_return tl::unexpected(handed.error());
-  Command request{.argv = {site.program("pg_rewind"), "--progress", "-D", site.data_directory(), "--source-server", handed->text}};
+  Command request{.argv = {site.program("pg_rewind"), "--progress", "-D", std::move(target), "--source-server", handed->text}};
   request.argv.insert(request.argv.end(), restore.begin(), restore.end());
   const model::Options& wanted = site.postgresql().rewind_options;
   request.argv.insert(request.argv.end(), wanted.begin(), wanted.end());
@@ -70,12 +68,34 @@ asio::awaitable<model::Result<CommandResult, std::string>> run_rewind(Site& site
     *has_begun = true;
     if (const auto same = alive.lock()) same->board.change([](model::PostgresNode& node) { node.is_being_rewound = true; });
   };
-  const Found found = co_await look_for_postmaster(site);  // pg_rewind recovers a server that died, by starting it
-  request.environment = environment_despite(found);
-  request.environment.insert(request.environment.end(), {"LANG=C", "LC_ALL=C"});
+  request.environment = {"LANG=C", "LC_ALL=C"};
   request.environment.insert(request.environment.end(), handed->environment.begin(), handed->environment.end());
   auto outcome = co_await run_transfer(site, Transfer::kRewind, source, std::move(request));
   if (!outcome) co_return tl::unexpected(fmt::format("could not run {}: {}", site.program("pg_rewind"), outcome.error()));
+  co_return outcome;
+}
+
+// The files are back in their places afterwards, also if it is cancelled.
+asio::awaitable<model::Result<CommandResult, std::string>> rewind_in_workplace(Site& site, const ports::Source& source, Conninfo conninfo,
+                                                                              const std::vector<std::string>& restore, HasBegun has_begun) {
+  const auto tablespaces = co_await compare_tablespaces(site, source);
+  if (!tablespaces) co_return tl::unexpected(fmt::format("Can not use {} for rewind: {}", source.name, tablespaces.error()));
+  model::Result<CommandResult, std::string> outcome;
+  std::exception_ptr cancelled;
+  try {
+    auto prepare = [paths = site.paths(), of_source = *tablespaces] { return prepare_rewind(paths.data_directory, of_source, paths.conf()); };
+    const auto target = co_await on_file_thread(site.files, std::move(prepare));
+    if (!target) co_return tl::unexpected("the files of the site cannot be kept from pg_rewind: " + target.error());
+    outcome = co_await run_rewind(site, source, std::move(conninfo), *target, restore, has_begun);
+  } catch (const boost::system::system_error&) {
+    cancelled = std::current_exception();
+  }
+  co_await asio::this_coro::throw_if_cancelled(false);
+  auto leave = [path = site.data_directory()] { return leave_workplace(path); };
+  const auto left = co_await on_file_thread(site.files, std::move(leave));
+  co_await asio::this_coro::throw_if_cancelled(true);
+  if (cancelled) std::rethrow_exception(cancelled);
+  if (!left) co_return tl::unexpected("the files cannot be moved back from pg_rewind's directory: " + left.error());
   co_return outcome;
 }
 
@@ -85,7 +105,7 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_with_archive(S
   const auto options = restore_options(site, restore_command);
   std::string last;
   for (int attempt = 0;; ++attempt) {
-    auto outcome = co_await run_rewind(site, source, conninfo, options, has_begun);
+    auto outcome = co_await rewind_in_workplace(site, source, conninfo, options, has_begun);
     if (!outcome || outcome->success() || !options.empty() || restore_command.empty() || attempt >= kMaxFetches) co_return outcome;
     std::string missing = missing_wal_file(outcome->errors);
     if (missing.empty()) missing = missing_wal_file(outcome->output);
@@ -121,14 +141,22 @@ asio::awaitable<model::Result<CommandResult, std::string>> rewind_under_mark(Sit
   co_return outcome;
 }
 
-// pg_rewind deletes what its source lacks. Empty: there is no such tablespace.
-asio::awaitable<std::string> tablespace_only_here(Site& site, const ports::Source& source) {
-  const auto lacking = co_await tablespaces_lacking_at(site, source, site.tool_deadline());
-  if (lacking.empty()) co_return std::string();
-  auto look = [path = site.data_directory()] { return look_at_tablespaces(path); };
-  auto here = co_await on_file_thread(site.files, std::move(look));
-  const auto kept = std::ranges::find_if(lacking, [&](const std::string& link) { return here[link].has_tables; });
-  co_return kept == lacking.end() ? "" : *kept;
+// What only this member has written. Returns the details of the event `wal_kept`; none if nothing was kept. A member
+// that lacks the room is rewound all the same.
+asio::awaitable<boost::json::object> keep_own_wal(Site& site, const Remote& leader) {
+  auto keep = [path = site.data_directory(), control = *site.board.now().control, leader]() -> model::Result<boost::json::object> {
+    const model::Timeline own = std::max(control.checkpoint_timeline, control.min_recovery_timeline);
+    const auto fork = fork_of(own, read_history_file(path, own).lines, leader.timeline, leader.history);
+    KeptWal kept;
+    const auto done = attempt([&] { if (fork) kept = keep_wal(path, *fork, std::max(control.checkpoint_lsn, control.min_recovery_lsn)); });
+    if (!done) return tl::unexpected(done.error());
+    if (kept.files == 0) return boost::json::object();
+    return boost::json::object{{"directory", kept.directory.string()}, {"from", model::format_lsn(fork->lsn)},
+                               {"files", fmt::format("{} of {}", kept.files, kept.files + kept.left_out)}};
+  };
+  const auto kept = co_await on_file_thread(site.files, std::move(keep));
+  if (!kept) site.warn("the WAL that the rewind discards cannot be kept: " + kept.error());
+  co_return kept.value_or(boost::json::object());
 }
 
 // Nobody knows how far that rewind came. The data may be untouched, so it stays until the copy is complete.
@@ -178,8 +206,8 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   begin_transfer(*site, model::PostgresState::kStopped);
   co_await look_at_directory(*site);
   (void)co_await read_control_data(*site);  // can_rewind() sees whether it is there
-  const std::string tablespace = co_await tablespace_only_here(*site, source);
-  if (!tablespace.empty()) co_return failure(fmt::format("Can not use {} for rewind: it lacks the tablespace pg_tblspc/{}, whose files would be deleted here", source.name, tablespace));
+  const auto compared = co_await compare_tablespaces(*site, source);
+  if (!compared) co_return failure(fmt::format("Can not use {} for rewind: {}", source.name, compared.error()));
   const bool half_rewound = co_await an_earlier_rewind_did_not_end(*site);
   if (half_rewound) co_return co_await replace_by_a_copy(site, std::move(source));
   const bool possible = co_await can_rewind(*site);
@@ -202,7 +230,8 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   const auto reopened = co_await reopen_archive(site);
   if (!reopened) co_return reopened;
   co_await archive_leftovers(*site, *leader, source.archives_from);
-  if (hides_its_timeline(*site)) {
+  // pg_rewind would recover a server that died by itself, but its workplace is no place to replay CREATE TABLESPACE in.
+  if (hides_its_timeline(*site) || !site->board.now().control->was_cleanly_shut_down()) {
     const auto recovered = co_await recover_single_user(site);
     if (!recovered) co_return failure("before the rewind: " + recovered.error().what);
   }
@@ -210,12 +239,12 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   (*conninfo)["target_session_attrs"] = "read-write";
   MemberSlots slots = co_await read_member_slots(*site, source);
   const auto has_begun = std::make_shared<bool>(false);
-  co_await shelter_own_files(*site);
+  boost::json::object kept_wal = co_await keep_own_wal(*site, *leader);
   const auto outcome = co_await rewind_under_mark(*site, source, *conninfo, has_begun);
-  if (!*has_begun || (outcome && outcome->success())) co_await bring_own_files_back(*site);
   co_await look_at_directory(*site);
   const auto control = co_await read_control_data(*site);
   if (outcome && outcome->success()) {
+    if (*has_begun && !kept_wal.empty()) site->journal.event("wal_kept", std::move(kept_wal));
     if (!slots) slots = co_await read_member_slots(*site, source);
     const auto copied = co_await place_member_slots(*site, std::move(slots));
     if (!copied) site->warn(fmt::format("the replication slots of {} could not be copied, a member that is away may find no WAL here later: {}", source.name, copied.error().what));
@@ -227,6 +256,7 @@ asio::awaitable<Outcome> rewind_data(std::shared_ptr<Site> site, ports::Source s
   site->log(ports::Level::kError, what);
   if (!control) co_return impossible(what + " (the control file cannot be read any more)");
   const bool may_copy = site->postgresql().remove_data_directory_on_rewind_failure || site->postgresql().remove_data_directory_on_diverged_timelines;
+  if (!outcome) co_return failure(what);  // it has not run
   if (stalled && !may_copy) co_return failure(what);  // a new connection may do: no need for the long pause
   healthy = co_await check_not_in_recovery(*site, source, site->tool_deadline());
   if (healthy) co_return impossible(what);

@@ -1,9 +1,11 @@
 #include "postgres/repair/source_server.hpp"
 
 #include <fmt/format.h>
-#include <filesystem>
+
+#include <algorithm>
 
 #include "postgres/files/stand_ins.hpp"
+#include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/formats/text.hpp"
@@ -32,12 +34,15 @@ asio::awaitable<std::optional<std::string>> history_file_at(Connection& leader, 
   co_return history->front()[1];
 }
 
-std::string mapped_tablespace(const std::string& location, const model::Options& options) {
-  const std::string mapping = fmt::format("--tablespace-mapping={}=", location);
-  for (const auto& option : options) {
-    if (option.starts_with(mapping)) return option.substr(mapping.size());
-  }
-  return location;
+// Number, location, and whether its files are there, as far as the source and its agent know.
+asio::awaitable<QueryResult<Rows>> ask_for_tablespaces(Site& site, const ports::Source& source) {
+  const auto connection = co_await connect_to_source(site, source, kRewindUser, site.tool_deadline());
+  if (!connection) co_return tl::unexpected(connection.error());
+  std::string sql = R"(SELECT oid, pg_tablespace_location(oid),
+  EXISTS (SELECT FROM pg_ls_dir('pg_tblspc/' || oid, true, false) name WHERE name LIKE 'PG\_%') AND coalesce(
+    encode(pg_read_binary_file('pgsql_tmp.matriarch.tablespaces', 0, 1000000, true), 'escape') !~ ('\m' || oid || ' incomplete'), true)
+FROM pg_tablespace WHERE oid >= 16384)";
+  co_return co_await (*connection)->query(std::move(sql), site.tool_deadline());
 }
 
 }  // namespace
@@ -94,16 +99,26 @@ asio::awaitable<model::Result<bool>> has_data_checksums(Site& site, const ports:
   co_return *checksums != "off";
 }
 
-asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
-                                                                 Deadline deadline) {
-  std::vector<std::string> lacking;
-  const auto connection = co_await connect_to_source(site, leader, kRewindUser, deadline);
-  if (!connection) co_return lacking;
-  std::string sql = R"(SELECT oid FROM pg_tablespace t WHERE oid >= 16384
-  AND NOT EXISTS (SELECT FROM pg_ls_dir('pg_tblspc/' || t.oid, true, false) name WHERE name LIKE 'PG\_%'))";
-  const auto rows = co_await (*connection)->query(std::move(sql), deadline);
-  for (const Row& row : rows.value_or(Rows())) lacking.push_back(row.at(0).value_or(""));
-  co_return lacking;
+asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(Site& site, const ports::Source& source) {
+  const auto rows = co_await ask_for_tablespaces(site, source);
+  auto look = [path = site.data_directory()] {
+    return is_half_rewound(path) ? std::map<std::string, SeenTablespace>() : look_at_tablespaces(path);
+  };
+  auto here = co_await on_file_thread(site.files, std::move(look));
+  if (!rows && std::ranges::any_of(here, [](const auto& one) { return one.second.has_tables; })) {
+    co_return tl::unexpected(fmt::format(
+        "it does not tell whether it has the tablespaces that would be deleted here: {}", rows.error().what));
+  }
+  Tablespaces tablespaces;
+  for (const Row& row : rows.value_or(Rows())) {
+    const std::string link = row.at(0).value_or(""), location = row.at(1).value_or("");
+    if (row.at(2) != "t" && here[link].has_tables) {
+      co_return tl::unexpected(
+          fmt::format("it lacks the tablespace pg_tblspc/{}, whose files would be deleted here", link));
+    }
+    if (location.starts_with('/')) tablespaces[link] = location;
+  }
+  co_return tablespaces;
 }
 
 // Our sessions switch default_transaction_read_only off, so only recovery makes them read-only.
@@ -161,27 +176,6 @@ asio::awaitable<Outcome> take_over_history(Site& site, const ports::Source& lead
     return make_stand_ins(path, ours, theirs);
   };
   co_return outcome_of(co_await on_file_thread(site.files, std::move(keep)));
-}
-
-asio::awaitable<std::vector<std::string>> tablespaces_to_be_made(Site& site, const ports::Source& source) {
-  std::vector<std::string> directories;
-  const auto connection = co_await connect_to_source(site, source, kRewindUser, site.tool_deadline());
-  if (!connection) co_return directories;
-  std::string sql =
-      "SELECT l, format('PG_%s_%s', current_setting('server_version_num')::int / 10000, catalog_version_no) "
-      "FROM pg_tablespace, pg_tablespace_location(oid) l, pg_control_system() WHERE l LIKE '/%'";
-  const auto rows = co_await (*connection)->query(std::move(sql), site.tool_deadline());
-  for (const Row& row : rows.value_or(Rows()))
-    directories.push_back(mapped_tablespace(row[0].value_or(""), site.postgresql().basebackup) + "/" +
-                          row[1].value_or(""));
-  auto absent = [directories]() mutable {
-    std::erase_if(directories, [](const std::string& path) {
-      std::error_code error;
-      return std::filesystem::symlink_status(path, error).type() != std::filesystem::file_type::not_found;
-    });
-    return directories;
-  };
-  co_return co_await on_file_thread(site.files, std::move(absent));
 }
 
 }  // namespace matriarch::postgres

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "postgres/files/workplace.hpp"
 #include "postgres/formats/session_options.hpp"
 #include "postgres/site.hpp"
 
@@ -48,20 +49,14 @@ asio::awaitable<model::Result<void>> check_not_in_recovery(Site& site, const por
 
 asio::awaitable<model::Result<bool>> has_data_checksums(Site& site, const ports::Source& leader, Deadline deadline);
 
-// The tablespaces whose directory it does not find, by their numbers. None if it does not tell.
-asio::awaitable<std::vector<std::string>> tablespaces_lacking_at(Site& site, const ports::Source& leader,
-                                                                 Deadline deadline);
+// Those of the source, if it tells. An error if it does not, or lacks one of them, and the data here has tables in it:
+// whatever replaces this data would then delete their only copy.
+asio::awaitable<model::Result<Tablespaces>> compare_tablespaces(Site& site, const ports::Source& source);
 
 // Asked as pg_basebackup would connect: the other users may have no access there.
 asio::awaitable<model::Result<bool>> is_in_recovery(Site& site, const ports::Source& source, Deadline deadline);
 
 // A remote member publishes no "checkpoint_after_promote": its control file gets the present timeline by a checkpoint.
 asio::awaitable<model::Result<void>> checkpoint_at(Site& site, const ports::Source& source, Deadline deadline);
-
-// The directories that a copy from `source` will make for tablespaces ("LOCATION/PG_15_202209061") and that do not
-// exist yet; none if the source does not tell. pg_basebackup fills tablespaces first and links them last. So what an
-// unfinished copy leaves there cannot be found from its data directory, and the next copy refuses a place that is not
-// empty.
-asio::awaitable<std::vector<std::string>> tablespaces_to_be_made(Site& site, const ports::Source& source);
 
 }  // namespace matriarch::postgres

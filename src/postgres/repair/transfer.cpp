@@ -163,12 +163,6 @@ asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer 
   co_return outcome;
 }
 
-asio::awaitable<void> shelter_own_files(Site& site) {
-  auto work = [path = site.data_directory()] { return shelter_site_files(path); };
-  const auto done = co_await on_file_thread(site.files, std::move(work));
-  if (!done) site.warn(done.error());
-}
-
 asio::awaitable<void> bring_own_files_back(Site& site) {
   auto work = [path = site.data_directory()] { return bring_site_files_back(path); };
   const auto done = co_await on_file_thread(site.files, std::move(work));

@@ -20,8 +20,7 @@ asio::awaitable<model::Result<CommandResult>> run_transfer(Site& site, Transfer 
 // What to say of a tool whose outcome is `timed_out`.
 inline constexpr const char* kStalled = "made no progress and was ended: look at its source and at the network";
 
-// Around a rewind or a new copy (files/site_files.hpp). What fails is a warning: the member needs its data.
-asio::awaitable<void> shelter_own_files(Site& site);
+// After a replica method of the site (files/site_files.hpp). What fails is a warning: the member needs its data.
 asio::awaitable<void> bring_own_files_back(Site& site);
 
 }  // namespace matriarch::postgres

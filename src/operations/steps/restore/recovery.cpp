@@ -14,6 +14,7 @@
 #include "postgres/files/data_directory.hpp"
 #include "postgres/files/site_files.hpp"
 #include "postgres/files/stand_ins.hpp"
+#include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
@@ -384,6 +385,7 @@ void restore_own_data(const Node& node, BackupTool& tool, const Backup& backup) 
     if (is_anchored(data / "pg_wal")) remove_wal(data / "pg_wal");
   });
   move_server_state(scratch, data);
+  if (failure.empty()) postgres::forget_tablespaces(data);
   // A member whose disk was emptied has no files of today.
   if (failure.empty() && !fs::exists(data / "postgresql.auto.conf")) take_over_files(node, scratch);
   give_up_restoring(node);
