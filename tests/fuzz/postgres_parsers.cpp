@@ -65,6 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)pg::is_ready_file(text);
   (void)pg::fill_placeholders(text, {{'p', "x"}});
   (void)pg::parse_copy_progress(text);
+  (void)pg::parse_tablespace_mapping("--tablespace-mapping=" + std::string(text));
   if (const auto cleaned = pg::without_recovery_settings(text)) expect(!pg::without_recovery_settings(*cleaned));
   (void)matriarch::model::parse_sync_names(text);
   if (text.find('\0') == std::string::npos) {

@@ -4,7 +4,6 @@
 
 #include <fstream>
 
-#include "postgres/files/kept_files.hpp"
 #include "postgres/files/site_files.hpp"
 #include "postgres/files/tablespaces.hpp"
 #include "postgres/formats/history_file.hpp"
@@ -44,7 +43,7 @@ void remove_all_files_of_server(const fs::path& data) {
   for (const fs::path& entry : entries_of(data)) {
     const std::string name = entry.filename();
     if (name == kRemovalFile || !mounts_below(entry).empty()) continue;
-    if (is_configuration_of_server(name)) keep_replaced_file(data, entry);
+    if (is_configuration_of_server(name)) require(keep_replaced_file(data, entry));
     if (is_replaced_with_data(name) && !is_anchored(entry)) remove_ours(entry);
   }
   require(system::write_atomically(data / kCopyOwed, ""));
@@ -121,6 +120,28 @@ std::vector<fs::path> directories_of_version(const fs::path& tablespace, const s
   std::vector<fs::path> found = entries_of(tablespace);
   std::erase_if(found, [&](const fs::path& entry) { return !is_tablespace_of(version, entry.filename().native()); });
   return found;
+}
+
+// Such a relation has a second file, of which PostgreSQL makes it anew.
+bool has_unlogged_rows(const fs::path& data) {
+  constexpr std::string_view kEnding = "_init";
+  constexpr auto kOptions =
+      fs::directory_options::follow_directory_symlink | fs::directory_options::skip_permission_denied;
+  for (const char* place : {"base", "pg_tblspc"}) {
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(data / place, kOptions, error), end; !error && at != end;
+         at.increment(error)) {
+      const std::string& path = at->path().native();
+      const bool is_of_site = place == std::string_view("pg_tblspc") && at.depth() == 1 &&
+                              !at->path().filename().native().starts_with("PG_");
+      if (is_of_site) at.disable_recursion_pending();
+      std::error_code is_gone;
+      if (path.ends_with(kEnding) && fs::file_size(path.substr(0, path.size() - kEnding.size()), is_gone) > 0 &&
+          !is_gone)
+        return true;
+    }
+  }
+  return false;
 }
 
 void remove_ours(const fs::path& path) {

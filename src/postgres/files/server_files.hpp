@@ -42,6 +42,9 @@ std::string major_version_in(const std::filesystem::path& data);
 std::vector<std::filesystem::path> directories_of_version(const std::filesystem::path& tablespace,
                                                           const std::string& version);
 
+// Whether a file of an unlogged table or sequence has content. Does not throw.
+bool has_unlogged_rows(const std::filesystem::path& data);
+
 // Removes it with all below it. REQUIRES: we have made it, or know it by name. If something is mounted there, it throws
 // before it removes anything.
 void remove_ours(const std::filesystem::path& path);

@@ -4,8 +4,7 @@
 
 #include <fstream>
 
-#include "postgres/files/kept_files.hpp"
-#include "postgres/files/server_files.hpp"
+#include "postgres/files/server_state.hpp"
 #include "system/file.hpp"
 
 namespace matriarch::postgres {
@@ -95,6 +94,13 @@ bool is_configuration_of_server(std::string_view name) {
   return is_among(kConfiguration, name);
 }
 
+system::SystemResult<void> keep_replaced_file(const fs::path& data, const fs::path& file) {
+  const fs::path kept = data / kKeptFiles / "replaced" / file.lexically_relative(data);
+  return system::make_private_directory(kept.parent_path()).and_then([&] {
+    return system::rename_durably(file, kept);
+  });
+}
+
 void take_from_source(const fs::path& of_source, const fs::path& own, const fs::path& data) {
   std::error_code stays_the_sources;
   if (!fs::exists(fs::symlink_status(own, stays_the_sources))) return fs::rename(of_source, own, stays_the_sources);
@@ -104,7 +110,7 @@ void take_from_source(const fs::path& of_source, const fs::path& own, const fs::
   for (const fs::path& entry : entries_in(of_source)) {
     const fs::path there = own / entry.filename();
     // One that cannot be kept stays where it is.
-    if (may_be_data_of_extension(there)) (void)attempt([&] { keep_replaced_file(data, there); });
+    if (may_be_data_of_extension(there)) (void)keep_replaced_file(data, there);
     take_from_source(entry, there, data);
   }
 }

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "postgres/files/data_directory.hpp"
+#include "system/error.hpp"
 
 namespace matriarch::postgres {
 
@@ -18,6 +19,12 @@ bool is_replaced_by_rewind(std::string_view name);
 bool is_replaced_with_data(std::string_view name);
 // postgresql.conf and its like. A copy brings the source's, for the member's own may be why it does not start.
 bool is_configuration_of_server(std::string_view name);
+
+// In the data directory: what a rewind or a copy would destroy, and somebody may still want. No copy or backup takes it
+// along.
+inline constexpr const char* kKeptFiles = "pgsql_tmp.matriarch.kept";
+// Moves a file of the data directory to "replaced/" there, over what an earlier copy has put under its name.
+system::SystemResult<void> keep_replaced_file(const std::filesystem::path& data, const std::filesystem::path& file);
 
 // Adds to the member's `own` entry what only the source has, since the source's configuration may name it. Within a
 // directory, a file that may be an extension's data gives way to the source's, and is kept. Throws.

@@ -145,7 +145,9 @@ void leave(const fs::path& data) {
   if (system::read_file(work / "postgresql.conf", 1U << 16U).value_or("").starts_with(kOwnConfiguration))
     fs::remove(work / "postgresql.conf");
   for (const fs::path& entry : entries_of(work)) {
-    if (!is_replaced_by_rewind(entry.filename().native())) take_from_source(entry, data / entry.filename(), data);
+    // pg_rewind leaves such names out only below the top, so it has brought the notes of the source's agent.
+    const std::string name = entry.filename();
+    if (!is_replaced_by_rewind(name) && !name.starts_with("pgsql_tmp")) take_from_source(entry, data / name, data);
   }
   take_back(work, data, [&](const std::string& name) {
     return is_replaced_by_rewind(name) && (is_lent(data / name) || !is_anchored(data / name));

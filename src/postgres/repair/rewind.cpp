@@ -10,7 +10,7 @@
 
 #include "postgres/archive/archive_gate.hpp"
 #include "postgres/archive/wal_archive.hpp"
-#include "postgres/files/kept_files.hpp"
+#include "postgres/files/kept_wal.hpp"
 #include "postgres/files/server_files.hpp"
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/divergence.hpp"

@@ -35,11 +35,11 @@ TEST(Race, AStandbyBeyondTheEndOfItsTimelineNeverLeadsByItself) {
   auto scene = a_leaderless_cluster();
   const auto [timeline, replayed] = std::pair(scene.seen.postgres.replica_timeline, scene.seen.postgres.replayed);
   scene.memory.role = model::Electing{scene.seen.now - 1h};
-  scene.cluster().history = model::HistoryKey{.lines = {{.timeline = timeline, .lsn = replayed}}};
+  scene.cluster.history = model::HistoryKey{.lines = {{.timeline = timeline, .lsn = replayed}}};
   EXPECT_THAT(decided(scene), FiredRule("take-lock")) << "it is merely behind";
-  scene.cluster().history->lines.front().lsn.value -= 8;
+  scene.cluster.history->lines.front().lsn.value -= 8;
   EXPECT_THAT(decided(scene), FiredRule("data-has-diverged"));
-  scene.cluster().failover = model::FailoverKey{.candidate = scene.seen.me()};
+  scene.cluster.failover = model::FailoverKey{.candidate = MemberName("n1")};
   EXPECT_THAT(decided(scene), FiredRule("candidate-takes-lock"));
 }
 

@@ -1,8 +1,9 @@
-#include "postgres/files/kept_files.hpp"
+#include "postgres/files/kept_wal.hpp"
 
 #include <fmt/format.h>
 
 #include "postgres/files/server_files.hpp"
+#include "postgres/files/site_files.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
 
@@ -51,12 +52,6 @@ std::uintmax_t make_room(const fs::path& for_directory, std::uintmax_t wanted) {
 }
 
 }  // namespace
-
-void keep_replaced_file(const fs::path& data, const fs::path& file) {
-  const fs::path kept = data / kKeptFiles / "replaced" / file.lexically_relative(data);
-  require(system::make_private_directory(kept.parent_path()));
-  fs::rename(file, kept);
-}
 
 KeptWal keep_wal(const fs::path& data, const model::HistoryLine& fork, model::Lsn end) {
   const std::vector<fs::path> files = wal_between(data, fork, end);
