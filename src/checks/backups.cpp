@@ -27,8 +27,11 @@ bool backup_is_due(const BackupLedger& ledger, const model::BackupSettings& sett
   const auto again_after = std::min<model::Milliseconds>(settings.every, std::chrono::minutes(10));
   // The schedule also counts from a backup with damaged pages. If every member has the damage, another attempt would
   // not mend it, and the repository would fill because no backup expires meanwhile.
-  return settings.every.count() > 0 && is_older_than(ledger.last_at, settings.every, now) &&
-         is_older_than(ledger.newest_at, settings.every, now) && is_older_than(ledger.failed_at, again_after, now);
+  // After a gap in the archive, only a new backup leads to the present.
+  const model::Milliseconds every =
+      ledger.gap.empty() || ledger.newest_at > ledger.last_at ? settings.every : again_after;
+  return settings.every.count() > 0 && is_older_than(ledger.last_at, every, now) &&
+         is_older_than(ledger.newest_at, every, now) && is_older_than(ledger.failed_at, again_after, now);
 }
 
 bool verification_is_due(const BackupLedger& ledger, const model::BackupSettings& settings, model::WallTime now) {
@@ -60,7 +63,7 @@ bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSetti
   // for days.
   if (operation.beat_at > now - std::chrono::minutes(1) && operation.missing.empty()) return false;
   if (has_backup_under_way(ledger, now)) return false;
-  const bool is_well = ledger.trouble.empty() && ledger.gap.empty();
+  const bool is_well = ledger.trouble.empty() && ledger.gap.empty() && ledger.full.empty();
   return is_older_than(ledger.looked_at, std::chrono::minutes(is_well ? 10 : 1), now) ||
          ledger.occasion != occasion_for_survey(cluster) || backup_is_due(ledger, settings, now) ||
          verification_is_due(ledger, settings, now);

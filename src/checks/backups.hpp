@@ -15,6 +15,7 @@ struct BackupLedger {
   std::string flaw;     // why the newest backup does not count
   std::string gap;      // what the archive lacks
   std::string foreign;  // timelines on which another server has archived
+  std::string full;     // not empty: the repository has no room
   std::string failed_at, failure;
   std::string set_up_at, verified_at, verify_failure;
   std::string looked_at, occasion, trouble;  // of the last survey of the repository
@@ -22,7 +23,7 @@ struct BackupLedger {
   std::string revision;                      // of the tool's configuration
 };
 BOOST_DESCRIBE_STRUCT(BackupLedger, (),
-                      (last_at, last_full_at, newest_at, restorable_from, flaw, gap, foreign, failed_at, failure,
+                      (last_at, last_full_at, newest_at, restorable_from, flaw, gap, foreign, full, failed_at, failure,
                        set_up_at, verified_at, verify_failure, looked_at, occasion, trouble, turn_at, revision))
 BackupLedger backups_of(const model::Cluster& cluster);
 // The label of the backup that has found damaged pages on that member. Empty: none has.

@@ -66,6 +66,7 @@ int run_step_program(const std::string& file, const std::string& run_directory, 
     operations::Node node{
         *must(configuration.make(request.at("dynamic").as_object(), false)), configuration.source(), run_directory, {}};
     node.store_socket = node::store_socket(run_directory);
+    node.dynamic = request.at("dynamic").as_object();
     node.why_files_are_closed = why_files_are_closed(node.settings);
     node.store = operations::decode<operations::StoreSeen>(request.at("store").as_object());
     boost::asio::io_context io;

@@ -58,6 +58,7 @@ struct BackupSettings {
   Milliseconds every{0}, verify_every{0};          // 0: only when asked
   Milliseconds full_every{604'800'000};
   int keep = 0;                                    // full backups; 0: as the tool is configured
+  int generation = 0;                              // how many clusters have written to the repository before this one
   bool operator==(const BackupSettings&) const = default;
 };
 
@@ -88,7 +89,7 @@ struct DynamicSettings {
   Milliseconds storage_stall_after{10'000};        // of a disk below the data or its WAL that writes nothing; 0 = never
   std::int64_t ballast = 64 << 20;                 // bytes kept in pg_wal, and given up when its disk is full
   std::int64_t slot_wal_budget = 0;                // bytes; 0: none
-  bool keep_logical_slots = false;                 // the primary drops none for being idle
+  bool keep_logical_slots = true;                  // the primary drops none for being idle
   bool derive_parameters = false;                  // each member fits memory, WAL and workers to its host
   bool api_login_optional = false;                 // some members have no login for the API yet
   BackupSettings backup;

@@ -519,6 +519,7 @@ void add_own(Keys& keys) {
     {"matriarch.backup.full_every", "time", D, "between two full ones; the others are differential", period(AT(dynamic.backup.full_every), 365, false)},
     {"matriarch.backup.verify_every", "time", D, "between two trial restores; never or 0: only when asked", period(AT(dynamic.backup.verify_every), 365)},
     {"matriarch.backup.keep", "number", D, "how many sound full backups are kept at least, with all that follows them; 0: only what pgBackRest is configured to keep", number(AT(dynamic.backup.keep), 0, 10000)},
+    {"matriarch.backup.generation", "number", D, "how many clusters have written to the repository before this one; written by matriarch create --from-backup, after which those write no more", number(AT(dynamic.backup.generation), 0, 10000)},
     {"matriarch.backup.drill_of", "string", D, "the stanza that this cluster is a drill of; written by matriarch create --drill, and keeps backup setup out of that stanza"},
     {"matriarch.health.ballast", "size", D, "room that is reserved in pg_wal and released when its disk is full, so that PostgreSQL can still start; without a unit MB; 0: none", megabytes(AT(dynamic.ballast))},
   });

@@ -50,5 +50,7 @@ boost::json::object with_backups(const boost::json::object& dynamic, const std::
 // Below the data directory of `create --from-backup`: the data until the agent takes it, which counts as empty
 // meanwhile; and afterwards the shared configuration at the time of the backup.
 inline constexpr const char *kRecoveredData = ".recovered", *kFormerConfiguration = "configuration-of-backup.json";
+// In the data directory too: what the operator has to do by hand, a line each.
+inline constexpr const char* kLeftToDo = "configuration-of-backup/left-to-do";
 
 }  // namespace matriarch::setup

@@ -51,7 +51,7 @@ def test_no_secret_is_in_the_store_or_a_log(cluster, object_store):
 
 def test_the_table_is_fetched_from_a_server_beside(cluster, before_the_drop):
     (moment, digest), primary = before_the_drop, cluster.settle()
-    for command in commands("Fetching a dropped table")[0]:
+    for command in sum(commands("Fetching a dropped table"), []):
         primary.type(command.replace(EXAMPLE_TIME, moment))
     assert primary.ask(DIGEST) == digest
     primary.ask("DROP TABLE orders")
@@ -90,6 +90,36 @@ def test_a_cluster_has_backups_from_its_start(site, object_store):
     object_store.introduce([host])
     host.type("matriarch create fresh --backup-repo s3://backups/fresh", MATRIARCHCTL_BACKUP_PASSPHRASE="secret", **S3)
     assert "is good" in host.type("matriarch backup verify")
+
+
+def test_a_drill_and_a_successor_have_the_configuration_and_touch_nothing_of_the_other(site):
+    site.clear()
+    lost, spare, new = site.begin("db1", "db2", "db3")
+    lost.type("install -d -o postgres /mnt/nfs/backups && matriarch create --backup-repo /mnt/nfs/backups")
+    lost.ask("""CREATE USER leaver PASSWORD 'secret'; CREATE USER shop SUPERUSER PASSWORD 'secret'; CREATE TABLE kept AS SELECT 7 AS n;
+        CREATE EXTENSION dblink; CREATE EXTENSION postgres_fdw; CREATE SERVER living FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host 'db1');
+        CREATE USER MAPPING FOR postgres SERVER living OPTIONS (user 'shop', password 'secret');
+        CREATE FOREIGN TABLE far (n int) SERVER living OPTIONS (table_name 'kept')""")
+    lost.type("matriarch route pgbouncer && matriarch backup now && matriarch hba add --force --first 'host all leaver all reject'")
+    lost.type("matriarch edit-config --force -p timezone=Asia/Tokyo -s synchronous_mode_strict=true")
+    until(lambda: lost.type("grep -rl Asia/Tokyo /mnt/nfs/backups/archive", may_fail=True), 10, "the repository has the change")
+
+    def is_as_the_lost_one(host):
+        def gets_in(user):
+            return host.type(f"psql -h localhost -U {user} -Atc 'TABLE kept' postgres", PGPASSWORD="secret", may_fail=True) == "7"
+        return host.ask("SHOW timezone") == "Asia/Tokyo" and gets_in("shop") and not gets_in("leaver")
+
+    spare.type("matriarch create trial --from-backup /mnt/nfs/backups --stanza main --drill")
+    assert is_as_the_lost_one(spare)
+    for statement in "DELETE FROM far", "SELECT dblink_exec('host=db1 dbname=postgres user=shop password=secret', 'DELETE FROM kept')":
+        spare.ask(statement, may_fail=True)
+    assert spare.ask("DELETE FROM kept") == "DELETE 1" and lost.ask("TABLE kept") == "7"
+
+    lost.cut_power()
+    left = new.type("matriarch create --from-backup /mnt/nfs/backups").split("Left to do")[1]
+    assert "strict mode" in left and "matriarch route pgbouncer" in left
+    assert is_as_the_lost_one(new)
+    assert new.ask("SELECT count(*), count(rolpassword) FROM pg_authid WHERE rolname LIKE 'matriarch_pgbouncer_%'") == "1|0"
 
 
 def test_recovered_data_outlasts_a_first_start_that_fails(site):

@@ -299,7 +299,7 @@ Promise restore_promise() {
       .asked_by = "[`matriarch backup setup`](backups.md) asks for it.",
       .declined = has_no_backups,
       .conditions = {{"The archive has no gap, and no other server's timeline.", {"archive_gap", "foreign_timeline"}},
-                     {"The primary archives its WAL.", {"archive_behind", "archive_trouble"}},
+                     {"The primary archives its WAL.", {"archive_behind", "archive_trouble", "repository_full"}},
                      {"The repository can be read, and no trial restore has failed or is overdue.",
                       {"repository_trouble", "backup_unverified"},
                       Whose::kPrimary,

@@ -56,6 +56,10 @@ Findings repository_trouble(const Look&, const BackupLedger& ledger) {
   return finding_if(!ledger.trouble.empty(), ledger.trouble);
 }
 
+Findings repository_full(const Look&, const BackupLedger& ledger) {
+  return finding_if(!ledger.full.empty(), "the repository is full: it takes no more WAL, and no backup");
+}
+
 Findings backup_overdue(const Look& look, const BackupLedger& ledger) {
   if (ledger.failed_at > ledger.last_at) return {{.text = "the last backup has failed: " + ledger.failure}};
   if (!ledger.flaw.empty()) return {{.text = ledger.flaw}};
@@ -137,6 +141,8 @@ std::vector<Check> operation_rows() {
        of_import(&OperationNote::stalled)},
       {"archive_gap", Verdict::kRisk, "the archive's files since the last backup", "The present cannot be restored.",
        back_up, of_backups(archive_gap)},
+      {"repository_full", Verdict::kRisk, "the room in a repository that is a path", "Nothing more is archived.",
+       Step::command("{matriarch} backup expire", "it says first which backups go"), of_backups(repository_full)},
       {"damaged_pages", Verdict::kRisk, "the checksums of the pages that a backup has read",
        "A member's data is damaged.",
        Step::incomplete("{matriarch} backup now --type full --member MEMBER", "after mending that"),

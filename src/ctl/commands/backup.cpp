@@ -1,4 +1,4 @@
-// backup: setup, now, list, verify, and what the schedule runs.
+// backup: setup, now, list, verify, expire, and what the schedule runs.
 #include "checks/backups.hpp"
 #include "checks/words.hpp"
 #include "ctl/nodes/new_node.hpp"
@@ -7,6 +7,7 @@
 #include "ctl/showing/table.hpp"
 #include "host/addresses.hpp"
 #include "model/json_fields.hpp"
+#include "model/quantity.hpp"
 #include "operations/tables/repository.hpp"
 #include "setup/backup_repository.hpp"
 
@@ -23,6 +24,18 @@ model::BackupSettings backup_settings(Context& context) {
 
 Console console_of_backups(Context& context) {
   return {context, context.cluster_name(std::nullopt), operations::Lane::kBackups};
+}
+
+// The label of the oldest full backup that stays. Only those count that lead to the present. Throws Failure.
+std::string oldest_to_keep(const operations::Survey& survey, std::optional<std::int64_t> keep) {
+  if (!survey.successor.empty()) throw Failure{survey.successor};
+  Words fulls;
+  for (const operations::ListedBackup& one : survey.backups) {
+    if (one.type == "full" && one.usable) fulls.push_back(one.label);
+  }
+  if (fulls.empty()) throw Failure{"no full backup leads to the present, so none is removed: see `backup list`"};
+  const std::int64_t count = std::ssize(fulls);
+  return *(fulls.end() - std::clamp<std::int64_t>(keep.value_or(count - 1), 1, count));
 }
 
 // Only a backup needs the turn, and is left to an agent. Throws Failure.
@@ -137,6 +150,43 @@ int run_backup_verify(Context& context, Words words) {
   Console console = console_of_backups(context);
   return console.carry_out(
       [&] { return run_backup_for(context, console, BackupPurpose::kVerify, member.value_or("")), 0; });
+}
+
+int run_backup_expire(Context& context, Words words) {
+  Arguments arguments(context);
+  std::optional<std::string> keep;
+  bool force = false;
+  arguments.option("--keep", keep, "How many full backups stay, at least 1 (default: all but the oldest)", "NUMBER")
+      .flag("--force", force, "Do not ask")
+      .parse(std::move(words));
+  const auto count = keep ? model::parse_integer(*keep) : std::nullopt;
+  if (keep && count.value_or(0) < 1) arguments.fail(fmt::format("--keep wants a number from 1 on, not '{}'", *keep));
+  Console console = console_of_backups(context);
+  return console.carry_out([&] {
+    operations::BackupRun backup;
+    backup.purpose = BackupPurpose::kList;
+    const Operation listed = console.run_here(Operation(backup));
+    console.exit_code(listed);
+    backup.oldest_kept = oldest_to_keep(listed.unwritten.survey, count);
+    Words gone;
+    for (const operations::ListedBackup& one : listed.unwritten.survey.backups) {
+      if (one.label < backup.oldest_kept) gone.push_back(one.label);
+    }
+    console.details()["expires"] = boost::json::value_from(gone);
+    context.out() << fmt::format(
+        "The oldest backup that stays is {}, and no earlier time can be restored afterwards. This removes {}{}what "
+        "failed backups have left, older WAL, and the backups of earlier major versions.\n",
+        backup.oldest_kept, fmt::join(gone, ", "), gone.empty() ? "only " : ", ");
+    if (context.is_dry_run()) return 0;
+    if (!force && !context.prompt().confirm("Go on?")) throw Aborted{};
+    backup.purpose = BackupPurpose::kExpire;
+    const Operation ended = console.run_here(Operation(backup));
+    console.exit_code(ended);
+    if (ended.unwritten.survey.is_full)
+      throw Failure{"the repository is still full: keep fewer, enlarge it, or move with `backup setup --repo`"};
+    context.out() << "Done. To keep fewer from now on, lower matriarch.backup.keep.\n";
+    return 0;
+  });
 }
 
 // By the repository, not by the store: a primary that was lost may have ended a backup without a note.

@@ -81,6 +81,7 @@ int run_backup_setup(Context& context, Words words);
 int run_backup_now(Context& context, Words words);
 int run_backup_list(Context& context, Words words);
 int run_backup_verify(Context& context, Words words);
+int run_backup_expire(Context& context, Words words);
 int run_backup_due(Context& context, Words words);
 int run_restore(Context& context, Words words);
 int run_operation(Context& context, Words words);

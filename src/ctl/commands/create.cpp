@@ -299,11 +299,12 @@ boost::json::array begin(Context& context, NewNode& node, const CreateOptions& o
 }
 
 int conclude(Context& context, const NewNode& node, const boost::json::object& configuration,
-             boost::json::object document) {
+             boost::json::object document, bool is_from_backup) {
   document["dashboard"] = dashboard_of(configuration);
   fmt::print(context.out(),
              "Dashboard: {}\n  Its login is restapi.authentication in {}\n  Browsers and curl have to trust {}\n",
              dashboard_of(configuration), node.files().configuration, node.files().authority);
+  if (is_from_backup) document["left_to_do"] = tell_what_is_left(context, node.place());
   if (context.answers_in_json()) context.print_json(document);
   return 0;
 }
@@ -319,7 +320,7 @@ int continue_from_backup(Context& context, const CreateOptions& options, const s
   node.say("going on with the data that was recovered before");
   auto document = node.document();
   document["join"] = begin(context, node, options);
-  return conclude(context, node, configuration, std::move(document));
+  return conclude(context, node, configuration, std::move(document), options.from_backup);
 }
 
 // Compares the options that count only when a cluster is made with the file's section `bootstrap`. A node that has
@@ -410,7 +411,7 @@ int run_create(Context& context, Words words) {
   const auto credentials = make_credentials(place, model::text_at(options.vip, "address"));
   if (former) former->make_users(configuration);
   if (vacancy) vacancy->clear(node);
-  if (options.from_backup) repository.value().recover(place, configuration);
+  if (options.from_backup) repository.value().recover(place, configuration, options.pace.has_value());
   if (options.repository && !options.is_drill)
     value_of(setup::write_backup_file(context.environment(), backup_configuration(context, options, place)));
   repository.reset();
@@ -424,7 +425,7 @@ int run_create(Context& context, Words words) {
     fmt::print(context.out(), "Start it: systemctl enable --now {}. Then, for the other hosts: {} invite\n",
                host::service_of(options.cluster), node.invocation());
   }
-  return conclude(context, node, configuration, std::move(document));
+  return conclude(context, node, configuration, std::move(document), options.from_backup);
 }
 
 }  // namespace matriarch::ctl

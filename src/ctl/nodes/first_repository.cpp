@@ -5,6 +5,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
+#include <fstream>
 
 #include "ctl/operations/command_services.hpp"
 #include "host/files.hpp"
@@ -30,6 +31,11 @@ void patch_shared_configuration(json::object& configuration, const json::object&
   json::object& dynamic = configuration.at("bootstrap").at("dcs").as_object();
   model::merge_patch(dynamic, {{"postgresql", json::object{{"parameters", parameters}}}});
   model::merge_patch(dynamic, more);
+}
+
+void make_drill(json::object& configuration, const std::string& stanza) {
+  patch_shared_configuration(configuration, {{"archive_mode", "off"}, {"max_logical_replication_workers", 0}},
+                             {{"matriarch", json::object{{"backup", json::object{{"drill_of", stanza}}}}}});
 }
 
 // The parameters that the former cluster had set above their defaults: its applications and prepared transactions need
@@ -143,16 +149,15 @@ void FirstRepository::plan(const setup::Place& place) {
                later);
   fmt::print(
       context_.progress(),
-      "Replication slots and the rows of unlogged tables are lost. The shared configuration, pg_hba and the "
-      "passwords of postgres, replicator and rewinder are new; "
-      "the shared configuration of then will be in {}/{}.\n{}\n",
-      place.data_dir, setup::kFormerConfiguration,
-      is_drill ? "This is a drill: it archives nothing, and runs no job of pg_cron. Its subscriptions are disabled, "
-                 "and have no slot."
-               : "Its subscriptions are disabled. It takes the repository over: the old cluster must never run again.");
+      "Replication slots and the rows of unlogged tables are lost. It gets the last shared configuration and pg_hba, "
+      "and new passwords for postgres, replicator and rewinder.\n{}\n",
+      is_drill
+          ? "This is a drill: it archives nothing, and runs no job of pg_cron. Its subscriptions, foreign tables "
+            "and dblink reach no server."
+          : "Its subscriptions are disabled. It takes the repository over: the old cluster can write there no more.");
 }
 
-void FirstRepository::recover(const setup::Place& place, json::object& configuration) {
+void FirstRepository::recover(const setup::Place& place, json::object& configuration, bool keeps_pace) {
   // Everybody can read a command line.
   const std::string logins = directory_ + "/logins.json";
   value_of(host::write_for_service(logins, json::serialize(configuration.at("postgresql").at("authentication"))));
@@ -161,8 +166,14 @@ void FirstRepository::recover(const setup::Place& place, json::object& configura
   if (const std::string failure = failure_in([&] { recovered = run("recover", place); }); !failure.empty())
     throw Failure{fmt::format("{}\nWhat was fetched stays in {}/{}, and the same command uses it again", failure,
                               place.data_dir, setup::kRecoveredData)};
-  patch_shared_configuration(configuration, raised_parameters(recovered.at("settings").as_object()));
+  json::object& inherited = recovered.at("configuration").as_object();
+  if (keeps_pace) {
+    for (const char* key : {"ttl", "loop_wait", "retry_timeout"}) inherited.erase(key);
+    inherited.at("matriarch").as_object().erase("failover");
+  }
+  patch_shared_configuration(configuration, raised_parameters(recovered.at("settings").as_object()), inherited);
   patch_shared_configuration(configuration, recovered.at("parameters").as_object());
+  if (aim_.at("is_drill") == true) make_drill(configuration, stanza_);
   for (const std::string& warning : json::value_to<Words>(recovered.at("warnings")))
     fmt::print(context_.progress(), "Warning: {}.\n", warning);
 }
@@ -174,9 +185,15 @@ void begin_from_backup(json::object& configuration, const setup::Place& place, c
   bootstrap["method"] = "from_backup";
   bootstrap["from_backup"] =
       json::object{{"command", "matriarch first-node"}, {"step", "adopt"}, {"bindir", place.bin_dir}};
-  if (is_drill)
-    patch_shared_configuration(configuration, {{"archive_mode", "off"}, {"max_logical_replication_workers", 0}},
-                               {{"matriarch", json::object{{"backup", json::object{{"drill_of", stanza}}}}}});
+  if (is_drill) make_drill(configuration, stanza);
+}
+
+json::array tell_what_is_left(Context& context, const setup::Place& place) {
+  json::array steps;
+  std::ifstream lines(fs::path(place.data_dir) / setup::kLeftToDo);
+  for (std::string line; std::getline(lines, line); steps.emplace_back(line))
+    fmt::print(context.out(), "{}  - {}\n", steps.empty() ? "\nLeft to do:\n" : "", line);
+  return steps;
 }
 
 }  // namespace matriarch::ctl

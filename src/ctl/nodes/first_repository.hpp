@@ -22,8 +22,9 @@ class FirstRepository {
   // Prints which backup and timeline are used, and where the recovery ends. Unless it is a drill, it refuses while a
   // former member answers.
   void plan(const setup::Place& place);
-  // Leaves the data in a directory below the data directory, and fits the first node's file to it.
-  void recover(const setup::Place& place, boost::json::object& configuration);
+  // Leaves the data in a directory below the data directory, and fits the first node's file to it and to the
+  // lost cluster's configuration. With `keeps_pace`, the file keeps its own times of a failover.
+  void recover(const setup::Place& place, boost::json::object& configuration, bool keeps_pace);
   // Moves the recovered data up into the data directory. The agent then takes it as any data that is there, and never
   // puts it aside as a failed bootstrap.
   void adopt(const setup::Place& place) const { run("adopt", place); }
@@ -40,5 +41,7 @@ class FirstRepository {
 // The first node's file, which never runs initdb.
 void begin_from_backup(boost::json::object& configuration, const setup::Place& place, const std::string& stanza,
                        bool is_drill);
+// Prints and returns what the lost cluster had, and the new one gets only by the operator's hand.
+boost::json::array tell_what_is_left(Context& context, const setup::Place& place);
 
 }  // namespace matriarch::ctl

@@ -12,6 +12,7 @@
 #include "node/requests/logins.hpp"
 #include "node/requests/own_commands.hpp"
 #include "operations/driver/desk.hpp"
+#include "operations/model/backup_steps.hpp"
 #include "operations/steps/steps.hpp"
 #include "postgres/files/temporary_file.hpp"
 #include "postgres/process/child.hpp"
@@ -183,12 +184,37 @@ bool Steps::is_idle() const {
 
 void Steps::follow(const ports::Snapshot& snapshot) {
   const model::Observation& seen = snapshot.seen;
-  if (!seen.is_leader() || !seen.postgres.is_primary || !seen.store.cluster ||
-      std::chrono::steady_clock::now() < schedule_rests_until_)
+  if (!seen.is_leader() || !seen.postgres.is_primary || !seen.store.cluster || seen.dynamic().backup.stanza.empty())
     return;
-  if (!checks::backups_need_a_look(*seen.store.cluster, seen.dynamic().backup, seen.wall_now)) return;
+  const model::Cluster& cluster = *seen.store.cluster;
+  const auto now = std::chrono::steady_clock::now();
+  // The stamp changes at each reload, and so with pg_hba.conf. The ledger's revision tells of another repository.
+  std::string state = fmt::format("{} {} {}", cluster.config ? cluster.config->revision.value : 0,
+                                  seen.postgres.access_stamp, text_at(cluster.backups.document, "revision"));
+  if (state != saved_state_ && now >= saving_rests_until_) {
+    saving_rests_until_ = postgres::kNever;
+    asio::co_spawn(place_.executor, save_configuration(std::move(state), cluster.configuration()), asio::detached);
+  }
+  if (now < schedule_rests_until_ || !checks::backups_need_a_look(cluster, seen.dynamic().backup, seen.wall_now))
+    return;
   schedule_rests_until_ = postgres::kNever;
   asio::co_spawn(place_.executor, keep_schedule(), asio::detached);
+}
+
+asio::awaitable<void> Steps::save_configuration(std::string state, json::object dynamic) {
+  json::object request;
+  request["step"] = operations::step::kSaveConfiguration.name;
+  request["arguments"].emplace_object();
+  request["store"].emplace_object();
+  request["dynamic"] = std::move(dynamic);
+  Watch watch;
+  watch.on_progress = [](const std::string&) {};
+  const json::object news = co_await run(std::move(request), std::move(watch));
+  const std::string failure = text_at(news, "failure");
+  if (failure.empty()) saved_state_ = std::move(state);
+  if (std::exchange(failure_to_save_, failure).empty() && !failure.empty())
+    place_.journal.log(ports::Level::kWarning, "the configuration is not in the repository yet: " + failure);
+  saving_rests_until_ = postgres::deadline_in(std::chrono::seconds(failure.empty() ? 0 : 10));
 }
 
 asio::awaitable<void> Steps::keep_schedule() {

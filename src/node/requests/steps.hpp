@@ -40,7 +40,8 @@ class Steps final : public operations::Host {
   // POST /matriarch/steps, /matriarch/operation, and below. REQUIRES: access was granted.
   boost::asio::awaitable<rest::Answer> answer(net::HttpRequest request, std::string actor);
   void note_change_of_store();
-  // The primary runs `backup due` when the schedule may want a backup or a verification.
+  // The primary runs `backup due` when the schedule may want a backup or a verification, and sends each change of
+  // its configuration to the repository.
   void follow(const ports::Snapshot& snapshot);
 
  private:
@@ -53,6 +54,7 @@ class Steps final : public operations::Host {
   boost::asio::awaitable<std::string> start_primary(operations::ServerStart how, boost::json::object dynamic);
   boost::asio::awaitable<rest::Answer> read_catalogs(std::int64_t offset);
   boost::asio::awaitable<void> keep_schedule();
+  boost::asio::awaitable<void> save_configuration(std::string state, boost::json::object dynamic);
   postgres::FileThreads& files();
 
   StepsPlace place_;
@@ -62,7 +64,8 @@ class Steps final : public operations::Host {
   operations::Dispatcher of_cluster_, of_backups_;
   ports::Postgres* postgres_ = nullptr;
   ports::Guardian* guardian_ = nullptr;
-  postgres::Deadline schedule_rests_until_{};
+  postgres::Deadline schedule_rests_until_{}, saving_rests_until_{};
+  std::string saved_state_, failure_to_save_;
   std::optional<postgres::FileThreads> files_;  // most nodes never need the thread
 };
 

@@ -72,8 +72,11 @@ struct Survey {
   std::vector<int> idle_repositories;
   std::string archived_at;
   std::vector<Stretch> stretches = {};  // release 0.3.0 tells none
+  bool is_full = false;
+  std::string successor = {};  // that another cluster has taken the repository over, in words
 };
-BOOST_DESCRIBE_STRUCT(Survey, (), (backups, foreign_timelines, idle_repositories, archived_at, stretches))
+BOOST_DESCRIBE_STRUCT(Survey, (),
+                      (backups, foreign_timelines, idle_repositories, archived_at, stretches, is_full, successor))
 
 struct Borrower {
   std::string to;
@@ -94,6 +97,11 @@ struct Taken {
   std::string unexpired;  // why older ones have not expired
 };
 BOOST_DESCRIBE_STRUCT(Taken, (), (label, type, has_damaged_pages, unexpired))
+
+struct ExpireOrder {
+  std::string oldest_kept;  // the label of a full backup
+};
+BOOST_DESCRIBE_STRUCT(ExpireOrder, (), (oldest_kept))
 
 // Where a recovery is to end, as the operator has asked for it.
 struct RecoveryTarget {
@@ -166,6 +174,8 @@ inline constexpr Step<PrimaryFacts, Survey> kSurveyRepository{"survey-repository
 inline constexpr Step<TakeOrder, Taken> kTakeBackup{"take-backup", Guard::kRoutine};
 inline constexpr Step<TakeOrder, Taken> kTakeBackupFromStandby{"take-backup-from-standby", Guard::kOnFiles};
 inline constexpr Step<TakeOrder> kNoteMembers{"note-members", Guard::kOnFiles};
+inline constexpr Step<ExpireOrder> kExpireBackups{"expire-backups", Guard::kOnFiles};
+inline constexpr Step<Nothing> kSaveConfiguration{"save-configuration", Guard::kRoutine};
 inline constexpr Step<Borrower, Options> kLendData{"lend-data", Guard::kOnFiles};
 inline constexpr Step<Nothing> kEndLending{"end-lending", Guard::kRoutine};
 inline constexpr Step<Nothing, Options> kTellRepository{"tell-repository", Guard::kOnFiles};  // with its secrets

@@ -74,7 +74,7 @@ BOOST_DESCRIBE_STRUCT(MajorUpgrade, (UpgradeFacts),
                        has_statistics, damage, store_is_reset, may_have_run, has_served, kept_is_given_up, has_run,
                        never_ran, primary_runs, newest))
 
-BOOST_DEFINE_ENUM_CLASS(BackupPurpose, kTake, kTakeIfDue, kList, kVerify, kSetUp)
+BOOST_DEFINE_ENUM_CLASS(BackupPurpose, kTake, kTakeIfDue, kList, kVerify, kSetUp, kExpire)
 
 struct BackupRun : Recovering {
   BackupPurpose purpose = BackupPurpose::kTake;
@@ -95,11 +95,12 @@ struct BackupRun : Recovering {
   std::string stanza, place;
   bool needs_restart = false, is_first = false, has_backups = false, has_retention = false, has_new_file = false;
   bool allow_plain_http = false;
+  std::string oldest_kept;  // only for `backup expire`
 };
 BOOST_DESCRIBE_STRUCT(BackupRun, (Recovering),
                       (purpose, type, revision, newest_file, lacking, looked_at, occasion, doubt, unread, takes,
                        sources, lent, taken, mishap, stanza, place, needs_restart, is_first, has_backups, has_retention,
-                       has_new_file, allow_plain_http))
+                       has_new_file, allow_plain_http, oldest_kept))
 
 struct Rotation {
   Words users, without;

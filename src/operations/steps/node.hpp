@@ -96,6 +96,7 @@ struct Node {
   StoreSeen store = {};
   fs::path work_elsewhere = {};   // of a node that is not made yet
   std::string store_socket = {};  // of its embedded store, if it has one
+  json::object dynamic = {};      // the shared configuration, as the store has it
 
   fs::path data() const { return real_path(settings.postgresql.data_dir); }
   fs::path work() const { return work_elsewhere.empty() ? work_directory(settings) : work_elsewhere; }

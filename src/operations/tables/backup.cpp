@@ -21,7 +21,8 @@ bool is_for(const Operation& operation, BackupPurpose purpose) {
 }
 
 bool may_take(const Turn& turn) {
-  return !is_for(turn.operation, BackupPurpose::kList) && !is_for(turn.operation, BackupPurpose::kVerify);
+  return !is_for(turn.operation, BackupPurpose::kList) && !is_for(turn.operation, BackupPurpose::kVerify) &&
+         !is_for(turn.operation, BackupPurpose::kExpire);
 }
 
 bool takes(const Operation& operation) {
@@ -352,6 +353,19 @@ Rows judge() {
           })};
 }
 
+// ---- room ----
+
+Rows expire() {
+  const auto require_quiet = [](Turn& turn) {
+    note_running_members(turn);
+    if (turn.cluster().operation.document.contains("members"))
+      throw Failed("an operation is under way, which may need those backups: see `operation`");
+  };
+  return {act("no-operation", require_quiet), ask(step::kExpireBackups, kThePrimary, [](const Turn& turn) {
+            return ExpireOrder{backup_of(turn).oldest_kept};
+          })};
+}
+
 // ---- its trial ----
 
 void choose_host(Turn& turn) {
@@ -388,6 +402,7 @@ Rows verify() {
 std::vector<Stage> stages() {
   constexpr Way kOn = Way::kForward;
   const auto verifies = [](const Operation& operation) { return is_for(operation, BackupPurpose::kVerify); };
+  const auto expires = [](const Operation& operation) { return is_for(operation, BackupPurpose::kExpire); };
   const auto needs_restart = [](const Operation& operation) {
     return std::get<BackupRun>(operation.kind).needs_restart;
   };
@@ -397,6 +412,7 @@ std::vector<Stage> stages() {
            prepare_repository(), sets_up, true, names_repository},
           {kOn, Phase::kConfigure, "turn archiving on", order("configure", "the store", turn_archiving_on), sets_up},
           {kOn, Phase::kRoll, "restart every member for that", restart_for_archiving(), needs_restart},
+          {kOn, Phase::kClean, "remove the older backups, and their WAL", expire(), expires},
           {kOn, Phase::kSurvey, "look at the repository", survey(), nullptr, true},
           {kOn, Phase::kBackup, "take the backup, from a standby where possible", take(), takes},
           {kOn, Phase::kJudge, "see that it leads to the present", judge(), takes, true},

@@ -60,6 +60,7 @@ Rows read_repository() {
             return turn.operation.unwritten.primary;
           }).then([](Turn& turn) {
             const Survey& survey = turn.operation.unwritten.survey = turn.result(step::kSurveyRepository);
+            if (!survey.successor.empty()) backup_of(turn).doubt = fit_for_record(survey.successor);
             if (backup_of(turn).doubt.empty() && !survey.idle_repositories.empty())
               backup_of(turn).doubt = fmt::format(
                   "repository {} has no backup: Matriarch takes them into the first, so schedule `pgbackrest --repo=N "
@@ -73,6 +74,7 @@ Texts news_of_survey(const Turn& turn) {
   const Survey& survey = turn.operation.unwritten.survey;
   Texts news = backup.unread.empty() ? summary_of(survey) : Texts();
   if (backup.unread.empty()) news["foreign"] = joined(survey.foreign_timelines, ", ");
+  if (backup.unread.empty()) news["full"] = survey.is_full ? "yes" : "";
   news.insert({{"looked_at", backup.looked_at},
                {"occasion", backup.occasion},
                {"trouble", backup.unread.empty() ? backup.doubt : backup.unread}});

@@ -1,5 +1,8 @@
 #include "postgres/formats/archive_command.hpp"
 
+#include <fmt/format.h>
+
+#include "model/shell_word.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
 
@@ -21,6 +24,26 @@ std::string fill_placeholders(std::string_view command, const std::map<char, std
     }
   }
   return text;
+}
+
+std::string mark_of_successor(int generation) {
+  return fmt::format("matriarch.successor.{}", generation);
+}
+
+// archive-get ends with 1 if the file is not there. Where the repository fails or hangs, the command itself will too, or
+// will drop the file as its configuration says.
+std::string until_succeeded(const std::string& command, const model::BackupSettings& backup) {
+  constexpr std::size_t kLongest = 900;  // PostgreSQL has 1024 bytes, with the placeholders filled in
+  constexpr std::string_view kOpening = "now=$(($(date +%%s) / 10)); ";
+  if (backup.stanza.empty() || command.find("pgbackrest") == std::string::npos || command.starts_with(kOpening))
+    return command;
+  const std::string text = fmt::format(
+      "{0}grep -qsx $now {1} || {{ timeout 5 pgbackrest --stanza={2} archive-get {3} /dev/null >/dev/null 2>&1; "
+      "case $? in 0) echo another cluster has taken the repository over >&2; exit 1;; 1|124) echo $now >{1};; esac; "
+      "}}; {4}",
+      kOpening, "pgsql_tmp.matriarch.repository", model::shell_word(backup.stanza), mark_of_successor(backup.generation),
+      command);
+  return text.size() <= kLongest ? text : command;
 }
 
 bool is_ready_file(std::string_view name) {

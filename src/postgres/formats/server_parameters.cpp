@@ -7,6 +7,7 @@
 
 #include "model/quantity.hpp"
 #include "model/shared_parameters.hpp"
+#include "postgres/formats/archive_command.hpp"
 
 namespace matriarch::postgres {
 namespace {
@@ -125,6 +126,8 @@ ServerParameters compute_parameters(const ParameterInputs& inputs) {
   apply_standby_slots(inputs, result.values);
   apply_restart_after_crash(inputs.settings.dynamic, result.values);
   apply_wal_keep(inputs.major_version, result.values);
+  if (const auto command = result.values.find("archive_command"); command != result.values.end())
+    command->second = until_succeeded(command->second, inputs.settings.dynamic.backup);
   join_relative(result.values, "hba_file", inputs.settings.postgresql.config_dir);
   join_relative(result.values, "ident_file", inputs.settings.postgresql.config_dir);
   if (inputs.control != nullptr) raise_to_control_values(*inputs.control, result);

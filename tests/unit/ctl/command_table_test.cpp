@@ -43,7 +43,7 @@ TEST(CommandTable, ShellsAreToldWhatMayFollow) {
   };
   using ::testing::IsSupersetOf;
   EXPECT_THAT(after(""), IsSupersetOf({"status", "backup"}));
-  EXPECT_THAT(after("backup"), ::testing::UnorderedElementsAre("setup", "now", "list", "verify", "due"));
+  EXPECT_THAT(after("backup"), ::testing::UnorderedElementsAre("setup", "now", "list", "verify", "expire", "due"));
   EXPECT_THAT(after("backup now --type full"), IsSupersetOf({"--member", "--dry-run", "--json"}));
   EXPECT_THAT(after("flush"), IsSupersetOf({"restart", "switchover", "-r", "--role"}));
 }

@@ -36,7 +36,8 @@ TEST(UnkeptSlots, AreThoseThatNobodyCopies) {
   EXPECT_EQ(remedy("{}"), "");
   slot.name = "feed";
   slot.active = false;
-  EXPECT_EQ(remedy("{}"), "");
+  EXPECT_NE(remedy("{}"), "");
+  EXPECT_EQ(remedy(R"({"matriarch":{"keep_logical_slots":false}})"), "");
   EXPECT_THAT(remedy(R"({"postgresql":{"use_slots":false}})"), HasSubstr("use_slots=true -s 'slots.feed="));
   slot.failover = true;
   member(facts, "pg-b").live.logical_slots.emplace();

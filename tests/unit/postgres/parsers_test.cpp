@@ -2,6 +2,7 @@
 
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/control_data.hpp"
+#include "postgres/formats/divergence.hpp"
 #include "postgres/formats/history_file.hpp"
 #include "postgres/formats/postmaster_file.hpp"
 #include "postgres/formats/text.hpp"
@@ -183,6 +184,34 @@ TEST(Backends, AreToldByTheirTitles) {
 
 TEST(ArchiveCommand, PlaceholdersAreFilled) {
   EXPECT_EQ(fill_placeholders("cp %p /archive/%f # 100%% %x %", {{'p', "/data/pg_wal/A"}, {'f', "A"}}), "cp /data/pg_wal/A /archive/A # 100% %x %");
+}
+
+TEST(ArchiveCommand, OnlyThatOfOurRepositoryLooksForASuccessor) {
+  const std::string ours = "pgbackrest --stanza=main archive-push %p";
+  const model::BackupSettings backup{.stanza = "main", .generation = 2};
+  const std::string guarded = until_succeeded(ours, backup);
+  EXPECT_TRUE(guarded.ends_with("; " + ours) && guarded.find(mark_of_successor(2)) != std::string::npos) << guarded;
+  EXPECT_EQ(until_succeeded(guarded, backup), guarded);
+  EXPECT_EQ(until_succeeded(ours, {}), ours);
+  EXPECT_EQ(until_succeeded("cp %p /archive", backup), "cp %p /archive");
+}
+
+TEST(Divergence, TheForkIsWhereTheFirstOfTwoHistoriesLeftTheLastCommonTimeline) {
+  const auto fork = [](std::uint32_t own, std::vector<model::HistoryLine> ours, std::uint32_t other, std::vector<model::HistoryLine> theirs) {
+    const auto found = fork_of({own}, std::move(ours), {other}, std::move(theirs));
+    return found ? std::pair(found->timeline.value, found->lsn.value) : std::pair(0U, std::uint64_t{0});
+  };
+  const model::HistoryLine first{.timeline = {1}, .lsn = {100}}, earlier{.timeline = {1}, .lsn = {80}}, second{.timeline = {2}, .lsn = {300}};
+  EXPECT_EQ(fork(1, {}, 1, {}).first, 0U);
+  EXPECT_EQ(fork(1, {}, 3, {first, second}), std::pair(1U, std::uint64_t{100}));
+  EXPECT_EQ(fork(2, {first}, 3, {first, second}), std::pair(2U, std::uint64_t{300}));
+  EXPECT_EQ(fork(2, {earlier}, 3, {first}), std::pair(1U, std::uint64_t{80}));
+}
+
+TEST(ToolOptions, ATablespaceMappingIsSplitAsPgBasebackupDoes) {
+  EXPECT_EQ(parse_tablespace_mapping("--tablespace-mapping=/a\\=b/=/c"), std::pair(std::string("/a=b"), std::string("/c")));
+  EXPECT_FALSE(parse_tablespace_mapping("--tablespace-mapping=/a"));
+  EXPECT_FALSE(parse_tablespace_mapping("--waldir=/a=/b"));
 }
 
 TEST(ArchiveCommand, ReadyFiles) {

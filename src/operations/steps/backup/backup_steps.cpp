@@ -5,6 +5,7 @@
 #include "operations/steps/backup/archived_line.hpp"
 #include "operations/steps/backup/archived_wal.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
+#include "operations/steps/backup/saved_configuration.hpp"
 #include "operations/steps/steps.hpp"
 #include "postgres/formats/text.hpp"
 #include "postgres/formats/wal_file.hpp"
@@ -80,7 +81,8 @@ PrimaryFacts describe_primary(const Node& node) {
                     sql_literal(own.rewind.value_or(own.superuser).username)};
   return decode<PrimaryFacts>(json::parse(ask_one(node.login(), fmt::format(R"(
 SELECT json_build_object('system_id', system_identifier::text, 'position', pg_current_wal_insert_lsn(), 'superuser', pg_get_userbyid(10),
-  'expiries', (SELECT json_object_agg(rolname, coalesce(rolvaliduntil, 'infinity')) FROM pg_roles WHERE rolname IN ({})),
+  'expiries', (SELECT json_object_agg(rolname, coalesce(rolvaliduntil, 'infinity')) FROM pg_roles
+    WHERE rolname IN ({}) OR rolcanlogin AND rolname ~ '^matriarch_(pgbouncer_|import$)'),
   'timeline', ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int,
   'segment_size', pg_size_bytes(current_setting('wal_segment_size')), 'archive_mode', current_setting('archive_mode'),
   'archived_at', (SELECT to_char(last_archived_time AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS+00:00') FROM pg_stat_archiver),
@@ -151,9 +153,13 @@ Survey survey(const Node& node, const PrimaryFacts& primary) {
                                        contents.segment_size))
     foreign.insert(foreign.begin(), line.timeline.value);
   const Archive archive{contents, {line}, present, reader_of_archive(node, *tool, contents)};
-  return {backups, foreign, tool->idle_repositories(),
+  return {backups,
+          foreign,
+          tool->idle_repositories(),
           primary.position.known() ? primary.archived_at : time_of_last_commit(archive, line),
-          stretches_of(archive, line, archived)};
+          stretches_of(archive, line, archived),
+          tool->lacks_room(),
+          failure_of([&] { tool->require_no_successor(); })};
 }
 
 // So that nobody takes the repository over from these members, although they have taken no backup yet.
@@ -175,7 +181,12 @@ void end_lending(const Node& node) {
 Taken take(const Node& node, const TakeOrder& order) {
   const system::Fd lock = node.lock("backup");
   const auto tool = backup_tool(node);
-  tool->take(order);
+  constexpr const char* kFull = "the repository is full, and `backup expire` makes room";
+  if (tool->lacks_room()) throw Failed(kFull);
+  const std::string failure = failure_of([&] { tool->take(order); });
+  if (!failure.empty() && (tells_of_no_room(failure) || tool->lacks_room()))
+    throw Failed(fmt::format("{}: {}", kFull, failure));
+  if (!failure.empty()) throw Failed(failure);
   const std::vector<Backup> backups = tool->stanza().backups;
   if (backups.empty()) throw Failed("pgBackRest has ended well, but the repository has no backup");
   const Backup& taken = backups.back();
@@ -192,6 +203,17 @@ Taken take(const Node& node, const TakeOrder& order) {
     tool->expire(fulls_to_keep(backups, node.settings.dynamic.backup.keep, retention, now, serves));
   });
   return {taken.label, taken.type, taken.has_damaged_pages, unexpired};
+}
+
+// It also removes what a failed backup has left.
+void expire(const Node& node, const ExpireOrder& order) {
+  const system::Fd lock = node.lock("backup");
+  const auto tool = backup_tool(node);
+  const std::vector<Backup> backups = tool->stanza().backups;
+  const auto oldest = std::ranges::find(backups, order.oldest_kept, &Backup::label);
+  if (oldest == backups.end() || oldest->type != "full" || !oldest->flaw().empty())
+    throw Failed(fmt::format("{} is no sound full backup any more, so nothing has expired", order.oldest_kept));
+  tool->expire(static_cast<std::size_t>(std::ranges::count(oldest, backups.end(), "full", &Backup::type)));
 }
 
 // Drops the address of a standby: whoever may ask for a routine step must not make this member connect to another host.
@@ -212,6 +234,8 @@ std::vector<StepWork> backup_steps() {
           {step::kTakeBackup, take_from_primary},
           {step::kTakeBackupFromStandby, take},
           {step::kNoteMembers, note_members},
+          {step::kExpireBackups, expire},
+          {step::kSaveConfiguration, save_configuration},
           {step::kLendData, lend},
           {step::kEndLending, end_lending},
           {step::kTellRepository, tell_repository},

@@ -68,8 +68,17 @@ class BackupTool {
   // The numbers of further repositories, which are configured and have no backup.
   virtual std::vector<int> idle_repositories() = 0;
 
+  // Our files in the archive, by name: where the newest system that has each keeps it.
+  virtual Texts notes() = 0;
+  virtual std::string read_note(const std::string& place) = 0;
+  // Throws if a cluster that was made from these backups has taken the repository over. So does all that writes there.
+  virtual void require_no_successor() = 0;
+  // Whether it lies on a file system of this host that has no room for a WAL file.
+  virtual bool lacks_room() = 0;
+
   // `data` tells whose WAL it is.
   virtual void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) = 0;
+  // The archive also takes files of other names, and encrypts them alike. Such a note replaces the one of its name.
   virtual void push_wal(const fs::path& file, const fs::path& data) = 0;
   virtual WalSource wal_source(const fs::path& data) const = 0;
   // Restores the backup as a standby without recovery settings. Files that are right already stay, and all others in

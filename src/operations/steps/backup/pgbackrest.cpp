@@ -8,6 +8,7 @@
 #include "model/shell_word.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
 #include "postgres/files/config_files.hpp"
+#include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/text.hpp"
 #include "settings/environment.hpp"
 #include "setup/backup_repository.hpp"
@@ -42,8 +43,12 @@ std::function<void()> watch_over(const std::string& lender) {
   };
 }
 
+bool has_option(const char* command, const char* option) {
+  return mentions(run({"pgbackrest", "help", command}), option);
+}
+
 bool takes_annotations() {
-  return run({"pgbackrest", "help", "backup"}).find("--annotation") != std::string::npos;
+  return has_option("backup", "--annotation");
 }
 
 std::string annotation_of(const Words& members) {
@@ -58,9 +63,12 @@ class PgBackRest final : public BackupTool {
 
   void enrol(bool was_upgraded) override {
     if (was_upgraded && is_held(node_.settings)) {
-      call({"--no-online", "stanza-upgrade"}, std::chrono::seconds(10));  // clients wait
+      constexpr std::chrono::seconds kWhileClientsWait{10};
+      require_no_successor(kWhileClientsWait);
+      call({"--no-online", "stanza-upgrade"}, kWhileClientsWait);
       return;
     }
+    if (was_upgraded) require_no_successor();
     if (!was_upgraded && own_file().is_ours) refuse_unknown_options();
     const std::string failure = failure_of([&] { with_server({was_upgraded ? "stanza-upgrade" : "stanza-create"}); });
     if (mentions(failure, "do not match the database"))
@@ -75,7 +83,10 @@ class PgBackRest final : public BackupTool {
     call({"--pg1-path=" + data.string(), "--no-online", "stanza-upgrade"}, kPatienceWithRepository);
   }
 
-  void flush_archive() override { with_server({"check"}); }
+  void flush_archive() override {
+    require_no_successor();
+    with_server({"check"});
+  }
 
   void try_on(const fs::path& data, const fs::path& scratch) override {
     run(command({"--no-config", "--no-online", "--log-level-file=off", "--pg1-path=" + data.string(),
@@ -125,6 +136,7 @@ class PgBackRest final : public BackupTool {
   }
 
   void take(const TakeOrder& order) override {
+    require_no_successor();
     Words words = order.lent.empty() || has_repository_host() ? Words() : options_for_standby(order.lent);
     if (!order.members.empty() && takes_annotations()) words.push_back(annotation_of(order.members));
     words.insert(words.end(), {"--repo=1", "--no-expire-auto", "--type=" + order.type, "backup"});
@@ -219,6 +231,29 @@ class PgBackRest final : public BackupTool {
 
   std::vector<int> idle_repositories() override { return parse_idle_repositories(read({"--output=json", "info"})); }
 
+  Texts notes() override {
+    Texts places;
+    for (const System& system : parse_info(read({"--repo=1", "--output=json", "info"})).systems) {
+      const std::string directory = fmt::format("archive/{}/{}", stanza_, system.directory);
+      for (const auto& entry : list({"--filter=^matriarch", directory}))
+        places[entry.first] = fmt::format("{}/{}", directory, entry.first);
+    }
+    return places;
+  }
+
+  std::string read_note(const std::string& place) override { return read({"--repo=1", "repo-get", place}); }
+
+  void require_no_successor() override { require_no_successor(kPatienceWithRepository); }
+
+  bool lacks_room() override {
+    constexpr std::uint64_t kWalFile = 16U << 20U;
+    const auto configured = [&](const char* option) { return parse_configured(read({"help", "info", option}))[1]; };
+    const std::string type = configured("repo-type"), path = configured("repo-path");
+    if (!configured("repo-host").empty() || (!type.empty() && type != "posix" && type != "cifs")) return false;
+    const auto free = system::free_space(path.empty() ? "/var/lib/pgbackrest" : path);
+    return free && *free < kWalFile;  // whoever reads the repository names any other trouble
+  }
+
   void fetch_wal(const std::string& name, const fs::path& data, const fs::path& to) override {
     const Words words{"--repo=1", "--pg1-path=" + data.string(), "--no-archive-async", "archive-get", name, to};
     constexpr int kAttempts = 6;
@@ -231,6 +266,7 @@ class PgBackRest final : public BackupTool {
   }
 
   void push_wal(const fs::path& file, const fs::path& data) override {
+    require_no_successor(std::chrono::minutes(1));
     call({"--pg1-path=" + data.string(), "--no-archive-async", "--reset-archive-push-queue-max", "archive-push", file},
          std::chrono::minutes(1));
   }
@@ -254,6 +290,8 @@ class PgBackRest final : public BackupTool {
                 "restore"};
     // In the site's file, these would lead into the living server's directories, or leave databases out.
     words.insert(words.begin(), {"--reset-link-map", "--reset-db-include", "--reset-db-exclude"});
+    // No plan takes a backup with damaged pages unless the operator has named it. 2.60 would refuse that.
+    if (has_option("restore", "--checksum-page-error")) words.emplace_back("--no-checksum-page-error");
     if (!tablespaces.empty())
       words.insert(words.end(), {"--reset-tablespace-map", "--tablespace-map-all=" + tablespaces.string()});
     call(std::move(words));
@@ -267,6 +305,18 @@ class PgBackRest final : public BackupTool {
     words.insert(words.begin(), {"pgbackrest", "--stanza=" + stanza_, "--log-level-console=off",
                                  "--log-level-stderr=detail", "--no-log-timestamp"});
     return words;
+  }
+
+  void require_no_successor(model::Milliseconds limit) {
+    if (has_no_successor_) return;
+    const std::string mark = postgres::mark_of_successor(node_.settings.dynamic.backup.generation);
+    for (const System& system : parse_info(read({"--repo=1", "--output=json", "info"}, limit)).systems) {
+      if (list({"--filter=^matriarch", fmt::format("archive/{}/{}", stanza_, system.directory)}, limit).contains(mark))
+        throw Failed(
+            "a cluster that was made from these backups has taken the repository over, so this one writes nothing "
+            "there. Stop it for good, or give it another with `backup setup --repo`");
+    }
+    has_no_successor_ = true;
   }
 
   // A repository that is only tried has a configuration of its own.
@@ -357,7 +407,8 @@ class PgBackRest final : public BackupTool {
     return line;
   }
 
-  void change_repository(Words words) const {
+  void change_repository(Words words) {
+    require_no_successor();
     if (has_repository_host())
       run(on_repository_host(with_own_options(std::move(words), {"repo1-path"})));
     else
@@ -365,19 +416,19 @@ class PgBackRest final : public BackupTool {
   }
 
   // Through a file: the list of an archive is longer than what run() keeps.
-  std::string read(Words words) const {
+  std::string read(Words words, model::Milliseconds limit = kPatienceWithRepository) const {
     const Scratch scratch;
     const std::string failure = failure_of([&] {
       run_into(scratch.path() / "output", command(std::move(words)),
-               {.environment = own_environment(), .limit = kPatienceWithRepository});
+               {.environment = own_environment(), .limit = limit});
     });
     if (!failure.empty()) throw Failed("the repository cannot be read: " + failure);
     return must(system::read_file(scratch.path() / "output", 1U << 30U));
   }
 
-  Listing list(Words words) const {
+  Listing list(Words words, model::Milliseconds limit = kPatienceWithRepository) const {
     words.insert(words.begin(), {"--repo=1", "--output=json", "repo-ls"});
-    return parse_listing(read(std::move(words)));
+    return parse_listing(read(std::move(words), limit));
   }
 
   // By names and sizes; `verify` reads the files. The listing comes last: it throws if the whole repository is away.
@@ -420,6 +471,7 @@ class PgBackRest final : public BackupTool {
 
   const Node& node_;
   std::string stanza_;
+  bool has_no_successor_ = false;
 };
 
 }  // namespace

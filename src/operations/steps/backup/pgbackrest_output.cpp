@@ -1,6 +1,7 @@
 #include "operations/steps/backup/pgbackrest_output.hpp"
 
 #include <algorithm>
+#include <cerrno>
 
 #include "model/json_fields.hpp"
 #include "model/json_text.hpp"
@@ -159,6 +160,10 @@ std::string what_lacks(const Manifest& manifest, const Listing& listing) {
 bool tells_of_bad_file(std::string_view failure) {
   return std::ranges::any_of(std::array{"[026]", "[029]", "[055]", "[095]"},
                              [&](const char* code) { return mentions(failure, code); });
+}
+
+bool tells_of_no_room(std::string_view failure) {
+  return mentions(failure, fmt::format("[{}]", ENOSPC)) || mentions(failure, fmt::format(": [{}]", EDQUOT));
 }
 
 // "current: 10", or "current:" with lines like "  repo2: 3" below it.

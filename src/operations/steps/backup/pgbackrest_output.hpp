@@ -40,6 +40,8 @@ std::optional<Manifest> parse_manifest(std::string_view text);
 std::string what_lacks(const Manifest& manifest, const Listing& listing);
 // Whether a failure has pgBackRest's code for a wrong checksum, a wrong format, a missing file or a wrong cipher.
 bool tells_of_bad_file(std::string_view failure);
+// Whether it has the system's code for a full disk or quota.
+bool tells_of_no_room(std::string_view failure);
 // Of `help COMMAND OPTION`: its configured values, by the repository's number. Older versions tell only the first.
 std::map<int, std::string> parse_configured(std::string_view help);
 

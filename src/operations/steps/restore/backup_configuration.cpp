@@ -23,6 +23,7 @@ constexpr std::array kOfFormerHost{"archive_mode",
                                    "ssl_crl_dir",
                                    "ssl_dh_params_file",
                                    "ssl_passphrase_command",
+                                   "restore_command",
                                    "hba_file",
                                    "ident_file",
                                    "data_directory",
@@ -78,21 +79,20 @@ Words leave_out_what_fails(std::vector<FileOfBackup>& files, const std::function
   return warnings;
 }
 
-// The former shared_preload_libraries are not taken over: a library that is missing here would keep the server from
-// starting, and the workers of a drill could reach the living cluster.
-Words warning_of_libraries(const fs::path& originals) {
+}  // namespace
+
+bool is_of_former_host(const std::string& parameter) {
+  return std::ranges::count(kOfFormerHost, std::string_view(parameter)) > 0;
+}
+
+std::string libraries_of_backup(const fs::path& data) {
   for (const char* file : {kAutoFile, kMainFile, kBaseFile}) {
-    const std::string named = postgres::written_parameter(postgres::read_config(originals / file), kPreloaded);
-    if (named.empty()) continue;
-    return {
-        fmt::format("the former servers loaded {}, and the new one does not. If your tables or programs need them: "
-                    "install them, set shared_preload_libraries with `edit-config`, and restart",
-                    named)};
+    std::string named =
+        postgres::written_parameter(postgres::read_config(data / kConfigurationOfBackup / file), kPreloaded);
+    if (!named.empty()) return named;
   }
   return {};
 }
-
-}  // namespace
 
 void set_configuration_aside(const fs::path& data) {
   must(postgres::restore_config_backups({data, data, "postgresql", ""}));
@@ -119,12 +119,10 @@ Words take_over_configuration(const Node& node, bool is_new_cluster) {
                                              {kOfFormerHost.begin(), kOfFormerHost.end()});
     file.write();
   }
-  Words warnings = is_new_cluster ? warning_of_libraries(originals) : Words();
   ServerTrial trial(node, node.bin_dir());
   trial.has_host_to_itself = true;
   const auto start = [&] { start_trial(trial, is_new_cluster); };
-  if (!failure_of(start).empty()) std::ranges::copy(leave_out_what_fails(files, start), std::back_inserter(warnings));
-  return warnings;
+  return failure_of(start).empty() ? Words() : leave_out_what_fails(files, start);
 }
 
 }  // namespace matriarch::operations

@@ -1,8 +1,10 @@
 // What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
 #include "model/json_fields.hpp"
+#include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/restore/backup_configuration.hpp"
+#include "operations/steps/restore/inheritance.hpp"
 #include "operations/steps/restore/recovered.hpp"
 #include "operations/steps/restore/recovery.hpp"
 #include "operations/steps/steps.hpp"
@@ -95,7 +97,29 @@ Node with_logins(Node node, const std::string& file) {
   return node;
 }
 
-// Returns the "settings" that the data was written with, further "parameters" that it needs, and "warnings".
+// Leaves it in the data directory, for the operator. The agent would take the backup's own file for this cluster's.
+SavedConfiguration former_configuration(const std::optional<SavedConfiguration>& saved, const fs::path& data) {
+  if (const fs::path cached = data / "patroni.dynamic.json"; fs::exists(cached))
+    fs::rename(cached, data / setup::kFormerConfiguration);
+  if (const fs::path hba = data / "pg_hba.conf"; fs::exists(hba))
+    fs::rename(hba, data / kConfigurationOfBackup / hba.filename());
+  if (!saved) return configuration_in_backup(data);
+  must(system::write_atomically(data / setup::kFormerConfiguration, model::write_json(saved->dynamic)));
+  return *saved;
+}
+
+// Returns the generation of the new cluster.
+int succeed(Node node, const SavedConfiguration& former, const fs::path& data, bool was_upgraded) {
+  const json::object& backups = model::object_at(model::object_at(former.dynamic, "matriarch"), "backup");
+  const int known = static_cast<int>(model::parse_integer(text_at(backups, "generation")).value_or(0));
+  node.settings.dynamic.backup.generation = -1;  // of no cluster, so that no mark is meant for us
+  const auto tool = backup_tool(node);
+  if (was_upgraded) tool->enrol_stopped(data);
+  return take_repository_over(*tool, data, known);
+}
+
+// Returns the "settings" that the data was written with, the "configuration" that it inherits, further "parameters"
+// that it needs, and "warnings".
 json::object recover(const Node& host, const json::object& arguments) {
   const Node node = with_logins(host, text_at(arguments, "file_of_logins"));
   const bool is_drill = arguments.at("is_drill") == true;
@@ -104,6 +128,7 @@ json::object recover(const Node& host, const json::object& arguments) {
       arguments.contains("superuser") ? text_at(arguments, "superuser") : node.settings.postgresql.superuser.username};
   Recovery recovery(node, decode<Aim>(arguments));
   server.stop("immediate");  // of a command that was interrupted
+  const auto saved = saved_configuration(recovery.tool());
   if (!fs::exists(server.data)) require_room(node.data(), recovery.plan().backup.bytes);
   fetch_once_more(recovery, server.data);
   model::ControlData control;
@@ -117,6 +142,7 @@ json::object recover(const Node& host, const json::object& arguments) {
           "the archive has grown during the recovery, so a server of that cluster still runs: stop it for good, or use "
           "--drill");
     UseOfData use{.serves_cluster = true, .is_new_cluster = true, .original_lives = is_drill};
+    if (saved) use.former_roles = saved->own_roles;
     const model::PostgresSettings& own = node.settings.postgresql;
     for (const model::Credentials& login : {own.superuser, own.replication, own.rewind.value_or(own.superuser)})
       use.expiries[login.username] = "infinity";
@@ -124,18 +150,23 @@ json::object recover(const Node& host, const json::object& arguments) {
   });
   server.stop();
   if (!failure.empty()) throw Failed(failure);
-  if (!is_drill && !text_at(arguments, "upgraded_to").empty()) recovery.tool().enrol_stopped(server.data);
-  // The agent would take it for this cluster's own.
-  if (const fs::path cached = server.data / "patroni.dynamic.json"; fs::exists(cached))
-    fs::rename(cached, server.data / setup::kFormerConfiguration);
-  if (const fs::path hba = server.data / "pg_hba.conf"; fs::exists(hba))
-    fs::rename(hba, server.data / kConfigurationOfBackup / hba.filename());
+  const SavedConfiguration former = former_configuration(saved, server.data);
+  if (!saved)
+    warnings.emplace_back(
+        "the repository has no configuration, so that of the backup's day is used: repeat any later change of pg_hba");
   Node recovered = node;
   recovered.settings.postgresql.data_dir = server.data;
   const Scratch scratch;
   recovered.work_elsewhere = scratch.path();
   std::ranges::copy(take_over_configuration(recovered, true), std::back_inserter(warnings));
+  Inheritance inherited = inherit(recovered, former, is_drill);
+  std::ranges::copy(inherited.warnings, std::back_inserter(warnings));
+  must(system::write_atomically(server.data / setup::kLeftToDo, joined(inherited.left_to_do, "\n")));
+  if (!is_drill)
+    inherited.patch.at("matriarch").at("backup").as_object()["generation"] =
+        succeed(node, former, server.data, !text_at(arguments, "upgraded_to").empty());
   return {{"settings", json::value_from(control.settings)},
+          {"configuration", inherited.patch},
           {"parameters", json::value_from(room_for_wal_files_of(server.bin_dir, server.data))},
           {"warnings", json::value_from(warnings)}};
 }

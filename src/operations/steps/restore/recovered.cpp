@@ -76,33 +76,52 @@ void cut_subscriptions_off(const PrivateServer& server) {
         "pg_subscription_rel WHERE srsubstate <> 'r')");
 }
 
-// Takes the passwords from the roles that `create --from` has made for a former cluster: whoever has the lost hosts
-// knows them. A restore can go back to a time when these roles were in use.
-Words lock_former_logins(const Node& node, const PrivateServer& server) {
-  Words former = ask_column(server.login(), R"(
-SELECT rolname FROM pg_authid WHERE rolname IN ('matriarch', 'matriarch_replicator', 'matriarch_rewinder')
-  AND rolpassword IS NOT NULL AND EXISTS (SELECT FROM pg_roles WHERE rolname = 'matriarch_replicator') ORDER BY 1)");
+// Takes the passwords from the roles that a former cluster had for itself, its routers or an import: whoever has the
+// lost hosts knows them. A restore can go back to a time when these roles were in use. Without a primary, nobody has
+// told which routers there are today.
+Words lock_former_logins(const Node& node, const PrivateServer& server, const UseOfData& use) {
+  Words former =
+      ask_column(server.login(),
+                 fmt::format(R"(
+SELECT rolname FROM pg_authid WHERE rolpassword IS NOT NULL AND (rolname IN (SELECT json_array_elements_text({}))
+  OR rolname IN ('matriarch', 'matriarch_replicator', 'matriarch_rewinder') AND to_regrole('matriarch_replicator') IS NOT NULL
+  OR rolname ~ '^matriarch_(pgbouncer_|import$)' AND {}) ORDER BY 1)",
+                             sql_literal(json::serialize(json::value_from(use.former_roles))), !use.expiries.empty()));
   const model::PostgresSettings& own = node.settings.postgresql;
   for (const model::Credentials& login : {own.superuser, own.replication, own.rewind.value_or(own.superuser)})
     std::erase(former, login.username);
+  std::erase_if(former, [&](const std::string& role) { return use.expiries.contains(role); });
   if (former.empty()) return {};
-  for (const std::string& role : former) ask(server.login(), fmt::format("ALTER ROLE {} PASSWORD NULL", role));
+  Session session(server.login());
+  for (const std::string& role : former)
+    session.ask(fmt::format("ALTER ROLE {} PASSWORD NULL", session.connection().identifier(role)));
   return {fmt::format("the former cluster's own roles have no password any more: {}", fmt::join(former, ", "))};
 }
 
-Words review_former_logins(const PrivateServer& server) {
-  Words warnings;
-  if (server.user != "postgres" && server.user != "matriarch")
-    warnings.push_back(fmt::format("the superuser {} keeps its password, which the lost hosts may have", server.user));
-  const Words weak = ask_column(server.login(),
-                                "SELECT rolname FROM pg_authid WHERE rolcanlogin AND rolpassword LIKE 'md5%' AND "
-                                "rolname NOT IN ('postgres', 'replicator', 'rewinder') ORDER BY 1");
-  if (!weak.empty())
-    warnings.push_back(
-        fmt::format("these roles have md5 passwords, which the new pg_hba refuses: {}. Set their passwords again, or "
-                    "let them in with `hba add --first 'hostssl all ROLE all md5'`",
-                    fmt::join(weak, ", ")));
-  return warnings;
+// Only an older repository does not tell whether the lost cluster logged in as this superuser.
+Words review_superuser(const PrivateServer& server, const UseOfData& use) {
+  if (!use.former_roles.empty() || server.user == "postgres" || server.user == "matriarch") return {};
+  return {fmt::format("the superuser {} keeps its password, which the lost hosts may have", server.user)};
+}
+
+// A wrapper without a handler reads and writes no foreign table, and file_fdw reaches a server only by a program. The
+// functions that make connections get a body that refuses; to drop them would take along the views that call them.
+constexpr const char* kCutConnectionsOff = R"(
+SELECT format('ALTER FOREIGN DATA WRAPPER %I NO HANDLER', fdwname) FROM pg_foreign_data_wrapper
+WHERE fdwhandler <> 0 AND (fdwname <> 'file_fdw' OR EXISTS (SELECT FROM pg_foreign_table, unnest(ftoptions) o WHERE o ~ '^program='))
+UNION ALL SELECT format($$CREATE EXTENSION IF NOT EXISTS plpgsql; UPDATE pg_proc SET probin = NULL,
+  prolang = (SELECT oid FROM pg_language WHERE lanname = 'plpgsql'), prosrc = %L WHERE oid = %s$$,
+  $$BEGIN RAISE EXCEPTION 'a drill reaches no other server'; END$$, oid) FROM pg_proc
+WHERE probin IS NOT NULL AND prosrc IN ('dblink_connect', 'dblink_record', 'dblink_exec', 'http_request'))";
+
+void cut_foreign_servers_off(const PrivateServer& server) {
+  for (const std::string& database : databases_of(server)) {
+    const Words statements = ask_column(server.login(database), kCutConnectionsOff);
+    if (statements.empty()) continue;
+    without_triggers(server, database, [&](Session& session) {
+      for (const std::string& statement : statements) session.ask(statement);
+    });
+  }
 }
 
 // Job by job, because older versions of pg_cron have no setting that stops them all.
@@ -155,6 +174,7 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
   }
   // Another copy runs with settings under which no job does.
   if (use.original_lives && use.serves_cluster) deactivate_cron_jobs(server);
+  if (use.original_lives && use.serves_cluster) cut_foreign_servers_off(server);
   if (!use.serves_cluster) return warnings;
   // pg_rewind's rights are those of one database.
   const std::string& own = node.settings.postgresql.database;
@@ -167,8 +187,8 @@ Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& 
   });
   if (!roleless.empty() && use.is_new_cluster) throw Failed(roleless);
   if (!roleless.empty()) warnings.push_back("the cluster's own roles are as they were at the target: " + roleless);
-  std::ranges::copy(lock_former_logins(node, server), std::back_inserter(warnings));
-  if (use.is_new_cluster) std::ranges::copy(review_former_logins(server), std::back_inserter(warnings));
+  std::ranges::copy(lock_former_logins(node, server, use), std::back_inserter(warnings));
+  if (use.is_new_cluster) std::ranges::copy(review_superuser(server, use), std::back_inserter(warnings));
   return warnings;
 }
 

@@ -10,7 +10,8 @@ struct UseOfData {
   bool serves_cluster = false;  // it gets the roles of the node's file
   bool is_new_cluster = false;  // with roles and a pg_hba.conf of its own
   bool original_lives = false;  // nothing that is done in it may reach the original's slots
-  Texts expiries = {};          // today's, of the cluster's own roles
+  Texts expiries = {};          // today's, of the cluster's own roles and its routers'
+  Words former_roles = {};      // the lost cluster's own
 };
 // REQUIRES: the server is promoted, and runs no apply worker. Returns warnings for the operator.
 Words make_ours(const Node& node, const PrivateServer& server, const UseOfData& use);

@@ -40,6 +40,7 @@ WITHOUT_ACT = {
     "migrate finish": "The same.",
     "remove": "It erases the cluster from its store, after which nothing is promised: tests/cluster.",
     "rotate-secrets": "The residents and the judges keep the authority and the passwords that they began with: test_rotate_secrets.py.",
+    "backup expire": "The stories go back to any moment since their first backup: tests/cluster/test_repository.py.",
     "store add": "Only for a node with a file of its own whose peers are all gone; `join` does the same for those of a story.",
     "store force-new-cluster": "Another name of `store recover`.",
 }

@@ -1,0 +1,190 @@
+#include "operations/steps/restore/inheritance.hpp"
+
+#include "model/json_merge.hpp"
+#include "model/letter_case.hpp"
+#include "model/quantity.hpp"
+#include "model/routers.hpp"
+#include "operations/steps/restore/backup_configuration.hpp"
+#include "operations/steps/server/server_trial.hpp"
+#include "postgres/formats/text.hpp"
+#include "setup/backup_repository.hpp"
+
+namespace matriarch::operations {
+namespace {
+
+using model::object_at;
+
+constexpr const char* kLibraries = "shared_preload_libraries";
+
+// The former lines may name the former hosts, or other roles. These have new passwords, and need to get in from hosts
+// that nobody knows yet.
+constexpr std::array kLinesOfOwnRoles{"local all postgres peer", "local replication replicator scram-sha-256",
+                                      "hostssl replication replicator all scram-sha-256",
+                                      "hostssl all rewinder all scram-sha-256"};
+
+// The rest of the section `postgresql` names programs or files of the lost hosts.
+bool is_portable(std::string_view key) {
+  return key.starts_with("parameters") || key.starts_with("pg_hba") || key.starts_with("pg_ident") ||
+         key.starts_with("use_pg_rewind") || key == "use_slots" || key.starts_with("remove_data_directory_on_") ||
+         key == "pg_ctl_timeout" || key == "basebackup" || key == "rewind";
+}
+
+// Any other may have a worker that reaches the living cluster. The jobs of pg_cron are made inactive.
+bool is_for_drills(std::string_view library) {
+  constexpr std::array<std::string_view, 11> kQuiet{
+      "auth_delay",     "auto_explain",       "passwordcheck",   "pg_cron",
+      "pg_hint_plan",   "pg_prewarm",         "pgaudit",         "pg_qualstats",
+      "pg_stat_kcache", "pg_stat_statements", "pg_wait_sampling"};
+  return std::ranges::count(kQuiet, library) > 0;
+}
+
+json::object& section_in(json::object& tree, std::string_view name) {
+  json::value& section = tree[name];
+  return section.is_object() ? section.get_object() : section.emplace_object();
+}
+
+Words erase_keys(json::object& section, const std::function<bool(const std::string&)>& goes) {
+  Words gone;
+  for (const auto& entry : section) {
+    if (goes(entry.key())) gone.emplace_back(entry.key());
+  }
+  for (const std::string& key : gone) section.erase(key);
+  return gone;
+}
+
+// What was true of the lost cluster's members and moment, or is measured anew.
+void drop_state(json::object& dynamic, bool is_drill) {
+  for (const char* key : {"pause", "standby_cluster", "slots", "permanent_slots", "permanent_replication_slots"})
+    dynamic.erase(key);
+  json::object& ours = section_in(dynamic, "matriarch");
+  for (const char* key : {"pause", "maintenance", "migration", "routers", "import", "paused_primary",
+                          "api_login_optional", "slot_wal_budget"})
+    ours.erase(key);
+  for (const char* key : {"stanza", "generation"}) section_in(ours, "backup").erase(key);
+  if (!is_drill) return;
+  ours.erase("backup");
+  dynamic.erase("synchronous_mode_strict");
+}
+
+void drop_what_is_of_hosts(json::object& shared, Inheritance& result) {
+  const json::object of_backups = object_at(setup::with_backups({}, ""), "postgresql");
+  Words gone = erase_keys(shared, [](const std::string& key) { return !is_portable(key); });
+  std::erase_if(gone, [&](const std::string& key) { return of_backups.contains(key); });
+  if (!gone.empty())
+    result.left_to_do.push_back(fmt::format(
+        "Install what these keys of postgresql named, and set them again with `edit-config`: {}", joined(gone, ", ")));
+  for (auto& entry : shared) {
+    if (entry.key().starts_with("parameters") && entry.value().is_object())
+      erase_keys(entry.value().get_object(), [](const std::string& name) {
+        return model::lower(name) != kLibraries && is_of_former_host(model::lower(name));
+      });
+  }
+}
+
+void keep_quiet_libraries(json::object& parameters, Inheritance& result) {
+  const std::string named = text_at(parameters, kLibraries);
+  Words kept, others;
+  for (const std::string_view word : postgres::split(named, ',')) {
+    const std::string library = fs::path(postgres::trim(word)).filename();
+    if (!library.empty()) (is_for_drills(library) ? kept : others).push_back(library);
+  }
+  if (others.empty()) return;
+  parameters[kLibraries] = joined(kept, ",");
+  result.warnings.push_back(
+      fmt::format("a drill does not load {}, whose workers might reach other servers", joined(others, ", ")));
+}
+
+json::array with_own_roles(const json::array& lines) {
+  json::array all(kLinesOfOwnRoles.begin(), kLinesOfOwnRoles.end());
+  std::ranges::copy_if(lines, std::back_inserter(all), [](const json::value& line) {
+    return line.is_string() && std::ranges::count(kLinesOfOwnRoles, std::string_view(line.get_string())) == 0;
+  });
+  return all;
+}
+
+// Leaves out each parameter with which no server starts here. If it is pg_hba that keeps it from starting, nobody but
+// the cluster's own roles gets in.
+void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
+  model::PostgresSettings& own = node.settings.postgresql;
+  ServerTrial trial(node, node.bin_dir());
+  trial.has_host_to_itself = true;
+  const auto failure = [&] { return failure_of([&] { trial.start(); }); };
+  const json::object parameters = object_at(shared, "parameters");
+  const auto before = own.parameters;
+  own.pg_hba = json::value_to<Words>(shared.at(shared.contains("pg_hba_primary") ? "pg_hba_primary" : "pg_hba"));
+  for (const auto& entry : parameters) own.parameters[entry.key()] = text_at(parameters, entry.key());
+  if (failure().empty()) return;
+  own.parameters = before;
+  if (const std::string why = failure(); !why.empty()) {
+    erase_keys(shared, [](const std::string& key) { return key.starts_with("pg_hba"); });
+    own.pg_hba = json::value_to<Words>(shared["pg_hba"] = with_own_roles({}));
+    result.warnings.push_back("the former pg_hba is left out. " + why);
+  }
+  for (const auto& entry : parameters) {
+    const std::string name = entry.key();
+    tell_progress("trying the former setting " + name);
+    own.parameters[name] = text_at(parameters, name);
+    const std::string why = failure();
+    if (why.empty()) continue;
+    own.parameters.erase(name);
+    section_in(shared, "parameters").erase(name);
+    result.warnings.push_back(fmt::format("{} is left out. {}", name, why));
+    result.left_to_do.push_back(fmt::format("Mend what {0} needs, and set it again: edit-config -p {0}=...", name));
+  }
+}
+
+Words left_to_do_for(const SavedConfiguration& former) {
+  Words steps;
+  if (model::parse_boolean(text_at(former.dynamic, "synchronous_mode_strict")).value_or(false))
+    steps.emplace_back("Let a standby join: the cluster is in strict mode, so commits wait until then");
+  for (const model::Router& router : model::routers_in(former.dynamic))
+    steps.push_back(fmt::format("In place of {}: matriarch route {}", router.host_name(), router.route_words()));
+  if (!former.vip.empty())
+    steps.push_back(fmt::format("If {} is still meant to follow the primary, set matriarch.vip.address", former.vip));
+  Words slots;
+  for (const auto& entry : object_at(former.dynamic, "slots")) slots.emplace_back(entry.key());
+  if (!slots.empty())
+    steps.push_back(fmt::format("Synchronise the consumers of these slots anew, and make them permanent again: {}",
+                                joined(slots, ", ")));
+  steps.emplace_back("Give clients the new addresses and authority: matriarch dsn");
+  return steps;
+}
+
+}  // namespace
+
+SavedConfiguration configuration_in_backup(const fs::path& data) {
+  SavedConfiguration former{
+      model::read_json_object(postgres::read_config(data / setup::kFormerConfiguration), 16U << 20U)};
+  const fs::path originals = data / kConfigurationOfBackup;
+  // Where the server read other files, those in its data directory are initdb's, or older still.
+  const std::string conf = postgres::read_config(originals / "postgresql.conf");
+  const fs::path hba = postgres::written_parameter(conf, "hba_file"),
+                 ident = postgres::written_parameter(conf, "ident_file");
+  if (conf.empty() || (!hba.empty() && hba != ident.parent_path() / "pg_hba.conf")) return former;
+  if (fs::exists(originals / "pg_hba.conf"))
+    put_access_lines(former.dynamic, "pg_hba", postgres::read_config(originals / "pg_hba.conf"));
+  return former;
+}
+
+Inheritance inherit(const Node& node, const SavedConfiguration& former, bool is_drill) {
+  Inheritance result{former.dynamic, {}, is_drill ? Words() : left_to_do_for(former)};
+  drop_state(result.patch, is_drill);
+  json::object& shared = section_in(result.patch, "postgresql");
+  drop_what_is_of_hosts(shared, result);
+  if (const std::string named = libraries_of_backup(node.data()); !named.empty())
+    section_in(shared, "parameters").emplace(kLibraries, named);
+  for (auto& entry : shared) {
+    if (is_drill && entry.key().starts_with("parameters") && entry.value().is_object())
+      keep_quiet_libraries(entry.value().get_object(), result);
+  }
+  shared.emplace("pg_hba", json::array());
+  for (auto& entry : shared) {
+    if (entry.key().starts_with("pg_hba")) entry.value() = with_own_roles(model::array_at(shared, entry.key()));
+  }
+  keep_what_starts(node, shared, result);
+  if (shared.at("pg_hba") == with_own_roles({}) && !shared.contains("pg_hba_primary"))
+    result.left_to_do.emplace_back("Let your applications in with `hba add`: only the cluster's own roles get in");
+  return result;
+}
+
+}  // namespace matriarch::operations

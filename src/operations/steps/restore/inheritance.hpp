@@ -1,0 +1,18 @@
+// What a cluster that is made from backups takes over of the lost one's shared configuration. Everything throws Failed.
+#pragma once
+
+#include "operations/steps/backup/saved_configuration.hpp"
+
+namespace matriarch::operations {
+
+// What the backup in `data` has itself, which is as old as that. REQUIRES: its configuration files were set aside.
+SavedConfiguration configuration_in_backup(const fs::path& data);
+
+struct Inheritance {
+  json::object patch;  // of the shared configuration that `create` would give it
+  Words warnings, left_to_do;
+};
+// The node has the recovered data. A server is tried with it, so that nothing is taken with which none starts here.
+Inheritance inherit(const Node& node, const SavedConfiguration& former, bool is_drill);
+
+}  // namespace matriarch::operations

@@ -1,0 +1,87 @@
+"""What the repository gets besides backups, and when it takes no more (docs/backups.md)."""
+import contextlib
+import json
+import os
+import subprocess
+
+import pytest
+from herd import system
+from herd.day_two import DayTwo
+
+pytestmark = pytest.mark.long
+
+
+@contextlib.contextmanager
+def backed_up(build, size_mb=None):
+    with DayTwo(build, size=1, postgresql={"parameters": {"archive_mode": "on"}}) as cluster, contextlib.ExitStack() as stack:
+        if size_mb:
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size_mb}m,uid={cluster.repository.stat().st_uid}", "none", cluster.repository], check=True)
+            stack.callback(subprocess.run, ["umount", "-l", cluster.repository], check=True)
+        cluster.start()
+        cluster.do("backup", "setup", "--repo", cluster.repository, "--force", "--allow-plain-http", "--option=repo1-cipher-type=aes-256-cbc",
+                   "--option=repo1-cipher-pass=secret")
+        yield cluster
+
+
+def pgbackrest(cluster, *words):
+    return subprocess.run([*cluster.nodes[0].prefix, "pgbackrest", f"--stanza={cluster.scope}", *map(str, words)], stdout=subprocess.PIPE, text=True).stdout
+
+
+def files_of(cluster):
+    return sorted(path for path in cluster.repository.rglob("*") if path.is_file())
+
+
+def findings(cluster):
+    return {one["code"]: one for one in json.loads(cluster.ctl("status", "--json").stdout)["because"]}
+
+
+def test_each_change_of_the_configuration_goes_there_encrypted(build):
+    with backed_up(build) as cluster:
+        def saved():
+            return pgbackrest(cluster, "repo-get", f"archive/{cluster.scope}/15-1/matriarch.configuration")
+        cluster.do("edit-config", "-p", "timezone=Asia/Tokyo", "--force")
+        system.wait_until(lambda: "Asia/Tokyo" in saved(), 5, "the parameter is saved")
+        cluster.do("hba", "add", "--force", "--first", "host all leaver all reject")
+        system.wait_until(lambda: "host all leaver all reject" in saved(), 10, "the line is saved")
+        assert b"leaver" not in next(cluster.repository.rglob("matriarch.configuration")).read_bytes()
+
+
+def test_a_cluster_that_has_a_successor_changes_nothing_there(build):
+    with backed_up(build) as cluster:
+        cluster.archive_a_row()
+        [node] = cluster.nodes
+        node.stop()
+        (mark := node.directory / "matriarch.successor.0").write_text("as `create --from-backup` writes it")
+        pgbackrest(cluster, "archive-push", mark)
+        before = files_of(cluster)
+        (node.data / "pgsql_tmp.matriarch.repository").unlink(missing_ok=True)  # ten seconds have passed
+        node.start()
+        cluster.wait_healthy()
+        cluster.add_row()
+        cluster.write("SELECT pg_switch_wal()")
+        system.wait_until(lambda: node.query("SELECT failed_count > 0 FROM pg_stat_archiver") == [(True,)], 20, "its archiver is refused")
+        for command in (("backup", "now", "--type", "full"), ("backup", "expire", "--force")):
+            assert "has taken the repository over" in cluster.refuses(*command)
+        assert "has taken the repository over" in findings(cluster)["repository_trouble"]["text"]
+        assert files_of(cluster) == before
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="it mounts a file system")
+def test_a_full_one_is_named_and_expire_makes_room(build):
+    with backed_up(build, size_mb=200) as cluster:
+        cluster.write("CREATE TABLE noise AS SELECT sha256(number::text::bytea) FROM generate_series(1, 700000) number")
+        cluster.do("backup", "now", "--type", "full")
+        cluster.write("DROP TABLE noise")
+        cluster.do("backup", "now", "--type", "full")
+        older, newer = sorted(path.name for path in cluster.repository.glob("backup/*/2*F"))
+        subprocess.run(["dd", "if=/dev/zero", f"of={cluster.repository}/other", "bs=64k"], stderr=subprocess.DEVNULL)
+        assert "the repository is full" in cluster.refuses("backup", "now")
+        assert "backup expire" in json.dumps(findings(cluster)["repository_full"])
+        assert older in cluster.do("backup", "expire", "--dry-run") and (cluster.repository / "backup" / cluster.scope / older).exists()
+        cluster.refuses("backup", "expire")  # nobody has said yes
+        cluster.do("backup", "expire", "--force")
+        assert "repository_full" not in findings(cluster)
+        cluster.do("backup", "expire", "--force")
+        assert [path.name for path in cluster.repository.glob("backup/*/2*F")] == [newer]
+        cluster.archive_a_row()
+        assert "is good" in cluster.do("backup", "verify")
