@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <regex>
 #include <sstream>
 
 #include "host/disks.hpp"
@@ -143,6 +144,31 @@ std::optional<std::string> start_file_that_starts(const std::string& data_dir, c
     }
   }
   return std::nullopt;
+}
+
+// These may be the node's own configuration files, where a decoy would mislead its server. That needs no
+// data_directory, and without one the scripts follow the link `pgdata`.
+Result<void> take_off_list(const std::string& data_dir, const std::string& version, const std::string& below) {
+  for (const auto& cluster : sorted_entries(fs::path(below) / version)) {
+    for (const fs::path& file : {cluster / "postgresql.conf", cluster / "postgresql.base.conf"}) {
+      std::error_code error;
+      if (!fs::equivalent(setting_in(file, "data_directory"), data_dir, error)) continue;
+      const fs::path decoy = decoy_directory({.directory = cluster});
+      fs::create_directory(decoy, error);
+      if (!error) fs::remove(cluster / "pgdata", error);
+      if (!error) fs::create_symlink(decoy, cluster / "pgdata", error);
+      const auto written = system::read_file(file, 1 << 20).and_then([&](const std::string& text) {
+        const std::regex setting(R"((^|\n)[ \t]*(data_directory))");
+        return system::write_atomically(file, std::regex_replace(text, setting, "$1#$2"),
+                                        static_cast<mode_t>(fs::status(file).permissions()));
+      });
+      if (error || !written)
+        return tl::unexpected(fmt::format(
+            "{} names this data, which a purge of PostgreSQL {} would delete: take data_directory out there ({})",
+            file.string(), version, error ? error.message() : written.error().message()));
+    }
+  }
+  return {};
 }
 
 std::vector<std::string> variables_of(const DebianCluster& cluster) {

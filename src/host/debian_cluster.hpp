@@ -25,6 +25,11 @@ std::optional<DebianCluster> debian_cluster_on(const std::string& data_dir,
 std::optional<std::string> start_file_that_starts(const std::string& data_dir,
                                                   const std::string& below = "/etc/postgresql");
 
+// Debian's scripts no longer take that data for a cluster of this version, which its purge would delete. Works as
+// PostgreSQL's user.
+Result<void> take_off_list(const std::string& data_dir, const std::string& version,
+                           const std::string& below = "/etc/postgresql");
+
 // Names that its scripts put into the server's environment.
 std::vector<std::string> variables_of(const DebianCluster& cluster);
 

@@ -6,7 +6,7 @@
 namespace matriarch::operations {
 
 // The version of these steps. A table of one edition cannot drive members of another, so all must have the same.
-inline constexpr const char* kEditionOfUpgrade = "3";
+inline constexpr const char* kEditionOfUpgrade = "4";
 
 // A server as it describes itself. The texts are in the form that initdb takes as options.
 struct ServerFacts {
@@ -20,6 +20,9 @@ BOOST_DESCRIBE_STRUCT(ServerFacts, (),
                       (edition, version, system_id, username, encoding, lc_collate, lc_ctype, wal_segsize, checksums,
                        commit_timestamps, tablespaces, slots, logical_slots, libraries, locks))
 
+// The databases with indexes that the new version reads differently, each with the names of the collations that change.
+using StaleIndexes = std::map<std::string, Words>;
+
 // The part of an upgrade's record that each of its steps is sent.
 struct UpgradeFacts {
   std::string to, bin_dir, keep_back;
@@ -27,8 +30,10 @@ struct UpgradeFacts {
   std::map<std::string, Texts> bin_dirs;  // of each member: "old" and "new"
   std::string counters;                   // of the old control file at the stop
   model::Lsn new_checkpoint;              // at which pg_upgrade has left the new data
+  StaleIndexes stale_indexes;
 };
-BOOST_DESCRIBE_STRUCT(UpgradeFacts, (), (to, bin_dir, keep_back, old, bin_dirs, counters, new_checkpoint))
+BOOST_DESCRIBE_STRUCT(UpgradeFacts, (),
+                      (to, bin_dir, keep_back, old, bin_dirs, counters, new_checkpoint, stale_indexes))
 
 struct UpgradeOrder : UpgradeFacts {
   std::string edition, primary;
@@ -45,8 +50,9 @@ struct UpgradeCheckResult {
   Words obstacles;           // each with its remedy
   Words losses, afterwards;  // the operator must hear of these
   Texts bin_dirs;
+  StaleIndexes stale_indexes;
 };
-BOOST_DESCRIBE_STRUCT(UpgradeCheckResult, (), (obstacles, losses, afterwards, bin_dirs))
+BOOST_DESCRIBE_STRUCT(UpgradeCheckResult, (), (obstacles, losses, afterwards, bin_dirs, stale_indexes))
 
 struct Upgraded {
   std::string system_id;
@@ -90,6 +96,9 @@ inline constexpr Step<UpgradeOrder> kCopyFromPrimary{"copy-from-primary", Guard:
 inline constexpr Step<UpgradeOrder, KeptData> kKeepUpgradedData{"keep-upgraded-data", Guard::kOnData};
 inline constexpr Step<UpgradeOrder> kArchiveOldWal{"archive-old-wal", Guard::kOfOperation};
 inline constexpr Step<UpgradeOrder, Leftovers> kRemoveOldData{"remove-old-data", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder, Aftercare> kRebuildConstraints{"rebuild-constraints", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder, Aftercare> kRebuildIndexes{"rebuild-indexes", Guard::kOfOperation};
+inline constexpr Step<UpgradeOrder> kAnalyzeRoughly{"analyze-roughly", Guard::kOfOperation};
 inline constexpr Step<UpgradeOrder, Aftercare> kAnalyze{"analyze", Guard::kOfOperation};
 inline constexpr Step<Nothing, Aftercare> kUpdateExtensions{"update-extensions", Guard::kOfOperation};
 

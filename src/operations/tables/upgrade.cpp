@@ -112,6 +112,7 @@ void note_findings(Turn& turn) {
     upgrade.losses.insert(upgrade.losses.end(), found.losses.begin(), found.losses.end());
     upgrade.afterwards.insert(upgrade.afterwards.end(), found.afterwards.begin(), found.afterwards.end());
     upgrade.bin_dirs[name] = found.bin_dirs;
+    upgrade.stale_indexes.insert(found.stale_indexes.begin(), found.stale_indexes.end());
   }
 }
 
@@ -251,6 +252,31 @@ Rows make_statistics() {
   });
 }
 
+bool has_stale_indexes(const Turn& turn) {
+  return !upgrade_of(turn).stale_indexes.empty();
+}
+
+// Until then, a constraint may miss a duplicate. What fails here is tried again with the other indexes.
+Rows rebuild_constraints() {
+  return ask(step::kRebuildConstraints, kTheLeader, upgrade_order).when(has_stale_indexes).or_warn();
+}
+
+Rows rebuild_indexes() {
+  return ask(step::kRebuildIndexes, kTheLeader, upgrade_order)
+      .then([](Turn& turn) {
+        const Words failures = turn.result(step::kRebuildIndexes).failures;
+        for (const std::string& failure : failures)
+          turn.warn("this index stays invalid until you mend that, and REINDEX it: " + failure);
+        if (!failures.empty()) turn.operation.ending.exit_code = 1;
+      })
+      .when(has_stale_indexes);
+}
+
+// Queries are slow without the statistics and the indexes, so they wait neither for a copy nor for the repository.
+Rows prepare_for_queries() {
+  return {make_statistics(), rebuild_indexes()};
+}
+
 Rows copy_anew(Whom whom) {
   return {keep_promoted_data(whom), ask(step::kDescribeForUpgrade, kTheLeader).then([](Turn& turn) {
             upgrade_of(turn).source = turn.result(step::kDescribeForUpgrade);
@@ -258,9 +284,8 @@ Rows copy_anew(Whom whom) {
           ask(step::kCopyFromPrimary, whom, upgrade_order)};
 }
 
-// The statistics come first: queries are slow without them, and a copy may take hours.
 Rows copy_standbys_that_need_it() {
-  return Rows{make_statistics(), copy_anew(kStandbysToCopy)}.when(
+  return Rows{prepare_for_queries(), copy_anew(kStandbysToCopy)}.when(
       [](const Turn& turn) { return !standbys_that(turn, true).empty(); });
 }
 
@@ -457,20 +482,27 @@ std::vector<Stage> stages() {
       {kOn, Phase::kReset, "tell the store of the new system", reset()},
       {kOn, Phase::kStartPrimary, "start the primary; once it has run, its old data is gone", start_new_primary()},
       {kOn, Phase::kStartStandbys, "start the standbys", start_standbys()},
-      {kOn, Phase::kResumeClients, "let the clients in", resume_clients()},
-      {kOn, Phase::kArchive, "archive the last WAL of the old system, if there is a repository",
-       enrol_on(kTheLeader).or_warn()},
+      {kOn, Phase::kResumeClients, "let the clients in", {rebuild_constraints(), resume_clients()}},
+      {kOn,
+       Phase::kArchive,
+       "make rough statistics; archive the last WAL of the old system, if there is a repository",
+       {ask(step::kAnalyzeRoughly, kTheLeader, upgrade_order).or_warn(), enrol_on(kTheLeader).or_warn()}},
       {kOn, Phase::kEmpty, "copy any standby anew whose files were of no use", copy_standbys_that_need_it()},
       {kOn, Phase::kCopy, "wait for all standbys", release_to_follow(kStandbysButKept)},
+      {kOn, Phase::kAnalyze, "make statistics, and rebuild the indexes that the check has named",
+       prepare_for_queries()},
       {kOn, Phase::kEnrol, "make sure that the repository, if any, takes the new system", enrol_on(kTheLeader)},
-      {kOn, Phase::kAnalyze, "make statistics", make_statistics()},
       {kOn, Phase::kExtensions, "update the extensions", update_extensions()},
       late_members(kOn),
       {kOn, Phase::kClean, "remove the old catalogs, if every relation has its file", clean()},
       {kOn, Phase::kBackup, "take a backup, if they are set up", take_first_backup().when(has_backups)},
       {kOn, Phase::kDecide, "keep {kept} as a way back", act("decide", let_operator_decide), keeps_back},
       {kOn, Phase::kEmptyKept, "copy {kept} anew", copy_kept(), keeps_back},
-      {kOn, Phase::kCopyKept, "wait for it", {ask(step::kRelease, kTheKept), await_streaming(kEverybody)}, keeps_back},
+      {kOn,
+       Phase::kCopyKept,
+       "wait for it",
+       {ask(step::kRelease, kTheKept), await_streaming(kEverybody), ask(step::kRemoveOldData, kTheKept, upgrade_order)},
+       keeps_back},
 
       {Way::kTurning, Phase::kCheck, "ask whether the new server has run", look_back()},
 

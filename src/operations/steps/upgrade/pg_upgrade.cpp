@@ -126,6 +126,20 @@ PrivateServer new_server_on(const Upgrade& upgrade, const fs::path& data) {
   return {upgrade.new_bin, data, upgrade.node.run_directory / "upgrade", upgrade.old.username};
 }
 
+Login quiet_login(const PrivateServer& server, const std::string& database) {
+  Login login = server.login(database);
+  if (std::stoi(major_version_in(server.data)) >= 17) login["options"] += " -c event_triggers=off";
+  return login;
+}
+
+void while_it_runs(const PrivateServer& server, const Texts& settings, std::string_view if_it_fails,
+                   const std::function<void()>& work) {
+  server.start(settings);
+  const std::string failure = failure_of(work);
+  server.stop();
+  if (!failure.empty()) throw Failed(fmt::format("{}: {}", if_it_fails, failure));
+}
+
 void require_plain_paths(const Upgrade& upgrade) {
   const Node& node = upgrade.node;
   const std::map<std::string, std::string> paths{{"postgresql.data_dir", node.data()},

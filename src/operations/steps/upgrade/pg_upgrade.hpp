@@ -12,6 +12,11 @@ namespace matriarch::operations {
 // What the new server needs of the running one's settings, and what keeps it quiet. They may hold secrets.
 Texts settings_of_quiet_server(const Upgrade& upgrade);
 PrivateServer new_server_on(const Upgrade& upgrade, const fs::path& data);
+// No login trigger fires, also where ALTER DATABASE has turned them on.
+Login quiet_login(const PrivateServer& server, const std::string& database);
+// Starts the server for that work, and stops it again. `if_it_fails` begins the message.
+void while_it_runs(const PrivateServer& server, const Texts& settings, std::string_view if_it_fails,
+                   const std::function<void()>& work);
 
 // pg_upgrade hands these paths to a shell. Throws if one of them would be read as more than a name.
 void require_plain_paths(const Upgrade& upgrade);

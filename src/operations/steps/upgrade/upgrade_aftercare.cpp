@@ -1,8 +1,11 @@
 // What is left of an upgrade when the cluster serves again.
 #include <set>
 
+#include "host/debian_cluster.hpp"
 #include "operations/steps/backup/backup_tool.hpp"
 #include "operations/steps/steps.hpp"
+#include "operations/steps/upgrade/extension_updates.hpp"
+#include "operations/steps/upgrade/stale_indexes.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
 #include "postgres/formats/wal_file.hpp"
 #include "system/file.hpp"
@@ -85,37 +88,28 @@ void archive_old_wal(const Node& node, const UpgradeOrder& order) {
   }
 }
 
+// A standby may still be copied, so no commit waits for one.
+void analyze_all(const Upgrade& upgrade, const std::string& options) {
+  Words environment = upgrade.node.environment();
+  for (std::string& variable : environment) {
+    if (variable.starts_with("PGOPTIONS=")) variable += " -c synchronous_commit=local" + options;
+  }
+  run({upgrade.new_bin / "vacuumdb", "--all", "--quiet", "--jobs=2", "--analyze-only"}, {.environment = environment});
+}
+
+// From a small sample, so that queries get plans at once. From 18 on, pg_upgrade has kept the statistics.
+void analyze_roughly(const Node& node, const UpgradeOrder& order) {
+  if (std::stoi(order.to) < 18) analyze_all(Upgrade(node, order), " -c default_statistics_target=10");
+}
+
 // vacuumdb gives up at its first error, and does not tell of which kind that is. Before 19 it leaves partitioned
 // tables out, as autovacuum does.
 Aftercare analyze(const Node& node, const UpgradeOrder& order) {
-  const Upgrade upgrade(node, order);
-  Words environment = node.environment();
-  for (std::string& variable : environment) {
-    if (variable.starts_with("PGOPTIONS="))
-      variable += " -c synchronous_commit=local";  // a standby may still be copied
-  }
-  const bool kept_statistics = std::stoi(upgrade.to) >= 18;
-  const Words command{upgrade.new_bin / "vacuumdb", "--all", "--quiet", "--jobs=2",
-                      kept_statistics ? "--analyze-only" : "--analyze-in-stages"};
   Aftercare found;
-  const bool has_passed = failure_of([&] { run(command, {.environment = environment}); }).empty();
+  const bool has_passed = failure_of([&] { analyze_all(Upgrade(node, order), ""); }).empty();
   analyze_table_by_table(node, has_passed ? "relkind = 'p' AND NOT relispartition" : "relkind IN ('r', 'm', 'p')",
                          found);
   return found;
-}
-
-Aftercare update_all_extensions(const Node& node) {
-  Words failures;
-  for (const std::string& database : node.databases()) {
-    const Login login = node.login(database);
-    for (const Words& row : ask(login,
-                                "SELECT format('ALTER EXTENSION %I UPDATE', name) FROM pg_available_extensions WHERE "
-                                "installed_version <> default_version")) {
-      if (const std::string failure = failure_of([&] { ask(login, row[0]); }); !failure.empty())
-        failures.push_back(fmt::format("{} in {}: {}", row[0], database, failure));
-    }
-  }
-  return {.failures = failures};
 }
 
 // Asks this member's server, and waits a while for one that starts.
@@ -142,6 +136,7 @@ Leftovers remove_old_data(const Node& node, const UpgradeOrder& order) {
   const Upgrade upgrade(node, order);
   if (major_version_in(node.data()) != upgrade.to) return {};
   if (is_exchange_begun(upgrade) && !order.goes_back) require_file_of_each_relation(node);
+  if (!order.goes_back) must(host::take_off_list(node.data(), upgrade.from));
   const auto left = remove_former_data(upgrade);
   remove_notes_of_upgrade(node);
   return {left.value_or("")};
@@ -150,10 +145,10 @@ Leftovers remove_old_data(const Node& node, const UpgradeOrder& order) {
 }  // namespace
 
 std::vector<StepWork> upgrade_aftercare_steps() {
-  return {{step::kArchiveOldWal, archive_old_wal},
-          {step::kRemoveOldData, remove_old_data},
-          {step::kAnalyze, analyze},
-          {step::kUpdateExtensions, update_all_extensions}};
+  return {{step::kArchiveOldWal, archive_old_wal},          {step::kRemoveOldData, remove_old_data},
+          {step::kRebuildConstraints, rebuild_constraints}, {step::kRebuildIndexes, rebuild_indexes},
+          {step::kAnalyzeRoughly, analyze_roughly},         {step::kAnalyze, analyze},
+          {step::kUpdateExtensions, update_extensions}};
 }
 
 }  // namespace matriarch::operations

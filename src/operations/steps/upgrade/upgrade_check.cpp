@@ -8,6 +8,7 @@
 #include "operations/steps/server/server_trial.hpp"
 #include "operations/steps/steps.hpp"
 #include "operations/steps/upgrade/pg_upgrade.hpp"
+#include "operations/steps/upgrade/stale_indexes.hpp"
 #include "operations/steps/upgrade/upgrade.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
 #include "operations/steps/upgrade/upgrade_replication.hpp"
@@ -144,111 +145,12 @@ FROM pg_db_role_setting, unnest(setconfig) setting WHERE setting ~ '^(session|lo
     trial.log_in(setting);
 }
 
-// ---- indexes that pg_upgrade carries over, and that the new version reads differently ----
-
-// The site's indexes that have files. `code` is their expressions and predicate, with the functions that these call.
-constexpr std::string_view kIndexesWhere = R"(
-SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class ON oid = indexrelid,
-  LATERAL (SELECT ARRAY(SELECT opcname::text FROM pg_opclass WHERE oid = ANY (indclass)),
-    concat_ws(' ', pg_get_expr(indexprs, indrelid), pg_get_expr(indpred, indrelid),
-      (SELECT string_agg(pg_get_functiondef(refobjid), ' ') FROM pg_depend
-       WHERE classid = 'pg_class'::regclass AND objid = indexrelid AND refclassid = 'pg_proc'::regclass))) of_index (classes, code),
-  (SELECT coalesce(to_jsonb(d)->>'datlocprovider', 'c'), pg_encoding_max_length(encoding) > 1
-   FROM pg_database d WHERE datname = current_database()) of_database (provider, is_multibyte)
-WHERE relkind = 'i' AND indrelid >= 16384 AND ({}) ORDER BY 1)";
-
-struct IndexChange {
-  std::vector<int> versions;  // that bring it
-  const char *what, *condition;
-};
-
-// The notes of 15 to 17 advise no REINDEX. What pg_upgrade refuses, as btree_gist on inet in 19, is not repeated here.
-std::vector<IndexChange> index_changes() {
-  return {
-      {{14}, "parses text search queries differently", R"(code ~* '\m(websearch_)?to_tsquery\M')"},
-      {{18, 19},
-       "folds letters for text search and pg_trgm by the database's locale provider; also recompute stored tsvector "
-       "columns",
-       R"(provider <> 'c' AND (classes && '{tsvector_ops, gin_trgm_ops, gist_trgm_ops}' OR code ~* 'to_ts(vector|query)\M'))"},
-      {{18},
-       "folds the letters of ltree differently, from 18.2 on",
-       "(provider <> 'c' OR is_multibyte) AND classes::text ~ 'ltree'"},
-      {{14, 15, 16, 17, 18, 19},
-       "knows a newer Unicode, which matters for newly assigned characters",
-       R"(code ~* '\m(normalized?|is_normalized|unicode_assigned)\M' OR code ~* '\m(lower|upper|initcap|casefold|regexp_\w+)\M|~'
-          AND (provider = 'b' OR indcollation::oid[] && ARRAY(SELECT oid FROM pg_collation WHERE collprovider = 'b')))"},
-      {{19},
-       "has new stemmers for English, Dutch, French, German and others; also recompute stored tsvector columns",
-       R"('tsvector_ops' = ANY (classes) OR code ~* 'to_ts(vector|query)\M')"},
-      {{19},
-       "treats letters beyond ASCII differently in fuzzystrmatch",
-       R"(code ~* '\m(d?metaphone(_alt)?|(text_)?soundex|difference) *\(')"},
-      {{19},
-       "no longer deduplicates oidvector, and bpchar without a length",
-       "'oidvector_ops' = ANY (classes) OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND atttypid = "
-       "'bpchar'::regtype AND atttypmod < 0)"}};
-}
-
-// The names of the indexes that meet the condition; only the first 100, for they go into the record. Empty: none.
-std::string indexes_where(const Login& login, const std::string& condition) {
-  constexpr std::size_t kMostNames = 100;
-  Words names = ask_column(login, fmt::format(kIndexesWhere, condition));
-  const std::size_t count = names.size();
-  names.resize(std::min(count, kMostNames));
-  return fmt::format(
-      "{}{}", fmt::join(names, ", "),
-      count > kMostNames ? fmt::format(" and {} more, which REINDEX DATABASE covers", count - kMostNames) : "");
-}
-
-// The name, version and OID of each collation that an index uses.
-std::vector<Words> collations_of_indexes(const Login& login) {
-  std::string sql =
-      "SELECT format('the collation %I', collname), pg_collation_actual_version(oid), oid FROM pg_collation WHERE "
-      "collprovider <> 'd' AND oid IN (SELECT unnest(indcollation::oid[]) FROM pg_index)";
-  if (std::stoi(ask_one(login, "SHOW server_version_num")) >= 150000)
-    sql +=
-        " UNION SELECT 'the default collation', pg_database_collation_actual_version(oid), 100 FROM pg_database WHERE "
-        "datname = current_database()";
-  return ask(login, sql);
-}
-
-// A sentence for each change in PostgreSQL's release notes and each database, with the indexes that it concerns.
-Words indexes_read_differently(const Upgrade& upgrade) {
-  const auto is_crossed = [&](int version) {
-    return std::stoi(upgrade.from) < version && version <= std::stoi(upgrade.to);
-  };
-  Words sentences;
-  for (const std::string& database : upgrade.node.databases()) {
-    for (const IndexChange& change : index_changes()) {
-      if (std::ranges::none_of(change.versions, is_crossed)) continue;
-      const std::string names = indexes_where(upgrade.node.login(database), change.condition);
-      if (!names.empty())
-        sentences.push_back(
-            fmt::format("PostgreSQL {} {}. These indexes of the database {} may give wrong answers until you REINDEX "
-                        "them after the upgrade: {}",
-                        upgrade.to, change.what, database, names));
-    }
-  }
-  return sentences;
-}
-
-// The same for collations that another version of ICU or the C library changes. REQUIRES: `trial` has the schema.
-Words changed_collations(const Upgrade& upgrade, const PrivateServer& trial) {
-  Words changes;
-  for (const std::string& database : upgrade.node.databases()) {
-    const Login own = upgrade.node.login(database);
-    Texts later;
-    for (const Words& row : collations_of_indexes(trial.login(database))) later[row[0]] = row[1];
-    for (const Words& row : collations_of_indexes(own)) {
-      if (row[1].empty() || later[row[0]].empty() || later[row[0]] == row[1]) continue;
-      const std::string names = indexes_where(own, row[2] + "::oid = ANY (indcollation)");
-      changes.push_back(
-          fmt::format("{} of the database {} changes from version {} to {}. Its indexes may give wrong answers until "
-                      "you REINDEX them after the upgrade; then refresh its version. They are: {}",
-                      row[0], database, row[1], later[row[0]], names.empty() ? "none" : names));
-    }
-  }
-  return changes;
+// pg_upgrade reads such a name in the encoding of its database, and creates it in that of template1.
+void check_names_of_databases(const Node& node) {
+  refuse_for(ask_column(node.login(), R"(
+SELECT format('pg_upgrade would garble the name of the database %s, whose encoding is %s: rename it to ASCII for the upgrade',
+  datname, pg_encoding_to_char(encoding)) FROM pg_database
+WHERE datname ~ '[^ -~]' AND encoding <> 0 AND (SELECT encoding FROM pg_database WHERE datname = 'template0') NOT IN (0, encoding))"));
 }
 
 // ---- the host ----
@@ -332,7 +234,8 @@ class UpgradeCheck {
   UpgradeCheckResult run() {
     if (is(order_.keep_back)) passes("the way back", [&] { check_kept_standby(node(), order_); });
     if (is(order_.primary)) passes("logical replication", [&] { refuse_for(obstacles_in_replication(node())); });
-    if (is(order_.primary)) passes("indexes", [&] { afterwards_ = indexes_read_differently(upgrade_); });
+    if (is(order_.primary)) passes("indexes", [&] { find_indexes_read_differently(upgrade_, found_); });
+    if (is(order_.primary)) passes("names", [&] { check_names_of_databases(node()); });
     if (!is(order_.primary)) note_checksums();
     const bool has_programs = passes("programs", [&] { check_programs(upgrade_); });
     const bool has_plain_paths = passes("paths", [&] { require_plain_paths(upgrade_); });
@@ -340,11 +243,12 @@ class UpgradeCheck {
       if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
     }
     if (const std::string why = failure_of([&] { upgrade_.file_with(upgrade_.new_bin); }); !why.empty())
-      afterwards_.push_back(
+      found_.afterwards.push_back(
           fmt::format("after the upgrade, set postgresql.bin_dir of {} to {} yourself, also for new members ({}). A "
                       "note beside its data says so until then.",
                       node().settings.name.text, upgrade_.new_bin.string(), why));
-    return {obstacles_, losses_, afterwards_, {{"old", upgrade_.old_bin}, {"new", upgrade_.new_bin}}};
+    found_.bin_dirs = {{"old", upgrade_.old_bin}, {"new", upgrade_.new_bin}};
+    return found_;
   }
 
  private:
@@ -354,18 +258,19 @@ class UpgradeCheck {
   bool passes(const std::string& what, const std::function<void()>& check) {
     tell_progress("checking " + what);
     const std::string failure = failure_of(check);
-    if (!failure.empty()) obstacles_.emplace_back(failure);
+    if (!failure.empty()) found_.obstacles.emplace_back(failure);
     return failure.empty();
   }
 
   void note_checksums() {
     const std::string own = ask_one(node().login(), "SHOW data_checksums"), of_primary = upgrade_.old.checksums;
     if (is(order_.keep_back) && own == "off" && of_primary == "on")
-      losses_.emplace_back(
+      found_.losses.emplace_back(
           fmt::format("after a --rollback no member has data checksums, because {} has none", order_.keep_back));
     if (!is(order_.keep_back) && own != of_primary)
-      losses_.emplace_back(fmt::format("{} will be copied anew: its data checksums are {}, and the primary's are {}",
-                                       node().settings.name.text, own, of_primary));
+      found_.losses.emplace_back(
+          fmt::format("{} will be copied anew: its data checksums are {}, and the primary's are {}",
+                      node().settings.name.text, own, of_primary));
   }
 
   void try_new_version() {
@@ -384,13 +289,13 @@ class UpgradeCheck {
     const bool knows_parameters = passes("parameters", [&] { try_parameters(upgrade_, server); });
     if (passes("extensions", [&] { try_extensions(upgrade_, server); }) && is(order_.primary)) {
       passes("the schema", [&] {
-        for (const std::string& stuck : extensions_without_update(upgrade_, server)) losses_.emplace_back(stuck);
+        for (const std::string& stuck : extensions_without_update(upgrade_, server)) found_.losses.emplace_back(stuck);
         if (const std::string why = why_schema_is_not_tried(upgrade_); !why.empty()) {
-          losses_.emplace_back(why);
+          found_.losses.emplace_back(why);
           return;
         }
         try_schema(upgrade_, server);
-        std::ranges::copy(changed_collations(upgrade_, server), std::back_inserter(afterwards_));
+        find_changed_collations(upgrade_, server, found_);
       });
     }
     if (knows_parameters && passes("the site's files", [&] { trial.start(); })) {
@@ -401,7 +306,7 @@ class UpgradeCheck {
 
   const UpgradeOrder& order_;
   Upgrade upgrade_;
-  Words obstacles_, losses_, afterwards_;
+  UpgradeCheckResult found_;
 };
 
 ServerFacts describe_for_upgrade(const Node& node) {

@@ -196,19 +196,7 @@ json::object read_note_of_drain(const Upgrade& upgrade) {
   return read_json_file(note_of_drain(upgrade), 1U << 30U).as_object();
 }
 
-// Also where ALTER DATABASE has turned login triggers on.
-Login quiet_login(const PrivateServer& server, const std::string& database) {
-  Login login = server.login(database);
-  if (std::stoi(major_version_in(server.data)) >= 17) login["options"] += " -c event_triggers=off";
-  return login;
-}
-
-void while_it_runs(const PrivateServer& server, const Texts& settings, const std::function<void()>& work) {
-  server.start(settings);
-  const std::string failure = failure_of(work);
-  server.stop();
-  if (!failure.empty()) throw Failed("logical replication cannot be carried over: " + failure);
-}
+constexpr const char* kNotCarriedOver = "logical replication cannot be carried over";
 
 }  // namespace
 
@@ -286,7 +274,7 @@ void move_drained_slots_to_the_end(const Upgrade& upgrade) {
                    {"archive_mode", "on"},
                    {"archive_command", ""},
                    {"synchronized_standby_slots", ""}});
-  while_it_runs(server, settings, [&] {
+  while_it_runs(server, settings, kNotCarriedOver, [&] {
     for (const Words& slot :
          ask(quiet_login(server, "template1"), fmt::format("SELECT slot_name, database FROM {}", kLogicalSlots)))
       ask(quiet_login(server, slot[1]),
@@ -298,7 +286,7 @@ void carry_replication_over(const Upgrade& upgrade, const Texts& settings) {
   const json::object note = read_note_of_drain(upgrade);
   if (!note.contains("statements")) return;
   const PrivateServer server = new_server_on(upgrade, upgrade.new_data());
-  while_it_runs(server, settings, [&] {
+  while_it_runs(server, settings, kNotCarriedOver, [&] {
     for (const auto& [database, statements] : note.at("statements").as_object()) {
       Session session(quiet_login(server, database));
       for (const auto& statement : statements.as_array()) session.ask(statement.as_string().c_str());

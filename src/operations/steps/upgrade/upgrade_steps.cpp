@@ -9,6 +9,7 @@
 #include "operations/steps/steps.hpp"
 #include "operations/steps/upgrade/catalogs.hpp"
 #include "operations/steps/upgrade/pg_upgrade.hpp"
+#include "operations/steps/upgrade/stale_indexes.hpp"
 #include "operations/steps/upgrade/upgrade_files.hpp"
 #include "operations/steps/upgrade/upgrade_replication.hpp"
 #include "system/fd.hpp"
@@ -85,6 +86,7 @@ Upgraded upgrade_primary(const Node& node, const UpgradeOrder& order) {
   move_drained_slots_to_the_end(upgrade);
   tell_progress("pg_upgrade");
   run_pg_upgrade(upgrade, settings);
+  mark_stale_indexes(upgrade, order.stale_indexes, settings);
   carry_replication_over(upgrade, settings);
   sync_file_systems(upgrade.new_data());
   prove_that_nothing_wrote(upgrade, order);
