@@ -146,6 +146,9 @@ asio::awaitable<std::optional<Answer>> Actions::find_no_candidate(HandoverOrder 
   std::function<void(model::MemberName, model::PeerStatus)> note = [&](model::MemberName name, model::PeerStatus status) {
     answers[std::move(name)] = std::move(status);
   };
+  const auto lost = lost_members_to_ask(order, *reading.cluster());
+  if (!lost.empty()) co_await peers_.poll(lost, kForPeers, note, nullptr);
+  if (auto refused = refuse_second_primary(std::exchange(answers, {}))) co_return refused;
   co_await peers_.poll(*asked, kForPeers, note, nullptr);
   co_return refuse_without_candidate(order, answers);
 }

@@ -166,6 +166,7 @@ Checked<HandoverOrder> check_handover(const json::object& body, bool asked_as_sw
     order.schedule = std::move(*schedule);
   }
   if (paused && order.candidate.empty()) return unexpected(text(400, "Switchover is possible only to a specific candidate in a paused state"));
+  if (const auto* asked = body.if_contains("risk_two_primaries")) order.risks_two_primaries = model::to_boolean(*asked).value_or(false);
   if (const auto* asked = body.if_contains("make_synchronous")) order.make_synchronous = model::to_boolean(*asked).value_or(false);
   order.is_switchover = !order.leader.empty();
   if (order.is_switchover && order.leader == order.candidate) return unexpected(text(400, "Switchover target and source are the same"));

@@ -40,6 +40,7 @@ struct HandoverOrder {
   model::MemberName leader, candidate;
   std::optional<Schedule> schedule;
   bool make_synchronous = false;  // a candidate that is not synchronous is no reason to refuse
+  bool risks_two_primaries = false;  // nor is a lost member that answers as a primary
   std::string site;               // in place of a candidate
   std::string_view action() const { return is_switchover ? "switchover" : "failover"; }
   boost::json::object key() const;  // value of the key `failover`

@@ -79,6 +79,23 @@ bool awaits_slots(const HandoverOrder& order, const model::Cluster& cluster, con
   return !refuse_by_store(order, cluster, dynamic) && refuse_without_slots(order, cluster, members_that_fit(order, cluster, dynamic));
 }
 
+std::vector<ports::PeerAddress> lost_members_to_ask(const HandoverOrder& order, const model::Cluster& cluster) {
+  std::vector<ports::PeerAddress> lost;
+  if (cluster.leader || order.risks_two_primaries) return lost;
+  for (const auto& [name, entry] : cluster.roster.entries) {
+    if (!cluster.find(name) && !entry.is_removed() && !entry.api_url.empty()) lost.push_back({name, entry.api_url});
+  }
+  return lost;
+}
+
+std::optional<Answer> refuse_second_primary(const std::map<model::MemberName, model::PeerStatus>& of_the_lost) {
+  for (const auto& [name, answer] : of_the_lost) {
+    if (answer.reachable && answer.in_recovery == false)
+      return text(412, fmt::format("failover is not possible: {} answers, and runs as a primary. Stop that first, or insist with \"risk_two_primaries\": true", name));
+  }
+  return std::nullopt;
+}
+
 std::optional<Answer> refuse_without_candidate(const HandoverOrder& order, const std::map<model::MemberName, model::PeerStatus>& answers) {
   const bool somebody = std::any_of(answers.begin(), answers.end(), [](const auto& answer) {
     return answer.second.reachable && !answer.second.tags.nofailover() && !answer.second.watchdog_failed;

@@ -32,5 +32,8 @@ Answer outcome_unknown(const HandoverOrder& order, model::Milliseconds waited);
 
 // Whether it is refused only because the candidates lack copies of slots, which may be there in a moment.
 bool awaits_slots(const HandoverOrder& order, const model::Cluster& cluster, const model::DynamicSettings& dynamic);
+// A store without a leader may be only one half of the cluster, and its lost members the other.
+std::vector<ports::PeerAddress> lost_members_to_ask(const HandoverOrder& order, const model::Cluster& cluster);
+std::optional<Answer> refuse_second_primary(const std::map<model::MemberName, model::PeerStatus>& of_the_lost);
 
 }  // namespace matriarch::rest

@@ -71,12 +71,23 @@ model::MemberName old_primary(const Situation& s) {
   return last && last->leader ? last->leader->name : s.seen.dynamic().paused_primary;
 }
 
-// The end of the pause stops no server either. A stream from another standby says nothing about that, and never ends.
-bool requested_after_pause(const Situation& s) {
+// A stream from another standby never ends. So the first standby of the cascade tells whether WAL comes from the old primary.
+bool cascade_is_dry(const Situation& s) {
   const auto& upstream = s.seen.postgres.upstream;
-  const bool cascades = upstream && !upstream->name.empty() && upstream->name != old_primary(s);
+  if (!upstream || upstream->name.empty() || upstream->name == old_primary(s)) return false;
+  const model::Member* above = cluster(s).find(upstream->name);
+  for (std::size_t steps = 0; above && steps < cluster(s).members.size(); ++steps) {
+    const auto next = above->tags.replicatefrom();
+    if (!next || *next == old_primary(s)) return above->replication_state != "streaming";
+    above = cluster(s).find(*next);
+  }
+  return true;
+}
+
+// The end of the pause stops no server either.
+bool requested_after_pause(const Situation& s) {
   const bool lost_in_pause = s.memory.leaderless_since() <= s.memory.evidence.pause.ended_at || pause_may_go_on(s);
-  return !paused(s) && request_is_in_force(s) && lost_in_pause && !cascades && !takes_over(s);
+  return !paused(s) && request_is_in_force(s) && lost_in_pause && !cascade_is_dry(s) && !takes_over(s);
 }
 
 // In pause nobody stops a primary whose agent is gone. While it streams to this node it runs, and clients may write to it.

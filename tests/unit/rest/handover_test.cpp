@@ -31,6 +31,20 @@ std::string asked(const HandoverOrder& order, const model::Cluster& with, model:
   return names;
 }
 
+TEST(Handover, WithoutALeaderItIsRefusedWhileALostMemberIsAPrimary) {
+  auto half = cluster({"b"});
+  half.roster.entries[MemberName("a")] = {.state = model::RosterEntry::State::kLost, .api_url = "http://a:8008/patroni"};
+  HandoverOrder order{.candidate = MemberName("b")};
+  EXPECT_TRUE(lost_members_to_ask(order, half).empty());
+  half.leader.reset();
+  EXPECT_EQ(lost_members_to_ask(order, half).size(), 1u);
+  EXPECT_FALSE(refuse_second_primary({{MemberName("a"), {.reachable = true, .in_recovery = true}}}));
+  EXPECT_FALSE(refuse_second_primary({{MemberName("a"), {}}}));
+  EXPECT_EQ(refuse_second_primary({{MemberName("a"), {.reachable = true, .in_recovery = false}}}).value().status, 412u);
+  order.risks_two_primaries = true;
+  EXPECT_TRUE(lost_members_to_ask(order, half).empty());
+}
+
 TEST(Handover, IsCheckedBeforeItIsWritten) {
   using enum model::SynchronousMode;
   const HandoverOrder to_b{true, MemberName("a"), MemberName("b")}, to_c{true, MemberName("a"), MemberName("c")}, to_anybody{true, MemberName("a"), {}};

@@ -196,6 +196,9 @@ TEST(Pause, TheEndOfThePauseDoesNotLetThatFailoverThrough) {
   EXPECT_THAT(decided(restarted), FiredRule("old-primary-still-runs"));
   auto cascading = restarted;
   cascading.seen.postgres.upstream = Upstream{.name = MemberName("n3"), .host = "10.0.0.3", .port = "5432"};
+  cascading.cluster.members.at(MemberName("n3")).replication_state = "streaming";
+  EXPECT_THAT(decided(cascading), FiredRule("old-primary-still-runs"));
+  cascading.cluster.members.at(MemberName("n3")).replication_state = "";
   EXPECT_TRUE(has<AcquireLease>(decided(cascading)));
   restarted.seen.postgres.replication_state = ReplicationState::kNone;
   EXPECT_TRUE(has<AcquireLease>(decided(restarted)));
