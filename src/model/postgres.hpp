@@ -174,6 +174,7 @@ struct PostgresNode {
   bool has_recovery_signal = false;      // standby.signal or recovery.signal
   // It was a primary, or went another way than the leader, since it last streamed from one. Kept in the data directory.
   bool may_have_own_wal = false;
+  bool has_unlogged_rows = false;        // the agent found it stopped cleanly as a primary, with unlogged tables; until its start
   bool was_restored = false;             // server >= 15 and backup_label exists
   bool is_being_rewound = false;         // pg_rewind changes its files: broken off now, it leaves data that only a new copy mends
   std::optional<ManualWork> manual_work; // a server that runs for it does not count as running

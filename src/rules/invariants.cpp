@@ -93,6 +93,7 @@ class Checker {
     if (has_other_system()) broken("S12", "a node of another cluster asks for the lease");
     if (seen_.dynamic().pause) return;
     if (runs_as_primary(seen_)) check_primary_that_acquires();
+    else if (!seen_.postgres.is_running && seen_.postgres.has_unlogged_rows) check_only_member_that_acquires();
     else check_standby_that_acquires();
   }
 
@@ -220,6 +221,13 @@ class Checker {
     if (any_peer(seen_, decision_, [&](const PeerStatus& answer) { return answer.timeline > seen_.postgres.timeline; })) {
       broken("S11", "a primary asks for the lease though a member is on a higher timeline");
     }
+  }
+
+  void check_only_member_that_acquires() {
+    const Cluster& cluster = seen_.cluster();
+    const auto& control = seen_.postgres.control;
+    if (!control || control->checkpoint_lsn < cluster.status.optime) broken("S10", "a stopped server asks for the lease with less than it had");
+    if (!cluster.sync.voters.empty()) broken("S10", "a stopped server asks for the lease though another may have more");
   }
 
   void check_standby_that_acquires() {

@@ -1,4 +1,4 @@
-"""No client holds up a change of the primary (docs/reference/faults.md, "Whose sessions are ended")."""
+"""No client holds up a change of the primary (docs/reference/sessions.md)."""
 import concurrent.futures
 import contextlib
 import json

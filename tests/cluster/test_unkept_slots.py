@@ -35,7 +35,9 @@ def test_it_is_named_with_a_command_that_keeps_it(build):
         with consumer(primary, "ignored"), consumer(primary, "passing", "TEMPORARY"), consumer(primary, "capture"):
             assert herd.ctl("resume", "--wait").returncode == 0
             system.wait_until(lambda: unkept(herd) == ["capture"], 20, "the slot is named")
-            warning = herd.ctl("switchover", "--force", "--dry-run").stdout
+            refusal = herd.ctl("switchover", "--force")
+            warning = refusal.stdout
+            assert refusal.returncode == 1 and herd.leader() is primary
             command = warning[warning.index("edit-config"):].splitlines()[0]
             status = herd.ctl("status").stdout
             print(status)

@@ -152,6 +152,7 @@ std::string body_of(const Handover& order, const std::optional<model::WrittenTim
   body["candidate"] = order.candidate ? json::value(*order.candidate) : json::value(nullptr);
   if (order.is_switchover()) body["leader"] = *order.leader;
   if (order.site && !order.candidate) body["site"] = *order.site;
+  if (order.risks_two_primaries) body["risk_two_primaries"] = true;
   if (order.make_synchronous) body["make_synchronous"] = true;
   if (time) body["scheduled_at"] = model::format_timestamp(time->at, *time->offset);
   return model::write_json(body, model::JsonSpacing::kSpaced);
@@ -280,6 +281,8 @@ int hand_over(Context& context, Tally& tally, const std::string& cluster_name, H
   const auto time = choose_time(context, *cluster, order);
   tally.details = details_of(*cluster, order, time);
   if (leader_has_logical_slots(context, *cluster)) tally.details["unkept_slots"] = warn_of_unkept_slots(context, gather(context, cluster_name, kProbe));
+  if (order.is_switchover()) refuse_loss_of(tally.details.at("unkept_slots").as_array());
+  if (order.is_switchover()) tally.details["unlogged_tables"] = tell_unlogged_tables(context, *cluster);
   confirm_handover(context, *cluster, cluster_name, order, time);
   say_on_interrupt("The request was sent and goes on; watch it with `list` or `topology`.\n");
   const auto sent = send(tally, *cluster, order, body_of(order, time));

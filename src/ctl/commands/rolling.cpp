@@ -28,12 +28,14 @@ int run_rolling(Context& context, Words words, const std::string& summary, bool 
   return tally.carry_out(cluster, [&] {
     Console console(context, cluster);
     console.require_free_lane();
+    const Facts facts = gather(context, cluster, kProbe);
+    refuse_loss_of(warn_of_unkept_slots(context, facts));
+    if (facts.members.size() > 1) tell_unlogged_tables(context, facts.cluster);
     const bool is_sure =
         force || tally.is_dry_run() ||
         context.prompt().confirm(fmt::format(
             "Restart PostgreSQL of every member of {}, one after the other, with one switchover?", cluster));
     if (!is_sure) throw Aborted{};
-    warn_of_unkept_slots(context, gather(context, cluster, kProbe));
     Operation operation(operations::RollingRestart{.to = version.value_or(""), .since = since.value_or("")});
     operation.is_dry_run = tally.is_dry_run();
     operation.is_attached = attached;

@@ -74,8 +74,15 @@ struct KeptStore {
 };
 BOOST_DESCRIBE_STRUCT(KeptStore, (), (keep))
 
+struct UnloggedTables {
+  Words names;  // of the first that have rows, each with its database
+  std::size_t more = 0;
+};
+BOOST_DESCRIBE_STRUCT(UnloggedTables, (), (names, more))
+
 namespace step {
 
+inline constexpr Step<Nothing, UnloggedTables> kListUnlogged{"list-unlogged", Guard::kRoutine};
 inline constexpr Step<Nothing> kAnswer{"answer", Guard::kRoutine};
 inline constexpr Step<Nothing> kCheckpoint{"checkpoint", Guard::kRoutine};
 inline constexpr Step<TrialOrder> kTryServer{"try-server", Guard::kOnFiles};

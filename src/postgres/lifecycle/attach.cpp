@@ -4,6 +4,7 @@
 
 #include "postgres/archive/archive_gate.hpp"
 #include "postgres/configuration/configure.hpp"
+#include "postgres/files/server_files.hpp"
 #include "postgres/files/side_directory.hpp"
 #include "postgres/formats/member_names.hpp"
 #include "postgres/lifecycle/start.hpp"
@@ -67,6 +68,14 @@ void take_role_from_files(Site& site) {
   else site.board.set_role(node.is_running ? model::PostgresRole::kPrimary : model::PostgresRole::kDemoted);
 }
 
+asio::awaitable<void> look_for_unlogged_rows(Site& site) {
+  const auto& node = site.board.now();
+  if (!node.control || node.control->cluster_state != "shut down" || node.has_recovery_signal) co_return;
+  auto look = [path = site.data_directory()] { return has_unlogged_rows(path); };
+  const bool has_some = co_await on_file_thread(site.files, std::move(look));
+  site.board.change([&](model::PostgresNode& changed) { changed.has_unlogged_rows = has_some; });
+}
+
 // Only here, where no task can be at work in the directory.
 asio::awaitable<void> settle_directory(Site& site) {
   auto settle = [path = site.directory.real_path] { return settle_interrupted_work(path); };
@@ -97,6 +106,7 @@ asio::awaitable<Outcome> attach_instance(std::shared_ptr<Site> site) {
   site->configuration.reserved_names = co_await reserved_names_in_file(*site);
   const bool adopted = co_await adopt_running(site);
   take_role_from_files(*site);
+  if (!adopted) co_await look_for_unlogged_rows(*site);
   if (!adopted) co_return Outcome();
   co_await await_first_answer(site);
   if (site->observed.status) site->board.set_role(site->observed.status->in_recovery ? model::PostgresRole::kReplica : model::PostgresRole::kPrimary);

@@ -42,7 +42,7 @@ void tell_sessions_ended(Site& site, const std::vector<model::ClientSession>& se
 
 // ---- a stop ---------------------------------------------------------------------------------------------------------
 
-// The times of docs/reference/faults.md, "Whose sessions are ended".
+// The times of docs/reference/sessions.md.
 constexpr model::Milliseconds kForConsumer{100}, kForReceiver{1'000}, kForReceiverAtMost{5'000}, kForOtherSite{10'000};
 constexpr model::Milliseconds kForMemberAtMost{30'000};
 

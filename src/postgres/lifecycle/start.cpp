@@ -308,7 +308,10 @@ asio::awaitable<Outcome> start_server(std::shared_ptr<Site> site, StartRequest r
   site->callbacks.once_running = request.callback == "on_start" && changes_role(*site, request.role) ? "on_role_change" : request.callback;
   site->observed.status.reset();
   site->observed.upstream = {};
-  site->board.change([](model::PostgresNode& node) { node.upstream.reset(); });
+  site->board.change([](model::PostgresNode& node) {
+    node.upstream.reset();
+    node.has_unlogged_rows = false;
+  });
   site->board.set_role(request.role);
   site->set_state(request.state);
   co_await bring_own_files_back(*site);  // after a rewind or copy that was cut short

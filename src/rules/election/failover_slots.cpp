@@ -19,6 +19,18 @@ std::set<std::string> failover_slots(const Situation& s) {
   return names;
 }
 
+std::vector<std::string> unkept_slots(const Situation& s) {
+  const model::DynamicSettings& dynamic = s.seen.dynamic();
+  std::vector<std::string> names;
+  for (const auto& slot : s.seen.postgres.slots) {
+    const bool is_copied = slot.failover || (dynamic.use_slots && dynamic.slots.contains(slot.name));
+    if (slot.logical && slot.is_lasting && !is_copied && !model::is_ignored(slot, dynamic) &&
+        !model::copies_a_table(slot))
+      names.push_back(slot.name);
+  }
+  return names;
+}
+
 // A slot whose copy has not even begun is known only from the primary's member key.
 std::set<std::string> unfinished_slots(const Situation& s) {
   std::set<std::string> names;

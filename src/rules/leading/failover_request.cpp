@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "rules/election/catch_up.hpp"
+#include "rules/election/failover_slots.hpp"
 #include "rules/election/successors.hpp"
 #include "rules/engine/facts.hpp"
 #include "rules/engine/requests.hpp"
@@ -119,6 +120,23 @@ Plan drop_overdue(const Situation& s) {
   return refuse_request(s, notes);
 }
 
+// Empty: the next primary would have every logical slot. Members that run Patroni do not tell which they lack.
+std::string slots_in_the_way(const Situation& s) {
+  if (!request(s).is_switchover() || !s.seen.postgres.is_primary) return {};
+  if (const auto names = unkept_slots(s); !names.empty()) return fmt::format("the logical slots [{}] are not permanent", fmt::join(names, ", "));
+  std::string lacking;
+  for (const auto& [name, member] : cluster(s).members) {
+    if (name == me(s) || member.tags.nofailover() || (!request(s).candidate.empty() && name != request(s).candidate)) continue;
+    if (member.notes.lacks_slots.empty()) return {};
+    lacking = fmt::format("{} has no copy of the logical slots [{}] yet", name, member.notes.lacks_slots);
+  }
+  return lacking;
+}
+bool would_lose_slots(const Situation& s) { return !slots_in_the_way(s).empty(); }
+Plan drop_for_slots(const Situation& s) {
+  return refuse_request(s, {slots_in_the_way(s) + ", so their consumers would miss changes", "`status` says how to keep them; a failover goes ahead without"});
+}
+
 bool nobody_can(const Situation& s) { return answer_is(s, Successors::Answer::kNo); }
 Plan drop_impossible(const Situation& s) {
   std::vector<std::string> notes = successors(s, false).notes;
@@ -133,7 +151,7 @@ Plan nothing(const Situation&) { return {}; }
 
 bool request_can_be_met(const Situation& s) {
   if (!request_is_in_force(s) || names_another_leader(s) || asks_for_me(s) || names_nobody_in_pause(s) || names_a_site(s)) return false;
-  return !members_are_bound(s) && !standbys_are_connecting(s) && !candidates_must_catch_up(s) && answer_is(s, Successors::Answer::kYes);
+  return !would_lose_slots(s) && !members_are_bound(s) && !standbys_are_connecting(s) && !candidates_must_catch_up(s) && answer_is(s, Successors::Answer::kYes);
 }
 
 Table failover_request_table() {
@@ -149,6 +167,7 @@ Table failover_request_table() {
               {"request-for-the-leader", asks_for_me, drop_needless, "The requested candidate leads already: drop the request."},
               {"request-for-nobody-in-pause", names_nobody_in_pause, drop_in_pause, "In pause a candidate must be named: drop the request."},
               {"request-for-a-site", names_a_site, choose_in_site, "The request names a site: put its best member into the request, or drop it if there is none."},
+              {"request-loses-slots", would_lose_slots, drop_for_slots, "The switchover would leave a logical slot behind: drop the request and record why."},
               {"request-awaits-consent", members_are_bound, await_end_of_consent,
                "The members agreed lately to a primary without store, and would not take over yet: wait for a ttl at most."},
               {"request-awaits-synchronous", candidate_must_become_synchronous, await_synchronous_candidate,

@@ -58,16 +58,10 @@ void add_pending_restart(const Situation& s, boost::json::object& document) {
   document["pending_restart_reason"] = reasons;
 }
 
-// No standby has a copy of it, and its consumer will miss it on the next primary.
-bool stays_behind(const model::PhysicalOrLogicalSlot& slot, const model::DynamicSettings& dynamic) {
-  const bool is_copied = slot.failover || (dynamic.use_slots && dynamic.slots.contains(slot.name));
-  return slot.logical && slot.is_lasting && !is_copied && !model::is_ignored(slot, dynamic) && !model::copies_a_table(slot);
-}
-
 void note_slots_of_primary(const Situation& s, model::MemberNotes& notes) {
   notes.failover_slots = failover_slots(s);
+  notes.unkept_slots = unkept_slots(s);
   for (const auto& slot : s.seen.postgres.slots) {
-    if (stays_behind(slot, s.seen.dynamic())) notes.unkept_slots.push_back(slot.name);
     if (slot.two_phase && s.seen.dynamic().slots.contains(slot.name)) notes.two_phase_slots.push_back(slot.name);
   }
 }

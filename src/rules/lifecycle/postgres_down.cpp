@@ -200,6 +200,34 @@ Plan start_in_place(const Situation& s) {
   return with_recovery_judged(s, std::move(plan));
 }
 
+// A start as a standby would empty the unlogged tables. It serves to find the member with the newest data, and nobody else can have any.
+bool is_alone_with_unlogged_rows(const Situation& s) {
+  const auto& node = s.seen.postgres;
+  if (!node.has_unlogged_rows || cluster_state(s) != "shut down" || node.has_recovery_signal || in_standby_cluster(s) || stays_down(s)) return false;
+  const model::Cluster& all = cluster(s);
+  const auto is_mine = [&](const auto& entry) { return entry.first == me(s) || all.roster.has_removed(entry.first); };
+  const auto is_my_slot = [&](const std::string& slot) { return slot == model::slot_name_of(me(s)); };
+  const bool is_alone = std::ranges::all_of(all.roster.entries, is_mine) && std::ranges::all_of(all.members, is_mine) &&
+                        std::ranges::all_of(all.status.retain_slots, is_my_slot) && all.sync.voters.empty() &&
+                        (!all.sync.active() || all.sync.leader == me(s));
+  const bool lacks_watchdog = s.seen.settings->watchdog.mode == model::WatchdogMode::kRequired && !s.seen.watchdog_healthy;
+  const bool is_newest = all.system_id() == node.control->system_id && node.control->checkpoint_timeline >= all.newest_timeline() &&
+                         node.control->checkpoint_lsn >= all.status.optime;
+  return is_alone && is_newest && !lacks_watchdog && !my_tags(s).nofailover() && !all.failover;
+}
+bool may_lead_as_it_was(const Situation& s) { return is_alone_with_unlogged_rows(s) && unlocked(s) && !holds_lease(s); }
+Plan take_lock_while_down(const Situation& s) {
+  const std::string says = "taking the leader lock before the start, so that the unlogged tables keep their rows";
+  if (s.seen.lease.acquiring || asked_for_the_lock_already(s)) return {.says = says, .keep_lease = true, .wake_at = s.seen.now + Milliseconds(300)};
+  return acquire(s, says);
+}
+bool leads_as_it_was(const Situation& s) { return is_alone_with_unlogged_rows(s) && holds_lease(s); }
+Plan start_as_it_was(const Situation& s) {
+  Plan plan = start_in_place(s);
+  plan.says = "starting as the primary that it was";
+  return plan;
+}
+
 bool holds_it_outside_standby_cluster(const Situation& s) { return holds_lease(s) && !in_standby_cluster(s); }
 Plan start_read_only(const Situation& s) {
   Plan plan{.actions = {model::StartTask{{.kind = TaskKind::kFollow, .name = "restarting after failure",
@@ -308,6 +336,9 @@ Table postgres_down_table() {
                "The lock holder's server did not start: give the lock back."},
               {"own-key-while-down", own_key_while_down, bind_it,
                "The leader key carries our name from an earlier run: bind it to our session."},
+              {"lock-before-start", may_lead_as_it_was, take_lock_while_down,
+               "The only member has stopped cleanly as the primary, with rows in unlogged tables: take the lock before the start."},
+              {"start-as-it-was", leads_as_it_was, start_as_it_was, "That member holds the lock: start it as the primary, which keeps those rows."},
               {"give-way-after-crash", successor_is_ready, give_way,
                "The lock holder's server died and a standby has everything that was confirmed (or primary_start_timeout is 0): give way at once."},
               {"ask-before-restart", successors_are_asked, ask_successors, "Ask, for half a second at most, whether a standby has everything."},

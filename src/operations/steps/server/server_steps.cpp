@@ -115,6 +115,23 @@ KeptData keep_promoted_data(const Node& node, const KeepOrder& order) {
   return {fs::exists(kept) ? kept : ""};
 }
 
+// By the catalog and the files, for a look at the rows would wait for the clients' locks.
+UnloggedTables list_unlogged(const Node& node) {
+  constexpr std::size_t kMostNames = 20;
+  UnloggedTables found;
+  for (const std::string& database : node.databases()) {
+    for (const std::string& table : ask_column(node.login(database), R"(
+SELECT oid::regclass FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'
+  AND (pg_stat_file(pg_relation_filepath(oid), true)).size > 0 ORDER BY relname)")) {
+      if (found.names.size() < kMostNames)
+        found.names.push_back(fmt::format("{} in {}", table, database));
+      else
+        ++found.more;
+    }
+  }
+  return found;
+}
+
 void release(const Node& node) {
   if (!is_held(node.settings)) return;
   fs::remove(node.run_directory / "last_sync.json");  // it tells who had the data of before
@@ -137,6 +154,7 @@ std::vector<StepWork> server_steps() {
           {step::kHold, hold},
           {step::kStartAsPrimary, start_as_primary},
           {step::kKeepPromotedData, keep_promoted_data},
+          {step::kListUnlogged, list_unlogged},
           {step::kRelease, release}};
 }
 
