@@ -31,7 +31,10 @@ nav:
       - reference/rehearsal.md
       - reference/metrics.md
       - reference/faults.md
+      - reference/takeover.md
+      - reference/sessions.md
       - reference/recovery.md
+      - reference/archive.md
       - reference/upgrading.md
       - reference/major-upgrade.md
       - reference/import.md
