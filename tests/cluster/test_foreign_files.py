@@ -120,3 +120,22 @@ def test_each_way_to_replace_data_leaves_them(build, layout):
             cluster.do("restore", "--to-name", "then", "--force")
             cluster.do("restore", ending)
             check(f"restore {ending}")
+
+
+def test_a_copy_that_was_cut_short_leaves_nothing_that_a_later_one_could_meet(build):
+    with cluster_with_disks(build, "plain") as cluster:
+        primary, [standby] = cluster.leader(), cluster.replicas()
+        cluster.write("CREATE TABLE large TABLESPACE fast AS SELECT generate_series(1, 300000)")
+        cluster.do("edit-config", "--force", "-s", "postgresql.basebackup={max-rate: 2M}")
+        cluster.do("reinit", cluster.scope, standby.name, "--force", "--no-wait")
+        system.wait_until(lambda: list(standby.disk.glob(".matriarch-work/PG_*/*")), 30, "the copy is under way")
+        standby.kill_everything()
+        standby.start()
+        cluster.all_have(cluster.add_row())
+        assert not [*standby.data.glob(".clone"), *standby.data.rglob(".matriarch*"), *standby.disk.glob(".matriarch*")]
+
+        for name in ".clone", ".matriarch-work":  # as at a source that has not tidied up
+            system.owned_directory(system.owned_directory(primary.data / name) / "pg_tblspc")
+        cluster.do("edit-config", "--force", "-s", "postgresql.basebackup=null")
+        cluster.do("reinit", cluster.scope, standby.name, "--force", "--wait")
+        cluster.all_have(cluster.add_row())

@@ -138,7 +138,7 @@ int reinitialize_members(Context& context, Tally& tally, const std::string& clus
   const auto cluster = context.read(cluster_name);
   const auto members = select_members(context, *cluster, cluster_name, selection);
   if (!members.empty() && context.strict())
-    fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's postgresql*.conf, pg_hba.conf and pg_ident.conf, and its files that the member lacks. The member's keys and text files stay. Its tablespace directories are emptied.\n");
+    fmt::print(context.out(), "Unless it comes from the backup, the copy has the primary's postgresql*.conf, and its files that the member lacks. The member's pg_hba.conf and other files stay.\n");
   if (!members.empty() && !tally.is_dry_run()) confirm_members(context, members, selection);
   std::vector<const Member*> started;
   Copies copies(context);

@@ -62,10 +62,15 @@ void take_back(const fs::path& work, const fs::path& home, const IsOurs& is_ours
   require(system::sync_path(home));
 }
 
-// An empty hidden directory in that place. One that is left from before has a copy that was not finished.
-fs::path make_work_in(const fs::path& home, const fs::path& like) {
+// What a hidden directory has besides lent files is a copy that was not finished.
+void remove_work_in(const fs::path& home) {
   take_back(home / kWork, home, [&](const std::string& name) { return is_lent(home / name); });
   remove_ours(home / kWork);
+}
+
+// An empty hidden directory in that place.
+fs::path make_work_in(const fs::path& home, const fs::path& like) {
+  remove_work_in(home);
   require(system::make_private_directory(home));
   fs::create_directory(home / kWork, like);
   return home / kWork;
@@ -137,6 +142,8 @@ void leave(const fs::path& data) {
   if (!fs::exists(work)) return;
   std::vector<fs::path> spent = take_back_tablespaces(data);
   spent.push_back(take_back_wal(data));
+  // The work under way at a source of an earlier release, or at one whose copy was cut short just now.
+  for (const char* name : {kUnfinished, kWork, kCopyOwed}) remove_ours(work / name);
   // At once: a tablespace whose link lacks here counts as dropped.
   if (fs::exists(work / "pg_tblspc")) fs::rename(work / "pg_tblspc", work / kUnfinished);
   remove_ours(work / kUnfinished);
@@ -191,6 +198,16 @@ void enter(const fs::path& data, const Tablespaces& of_source, const std::string
   });
 }
 
+// Its links tell where it has left the rest; but pg_basebackup makes those to tablespaces last.
+void remove_unfinished_copy(const fs::path& data) {
+  if (!fs::exists(data / kUnfinished)) return;
+  for (const auto& [link, place] : links_of(data / kUnfinished)) {
+    if (place.filename() == kWork) remove_work_in(place.parent_path());
+  }
+  for (const auto& [link, place] : links_of(data)) remove_work_in(place);
+  remove_ours(data / kUnfinished);
+}
+
 void add_bytes(const fs::path& top, std::map<dev_t, std::pair<fs::path, std::uintmax_t>>& by_disk) {
   struct stat status {};
   if (::stat(top.c_str(), &status) != 0) return;
@@ -227,11 +244,7 @@ model::Result<CopyPlan, std::string> prepare_copy(const std::string& data_direct
     if (const std::string obstacle = mount_in_the_way(data); !obstacle.empty()) throw std::runtime_error(obstacle);
     leave(data);
     plan = {.target = data / kUnfinished, .has_made_data_directory = !fs::exists(data)};
-    // Its links tell where a copy that was killed has left the rest.
-    for (const auto& [link, place] : links_of(plan.target)) {
-      if (place.filename() == kWork) remove_ours(place);
-    }
-    remove_ours(plan.target);
+    remove_unfinished_copy(data);
     require(system::make_private_directory(plan.target));
     // For a source that does not tell its tablespaces.
     for (const fs::path& link : wishes.locations.empty() ? entries_of(data / "pg_tblspc") : std::vector<fs::path>()) {
@@ -297,6 +310,7 @@ model::Result<bool, std::string> settle_workplace(const std::string& data_direct
       fs::rename(data / kUnfinished, data / kWork);
     was_there = fs::exists(data / kWork);
     leave(data);
+    remove_unfinished_copy(data);
   });
   if (!settled) return tl::unexpected(settled.error());
   return was_there;

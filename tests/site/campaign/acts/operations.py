@@ -206,7 +206,7 @@ class Operations:
         # The plan says so only of a copy that cannot come from the repository.
         has_no_backup = isinstance(fault, (faults.RepositoryAway, faults.LostWal)) or not self.before.shared["backup"]
         has_no_backup |= self.cluster.version != self.version and any(isinstance(trait, traits.TablespaceInDataDirectory) for trait in self.traits)
-        is_copied = has_no_backup and "the copy has the primary's" in outcome.plan and "tablespace directories are emptied" in outcome.plan
+        is_copied = has_no_backup and "the copy has the primary's" in outcome.plan
         self.hear_judge_at_end(outcome, f"{standby.name} {judge.COPY_OF_PRIMARY}" if is_copied else "")
 
     def restore(self):
