@@ -34,7 +34,7 @@ def test_a_clean_restart_of_the_only_node_keeps_unlogged_rows(build):
         for _ in range(2):
             node.stop()
             node.start()
-            system.wait_until(lambda: node.get("/primary")[0] == 200, 30, "it is the primary again")
+            system.wait_until(lambda: node.status().get("state") == "running" and node.is_leader(), 30, "it is the primary again")
             cluster.add_row()
             assert node.query("SELECT count(*) FROM staging") == [(500,)]
 
@@ -65,7 +65,11 @@ def test_after_an_upgrade_no_index_answers_wrongly(build):
         primary = cluster.leader()
         run(primary, "CREATE DATABASE shop TEMPLATE template0 ENCODING UTF8 LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de'")
         run(primary, "CREATE TABLE notes AS SELECT 'viel ÄRGER' AS words, generate_series(1, 200) AS id", "ALTER TABLE notes ADD PRIMARY KEY (words, id)",
-            "CREATE INDEX search ON notes USING gin (to_tsvector('simple', words))", dbname="shop")
+            "CREATE INDEX search ON notes USING gin (to_tsvector('simple', words))", "CREATE TYPE mood AS ENUM ('bad')",
+            "CREATE FUNCTION as_it_is(words text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN PERFORM 'bad'::mood; RETURN words; END $$",
+            "CREATE INDEX mine_ccnew ON notes USING gin (to_tsvector('german', as_it_is(words)))", dbname="shop")
+        assert "could not be rebuilt" in cluster.refuses(*upgrade(18), "--check")
+        run(primary, "ALTER FUNCTION as_it_is SET search_path = public", dbname="shop")
         assert run(primary, *search, dbname="shop") == [(200,)]
         command, answers = cluster.until_step(1, *upgrade(18)), set()
         while command.poll() is None:
@@ -77,7 +81,7 @@ def test_after_an_upgrade_no_index_answers_wrongly(build):
         assert answers == {(200,)}
         cluster.all_have(1000, 18)
         for node in cluster.nodes:
-            assert run(node, "SELECT count(*), bool_and(indisvalid) FROM pg_index WHERE indrelid = 'notes'::regclass", dbname="shop") == [(2, True)]
+            assert run(node, "SELECT count(*), bool_and(indisvalid) FROM pg_index WHERE indrelid = 'notes'::regclass", dbname="shop") == [(3, True)]
             assert run(node, *search, dbname="shop") == [(200,)]
 
 

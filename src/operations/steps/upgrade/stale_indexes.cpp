@@ -111,11 +111,16 @@ FROM pg_collation WHERE {} AND collencoding IN (-1, pg_char_to_encoding(getdatab
     session.ask(statement);
 }
 
-// What is invalid tells what is left to do, also to another leader. A concurrent rebuild that was cut short leaves a
-// second index.
+// A concurrent rebuild that was cut short leaves a twin of the index under such a name.
+constexpr const char* kIsLeftover = R"((relname ~ '_cc(new|old)[0-9]*$' AND EXISTS (
+SELECT FROM pg_index twin JOIN pg_class its ON its.oid = twin.indexrelid
+WHERE twin.indrelid = pg_index.indrelid AND its.relname !~ '_cc(new|old)[0-9]*$' AND twin.indisunique = pg_index.indisunique
+  AND substring(pg_get_indexdef(twin.indexrelid) FROM ' USING .*') = substring(pg_get_indexdef(pg_index.indexrelid) FROM ' USING .*'))))";
+
+// What is invalid tells what is left to do, also to another leader.
 Aftercare rebuild(const Node& node, const UpgradeOrder& order, bool only_constraints) {
   const Upgrade upgrade(node, order);
-  const std::string is_constraint = "(indisunique OR indisexclusion)", is_leftover = "relname ~ '_cc(new|old)[0-9]*$'";
+  const std::string is_constraint = "(indisunique OR indisexclusion)", is_leftover = kIsLeftover;
   Aftercare found;
   for (const auto& [database, collations] : order.stale_indexes) {
     if (!has(node.databases(), database)) continue;
@@ -172,6 +177,27 @@ void find_changed_collations(const Upgrade& upgrade, const PrivateServer& trial,
                         database, version, later[name], kUntilRebuilt, names));
     }
   }
+}
+
+// ANALYZE runs an index's functions as REINDEX will: as their table's owner, and without the application's search_path.
+void try_stale_indexes(const Upgrade& upgrade, const StaleIndexes& stale) {
+  Words reasons;
+  for (const auto& [database, collations] : stale) {
+    Session session(upgrade.node.login(database));
+    for (const Words& index : stale_indexes_where(session, upgrade, collations, "indexprs IS NOT NULL")) {
+      const std::string table =
+          session.ask_one("SELECT indrelid::regclass FROM pg_index WHERE indexrelid = " + index[1]);
+      session.ask("BEGIN; SET LOCAL default_statistics_target = 1");
+      const std::string failure = failure_of([&] { session.ask("ANALYZE (SKIP_LOCKED) " + table); });
+      session.ask("ROLLBACK");
+      if (!failure.empty())
+        reasons.push_back(
+            fmt::format("the index {} of the database {} could not be rebuilt. If a function of its table's indexes "
+                        "needs a search_path, give it one with ALTER FUNCTION ... SET: {}",
+                        index[0], database, failure));
+    }
+  }
+  refuse_for(reasons);
 }
 
 void mark_stale_indexes(const Upgrade& upgrade, const StaleIndexes& stale, const Texts& settings) {

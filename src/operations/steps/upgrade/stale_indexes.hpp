@@ -13,6 +13,8 @@ namespace matriarch::operations {
 void find_indexes_read_differently(const Upgrade& upgrade, UpgradeCheckResult& findings);
 // The same for collations that another version of ICU or the C library changes. REQUIRES: `trial` has the schema.
 void find_changed_collations(const Upgrade& upgrade, const PrivateServer& trial, UpgradeCheckResult& findings);
+// Throws if one of them could not be rebuilt.
+void try_stale_indexes(const Upgrade& upgrade, const StaleIndexes& stale);
 
 // In the new data, by a server that nobody else reaches.
 void mark_stale_indexes(const Upgrade& upgrade, const StaleIndexes& stale, const Texts& settings);

@@ -242,6 +242,7 @@ class UpgradeCheck {
     if (passes("mounts", [&] { require_movable(node().data()); }) && has_programs && has_plain_paths) {
       if (passes("room", [&] { check_room(upgrade_); })) try_new_version();
     }
+    passes("the indexes that are rebuilt", [&] { try_stale_indexes(upgrade_, found_.stale_indexes); });
     if (const std::string why = failure_of([&] { upgrade_.file_with(upgrade_.new_bin); }); !why.empty())
       found_.afterwards.push_back(
           fmt::format("after the upgrade, set postgresql.bin_dir of {} to {} yourself, also for new members ({}). A "
