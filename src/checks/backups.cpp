@@ -55,7 +55,8 @@ std::string occasion_for_survey(const model::Cluster& cluster) {
   return occasion;
 }
 
-bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, model::WallTime now) {
+bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, bool archiver_fails,
+                         model::WallTime now) {
   const BackupLedger ledger = backups_of(cluster);
   const OperationNote operation = read_operation(cluster.operation.document);
   if (settings.stanza.empty()) return false;
@@ -63,7 +64,7 @@ bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSetti
   // for days.
   if (operation.beat_at > now - std::chrono::minutes(1) && operation.missing.empty()) return false;
   if (has_backup_under_way(ledger, now)) return false;
-  const bool is_well = ledger.trouble.empty() && ledger.gap.empty() && ledger.full.empty();
+  const bool is_well = !archiver_fails && ledger.trouble.empty() && ledger.gap.empty() && ledger.full.empty();
   return is_older_than(ledger.looked_at, std::chrono::minutes(is_well ? 10 : 1), now) ||
          ledger.occasion != occasion_for_survey(cluster) || backup_is_due(ledger, settings, now) ||
          verification_is_due(ledger, settings, now);

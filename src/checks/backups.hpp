@@ -41,7 +41,9 @@ bool has_backup_under_way(const BackupLedger& ledger, model::WallTime now);
 // the repository's configuration, and a new primary may have left a gap in the archive.
 std::string occasion_for_survey(const model::Cluster& cluster);
 // Whether a survey, a backup or a trial restore is due, and no backup or other operation is at work.
-bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, model::WallTime now);
+// While the archiver fails, a survey may tell why.
+bool backups_need_a_look(const model::Cluster& cluster, const model::BackupSettings& settings, bool archiver_fails,
+                         model::WallTime now);
 
 // Also true if `time` is empty or cannot be read: what has never happened is overdue.
 bool is_older_than(const std::string& time, model::Milliseconds age, model::WallTime now);

@@ -315,6 +315,10 @@ Complaints refuse_change(const json::object& before, const json::object& after, 
   const auto wanted = accept_dynamic(after, limits);
   if (!wanted) return wanted.error();
   const auto present = accept_dynamic(before, limits);
+  if (present && !wanted->settings.backup.stanza.empty() && wanted->settings.backup.generation < present->settings.backup.generation) {
+    return {{.path = "matriarch.backup.generation", .wrong = "must not go down, or the repository would take no more WAL of this cluster",
+             .right = fmt::format("keep it at {}", present->settings.backup.generation)}};
+  }
   Complaints old_mistakes = present ? without_effect(before, *present) : Complaints{};
   std::sort(old_mistakes.begin(), old_mistakes.end(), sorts_before);
   Complaints refused;

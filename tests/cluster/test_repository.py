@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 from herd import system
+from herd.by_hand import psql
 from herd.day_two import DayTwo
 
 pytestmark = pytest.mark.long
@@ -43,6 +44,13 @@ def test_each_change_of_the_configuration_goes_there_encrypted(build):
         system.wait_until(lambda: "Asia/Tokyo" in saved(), 5, "the parameter is saved")
         cluster.do("hba", "add", "--force", "--first", "host all leaver all reject")
         system.wait_until(lambda: "host all leaver all reject" in saved(), 10, "the line is saved")
+        [node] = cluster.nodes
+        (node.data / "staff").write_text('anna "van Dam"')
+        cluster.do("hba", "add", "--force", "--first", "host all @staff 10.0.0.0/8 scram-sha-256")
+        system.wait_until(lambda: r'host all anna,\"van Dam\" 10.0.0.0 255.0.0.0 scram-sha-256' in saved(), 10, "the names are written out")
+        (node.data / "staff").write_text("anna")
+        psql(node, "ALTER SYSTEM SET work_mem = '77MB'", "SELECT pg_reload_conf()")
+        system.wait_until(lambda: "77MB" in (now := saved()) and "van Dam" not in now, 10, "the reload is saved")
         assert b"leaver" not in next(cluster.repository.rglob("matriarch.configuration")).read_bytes()
 
 
@@ -64,6 +72,9 @@ def test_a_cluster_that_has_a_successor_changes_nothing_there(build):
             assert "has taken the repository over" in cluster.refuses(*command)
         assert "has taken the repository over" in findings(cluster)["repository_trouble"]["text"]
         assert files_of(cluster) == before
+        cluster.do("edit-config", "--force", "-s", "matriarch.backup.generation=1")
+        system.wait_until(lambda: "Error" not in cluster.ctl("backup", "now").stderr, 30, "it is the successor now")
+        assert "must not go down" in cluster.refuses("edit-config", "--force", "-s", "matriarch.backup.generation=null")
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="it mounts a file system")

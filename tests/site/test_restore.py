@@ -101,13 +101,13 @@ def test_a_drill_and_a_successor_have_the_configuration_and_touch_nothing_of_the
         CREATE USER MAPPING FOR postgres SERVER living OPTIONS (user 'shop', password 'secret');
         CREATE FOREIGN TABLE far (n int) SERVER living OPTIONS (table_name 'kept')""")
     lost.type("matriarch route pgbouncer && matriarch backup now && matriarch hba add --force --first 'host all leaver all reject'")
-    lost.type("matriarch edit-config --force -p timezone=Asia/Tokyo -s synchronous_mode_strict=true")
+    lost.type("matriarch edit-config --force -p timezone=Asia/Tokyo -p work_mem=7168 -s synchronous_mode_strict=true")
     until(lambda: lost.type("grep -rl Asia/Tokyo /mnt/nfs/backups/archive", may_fail=True), 10, "the repository has the change")
 
     def is_as_the_lost_one(host):
         def gets_in(user):
             return host.type(f"psql -h localhost -U {user} -Atc 'TABLE kept' postgres", PGPASSWORD="secret", may_fail=True) == "7"
-        return host.ask("SHOW timezone") == "Asia/Tokyo" and gets_in("shop") and not gets_in("leaver")
+        return (host.ask("SHOW timezone"), host.ask("SHOW work_mem")) == ("Asia/Tokyo", "7MB") and gets_in("shop") and not gets_in("leaver")
 
     spare.type("matriarch create trial --from-backup /mnt/nfs/backups --stanza main --drill")
     assert is_as_the_lost_one(spare)

@@ -12,6 +12,7 @@
 #include "ctl/asking/input.hpp"
 #include "ctl/tally.hpp"
 #include "ctl/showing/unified_diff.hpp"
+#include "model/json_fields.hpp"
 #include "model/json_merge.hpp"
 #include "model/masks.hpp"
 
@@ -77,7 +78,9 @@ int edit_config(Context& context, Tally& tally, const std::string& cluster_name,
   const model::ConfigKey old = cluster->config.value_or(model::ConfigKey());
   const bool begins_with_nothing = cluster->initialize && (!cluster->config || old.is_empty);
   if (!old.valid && !(context.strict() && begins_with_nothing)) throw Failure{fmt::format("The config key does not exist in the cluster {}", cluster_name)};
-  const auto& stored = old.document;
+  // A first node that has not led yet writes its bootstrap.dcs only where there is no configuration.
+  const bool is_first = !cluster->config && !context.asks_member();
+  const json::object stored = is_first ? model::object_at(model::object_at(context.local_configuration().raw, "bootstrap"), "dcs") : old.document;
   const std::string before = config_text(stored);
   std::string after;
   const json::object wanted = options.interactive() ? changed_by_editor(context, *cluster, before, cluster_name, after) : changed_by_options(context, stored, options);

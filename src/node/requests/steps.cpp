@@ -195,7 +195,9 @@ void Steps::follow(const ports::Snapshot& snapshot) {
     saving_rests_until_ = postgres::kNever;
     asio::co_spawn(place_.executor, save_configuration(std::move(state), cluster.configuration()), asio::detached);
   }
-  if (now < schedule_rests_until_ || !checks::backups_need_a_look(cluster, seen.dynamic().backup, seen.wall_now))
+  if (now < schedule_rests_until_ ||
+      !checks::backups_need_a_look(cluster, seen.dynamic().backup, !seen.postgres.archive.trouble.empty(),
+                                   seen.wall_now))
     return;
   schedule_rests_until_ = postgres::kNever;
   asio::co_spawn(place_.executor, keep_schedule(), asio::detached);

@@ -1,5 +1,7 @@
 #include "operations/steps/backup/saved_configuration.hpp"
 
+#include <regex>
+
 #include "postgres/formats/archive_command.hpp"
 #include "postgres/formats/text.hpp"
 #include "system/file.hpp"
@@ -29,6 +31,27 @@ bool are_shared(const json::object& dynamic, const std::string& key, std::string
   return rules_in(text) == rules_in(file);
 }
 
+// The rules as the server reads them, with all that they name in other files. It does not tell which words were quoted,
+// and shows an option for LDAP that no file may have.
+constexpr const char* kRulesOfHba = R"(
+SELECT concat_ws(' ', type,
+  (SELECT string_agg(CASE WHEN word ~ '^[^\s,"#@]+$' THEN word ELSE quote_ident(word) END, ',') FROM unnest(database) word),
+  (SELECT string_agg(CASE WHEN word ~ '^[^\s,"#@]+$' THEN word ELSE quote_ident(word) END, ',') FROM unnest(user_name) word),
+  address, netmask, coalesce(auth_method, 'unreadable'), (SELECT string_agg(split_part(option, '=', 1) || '=' ||
+    quote_ident(substr(option, strpos(option, '=') + 1)), ' ') FROM unnest(options) option WHERE option !~ '^ldapscope='))
+FROM pg_hba_file_rules)";
+constexpr const char* kRulesOfIdent = R"(
+SELECT format('%I %I %s', map_name, sys_name, CASE WHEN pg_username ~ '^[^\s,"#@]+$' THEN pg_username ELSE quote_ident(pg_username) END)
+FROM pg_ident_file_mappings)";
+
+// Other files would come back as they were on the day of the backup, or not at all.
+std::string whole_rules(const Node& node, const std::string& file, const std::regex& names_a_file,
+                        const char* as_the_server_reads) {
+  const std::string text = must(system::read_file(file, kLargestAccessFile));
+  const auto does = [&](const json::value& rule) { return std::regex_search(rule.get_string().c_str(), names_a_file); };
+  return std::ranges::any_of(rules_in(text), does) ? joined(ask_column(node.login(), as_the_server_reads), "\n") : text;
+}
+
 void push_note(BackupTool& tool, const std::string& name, const std::string& text, const fs::path& data) {
   const Scratch scratch;
   must(system::write_atomically(scratch.path() / name, text));
@@ -51,11 +74,12 @@ void save_configuration(const Node& node) {
   SavedConfiguration saved{
       node.dynamic,
       {own.superuser.username, own.replication.username, own.rewind.value_or(own.superuser).username},
-      node.settings.vip.address};
+      node.settings.vip.address,
+      postgres::read_config(node.config_paths().auto_conf())};
   const Words files = ask(node.login(), "SELECT current_setting('hba_file'), current_setting('ident_file')").at(0);
-  put_access_lines(saved.dynamic, "pg_hba", must(system::read_file(files[0], kLargestAccessFile)));
+  put_access_lines(saved.dynamic, "pg_hba", whole_rules(node, files[0], std::regex(R"(^include|[\s,]@)"), kRulesOfHba));
   if (fs::exists(files[1]))
-    put_access_lines(saved.dynamic, "pg_ident", must(system::read_file(files[1], kLargestAccessFile)));
+    put_access_lines(saved.dynamic, "pg_ident", whole_rules(node, files[1], std::regex("^include"), kRulesOfIdent));
   push_note(*backup_tool(node), kSavedConfiguration, model::write_json(encode(saved)), node.data());
 }
 

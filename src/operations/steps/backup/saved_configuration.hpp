@@ -10,8 +10,9 @@ struct SavedConfiguration {
   json::object dynamic;  // with the primary's lines of pg_hba and pg_ident, wherever it had them from
   Words own_roles = {};
   std::string vip = {};
+  std::string altered = {};  // the text of postgresql.auto.conf
 };
-BOOST_DESCRIBE_STRUCT(SavedConfiguration, (), (dynamic, own_roles, vip))
+BOOST_DESCRIBE_STRUCT(SavedConfiguration, (), (dynamic, own_roles, vip, altered))
 
 // On the primary.
 void save_configuration(const Node& node);

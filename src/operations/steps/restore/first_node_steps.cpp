@@ -1,6 +1,5 @@
 // What `create` asks of a repository before there is a node, and the recovery of `create --from-backup`.
 #include "model/json_fields.hpp"
-#include "model/quantity.hpp"
 #include "model/timestamp.hpp"
 #include "operations/steps/places.hpp"
 #include "operations/steps/restore/backup_configuration.hpp"
@@ -105,13 +104,14 @@ SavedConfiguration former_configuration(const std::optional<SavedConfiguration>&
     fs::rename(hba, data / kConfigurationOfBackup / hba.filename());
   if (!saved) return configuration_in_backup(data);
   must(system::write_atomically(data / setup::kFormerConfiguration, model::write_json(saved->dynamic)));
+  must(system::write_atomically(data / kConfigurationOfBackup / "postgresql.auto.conf", saved->altered));
   return *saved;
 }
 
 // Returns the generation of the new cluster.
 int succeed(Node node, const SavedConfiguration& former, const fs::path& data, bool was_upgraded) {
   const json::object& backups = model::object_at(model::object_at(former.dynamic, "matriarch"), "backup");
-  const int known = static_cast<int>(model::parse_integer(text_at(backups, "generation")).value_or(0));
+  const int known = model::field_at<int>(backups, "generation");
   node.settings.dynamic.backup.generation = -1;  // of no cluster, so that no mark is meant for us
   const auto tool = backup_tool(node);
   if (was_upgraded) tool->enrol_stopped(data);

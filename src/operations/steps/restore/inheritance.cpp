@@ -2,6 +2,7 @@
 
 #include "model/json_merge.hpp"
 #include "model/letter_case.hpp"
+#include "model/member_view.hpp"
 #include "model/quantity.hpp"
 #include "model/routers.hpp"
 #include "operations/steps/restore/backup_configuration.hpp"
@@ -112,7 +113,7 @@ void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
   const json::object parameters = object_at(shared, "parameters");
   const auto before = own.parameters;
   own.pg_hba = json::value_to<Words>(shared.at(shared.contains("pg_hba_primary") ? "pg_hba_primary" : "pg_hba"));
-  for (const auto& entry : parameters) own.parameters[entry.key()] = text_at(parameters, entry.key());
+  for (const auto& entry : parameters) own.parameters[entry.key()] = model::comparison_text(entry.value());
   if (failure().empty()) return;
   own.parameters = before;
   if (const std::string why = failure(); !why.empty()) {
@@ -123,7 +124,7 @@ void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
   for (const auto& entry : parameters) {
     const std::string name = entry.key();
     tell_progress("trying the former setting " + name);
-    own.parameters[name] = text_at(parameters, name);
+    own.parameters[name] = model::comparison_text(entry.value());
     const std::string why = failure();
     if (why.empty()) continue;
     own.parameters.erase(name);
@@ -135,7 +136,7 @@ void keep_what_starts(Node node, json::object& shared, Inheritance& result) {
 
 Words left_to_do_for(const SavedConfiguration& former) {
   Words steps;
-  if (model::parse_boolean(text_at(former.dynamic, "synchronous_mode_strict")).value_or(false))
+  if (model::to_boolean(model::value_at(former.dynamic, "synchronous_mode_strict")).value_or(false))
     steps.emplace_back("Let a standby join: the cluster is in strict mode, so commits wait until then");
   for (const model::Router& router : model::routers_in(former.dynamic))
     steps.push_back(fmt::format("In place of {}: matriarch route {}", router.host_name(), router.route_words()));
