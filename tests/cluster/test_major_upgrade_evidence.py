@@ -125,7 +125,7 @@ def test_what_a_rehearsal_left_in_a_tablespace_is_not_ours(single):
     shutil.rmtree(needed)
     single.do(*upgrade())
     single.all_have(1000, 17)
-    assert sorted(place.iterdir()) == [needed, other] and (other / "file").exists()
+    assert sorted(place.glob("PG_*")) == [needed, other] and (other / "file").exists()
 
 
 def test_what_pg_upgrade_takes_is_taken(single):

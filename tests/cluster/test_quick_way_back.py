@@ -139,7 +139,7 @@ def test_after_the_loss_of_all_data_the_advice_brings_every_archived_row_back(up
         shutil.rmtree(node.data.rename(node.directory / "doomed"), ignore_errors=True)
     system.wait_until(lambda: not runs(f"postgres -D {upgradable.work}") and not upgradable.leader(), 150, "no server runs")
     system.wait_until(lambda: "restore --to TIME" in upgradable.ctl("status").stdout, 20, lambda: upgradable.ctl("status").stdout)
-    last_time = upgradable.do("backup", "list").split()[-1]
+    last_time = upgradable.do("backup", "list").rpartition("to about ")[2].strip()
     assert "has lost its files" in upgradable.do("restore", "--to", last_time, "--force", "--finish")
     upgradable.all_have(1001)
 
@@ -199,4 +199,5 @@ def test_the_check_names_indexes_that_are_read_differently(build, version, named
             CREATE INDEX by_words ON books USING gin (to_tsvector('simple', title)); CREATE INDEX by_trigrams ON books USING gin (title gin_trgm_ops);
             CREATE INDEX by_sound ON books (soundex(title))"""], check=True)
         said = single.do("upgrade-major", "--to", version, "--bin-dir", fetched(version), "--check")
-    assert {name.removeprefix("public.") for line in said.splitlines() if "These indexes" in line for name in line.rpartition(": ")[2].split(", ")} == named
+    of_release_notes = [line for line in said.splitlines() if "These indexes" in line and "the collation" not in line]
+    assert {name.removeprefix("public.") for line in of_release_notes for name in line.rpartition(": ")[2].split(", ")} == named

@@ -45,9 +45,9 @@ def test_each_change_of_the_configuration_goes_there_encrypted(build):
         cluster.do("hba", "add", "--force", "--first", "host all leaver all reject")
         system.wait_until(lambda: "host all leaver all reject" in saved(), 10, "the line is saved")
         [node] = cluster.nodes
-        (node.data / "staff").write_text('anna "van Dam"')
-        cluster.do("hba", "add", "--force", "--first", "host all @staff 10.0.0.0/8 scram-sha-256")
-        system.wait_until(lambda: r'host all anna,\"van Dam\" 10.0.0.0 255.0.0.0 scram-sha-256' in saved(), 10, "the names are written out")
+        (node.data / "staff").write_text('anna, "van Dam"  # and a user of this name:\n"all"')
+        cluster.do("hba", "add", "--force", "--first", "host all @staff,bob 10.0.0.0/8 scram-sha-256")
+        system.wait_until(lambda: r'host all anna,\"van Dam\",\"all\",bob 10.0.0.0/8 scram-sha-256' in saved(), 10, "the names are written out")
         (node.data / "staff").write_text("anna")
         psql(node, "ALTER SYSTEM SET work_mem = '77MB'", "SELECT pg_reload_conf()")
         system.wait_until(lambda: "77MB" in (now := saved()) and "van Dam" not in now, 10, "the reload is saved")

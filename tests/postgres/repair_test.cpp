@@ -264,10 +264,12 @@ TEST_F(Repair, ACopyInPlaceThatWasHalfMovedUpIsMovedOn) {
   const std::string copy = first.data() + "/.clone";
   std::filesystem::rename(first.data(), directory.path() + "/copy");
   std::filesystem::create_directory(first.data());
-  std::filesystem::rename(directory.path() + "/copy", copy);
+  std::filesystem::copy(directory.path() + "/copy", copy, std::filesystem::copy_options::recursive);
   first.restart_agent();
   ASSERT_TRUE(loop.run(first.instance().attach()));
   EXPECT_EQ(first.node().data_directory, model::DataDirectory::kEmpty) << "it may lack its last WAL";
+  EXPECT_FALSE(std::filesystem::exists(copy));
+  std::filesystem::rename(directory.path() + "/copy", copy);
   std::filesystem::rename(copy + "/base", first.data() + "/base");
   first.restart_agent();
   ASSERT_TRUE(loop.run(first.instance().attach()));

@@ -20,7 +20,8 @@ constexpr const char* kRemovalFile = "matriarch.removing";
 
 bool is_ours_in_wal(const fs::path& entry) {
   const std::string name = entry.filename();
-  return is_wal_entry(name) || name.starts_with("pgsql_tmp") || name.starts_with("xlogtemp.");
+  return is_wal_entry(name) || name.starts_with("pgsql_tmp") || name.starts_with("xlogtemp.") ||
+         name == "matriarch.probe";
 }
 
 void move_aside(const fs::path& path, const std::string& suffix) {

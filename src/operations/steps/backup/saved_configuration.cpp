@@ -1,5 +1,6 @@
 #include "operations/steps/backup/saved_configuration.hpp"
 
+#include <boost/algorithm/string/erase.hpp>
 #include <regex>
 
 #include "postgres/formats/archive_command.hpp"
@@ -31,25 +32,66 @@ bool are_shared(const json::object& dynamic, const std::string& key, std::string
   return rules_in(text) == rules_in(file);
 }
 
-// The rules as the server reads them, with all that they name in other files. It does not tell which words were quoted,
-// and shows an option for LDAP that no file may have.
-constexpr const char* kRulesOfHba = R"(
-SELECT concat_ws(' ', type,
-  (SELECT string_agg(CASE WHEN word ~ '^[^\s,"#@]+$' THEN word ELSE quote_ident(word) END, ',') FROM unnest(database) word),
-  (SELECT string_agg(CASE WHEN word ~ '^[^\s,"#@]+$' THEN word ELSE quote_ident(word) END, ',') FROM unnest(user_name) word),
-  address, netmask, coalesce(auth_method, 'unreadable'), (SELECT string_agg(split_part(option, '=', 1) || '=' ||
-    quote_ident(substr(option, strpos(option, '=') + 1)), ' ') FROM unnest(options) option WHERE option !~ '^ldapscope='))
-FROM pg_hba_file_rules)";
-constexpr const char* kRulesOfIdent = R"(
-SELECT format('%I %I %s', map_name, sys_name, CASE WHEN pg_username ~ '^[^\s,"#@]+$' THEN pg_username ELSE quote_ident(pg_username) END)
-FROM pg_ident_file_mappings)";
+// They keep their quotes, and a comma is a word of its own.
+Words words_of_rule(std::string_view line) {
+  static const std::regex word(R"(#|,|(?:"[^"]*"|[^\s,"#])+)");
+  Words words;
+  for (std::cregex_iterator at(line.begin(), line.end(), word), end; at != end && at->str() != "#"; ++at)
+    words.push_back(at->str());
+  return words;
+}
 
-// Other files would come back as they were on the day of the backup, or not at all.
-std::string whole_rules(const Node& node, const std::string& file, const std::regex& names_a_file,
-                        const char* as_the_server_reads) {
+fs::path file_named(const std::string& word, const fs::path& in, int depth) {
+  constexpr int kDeepest = 10;  // as for PostgreSQL
+  if (depth >= kDeepest) throw Failed(in.string() + " names files that name it again");
+  return in.parent_path() / boost::erase_all_copy(word, "\"");
+}
+
+// What "@file" stands for. Any other word stands for itself.
+Words names_for(const std::string& word, const fs::path& in, int depth) {
+  if (!word.starts_with('@')) return {word};
+  const fs::path file = file_named(word.substr(1), in, depth);
+  Words names;
   const std::string text = must(system::read_file(file, kLargestAccessFile));
-  const auto does = [&](const json::value& rule) { return std::regex_search(rule.get_string().c_str(), names_a_file); };
-  return std::ranges::any_of(rules_in(text), does) ? joined(ask_column(node.login(), as_the_server_reads), "\n") : text;
+  for (const std::string_view line : postgres::lines_of(text)) {
+    for (const std::string& name : without(words_of_rule(line), {","}))
+      std::ranges::copy(names_for(name, file, depth + 1), std::back_inserter(names));
+  }
+  return names;
+}
+
+std::set<fs::path> files_included_by(const Words& line, const fs::path& in, int depth) {
+  const fs::path named = file_named(line.at(1), in, depth);
+  if (line[0] == "include_if_exists" && !fs::exists(named)) return {};
+  if (line[0] != "include_dir") return {named};
+  std::set<fs::path> files(fs::directory_iterator(named), {});
+  std::erase_if(files, [](const fs::path& file) {
+    return file.extension() != ".conf" || file.filename().native().starts_with('.') || fs::is_directory(file);
+  });
+  return files;
+}
+
+// With all that it names in other files, which would come back as they were on the day of the backup, or not at all.
+// pg_hba_file_rules would not do: it does not tell "all" from all.
+std::string written_out(const fs::path& file, int depth = 0) {
+  const std::string text = must(system::read_file(file, kLargestAccessFile));
+  std::string whole;
+  for (const std::string_view written : postgres::lines_of(text)) {
+    const Words line = words_of_rule(written);
+    if (line.size() == 2 && line[0].starts_with("include")) {
+      for (const fs::path& included : files_included_by(line, file, depth)) whole += written_out(included, depth + 1);
+    } else if (std::ranges::none_of(line, [](const std::string& word) { return word.starts_with('@'); })) {
+      whole += fmt::format("{}\n", written);
+    } else {
+      for (const std::string& word : line) {
+        const Words names = names_for(word, file, depth);
+        if (names.empty()) throw Failed(fmt::format("{} in {} names nobody", word, file.string()));
+        whole += (word == "," || whole.ends_with(',') ? "" : " ") + joined(names, ",");
+      }
+      whole += '\n';
+    }
+  }
+  return whole;
 }
 
 void push_note(BackupTool& tool, const std::string& name, const std::string& text, const fs::path& data) {
@@ -77,9 +119,8 @@ void save_configuration(const Node& node) {
       node.settings.vip.address,
       postgres::read_config(node.config_paths().auto_conf())};
   const Words files = ask(node.login(), "SELECT current_setting('hba_file'), current_setting('ident_file')").at(0);
-  put_access_lines(saved.dynamic, "pg_hba", whole_rules(node, files[0], std::regex(R"(^include|[\s,]@)"), kRulesOfHba));
-  if (fs::exists(files[1]))
-    put_access_lines(saved.dynamic, "pg_ident", whole_rules(node, files[1], std::regex("^include"), kRulesOfIdent));
+  put_access_lines(saved.dynamic, "pg_hba", written_out(files[0]));
+  if (fs::exists(files[1])) put_access_lines(saved.dynamic, "pg_ident", written_out(files[1]));
   push_note(*backup_tool(node), kSavedConfiguration, model::write_json(encode(saved)), node.data());
 }
 
