@@ -77,7 +77,7 @@ def plain(build):
 
 def test_a_healthy_cluster_says_what_it_promises_and_what_is_left_out(protected):
     primary = until_ok(protected)
-    states = {"writes": 0, "commits": 0, "failover": 0, "consumers": 3, "subscriptions": 3, "ways_in": 3, "restore": 3}
+    states = {"writes": 0, "commits": 0, "failover": 0, "consumers": 3, "subscriptions": 3, "ways_in": 3, "restore": 3, "sites": 3}
     assert {one["name"]: one["state"] for one in status(protected)["promises"]} == {name: "not asked for" if n else "kept" for name, n in states.items()}
     until(protected, lambda: {line.split('"')[-2]: int(line[-1]) for line in primary.get("/metrics")[1].splitlines() if line.startswith("matriarch_promise{")} == states)
     psql(primary, "CREATE ROLE loader", "ALTER ROLE loader IN DATABASE postgres SET synchronous_commit = 'OFF'")
@@ -203,7 +203,7 @@ def test_without_the_library_the_statement_that_is_named_protects_a_subscription
         until(plain, lambda: promise(plain, "subscriptions")["state"] == "kept")
 
 
-def test_an_idle_slot_is_kept_with_a_warning_and_missed_after_a_switchover(protected):
+def test_an_idle_slot_is_kept_with_a_warning_and_missed_after_a_failover(protected):
     primary = until_ok(protected)
     psql(primary, "SELECT pg_create_logical_replication_slot('nightly', 'test_decoding')")
     assert "slots.nightly=" in until(protected, lambda: finding(protected, "slot_not_kept"))["next"][0]
@@ -214,7 +214,8 @@ def test_an_idle_slot_is_kept_with_a_warning_and_missed_after_a_switchover(prote
     assert has_slot(primary, "nightly")
     time.sleep(3)  # three loops: the standbys learn of a slot from the primary's key
 
-    switch_over(protected)
+    assert "would lose a logical slot" in protected.ctl("switchover", "--force").stderr
+    run(protected, "failover", "--candidate", protected.candidate().name, "--force")
     assert "the primary changed" in until(protected, lambda: finding(protected, "slot_dropped"))["text"]
     assert run(protected, "clear").split() == ["slot_dropped:nightly"]
     assert protected.ctl("clear", "slot_dropped:other").returncode == 1
@@ -223,6 +224,7 @@ def test_an_idle_slot_is_kept_with_a_warning_and_missed_after_a_switchover(prote
 
 
 def test_a_dropped_slot_outlasts_a_switchover_and_a_restart_until_it_is_cleared(plain):
+    plain.configure(**{"matriarch.keep_logical_slots": "false"})
     primary = until_ok(plain)
     psql(primary, "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')")
     until(plain, lambda: finding(plain, "slot_dropped"))
