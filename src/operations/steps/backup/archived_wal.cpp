@@ -109,18 +109,28 @@ class ArchivedWal {
     fetched_ = files;
   }
 
-  std::vector<Mark> dump(const Words& files, Mark::Kind kind) const {
+  Words waldump_of(const Words& files) const {
     const model::Lsn start = postgres::start_of_wal_file(files.front(), segment_size_),
-                     next{start.value + segment_size_};
-    Words command{node_.bin_dir() / "pg_waldump",
-                  "-p",
-                  place(),
-                  "-t",
-                  "1",
-                  "-s",
-                  model::format_lsn(start),
-                  "-e",
-                  model::format_lsn({start.value + files.size() * segment_size_})};
+                     end{start.value + files.size() * segment_size_};
+    return {node_.bin_dir() / "pg_waldump", "--path=" + place().string(), "--timeline=1",
+            "--start=" + model::format_lsn(start), "--end=" + model::format_lsn(end)};
+  }
+
+  // A site that is demoted archives the file with its last checkpoint, after which nothing was written.
+  bool ends_with_shutdown(const Words& files) const {
+    const std::string failure = failure_of([&] { run_into(place() / "all", waldump_of(files), {}); });
+    std::ifstream records(place() / "all");
+    std::optional<postgres::WalRecord> last;
+    for (std::string line; std::getline(records, line);) {
+      if (auto record = postgres::parse_wal_record(line)) last = std::move(record);
+    }
+    return tells_of_the_end(failure) && last && last->is_shutdown_checkpoint() &&
+           last->lsn >= postgres::start_of_wal_file(files.back(), segment_size_);
+  }
+
+  std::vector<Mark> dump(const Words& files, Mark::Kind kind) const {
+    const model::Lsn next{postgres::start_of_wal_file(files.front(), segment_size_).value + segment_size_};
+    Words command = waldump_of(files);
     if (kind != Mark::Kind::kAny)
       command.insert(command.end(), {"-r", kind == Mark::Kind::kCommit         ? "Transaction"
                                            : kind == Mark::Kind::kRestorePoint ? "XLOG"
@@ -131,7 +141,8 @@ class ArchivedWal {
     // A promotion leaves the last file of the former timeline unfinished. If archiving began later, PostgreSQL archives
     // it as it is, so it may end early without being damaged.
     const bool is_unfinished = last_of_former_timelines_.contains(files.back()) && tells_of_the_end(failure);
-    if (!failure.empty() && !is_unfinished) throw Failed(failure);
+    if (!failure.empty() && !is_unfinished && !(tells_of_the_end(failure) && ends_with_shutdown(files)))
+      throw Failed(failure);
     std::vector<Mark> marks;
     std::ifstream records(place() / "records");
     for (std::string line; std::getline(records, line);) {
